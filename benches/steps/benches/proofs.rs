@@ -31,7 +31,7 @@ fn signed(network: &Network, node: &Node) -> SignedVersion {
     let genesis = network.origin().channel;
     let checkpoint = Checkpoint { genesis, epoch: 0, size: block.log_size, root: block.log_root };
     let signed = SignedCheckpoint::sign(checkpoint, 1, 1, &network.attestation_key());
-    node.provable.cosigned(&signed).expect("a state");
+    node.provable.add_cosignature(&signed).expect("a state");
     node.provable.proven().expect("the only member signed it")
 }
 

@@ -83,7 +83,7 @@ impl Network {
         let tools = Tools {
             runtime: Arc::new(Runtime::new(cache, Box::new(BuiltContracts))),
             keys: Arc::new(KeyCache::new()),
-            build: precinto_execution::one_by_one,
+            build_parts: precinto_execution::build_sequentially,
         };
         let key = SigningKey::from_seed(&[1; 32]);
         let genesis = genesis(&key, contracts.to_vec());

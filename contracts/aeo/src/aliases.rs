@@ -53,11 +53,11 @@ pub(crate) fn declare(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
         return Err(too_many("this alias has reached the limit of 16 declarations"));
     }
     periods.push(Period { from_ms: context.time_ms, until_ms: None, mode: args.mode });
-    host.set(&keys::alias_of(&args.operator, &member, &args.alias), &[]);
+    host.set(&keys::alias_index_entry(&args.operator, &member, &args.alias), &[]);
     let DeclareAlias { alias, operator, mode, identifier } = args;
     let declaration = Alias { alias, operator, member, mode, identifier, periods };
     let result = write(host, &key, "aeo.alias-declared", &declaration)?;
-    withholding::mark_joined(host, alias)?;
+    withholding::mark_linked_to_withheld(host, alias)?;
     Ok(result)
 }
 
@@ -85,7 +85,7 @@ fn write(host: &mut dyn Host, key: &Key, topic: &str, alias: &Alias) -> Result<V
 /// Checks that the member may use the alias mode. The modes other than `Receiver` affect other
 /// members' lookups, so the member must have authorized the operator.
 fn check_mode(host: &dyn Host, args: &DeclareAlias, member: &str) -> Result<()> {
-    let authorizations_prefix = keys::of_operator(&args.operator).with(member);
+    let authorizations_prefix = keys::authorizations_of(&args.operator).with(member);
     if args.mode == AliasMode::Receiver || !host.scan(&authorizations_prefix, None, 1).is_empty() {
         return Ok(());
     }
@@ -102,7 +102,7 @@ fn check_limits(host: &dyn Host, args: &DeclareAlias, member: &str) -> Result<()
             "your administration has reached the limit of 16 aliases for this operator",
         ));
     }
-    if is_full(&keys::meanings(&args.alias).with(member), MAX_OPERATORS_PER_ALIAS) {
+    if is_full(&keys::alias_declarations(&args.alias).with(member), MAX_OPERATORS_PER_ALIAS) {
         return Err(too_many(
             "your administration has reached the limit of 4 operators for this alias",
         ));

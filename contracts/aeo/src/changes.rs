@@ -19,7 +19,7 @@ use crate::{
 };
 
 /// Decodes the arguments of a change, with or without a guard.
-pub(crate) fn arguments<T>(args: &[u8]) -> Result<Guarded<T>>
+pub(crate) fn decode_guarded_args<T>(args: &[u8]) -> Result<Guarded<T>>
 where
     T: for<'b> Decode<'b, ()> + Encode<()>,
 {
@@ -69,7 +69,7 @@ pub(crate) fn guarded_moments_for_status(
 
 /// `suspend`, `reinstate` and `withdraw`, for an authorization that the author's member granted.
 pub(crate) fn change_status(host: &mut dyn Host, action: Action, args: &[u8]) -> Result<Vec<u8>> {
-    let (args, guard) = arguments(args)?;
+    let (args, guard) = decode_guarded_args(args)?;
     apply(host, action, args, &guard)
 }
 
@@ -86,13 +86,19 @@ pub(crate) fn apply(
     let moments = guarded_moments_for_status(host, &current, guard)?;
     let now_ms = host.context().time_ms;
     let status = record::next_status(&current, action, now_ms, effective_ms)?;
-    let effective_ms = fields::effective(now_ms, first_day(&moments), effective_ms)?;
-    let mut change =
-        Change { action, effective_ms, class: Some(class), reference, proposed_by: None, by: None };
+    let effective_ms = fields::resolve_effective_ms(now_ms, first_day(&moments), effective_ms)?;
+    let mut change = Change {
+        action,
+        effective_ms,
+        class: Some(class),
+        reference,
+        proposed_by: None,
+        original_author: None,
+    };
     if status.is_terminal() {
         return record::end(host, &current, change, status);
     }
-    record::check_end(&current, effective_ms)?;
+    record::check_before_end(&current, effective_ms)?;
     let scheduled = statuses_after(&moments, effective_ms.max(now_ms));
     let deciding_moment = moments[deciding_at(&moments, effective_ms.max(now_ms)).status];
     let surviving = surviving_changes(&moments, &scheduled, deciding_moment, status, now_ms)?;

@@ -58,7 +58,11 @@ pub(crate) fn check_reference(reference: &str) -> Result<()> {
 
 /// Returns the validated effective time of a change. The default is now, or the start of
 /// `valid_from` if that is later.
-pub(crate) fn effective(now_ms: u64, valid_from: Date, stated_ms: Option<u64>) -> Result<u64> {
+pub(crate) fn resolve_effective_ms(
+    now_ms: u64,
+    valid_from: Date,
+    stated_ms: Option<u64>,
+) -> Result<u64> {
     let Some(effective_ms) = stated_ms else { return Ok(now_ms.max(valid_from.start_ms())) };
     if effective_ms < valid_from.start_ms() {
         return Err(Rejection::new(

@@ -17,12 +17,12 @@ pub(crate) fn authorizations() -> Key {
 }
 
 /// Prefix of the authorizations of one operator.
-pub(crate) fn of_operator(operator: &Hash) -> Key {
+pub(crate) fn authorizations_of(operator: &Hash) -> Key {
     authorizations().with(operator.as_bytes())
 }
 
 pub(crate) fn authorization(operator: &Hash, member: &str, number: &str) -> Key {
-    of_operator(operator).with(member).with(number)
+    authorizations_of(operator).with(member).with(number)
 }
 
 /// The keys of one authorization.
@@ -76,13 +76,13 @@ pub(crate) fn pending(member: &str, operator: &Hash, number: &str) -> Key {
 }
 
 /// Prefix of the declarations that map the identifier `alias` to operators.
-pub(crate) fn meanings(alias: &Hash) -> Key {
+pub(crate) fn alias_declarations(alias: &Hash) -> Key {
     Key::new(ALIAS).with(alias.as_bytes())
 }
 
 /// One member's declaration that `alias` refers to `operator`.
 pub(crate) fn alias(alias: &Hash, member: &str, operator: &Hash) -> Key {
-    meanings(alias).with(member).with(operator.as_bytes())
+    alias_declarations(alias).with(member).with(operator.as_bytes())
 }
 
 /// Prefix of one operator's entries in the index of aliases by operator.
@@ -91,7 +91,7 @@ pub(crate) fn aliases_of(operator: &Hash) -> Key {
 }
 
 /// One entry in the index of aliases by operator.
-pub(crate) fn alias_of(operator: &Hash, member: &str, alias: &Hash) -> Key {
+pub(crate) fn alias_index_entry(operator: &Hash, member: &str, alias: &Hash) -> Key {
     aliases_of(operator).with(member).with(alias.as_bytes())
 }
 
@@ -105,7 +105,7 @@ pub(crate) fn mra(id: &str) -> Key {
 }
 
 /// The record log of a party's decisions on one operator's benefits.
-pub(crate) fn withheld(operator: &Hash, party: &str) -> Key {
+pub(crate) fn withholding_log(operator: &Hash, party: &str) -> Key {
     Key::new(HISTORY).with(operator.as_bytes()).with(party).with(WITHHELD)
 }
 
@@ -127,6 +127,6 @@ pub(crate) fn extensions(source: &Hash, party: &str) -> Key {
 
 /// A record log that serves as a marker. An entry means that an alias links `operator` to an
 /// operator whose benefits have been withheld.
-pub(crate) fn joined(operator: &Hash) -> Key {
+pub(crate) fn linked_to_withheld(operator: &Hash) -> Key {
     Key::new(HISTORY).with(operator.as_bytes()).with("-").with(JOINED)
 }

@@ -32,7 +32,7 @@ pub(crate) fn certify(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
             ),
         ));
     }
-    let authorizations_prefix = keys::of_operator(&operator).with(&member);
+    let authorizations_prefix = keys::authorizations_of(&operator).with(&member);
     if host.scan(&authorizations_prefix, None, MAX_PER_OPERATOR).len() >= MAX_PER_OPERATOR as usize
     {
         return Err(Rejection::new(

@@ -90,13 +90,13 @@ struct PartyCall {
 fn load_as_party(host: &dyn Host, id: &str) -> Result<PartyCall> {
     let context = host.context();
     let member = author(&context)?.member.clone();
-    let mra = existing(host, id)?;
+    let mra = load(host, id)?;
     check_party(&mra.terms, &member)?;
     Ok(PartyCall { key: keys::mra(id), mra, member, now_ms: context.time_ms })
 }
 
 /// Loads an arrangement, or rejects the call if the id is unknown.
-pub(crate) fn existing(host: &dyn Host, id: &str) -> Result<Mra> {
+pub(crate) fn load(host: &dyn Host, id: &str) -> Result<Mra> {
     check_id(id)?;
     let mra: Option<Mra> = host.read(&keys::mra(id))?;
     mra.ok_or_else(|| Rejection::new(code::UNKNOWN_MRA, "no MRA with this id exists"))

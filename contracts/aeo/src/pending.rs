@@ -16,7 +16,7 @@ use crate::{
 
 /// `revoke` and `annul`: stores the action as a proposal that awaits approval.
 pub(crate) fn propose(host: &mut dyn Host, action: Action, args: &[u8]) -> Result<Vec<u8>> {
-    let (mut args, guard) = changes::arguments::<ChangeStatus>(args)?;
+    let (mut args, guard) = changes::decode_guarded_args::<ChangeStatus>(args)?;
     fields::check_reference(&args.reference)?;
     let current = record::load_own(host, &args.operator, &args.number)?;
     let first_day = first_day(&changes::guarded_moments_for_status(host, &current, &guard)?);
@@ -27,9 +27,9 @@ pub(crate) fn propose(host: &mut dyn Host, action: Action, args: &[u8]) -> Resul
         Action::Annul => *args.effective_ms.insert(first_day.start_ms()),
         // If the proposal states no effective time, this value is provisional. The real time is set
         // on approval.
-        _ => fields::effective(now_ms, first_day, args.effective_ms)?,
+        _ => fields::resolve_effective_ms(now_ms, first_day, args.effective_ms)?,
     };
-    record::check_end(&current, effective_ms)?;
+    record::check_before_end(&current, effective_ms)?;
     let key = keys::pending(&current.member, &args.operator, &args.number);
     let existing: Option<PendingAction> = host.read(&key)?;
     if existing.is_some_and(|existing| !has_expired(&existing, now_ms)) {
@@ -89,7 +89,7 @@ pub(crate) fn approve(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
         class: Some(pending.class),
         reference: pending.reference,
         proposed_by: Some(pending.proposed_by),
-        by: None,
+        original_author: None,
     };
     record::end(host, &current, change, status)
 }

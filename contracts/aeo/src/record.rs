@@ -33,13 +33,13 @@ pub(crate) struct Change {
     pub(crate) reference: String,
     pub(crate) proposed_by: Option<Person>,
     /// The original author of a change that is recorded again; `None` for the author of this call.
-    pub(crate) by: Option<Person>,
+    pub(crate) original_author: Option<Person>,
 }
 
 impl From<Transition> for Change {
     fn from(transition: Transition) -> Change {
         let Transition { action, effective_ms, class, reference, proposed_by, by, .. } = transition;
-        Change { action, effective_ms, class, reference, proposed_by, by: Some(by) }
+        Change { action, effective_ms, class, reference, proposed_by, original_author: Some(by) }
     }
 }
 
@@ -66,7 +66,7 @@ pub(crate) fn load_own_by_number(host: &dyn Host, number: &str) -> Result<Author
 }
 
 /// Refuses any change once the authorization is revoked, withdrawn or annulled.
-pub(crate) fn check_open(current: &Authorization, now_ms: u64) -> Result<()> {
+pub(crate) fn check_not_ended(current: &Authorization, now_ms: u64) -> Result<()> {
     if current.status.is_terminal() && current.effective_ms <= now_ms {
         let message = format!(
             "the authorization is {}, which is final: issue a new one with a new number",
@@ -89,7 +89,7 @@ pub(crate) fn next_status(
 ) -> Result<AeoStatus> {
     use AeoStatus::{Annulled, Revoked, Suspended, Valid, Withdrawn};
     let refuse = |code, message: &str| Err(Rejection::new(code, message));
-    check_open(current, now_ms)?;
+    check_not_ended(current, now_ms)?;
     let at_ms = stated_ms.unwrap_or(now_ms).min(now_ms);
     let expired_after = current.terms.valid_until.filter(|last| last.end_ms() <= at_ms);
     if let (Some(last), false) = (expired_after, action == Action::Annul) {
@@ -107,7 +107,7 @@ pub(crate) fn next_status(
 }
 
 /// Refuses a change that would take effect at or after a scheduled end.
-pub(crate) fn check_end(current: &Authorization, effective_ms: u64) -> Result<()> {
+pub(crate) fn check_before_end(current: &Authorization, effective_ms: u64) -> Result<()> {
     if current.status.is_terminal() && effective_ms >= current.effective_ms {
         let message = format!("the authorization is already {} at that time", current.status);
         return Err(Rejection::new(code::TERMINAL_STATUS, message));
@@ -123,7 +123,7 @@ pub(crate) fn grant(host: &mut dyn Host, authorization: Authorization) -> Result
         class: None,
         reference: String::new(),
         proposed_by: None,
-        by: None,
+        original_author: None,
     };
     let keys = Keys::of(&authorization);
     write(host, &keys, change, authorization)
@@ -147,7 +147,7 @@ pub(crate) fn end(
     end: Change,
     status: AeoStatus,
 ) -> Result<Vec<u8>> {
-    check_end(current, end.effective_ms)?;
+    check_before_end(current, end.effective_ms)?;
     // Replacing a scheduled end counts against the history limit, because the end could otherwise
     // be moved a little earlier endlessly.
     if current.status.is_terminal() {
@@ -193,7 +193,8 @@ fn write(
     change: Change,
     authorization: Authorization,
 ) -> Result<Vec<u8>> {
-    let Change { action, effective_ms, class, reference, proposed_by, by } = change;
+    let Change { action, effective_ms, class, reference, proposed_by, original_author: by } =
+        change;
     let by = by.unwrap_or(Person::of(author(&host.context())?));
     host.write(&keys.authorization, &authorization);
     let transition =

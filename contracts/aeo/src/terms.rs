@@ -37,7 +37,8 @@ struct AmendmentPlanner<'a> {
 
 /// `amend`: changes the terms of an authorization that the author's member granted.
 pub(crate) fn amend(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
-    let (Amend { operator, number, effective_ms, terms }, guard) = changes::arguments(args)?;
+    let (Amend { operator, number, effective_ms, terms }, guard) =
+        changes::decode_guarded_args(args)?;
     let mut current = record::load_own(host, &operator, &number)?;
     let moments = changes::guarded_moments(host, &current, &guard)?;
     let planner = AmendmentPlanner {
@@ -88,7 +89,14 @@ fn change_without_reference(
     effective_ms: u64,
     class: Option<ReasonClass>,
 ) -> Change {
-    Change { action, effective_ms, class, reference: String::new(), proposed_by: None, by: None }
+    Change {
+        action,
+        effective_ms,
+        class,
+        reference: String::new(),
+        proposed_by: None,
+        original_author: None,
+    }
 }
 
 /// Whether `terms` differ from `old` only by a withdrawn consent.
@@ -163,8 +171,8 @@ impl AmendmentPlanner<'_> {
 
     /// Refuses a new first day if the authorization has ended or an amendment is scheduled.
     fn check_first_day(&self, day: Date, terms: &Terms) -> Result<()> {
-        record::check_open(self.current, self.now_ms)?;
-        record::check_end(self.current, day.start_ms())?;
+        record::check_not_ended(self.current, self.now_ms)?;
+        record::check_before_end(self.current, day.start_ms())?;
         fields::check_first_day(self.now_ms, day)?;
         fields::check_terms(day, terms)?;
         let scheduled = self.versions_after(
@@ -284,12 +292,13 @@ impl AmendmentPlanner<'_> {
     ) -> Result<Vec<Version>> {
         let current = self.current;
         let now_ms = self.now_ms;
-        let checked_effective_ms = || fields::effective(now_ms, first_day(self.moments), stated_ms);
+        let checked_effective_ms =
+            || fields::resolve_effective_ms(now_ms, first_day(self.moments), stated_ms);
         let base_ms = stated_ms.unwrap_or(0).max(now_ms);
         let base_version = self.version_at(base_ms.max(first_day(self.moments).start_ms()))?;
         let status_check = record::next_status(current, Action::Amend, now_ms, None);
         // The consent can be withdrawn even if the authorization has expired or ended.
-        if (status_check.is_err() || record::check_end(current, base_ms).is_err())
+        if (status_check.is_err() || record::check_before_end(current, base_ms).is_err())
             && only_withdraws_consent(&base_version.terms, &terms)
         {
             return self.versions_with_changes(
@@ -298,7 +307,7 @@ impl AmendmentPlanner<'_> {
                 &terms,
             );
         }
-        record::check_open(current, now_ms)?;
+        record::check_not_ended(current, now_ms)?;
         let has_expired = status_check.is_err();
         if end_ms(&terms) <= end_ms(&current.terms) {
             status_check?;
@@ -314,7 +323,7 @@ impl AmendmentPlanner<'_> {
         if has_expired || (is_backdated && self.versions_after(now_ms)?.is_empty()) {
             let from_ms = stated_ms.unwrap_or(backdated_ms);
             fields::check_terms(base_version.valid_from, &terms)?;
-            record::check_end(current, from_ms)?;
+            record::check_before_end(current, from_ms)?;
             return self.versions_with_changes(
                 from_ms.max(base_version.valid_from.start_ms()),
                 &base_version.terms,
@@ -328,7 +337,7 @@ impl AmendmentPlanner<'_> {
         let valid_from =
             if cancels { preceding_version.valid_from } else { replaced_version.valid_from };
         fields::check_terms(valid_from, &terms)?;
-        record::check_end(current, effective_ms)?;
+        record::check_before_end(current, effective_ms)?;
         let mut later_versions = self.versions_after(effective_ms)?;
         let renewals = later_versions.split_off(
             later_versions.partition_point(|it| it.valid_from == replaced_version.valid_from),

@@ -242,7 +242,7 @@ fn supervisor_period(
 }
 
 fn append(host: &mut dyn Host, decision: &Withholding) {
-    host.append(&keys::withheld(&decision.operator, &decision.party), decision);
+    host.append(&keys::withholding_log(&decision.operator, &decision.party), decision);
     host.append(&keys::withholdings(), decision);
 }
 
@@ -255,7 +255,7 @@ fn append_and_publish(host: &mut dyn Host, decision: &Withholding) -> Result<()>
     if host.get(&keys::ever_withheld(&operator)).is_none() {
         host.set(&keys::ever_withheld(&operator), &[]);
         for identifier in operator_and_alias_tags(host, operator) {
-            mark_joined(host, identifier)?;
+            mark_linked_to_withheld(host, identifier)?;
         }
     }
     Ok(())
@@ -278,9 +278,9 @@ fn operator_and_alias_tags(host: &dyn Host, operator: Hash) -> BTreeSet<Hash> {
 
 /// Marks the operators that `identifier` links to a withheld operator. An operator is marked if the
 /// identifier refers both to it and to another operator whose benefits were ever withheld.
-pub(crate) fn mark_joined(host: &mut dyn Host, identifier: Hash) -> Result<()> {
+pub(crate) fn mark_linked_to_withheld(host: &mut dyn Host, identifier: Hash) -> Result<()> {
     let mut operators = BTreeSet::from([identifier]);
-    for (_, value) in scan::all(host, &keys::meanings(&identifier)) {
+    for (_, value) in scan::all(host, &keys::alias_declarations(&identifier)) {
         let alias: Alias = decode_stored(&value)?;
         if alias.is_open() {
             operators.insert(alias.operator);
@@ -289,7 +289,7 @@ pub(crate) fn mark_joined(host: &mut dyn Host, identifier: Hash) -> Result<()> {
     let is_withheld = |it: &&Hash| host.get(&keys::ever_withheld(it)).is_some();
     let withheld = Vec::from_iter(operators.iter().filter(is_withheld));
     for operator in &operators {
-        let key = keys::joined(operator);
+        let key = keys::linked_to_withheld(operator);
         let other = withheld.iter().find(|it| **it != operator);
         if let Some(other) = other.filter(|_| host.log_len(&key) == 0) {
             host.append(&key, *other);
@@ -304,7 +304,7 @@ pub(crate) fn decisions<'a>(
     operator: &Hash,
     party: &str,
 ) -> impl DoubleEndedIterator<Item = Result<RecordedWithholding>> + use<'a> {
-    let key = keys::withheld(operator, party);
+    let key = keys::withholding_log(operator, party);
     (0..host.log_len(&key)).map(move |index| {
         let entry = host.log_read(&key, index).as_ref().and_then(RecordedWithholding::read);
         entry.ok_or_else(|| {
@@ -384,7 +384,7 @@ fn check_log_length(
     expected_len: Option<u32>,
 ) -> Result<()> {
     if expected_len
-        .is_some_and(|it| u64::from(it) != host.log_len(&keys::withheld(operator, party)))
+        .is_some_and(|it| u64::from(it) != host.log_len(&keys::withholding_log(operator, party)))
     {
         let message = format!("{party} has made another decision on this operator meanwhile");
         return Err(Rejection::new(code::NOT_NEWEST, message));
@@ -395,10 +395,10 @@ fn check_log_length(
 /// Checks that `party` has accepted the arrangement, and that another party to the arrangement has
 /// authorized the operator.
 fn check_partner(host: &dyn Host, party: &str, operator: &Hash, mra: Option<&str>) -> Result<()> {
-    if let Some(mra) = mra.map(|id| mra::existing(host, id)).transpose()? {
+    if let Some(mra) = mra.map(|id| mra::load(host, id)).transpose()? {
         let is_issuer = |member: &str| {
             member != party
-                && !host.scan(&keys::of_operator(operator).with(member), None, 1).is_empty()
+                && !host.scan(&keys::authorizations_of(operator).with(member), None, 1).is_empty()
         };
         if mra.acceptances.iter().any(|it| it.member == party)
             && mra.terms.parties.iter().any(|it| is_issuer(it))

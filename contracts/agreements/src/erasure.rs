@@ -13,7 +13,7 @@ use crate::{code, keys};
 /// `erase-replaced`: orders the nodes to erase a record's replaced versions. The author's member
 /// must own the record. Has no effect unless the version bound `before` is higher than in the
 /// previous order.
-pub(crate) fn replaced(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
+pub(crate) fn erase_replaced(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     let mut order: EraseReplaced = decode_args(args)?;
     let context = host.context();
     let author = author(&context)?;
@@ -27,7 +27,7 @@ pub(crate) fn replaced(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
         let message = "another person in your administration must approve the erasure";
         return Err(Rejection::new(code::SAME_PERSON, message));
     }
-    let key = keys::replaced(&order.record);
+    let key = keys::erase_replaced_order(&order.record);
     if host.read::<EraseReplaced>(&key)?.is_none_or(|last| last.before < order.before) {
         order.ordered_ms = context.time_ms;
         host.write(&key, &order);
@@ -59,7 +59,7 @@ pub(crate) fn declare(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
 
 /// `erase-copies`: orders the nodes of the author's member to erase their copies of another
 /// member's records.
-pub(crate) fn copies(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
+pub(crate) fn erase_copies(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     let mut order: EraseCopies = decode_args(args)?;
     check_member("owner", &order.owner)?;
     let context = host.context();
@@ -68,7 +68,7 @@ pub(crate) fn copies(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
         return Err(bad_argument("owner", "must be another member"));
     }
     order.ordered_ms = context.time_ms;
-    host.write(&keys::copies(holder, &order), &order);
+    host.write(&keys::erase_copies_order(holder, &order), &order);
     host.publish(EraseCopies::TOPIC, &order);
     encode_result(&())
 }

@@ -36,7 +36,7 @@ pub(crate) fn destructions(record: &RecordRef) -> Key {
 }
 
 /// The order to erase a record's replaced versions.
-pub(crate) fn replaced(record: &RecordRef) -> Key {
+pub(crate) fn erase_replaced_order(record: &RecordRef) -> Key {
     record_key(REPLACED, record)
 }
 
@@ -46,7 +46,7 @@ pub(crate) fn replaced_destructions(record: &RecordRef) -> Key {
 }
 
 /// A member's order to erase its copies.
-pub(crate) fn copies(holder: &str, order: &EraseCopies) -> Key {
+pub(crate) fn erase_copies_order(holder: &str, order: &EraseCopies) -> Key {
     Key::new(COPIES).with(holder).with(&order.owner).with(EraseCopies::component(order.record))
 }
 
@@ -55,6 +55,6 @@ fn record_key(kind: &[u8], RecordRef { owner, record_type, id }: &RecordRef) -> 
 }
 
 /// The record log of the access reports that a member's node has notarized.
-pub(crate) fn reading(member: &str, node: NodeId) -> Key {
+pub(crate) fn access_report_log(member: &str, node: NodeId) -> Key {
     Key::new(READING).with(member).with_u64(node)
 }

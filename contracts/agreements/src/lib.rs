@@ -68,9 +68,9 @@ impl Contract for Agreements {
             "resume" => methods::resume(host, args),
             "leave" => methods::leave(host, args),
             "destroyed" => destruction::declare(host, args),
-            "erase-replaced" => erasure::replaced(host, args),
+            "erase-replaced" => erasure::erase_replaced(host, args),
             "destroyed-replaced" => erasure::declare(host, args),
-            "erase-copies" => erasure::copies(host, args),
+            "erase-copies" => erasure::erase_copies(host, args),
             "reading" => reading::notarize(host, args),
             other => Err(Rejection::unknown_method(other)),
         }

@@ -12,7 +12,7 @@ use crate::{code, keys};
 pub(crate) fn notarize(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     let reading: Reading = decode_args(args)?;
     let context = host.context();
-    let key = keys::reading(&author(&context)?.member, reading.node);
+    let key = keys::access_report_log(&author(&context)?.member, reading.node);
     let last_ms = host.log_last(&key).map_or(0, |last| last.time_ms);
     if reading.until_ms <= last_ms || reading.until_ms > context.time_ms {
         let message = "the period must end after the node's last access report was notarized, and not in the future";

@@ -23,7 +23,7 @@ use crate::{code, keys, record};
 pub const MAX_ITEMS: usize = 400;
 
 /// Stores the goods of a new carnet, all located in the issuer's country.
-pub(crate) fn open(host: &mut dyn Host, issuer: &str, issue: &Issue) -> Result<()> {
+pub(crate) fn create_stocks(host: &mut dyn Host, issuer: &str, issue: &Issue) -> Result<()> {
     let Issue { digest, valid_from, items, .. } = issue;
     if !(1..=MAX_ITEMS).contains(&items.len()) || items.contains(&0) {
         return Err(bad_argument(
@@ -52,20 +52,20 @@ pub(crate) fn carry_over(host: &mut dyn Host, replaced: &Hash, replacement: &Iss
     }
     // Copy the daily changes too: vouchers for earlier days may still be recorded under the new
     // carnet.
-    for (key, change) in scan::all(host, &keys::changes(replaced)) {
+    for (key, change) in scan::all(host, &keys::daily_changes(replaced)) {
         let place_and_day = key.components().skip(2);
-        let new_key =
-            place_and_day.fold(keys::changes(&replacement.digest), |key, next| key.with(next));
+        let new_key = place_and_day
+            .fold(keys::daily_changes(&replacement.digest), |key, next| key.with(next));
         host.set(&new_key, &change);
     }
     Ok(())
 }
 
 /// `move`: records that goods crossed the border of the author's member.
-pub(crate) fn movement(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
+pub(crate) fn record_movement(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     let (args, voucher) = decode_args::<MoveWithVoucher>(args)?.into_parts();
     let member = author(&host.context())?.member.clone();
-    let carnet = record::existing(host, &args.carnet)?;
+    let carnet = record::load(host, &args.carnet)?;
     check_movement(&carnet, &args, Date::of_ms(host.context().time_ms))?;
     let is_at_home_border = matches!(args.movement, Movement::Export | Movement::ReImport);
     if is_at_home_border != (member == carnet.issuer) {
@@ -94,7 +94,7 @@ pub(crate) fn movement(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
 /// their previous place, with effect from the day of the movement.
 pub(crate) fn cancel(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     let CancelMovement { carnet, number, .. } = decode_args(args)?;
-    let mut newest_carnet = record::existing(host, &carnet)?;
+    let mut newest_carnet = record::load(host, &carnet)?;
     let moved = load_movement(host, &carnet, number)?;
     if moved.member != author(&host.context())?.member {
         let message =
@@ -107,7 +107,7 @@ pub(crate) fn cancel(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     }
     // The goods are now stored under the last replacement of the carnet.
     while let Some(next) = newest_carnet.replaced_by {
-        newest_carnet = record::existing(host, &next)?;
+        newest_carnet = record::load(host, &next)?;
     }
     let (from, to) = route(&moved);
     let goods = Move { carnet: newest_carnet.digest, ..moved.movement.clone() };
@@ -156,7 +156,9 @@ fn check_repetition(
 ) -> Result<()> {
     let Move { movement, day, .. } = moved.movement;
     // A member's first crossing of a day cannot be a duplicate, so skip the scan of the logs.
-    if voucher.is_none() && host.get(&keys::change(&carnet.digest, &moved.member, day)).is_none() {
+    if voucher.is_none()
+        && host.get(&keys::daily_change(&carnet.digest, &moved.member, day)).is_none()
+    {
         return Ok(());
     }
     let mut duplicate = moved.clone();
@@ -192,7 +194,7 @@ fn check_repetition(
                 return Err(Rejection::new(code::MOVEMENT_REPEATED, message));
             }
         }
-        next = record::existing(host, &digest)?.replaces;
+        next = record::load(host, &digest)?.replaces;
     }
     Ok(())
 }
@@ -267,8 +269,8 @@ fn move_pieces(
 /// Returns, for each item, the pieces that may leave `place` on the movement's day: the minimum
 /// stock at the end of that day and of every later day.
 fn available_pieces(host: &dyn Host, place: &str, stock: &Stock, args: &Move) -> Result<Vec<u32>> {
-    let day_key = keys::change(&args.carnet, place, args.day);
-    let changes = scan::all(host, &keys::changes(&args.carnet).with(place));
+    let day_key = keys::daily_change(&args.carnet, place, args.day);
+    let changes = scan::all(host, &keys::daily_changes(&args.carnet).with(place));
     let mut in_stock = stock.pieces.clone();
     let mut available = stock.pieces.clone();
     // Undo the daily changes, newest first.
@@ -291,7 +293,7 @@ fn record_daily_change(
     args: &Move,
     change: fn(u32, u32) -> u32,
 ) -> Result<()> {
-    let key = keys::change(&args.carnet, place, args.day);
+    let key = keys::daily_change(&args.carnet, place, args.day);
     let mut changes = host.read::<Vec<u32>>(&key)?.unwrap_or_else(|| vec![0; item_count]);
     for &ItemQuantity { item, pieces } in &args.goods {
         let item_change = &mut changes[item as usize - 1];

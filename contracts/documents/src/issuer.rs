@@ -22,7 +22,7 @@ pub(crate) fn revoke(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     let document = record::load_own(host, &document)?;
     record::check_in_force(&document)?;
     let revoked = Document { status: DocumentStatus::Revoked, reason: Some(reason), ..document };
-    record::record(host, DocumentAction::Revoke, revoked)
+    record::store(host, DocumentAction::Revoke, revoked)
 }
 
 /// `replace`: issues a new document in place of one that the author's member issued.
@@ -48,7 +48,7 @@ pub(crate) fn replace(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     let status = if is_revoked_carnet { replaced.status } else { DocumentStatus::Replaced };
     let replaced = Document { status, replaced_by: Some(replacement.digest), ..replaced };
     add(host, replacement, Some(replaced.digest))?;
-    record::record(host, DocumentAction::Replace, replaced)
+    record::store(host, DocumentAction::Replace, replaced)
 }
 
 /// Records a new document.
@@ -63,10 +63,11 @@ fn add(host: &mut dyn Host, issue: Issue, replaces: Option<Hash>) -> Result<Vec<
     }
     match replaces {
         _ if issue.kind != DocumentKind::AtaCarnet => {}
-        None => carnet::open(host, &issuer, &issue)?,
+        None => carnet::create_stocks(host, &issuer, &issue)?,
         Some(replaced) => carnet::carry_over(host, &replaced, &issue)?,
     }
-    let title = issue.holder.map(|holder| title::first(host, &issue.digest, holder)).transpose()?;
+    let title =
+        issue.holder.map(|holder| title::create(host, &issue.digest, holder)).transpose()?;
     let context = host.context();
     let document = Document {
         digest: issue.digest,
@@ -82,6 +83,6 @@ fn add(host: &mut dyn Host, issue: Issue, replaces: Option<Hash>) -> Result<Vec<
         replaces,
         replaced_by: None,
     };
-    host.set(&keys::issued(&document), &[]);
-    record::record(host, DocumentAction::Issue, document)
+    host.set(&keys::issuer_index_entry(&document), &[]);
+    record::store(host, DocumentAction::Issue, document)
 }

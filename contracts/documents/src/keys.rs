@@ -27,7 +27,7 @@ pub(crate) fn issued_by(member: &str) -> Key {
 }
 
 /// A document in the index by issuer.
-pub(crate) fn issued(document: &Document) -> Key {
+pub(crate) fn issuer_index_entry(document: &Document) -> Key {
     issued_by(&document.issuer).with_u64(document.issued_ms).with(document.digest.as_bytes())
 }
 
@@ -37,7 +37,7 @@ pub(crate) fn held_by(holder: &[u8; 32]) -> Key {
 }
 
 /// A title in the index by holder.
-pub(crate) fn held(holder: &[u8; 32], digest: &Hash) -> Key {
+pub(crate) fn holder_index_entry(holder: &[u8; 32], digest: &Hash) -> Key {
     held_by(holder).with(digest.as_bytes())
 }
 
@@ -52,13 +52,13 @@ pub(crate) fn stock(carnet: &Hash, place: &str) -> Key {
 }
 
 /// Prefix of a carnet's daily stock changes, ordered by place and day.
-pub(crate) fn changes(carnet: &Hash) -> Key {
+pub(crate) fn daily_changes(carnet: &Hash) -> Key {
     Key::new(CHANGES).with(carnet.as_bytes())
 }
 
 /// The net change of a carnet's stock in one place on one day.
-pub(crate) fn change(carnet: &Hash, place: &str, day: Date) -> Key {
-    changes(carnet).with(place).with(day.0.to_be_bytes())
+pub(crate) fn daily_change(carnet: &Hash, place: &str, day: Date) -> Key {
+    daily_changes(carnet).with(place).with(day.0.to_be_bytes())
 }
 
 /// The record log of a carnet's movements.

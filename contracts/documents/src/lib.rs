@@ -67,7 +67,7 @@ impl Contract for Documents {
             "replace" => issuer::replace(host, args),
             "transfer" => title::transfer(host, args),
             "surrender" => title::surrender(host, args),
-            "move" => carnet::movement(host, args),
+            "move" => carnet::record_movement(host, args),
             "cancel-movement" => carnet::cancel(host, args),
             other => Err(Rejection::unknown_method(other)),
         }

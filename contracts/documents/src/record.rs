@@ -11,7 +11,7 @@ use precinto_protocol::{
 use crate::{code, keys};
 
 /// Loads a document, or rejects the call if the digest is unknown.
-pub(crate) fn existing(host: &dyn Host, digest: &Hash) -> Result<Document> {
+pub(crate) fn load(host: &dyn Host, digest: &Hash) -> Result<Document> {
     host.read(&keys::document(digest))?.ok_or_else(|| {
         Rejection::new(code::UNKNOWN_DOCUMENT, "no document with this digest was issued")
     })
@@ -20,7 +20,7 @@ pub(crate) fn existing(host: &dyn Host, digest: &Hash) -> Result<Document> {
 /// Loads a document, and checks that the author's member issued it.
 pub(crate) fn load_own(host: &dyn Host, digest: &Hash) -> Result<Document> {
     let author = author(&host.context())?.member.clone();
-    let document = existing(host, digest)?;
+    let document = load(host, digest)?;
     if document.issuer != author {
         let message = format!("only the document's issuer, {}, may do this", document.issuer);
         return Err(Rejection::new(code::NOT_THE_ISSUER, message));
@@ -43,7 +43,7 @@ pub(crate) fn check_in_force(document: &Document) -> Result<()> {
 }
 
 /// Stores the document, appends the change to its history and emits the event.
-pub(crate) fn record(
+pub(crate) fn store(
     host: &mut dyn Host,
     action: DocumentAction,
     document: Document,

@@ -15,7 +15,7 @@ use precinto_protocol::{
 use crate::{code, keys, record};
 
 /// Creates the title of a new document, which the first holder must have accepted.
-pub(crate) fn first(host: &mut dyn Host, document: &Hash, holder: FirstHolder) -> Result<Title> {
+pub(crate) fn create(host: &mut dyn Host, document: &Hash, holder: FirstHolder) -> Result<Title> {
     let FirstHolder { key, acceptance } = holder;
     let channel = host.context().channel;
     let hand_over = HandOver { channel, document: *document, from: ISSUER, to: key, number: 0 };
@@ -26,21 +26,21 @@ pub(crate) fn first(host: &mut dyn Host, document: &Hash, holder: FirstHolder) -
 /// `transfer`: the holder hands the title over to another key.
 pub(crate) fn transfer(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     let Transfer { document, to, number, signature, acceptance } = decode_args(args)?;
-    let document = record::existing(host, &document)?;
+    let document = record::load(host, &document)?;
     let hand_over = verify_transfer(host, &document, to, number, &signature)?;
     check_accepted(host, &hand_over, &acceptance)?;
     let title = Some(apply_transfer(host, &hand_over));
-    record::record(host, DocumentAction::Transfer, Document { title, ..document })
+    record::store(host, DocumentAction::Transfer, Document { title, ..document })
 }
 
 /// `surrender`: the holder gives the title up to the issuer.
 pub(crate) fn surrender(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     let Surrender { document, number, signature } = decode_args(args)?;
-    let document = record::existing(host, &document)?;
+    let document = record::load(host, &document)?;
     let hand_over = verify_transfer(host, &document, ISSUER, number, &signature)?;
     let title = Some(apply_transfer(host, &hand_over));
     let status = DocumentStatus::Surrendered;
-    record::record(host, DocumentAction::Surrender, Document { title, status, ..document })
+    record::store(host, DocumentAction::Surrender, Document { title, status, ..document })
 }
 
 /// Checks that the current holder signed this transfer, and that it is the next one in sequence.
@@ -90,10 +90,10 @@ fn check_accepted(host: &dyn Host, hand_over: &HandOver, acceptance: &[u8; 64]) 
 fn apply_transfer(host: &mut dyn Host, hand_over: &HandOver) -> Title {
     let HandOver { document, from, to, number, .. } = hand_over;
     if *from != ISSUER {
-        host.remove(&keys::held(from, document));
+        host.remove(&keys::holder_index_entry(from, document));
     }
     if *to != ISSUER {
-        host.set(&keys::held(to, document), &[]);
+        host.set(&keys::holder_index_entry(to, document), &[]);
     }
     Title { holder: *to, number: *number, since_ms: host.context().time_ms }
 }

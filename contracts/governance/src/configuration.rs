@@ -42,25 +42,30 @@ pub(crate) fn write(
             None => {
                 identities::add(
                     host,
-                    &permanent(node.identity_key, &node.member, Role::Node, now_ms),
+                    &permanent_identity(node.identity_key, &node.member, Role::Node, now_ms),
                 )?;
                 "register"
             }
             Some(_) if !node.is_active() => {
-                nodes::revoke(host, node, now_ms)?;
+                nodes::revoke_identity(host, node, now_ms)?;
                 "retire"
             }
             Some(old) if old.role == node.role => "move",
             Some(_) if node.role == NodeRole::Voter => "promote",
             Some(_) => "demote",
         };
-        nodes::announce(host, node, change);
+        nodes::publish_change(host, node, change);
     }
     Ok(())
 }
 
 /// Returns an identity that is valid from `now_ms` on, without an expiry date.
-pub(crate) fn permanent(public_key: [u8; 32], member: &str, role: Role, now_ms: u64) -> Identity {
+pub(crate) fn permanent_identity(
+    public_key: [u8; 32],
+    member: &str,
+    role: Role,
+    now_ms: u64,
+) -> Identity {
     Identity {
         public_key,
         member: member.into(),

@@ -26,12 +26,12 @@ pub(crate) fn add(host: &mut dyn Host, identity: &Identity) -> Result<()> {
     let id = KeyId::of(&identity.public_key);
     let index = key_or_rejection(RegistryKey::member_identity(&identity.member, &id))?;
     host.write(&Key::from(&index), &identity.roles);
-    change(host, identity, "enrol");
+    store_change(host, identity, "enrol");
     Ok(())
 }
 
 /// Stores an identity, appends it to its history and emits the event.
-pub(crate) fn change(host: &mut dyn Host, identity: &Identity, change: &str) {
+pub(crate) fn store_change(host: &mut dyn Host, identity: &Identity, change: &str) {
     let key_id = KeyId::of(&identity.public_key);
     host.write(&Key::from(&RegistryKey::identity(&key_id)), identity);
     host.append(&Key::from(&RegistryKey::identity_history(&key_id)), identity);
@@ -41,7 +41,7 @@ pub(crate) fn change(host: &mut dyn Host, identity: &Identity, change: &str) {
 
 /// Returns the ids and roles of all keys that `member` ever enrolled, sorted by id, starting after
 /// the id `after`.
-pub(crate) fn index<'h>(
+pub(crate) fn keys_of_member<'h>(
     host: &'h dyn Host,
     member: &str,
     after: Option<&KeyId>,
@@ -56,7 +56,7 @@ pub(crate) fn index<'h>(
 /// Checks that `member` has an admin key that is valid at `now_ms` and never expires. If the last
 /// admin key expired, no admin could enrol another.
 pub(crate) fn require_admin(host: &dyn Host, member: &str, now_ms: u64) -> Result<()> {
-    for entry in index(host, member, None)? {
+    for entry in keys_of_member(host, member, None)? {
         let (id, roles) = entry?;
         if roles.contains(&Role::Admin)
             && read(host, &id)?.is_some_and(|identity| is_permanently_valid(&identity, now_ms))

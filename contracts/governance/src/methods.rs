@@ -79,7 +79,7 @@ pub(crate) fn enrol(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
         status: IdentityStatus::Active,
     };
     check_key_possession(host, &context, &identity, &args.possession)?;
-    add(host, &identity)?;
+    add_identity(host, &identity)?;
     encode_result(&())
 }
 
@@ -124,8 +124,8 @@ pub(crate) fn rotate(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
         return Err(bad_argument("valid_until_ms", "must be after the old key's expiry"));
     }
     check_key_possession(host, &context, &new, &args.possession)?;
-    identities::change(host, &old, "rotate");
-    add(host, &new)?;
+    identities::store_change(host, &old, "rotate");
+    add_identity(host, &new)?;
     encode_result(&())
 }
 
@@ -141,7 +141,7 @@ pub(crate) fn revoke(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     }
     let mut identity = load_active_identity(host, &context, &args.key_id)?;
     identity.status = IdentityStatus::Revoked { at_ms: context.time_ms };
-    identities::change(host, &identity, "revoke");
+    identities::store_change(host, &identity, "revoke");
     if identity.roles.contains(&Role::Admin) {
         identities::require_admin(host, &identity.member, context.time_ms)?;
     }
@@ -177,7 +177,7 @@ pub(crate) fn check_possession(
 
 /// Stores a new identity, if its key was never enrolled and its validity period is within the
 /// limits.
-pub(crate) fn add(host: &mut dyn Host, identity: &Identity) -> Result<()> {
+pub(crate) fn add_identity(host: &mut dyn Host, identity: &Identity) -> Result<()> {
     if identity.valid_until_ms <= identity.valid_from_ms {
         return Err(bad_argument(
             "valid_until_ms",

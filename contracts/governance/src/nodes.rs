@@ -23,7 +23,7 @@ use precinto_protocol::{
 use crate::{
     configuration::{self, rejection},
     identities,
-    methods::{add, check_possession, code},
+    methods::{add_identity, check_possession, code},
     proposals, scan, signers,
 };
 
@@ -69,10 +69,10 @@ pub(crate) fn replace(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
         valid_until_ms: args.valid_until_ms,
         status: IdentityStatus::Active,
     };
-    add(host, &identity)?;
+    add_identity(host, &identity)?;
     old_node.retired_ms = Some(context.time_ms);
     store_and_publish(host, &old_node, "retire");
-    revoke(host, &old_node, context.time_ms)?;
+    revoke_identity(host, &old_node, context.time_ms)?;
     store_and_publish(host, &new_node, "register");
     encode_result(&())
 }
@@ -112,22 +112,22 @@ pub(crate) fn relocate(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
 /// Stores a node and emits the event.
 fn store_and_publish(host: &mut dyn Host, node: &Node, change: &str) {
     host.write(&Key::from(&RegistryKey::node(node.id)), node);
-    announce(host, node, change);
+    publish_change(host, node, change);
 }
 
 /// Emits the event that reports a change to `node`.
-pub(crate) fn announce(host: &mut dyn Host, node: &Node, change: &str) {
+pub(crate) fn publish_change(host: &mut dyn Host, node: &Node, change: &str) {
     let event = NodeEvent { node: node.id, member: node.member.clone(), change: change.into() };
     host.publish(TOPIC, &event);
 }
 
 /// Revokes the identity key of a retired node, unless the key is already revoked.
-pub(crate) fn revoke(host: &mut dyn Host, old_node: &Node, now_ms: u64) -> Result<()> {
+pub(crate) fn revoke_identity(host: &mut dyn Host, old_node: &Node, now_ms: u64) -> Result<()> {
     if let Some(mut identity) = identities::read(host, &KeyId::of(&old_node.identity_key))?
         && identity.status == IdentityStatus::Active
     {
         identity.status = IdentityStatus::Revoked { at_ms: now_ms };
-        identities::change(host, &identity, "revoke");
+        identities::store_change(host, &identity, "revoke");
     }
     Ok(())
 }

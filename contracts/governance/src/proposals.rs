@@ -16,7 +16,7 @@ use precinto_protocol::{
 };
 
 use crate::{
-    configuration::{self, permanent, rejection},
+    configuration::{self, permanent_identity, rejection},
     identities, methods, signers,
 };
 
@@ -173,7 +173,12 @@ fn enact(
         if let Action::AddMember(new_member) = action {
             identities::add(
                 host,
-                &permanent(new_member.admin_key, &new_member.member.id, Role::Admin, now_ms),
+                &permanent_identity(
+                    new_member.admin_key,
+                    &new_member.member.id,
+                    Role::Admin,
+                    now_ms,
+                ),
             )?;
         }
     }
@@ -183,7 +188,7 @@ fn enact(
         cancelled.close(ProposalStatus::Withdrawn, now_ms);
         store(host, &cancelled, "withdraw")?;
     }
-    signers::await_newcomers(host, before, after)?;
+    signers::mark_new_members_awaited(host, before, after)?;
     configuration::write(host, before, after)
 }
 

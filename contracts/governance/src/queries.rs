@@ -49,7 +49,7 @@ pub(crate) fn parameters(host: &dyn Host, args: &[u8]) -> Result<Vec<u8>> {
 pub(crate) fn identities(host: &dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     let IdentitiesQuery { member, after, limit } = decode_args(args)?;
     let limit = page_size(limit)?;
-    let mut index = identities::index(host, &member, after.as_ref())?;
+    let mut index = identities::keys_of_member(host, &member, after.as_ref())?;
     let mut items = index
         .by_ref()
         .take(limit)

@@ -10,7 +10,7 @@ use precinto_protocol::{
 };
 
 use crate::{
-    configuration::{self, permanent, rejection},
+    configuration::{self, permanent_identity, rejection},
     identities, methods,
 };
 
@@ -54,7 +54,10 @@ pub(crate) fn call(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
             if revoke_others {
                 revoke_admins(host, member_id, now_ms)?;
             }
-            methods::add(host, &permanent(request.key, member_id, Role::Admin, now_ms))?;
+            methods::add_identity(
+                host,
+                &permanent_identity(request.key, member_id, Role::Admin, now_ms),
+            )?;
             "enrol-admin"
         }
         _ => {
@@ -69,13 +72,13 @@ pub(crate) fn call(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
 }
 
 fn revoke_admins(host: &mut dyn Host, member: &str, now_ms: u64) -> Result<()> {
-    let keys = identities::index(host, member, None)?.collect::<Result<Vec<_>>>()?;
+    let keys = identities::keys_of_member(host, member, None)?.collect::<Result<Vec<_>>>()?;
     for (id, _) in keys.iter().filter(|(_, roles)| roles.contains(&Role::Admin)) {
         if let Some(mut identity) = identities::read(host, id)?
             && identity.status == IdentityStatus::Active
         {
             identity.status = IdentityStatus::Revoked { at_ms: now_ms };
-            identities::change(host, &identity, "revoke");
+            identities::store_change(host, &identity, "revoke");
         }
     }
     Ok(())

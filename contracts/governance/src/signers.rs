@@ -51,7 +51,7 @@ pub(crate) fn start(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
 
 /// Adds each member that is getting its first node to the list of awaited members. An awaited
 /// member stays outside the signer set until its node runs.
-pub(crate) fn await_newcomers(
+pub(crate) fn mark_new_members_awaited(
     host: &mut dyn Host,
     before: &Configuration,
     after: &Configuration,

@@ -29,17 +29,17 @@ pub(crate) fn versions(owner: &str, name: &str) -> Key {
 }
 
 /// Prefix of a table's versions that take effect on `day`, which are sorted newest first.
-pub(crate) fn versions_of(owner: &str, name: &str, day: Date) -> Key {
+pub(crate) fn versions_on_day(owner: &str, name: &str, day: Date) -> Key {
     versions(owner, name).with((!day.0).to_be_bytes())
 }
 
 /// One version of a table. The bits of the day and of the number are inverted, so that an ascending
 /// scan returns the latest version first.
 pub(crate) fn version(owner: &str, name: &str, day: Date, number: u64) -> Key {
-    versions_of(owner, name, day).with_u64(!number)
+    versions_on_day(owner, name, day).with_u64(!number)
 }
 
 /// Prefix of the index of tables that have a version with this file digest.
-pub(crate) fn tables_with(digest: &Hash) -> Key {
+pub(crate) fn tables_with_digest(digest: &Hash) -> Key {
     Key::new(DIGEST).with(digest.as_bytes())
 }

@@ -36,7 +36,7 @@ mod keys;
 mod methods;
 mod queries;
 
-pub use queries::MAX_LOOKED_AT;
+pub use queries::MAX_SCANNED_VERSIONS;
 
 use alloc::vec::Vec;
 

@@ -24,7 +24,7 @@ pub(crate) fn publish(host: &mut dyn Host, owner: MemberId, args: &[u8]) -> Resu
     }
     // Refuse a duplicate of the newest version for that day, so that a nightly job publishes an
     // unchanged edition only once.
-    let day_prefix = keys::versions_of(&owner, &name, edition.effective);
+    let day_prefix = keys::versions_on_day(&owner, &name, edition.effective);
     if let Some((_, newest)) = host.scan(&day_prefix, None, 1).first() {
         let newest: TableVersion = decode_stored(newest)?;
         if newest.withdrawn.is_none() && newest.edition == edition {
@@ -36,7 +36,7 @@ pub(crate) fn publish(host: &mut dyn Host, owner: MemberId, args: &[u8]) -> Resu
         }
     }
     let number = host.log_len(&keys::history(&owner, &name));
-    let index_key = keys::tables_with(&edition.digest).with(&owner).with(&name);
+    let index_key = keys::tables_with_digest(&edition.digest).with(&owner).with(&name);
     host.write(&index_key, &(edition.effective, number));
     let version =
         TableVersion { owner, name, number, edition, published_ms: now_ms, withdrawn: None };

@@ -21,7 +21,7 @@ use crate::{code, fields, keys};
 /// The scan skips only versions that were withdrawn or not yet published at the requested recorded
 /// time. Even if a table gets a new version every day, the limit allows more than two years of
 /// versions to be skipped.
-pub const MAX_LOOKED_AT: usize = 1_000;
+pub const MAX_SCANNED_VERSIONS: usize = 1_000;
 
 /// Number of versions per scan. Small, because each requested entry costs fuel and the first nearly
 /// always matches.
@@ -35,8 +35,8 @@ pub(crate) fn in_force(host: &dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     let day = day.unwrap_or(Date::of_ms(now_ms));
     let known_ms = known_ms.unwrap_or(now_ms);
     let versions = keys::versions(&owner, &name);
-    let mut after = keys::versions_of(&owner, &name, day);
-    for _ in 0..MAX_LOOKED_AT / SCAN_PAGE_SIZE as usize {
+    let mut after = keys::versions_on_day(&owner, &name, day);
+    for _ in 0..MAX_SCANNED_VERSIONS / SCAN_PAGE_SIZE as usize {
         let page = host.scan(&versions, Some(&after), SCAN_PAGE_SIZE);
         let Some((last, _)) = page.last() else { return encode_result(&None::<TableVersion>) };
         after = last.clone();
@@ -66,7 +66,7 @@ pub(crate) fn versions(host: &dyn Host, args: &[u8]) -> Result<Vec<u8>> {
 /// `digest`: a page of the versions whose file has this digest.
 pub(crate) fn digest(host: &dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     let DigestQuery { digest, after, limit } = decode_args(args)?;
-    let tables = keys::tables_with(&digest);
+    let tables = keys::tables_with_digest(&digest);
     let (entries, next) = scan::page(host, &tables, &after, page_size(limit)?)?;
     let corrupt_index_error =
         || Rejection::new(Rejection::CORRUPT_STATE, "the index refers to an unknown version");

@@ -125,7 +125,7 @@ impl Built {
     pub fn query_fuel(&self, ledger: &mut MockLedger, input: &ContractInput) -> u64 {
         let last_context = ledger.host().call_context().clone();
         let context = CallContext { transaction: None, signers: Vec::new(), ..last_context };
-        self.fuel(ledger.host().next_call(context, true), precinto_vm::Entry::Query, input)
+        self.fuel(ledger.host().next_call(context, true), precinto_vm::EntryPoint::Query, input)
     }
 
     /// Returns the fuel that a call by `signers` would use, without changing the ledger. The ledger
@@ -141,10 +141,15 @@ impl Built {
     ) -> u64 {
         let last_context = ledger.host().call_context().clone();
         let context = CallContext { signers: signers.into(), ..last_context };
-        self.fuel(ledger.host().next_call(context, false), precinto_vm::Entry::Call, input)
+        self.fuel(ledger.host().next_call(context, false), precinto_vm::EntryPoint::Call, input)
     }
 
-    fn fuel(&self, mut host: MockHost, entry: precinto_vm::Entry, input: &ContractInput) -> u64 {
+    fn fuel(
+        &self,
+        mut host: MockHost,
+        entry: precinto_vm::EntryPoint,
+        input: &ContractInput,
+    ) -> u64 {
         let result = self.runner().call(&mut host, entry, input);
         result.output.expect("the call whose fuel is measured must succeed");
         result.fuel_used
@@ -172,7 +177,7 @@ impl WasmRunner {
     fn call(
         &self,
         host: &mut MockHost,
-        entry: precinto_vm::Entry,
+        entry: precinto_vm::EntryPoint,
         input: &ContractInput,
     ) -> CallResult {
         self.engine
@@ -189,8 +194,8 @@ impl ContractRunner for WasmRunner {
         input: &ContractInput,
     ) -> Result<Vec<u8>, Failure> {
         let entry = match entry {
-            Entry::Call => precinto_vm::Entry::Call,
-            Entry::Query => precinto_vm::Entry::Query,
+            Entry::Call => precinto_vm::EntryPoint::Call,
+            Entry::Query => precinto_vm::EntryPoint::Query,
         };
         let result = self.call(host, entry, input);
         result.output.map_err(|failure| Failure {

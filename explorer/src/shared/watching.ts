@@ -31,7 +31,7 @@ export const statusChanges = (limit: number) => ({
   gcTime: 0,
 });
 
-export const REREAD_MS = 2_000;
+export const RETRY_POLL_MS = 2_000;
 /**
  * The polling interval for late records. A record can arrive long after its event if its owner's node was unreachable.
  */
@@ -46,7 +46,7 @@ export const NOTICE_COUNTS = {
   refetchInterval({ state: { data } }: Query<Notices, Error, Notices, (string | number)[]>): number {
     // `total_results` is absent while the node cannot list findings, so retry soon. Retry less often if the node is cut
     // off from the quorum, because the node must first catch up with the ledger.
-    return data && data.total_results === undefined ? REREAD_MS * (data.cut_off ? 15 : 1) : LATE_RECORD_POLL_MS;
+    return data && data.total_results === undefined ? RETRY_POLL_MS * (data.cut_off ? 15 : 1) : LATE_RECORD_POLL_MS;
   },
 };
 

@@ -45,20 +45,20 @@ pub struct CheckResult {
     /// Number of rows, entries or items that were checked.
     pub rows: u64,
     /// Time taken.
-    pub took: Duration,
+    pub duration: Duration,
     /// Total number of findings.
-    pub count: u64,
+    pub finding_count: u64,
     /// The findings that are reported in detail, which may be fewer than `count`.
     pub findings: Vec<Finding>,
     /// The reason why the check was skipped or is incomplete.
-    pub unchecked: Option<String>,
+    pub skip_reason: Option<String>,
 }
 
 impl CheckResult {
     fn new(name: &'static str) -> CheckResult {
         let took = Duration::ZERO;
         let findings = Vec::new();
-        CheckResult { name, rows: 0, took, count: 0, findings, unchecked: None }
+        CheckResult { name, rows: 0, duration: took, finding_count: 0, findings, skip_reason: None }
     }
 }
 
@@ -71,17 +71,17 @@ pub struct Report {
     /// Height of the newest block, if known.
     pub last_height: Option<u64>,
     /// The reason why the node halted, if it did.
-    pub halted: Option<String>,
+    pub halt_reason: Option<String>,
     /// The checks.
     pub checks: Vec<CheckResult>,
     /// The reason why the vault could not be checked, such as a missing key.
-    pub vault_unchecked: Option<String>,
+    pub vault_skip_reason: Option<String>,
 }
 
 impl Report {
     /// Returns the highest severity of the findings. Ignores notices, which the node resolves
     /// automatically.
-    pub fn worst(&self) -> Option<Severity> {
+    pub fn highest_severity(&self) -> Option<Severity> {
         let findings = self.checks.iter().flat_map(|check| &check.findings);
         findings.map(|finding| finding.severity).filter(|it| *it != Severity::Notice).max()
     }
@@ -112,7 +112,7 @@ impl StoppedNode {
         if replay {
             checks.push(self.replay(&examination)?);
         }
-        let first_height = examination.begins_at();
+        let first_height = examination.first_height();
         let last_height = examination.height();
         let halted = std::fs::read(self.config.data.join(boot::HALTED_FILE)).ok();
         let halted = halted.map(|reason| String::from_utf8_lossy(&reason).trim().to_owned());
@@ -120,9 +120,9 @@ impl StoppedNode {
             node: self.config.node,
             first_height,
             last_height,
-            halted,
+            halt_reason: halted,
             checks,
-            vault_unchecked,
+            vault_skip_reason: vault_unchecked,
         })
     }
 
@@ -136,11 +136,11 @@ impl StoppedNode {
         let mut result = CheckResult::new(REPLAY);
         let (Some(stored_ledger), Some(height)) = (examination.ledger(), examination.height())
         else {
-            result.unchecked = Some("cannot read the ledger's head".into());
+            result.skip_reason = Some("cannot read the ledger's head".into());
             return Ok(result);
         };
-        if examination.begins_at() != Some(0) {
-            result.unchecked = Some(
+        if examination.first_height() != Some(0) {
+            result.skip_reason = Some(
                 "the ledger started from a snapshot, and earlier blocks are not fetched yet".into(),
             );
             return Ok(result);
@@ -148,13 +148,13 @@ impl StoppedNode {
         let rebuild = self.rebuild_ledger(examination, height)?;
         let rebuilt_height = rebuild.ledger().head().map_or(0, |head| head.block.height);
         if rebuilt_height == height {
-            (result.rows, result.count, result.findings) =
+            (result.rows, result.finding_count, result.findings) =
                 differences(&stored_ledger, &rebuild.ledger().view())?;
         } else {
-            result.unchecked = Some(format!("block {} is missing", rebuilt_height + 1));
+            result.skip_reason = Some(format!("block {} is missing", rebuilt_height + 1));
         }
         rebuild.discard()?;
-        result.took = started.elapsed();
+        result.duration = started.elapsed();
         Ok(result)
     }
 
@@ -168,12 +168,16 @@ impl StoppedNode {
         last_height: u64,
     ) -> anyhow::Result<Rebuild> {
         let code = Box::new(CodeDirectory(self.config.code.clone()));
-        let (tools, _) = boot::tools(Runtime::new, code, &self.config.data)?;
+        let (tools, _) = boot::create_execution_tools(Runtime::new, code, &self.config.data)?;
         let rebuild = self.directory.begin_rebuild(examination.identity())?;
         let mut replay = Replay::begin(rebuild.ledger().clone(), &self.genesis, &tools)?;
         while replay.height() < last_height {
             let height = replay.height() + 1;
-            let block = examination.next_block(height, replay.entry().index, &replay.content())?;
+            let block = examination.next_block(
+                height,
+                replay.last_raft_entry().index,
+                &replay.last_content_hash(),
+            )?;
             let Some(block) = block else { break };
             // The block's summary supplies the expected state root. Replay also works without that
             // root, so treat an unreadable summary as missing. A stale summary gives the same
@@ -181,7 +185,7 @@ impl StoppedNode {
             let summary = examination.ledger().and_then(|view| view.summary(height).ok().flatten());
             let failure_context = || format!("cannot re-execute block {height}");
             let prepared =
-                verify::prepare_again(&block, &tools.keys).with_context(failure_context)?;
+                verify::prepare_for_replay(&block, &tools.keys).with_context(failure_context)?;
             let expected_root = summary.map(|summary| summary.state_root);
             let executed =
                 replay.execute(&prepared, expected_root).with_context(failure_context)?;
@@ -205,7 +209,7 @@ impl StoppedNode {
     /// # Errors
     /// If the vault has another kind of damage; nothing is changed then.
     pub fn repair_vault(&self) -> anyhow::Result<()> {
-        let repaired = precinto_exchange::Vault::accept_loss(&self.config.vault)?;
+        let repaired = precinto_exchange::Vault::accept_lost_writes(&self.config.vault)?;
         anyhow::ensure!(repaired, "the vault has missing or damaged records or files");
         Ok(())
     }
@@ -223,7 +227,8 @@ impl StoppedNode {
         // Stop at the ledger's height. Replay uses a block's state root to find the Raft membership
         // that applied, and newer blocks have no known root. The node applies those blocks itself,
         // with the membership changes between them.
-        let height = examination.height().or_else(|| examination.ends_at()).unwrap_or(0);
+        let height =
+            examination.height().or_else(|| examination.last_summary_height()).unwrap_or(0);
         let rebuild = self.rebuild_ledger(&examination, height)?;
         let rebuilt_height = rebuild.ledger().head().map_or(0, |head| head.block.height);
         drop(examination);
@@ -241,9 +246,9 @@ fn run_check(examination: &mut Examination, check: Check) -> CheckResult {
     CheckResult {
         name: check.name(),
         rows: outcome.rows,
-        took: started.elapsed(),
-        count: outcome.count,
+        duration: started.elapsed(),
+        finding_count: outcome.finding_count,
         findings: outcome.findings,
-        unchecked: outcome.unchecked,
+        skip_reason: outcome.incomplete_reason,
     }
 }

@@ -42,7 +42,7 @@ impl Assignment {
         (period, today): (Period, Date),
     ) -> Assignment {
         let first_unseen_day =
-            models.iter().map(|(_, description)| description.unseen_from()).max();
+            models.iter().map(|(_, description)| description.first_day_after_training()).max();
         let mut results = history.results.iter().map(PackedResult::unpack);
         let has_cases = allows_holdouts(models.len(), period)
             || results.any(|result| {
@@ -74,7 +74,7 @@ impl Assignment {
         for (scheme, identifier) in
             self.results.iter().flat_map(|it| it.unpack().consignment.firms())
         {
-            if let Some(firm) = self.references.linked(scheme, &identifier) {
+            if let Some(firm) = self.references.aliased_firm_id(scheme, &identifier) {
                 aliases.entry(scheme).or_default().insert(identifier.to_string(), firm);
             }
         }

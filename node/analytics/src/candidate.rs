@@ -58,7 +58,7 @@ impl ModelDescription {
         })
     }
 
-    pub(crate) fn unseen_from(&self) -> Date {
+    pub(crate) fn first_day_after_training(&self) -> Date {
         match self {
             ModelDescription::BuiltIn(card) => day_after_training(card),
             ModelDescription::External(external) => Date(external.unseen_from),
@@ -88,7 +88,7 @@ impl Candidate {
     }
 
     /// Returns the first day after the model's training period.
-    pub(crate) fn unseen_from(&self) -> Date {
+    pub(crate) fn first_day_after_training(&self) -> Date {
         let external = self.external().map(|it| Date(it.unseen_from));
         external.or(self.card().map(day_after_training)).unwrap_or(Date(0))
     }

@@ -21,7 +21,7 @@ pub struct Card {
     /// The [`FEATURE_VERSION`](crate::FEATURE_VERSION) that the model was trained on.
     pub feature_version: u64,
     /// Size of the model.
-    pub parameters: Shape,
+    pub parameters: ModelSize,
     /// The file that contains the trees.
     pub file: File,
     /// The training manifest.
@@ -85,7 +85,7 @@ pub struct ThreatEvaluation {
 
 /// Size and learning rate of a model.
 #[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
-pub struct Shape {
+pub struct ModelSize {
     /// Number of trees.
     pub trees: usize,
     /// Greatest depth of a tree.
@@ -371,14 +371,14 @@ impl fmt::Display for Method {
 
 impl Metrics {
     /// Returns the metrics for inspecting the top `percent` % of the cases.
-    pub fn at(&self, percent: u8) -> Option<&Budget> {
+    pub fn at_percent(&self, percent: u8) -> Option<&Budget> {
         self.budgets.iter().find(|it| it.percent == percent)
     }
 }
 
 impl Evaluation {
     /// Returns the performance of a method, if it was evaluated.
-    pub fn of(&self, method: Method) -> Option<&Performance> {
+    pub fn performance_of(&self, method: Method) -> Option<&Performance> {
         self.methods.iter().find(|it| it.method == method)
     }
 }

@@ -41,7 +41,7 @@ pub(crate) struct Identifier {
 }
 
 impl Identifier {
-    pub(crate) fn all(document: &Value, member: &str) -> Vec<Identifier> {
+    pub(crate) fn read_all(document: &Value, member: &str) -> Vec<Identifier> {
         let read = |entry: &Value| {
             let scheme: ConsignmentScheme = entry["scheme"].as_str()?.parse().ok()?;
             let value = scheme.normalize(entry["value"].as_str()?).ok()?;

@@ -164,7 +164,7 @@ impl Classifier {
 
     /// Returns the number of training and validation images. For a federated run, only training
     /// images are counted.
-    pub fn images(&self) -> u64 {
+    pub fn image_count(&self) -> u64 {
         let counts = self.sources.iter().flat_map(|it| [it.real, it.staged, it.synthetic]);
         counts.fold(0, u64::saturating_add)
     }
@@ -210,7 +210,7 @@ impl AnyCard {
     }
 
     /// Returns the time of training, RFC 3339.
-    pub fn trained(&self) -> &str {
+    pub fn trained_at(&self) -> &str {
         match self {
             AnyCard::Risk(card) => &card.trained,
             AnyCard::Classifier(card) => &card.trained,

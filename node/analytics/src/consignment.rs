@@ -155,14 +155,14 @@ impl Consignment {
     /// Returns the keys of the operators under a feature version.
     pub(crate) fn operators(&self, version: Version, references: &References) -> Operators {
         match version.links_firms() {
-            true => self.operator_keys(|it| references.firm(it.scheme, &it.firm)),
-            false => self.written_operators(),
+            true => self.operator_keys(|it| references.firm_key(it.scheme, &it.firm)),
+            false => self.operators_as_written(),
         }
     }
 
     /// Returns the keys of the operators' identifiers as written, without linking the identifiers
     /// of one firm.
-    pub(crate) fn written_operators(&self) -> Operators {
+    pub(crate) fn operators_as_written(&self) -> Operators {
         self.operator_keys(|operator| {
             operator.original_key.unwrap_or_else(|| key((operator.scheme.name(), &*operator.firm)))
         })
@@ -231,7 +231,7 @@ impl Line {
 
     /// Returns the logarithm of the value per kilogram: `value` divided by this line's mass.
     pub(crate) fn log_per_kg(&self, value: Money) -> Option<f32> {
-        Some(value.log() - self.log_mass?)
+        Some(value.log_amount() - self.log_mass?)
     }
 }
 

@@ -13,12 +13,12 @@ use precinto_protocol::aeo::{DAY_MS, Date};
 use crate::{
     Consignment, ControlResult, Currency, References, Threat,
     consignment::{Key, Line, key},
-    features::{GROUPS, Group, keys},
-    fields::Presence,
-    label::CHECKS,
-    medians::{Medians, change},
+    features::{GROUP_COUNT, Group, group_keys},
+    fields::FieldPresence,
+    label::CHECK_KINDS,
+    medians::{Medians, adjust_count},
     references::Hs,
-    threat::{HEADS, Heads},
+    threat::{HEAD_COUNT, Heads},
     version::Version,
 };
 
@@ -40,11 +40,11 @@ pub(crate) struct Counts {
     pub(crate) version: Version,
     /// The members seen so far. A member stays listed after its last result is removed, so that
     /// indices are stable.
-    pub(crate) members: Vec<Member>,
+    pub(crate) members: Vec<MemberCounts>,
     pub(crate) groups: HashMap<Key, Tally>,
     /// The baselines, by [`baseline_direction`] and kind of group. Each counts all results that
     /// contain the fields needed for that kind of group.
-    pub(crate) totals: BTreeMap<Option<Key>, [Tally; GROUPS]>,
+    pub(crate) totals: BTreeMap<Option<Key>, [Tally; GROUP_COUNT]>,
     pub(crate) medians: Medians,
     /// Maps a declared HS subheading to the codes that controls found instead, and how often.
     pub(crate) found_codes: HashMap<Key, BTreeMap<Hs, i64>>,
@@ -55,9 +55,9 @@ pub(crate) struct Counts {
     results_by_day_ms: BTreeMap<u64, i64>,
 }
 
-pub(crate) struct Member {
+pub(crate) struct MemberCounts {
     pub(crate) id: Arc<str>,
-    pub(crate) presence: Presence,
+    pub(crate) field_presence: FieldPresence,
     /// Lines with a value, by currency.
     pub(crate) currencies: BTreeMap<Currency, i64>,
 }
@@ -69,15 +69,15 @@ pub(crate) struct Tally(pub(crate) Vec<Cell>);
 /// The controls of one group in one stratum. A stratum is a combination of member and kind of
 /// check.
 pub(crate) struct Cell {
-    /// The member's index times [`CHECKS`], plus the kind of check.
+    /// The member's index times [`CHECK_KINDS`], plus the kind of check.
     pub(crate) stratum: usize,
     pub(crate) controls: Sum,
-    pub(crate) findings: Option<Box<Findings>>,
+    pub(crate) findings: Option<Box<FindingCounts>>,
 }
 
 #[derive(Default)]
-pub(crate) struct Findings {
-    pub(crate) by_head: [Sum; HEADS],
+pub(crate) struct FindingCounts {
+    pub(crate) by_head: [Sum; HEAD_COUNT],
     pub(crate) by_type: Vec<IrregularityCount>,
 }
 
@@ -94,7 +94,7 @@ pub(crate) struct IrregularityCount {
 pub(crate) struct Sum {
     pub(crate) results: i64,
     pub(crate) shares: f64,
-    /// Like `results` and `shares`, but each result is multiplied by the [`weight`] of its day.
+    /// Like `results` and `shares`, but each result is multiplied by the [`day_weight`] of its day.
     pub(crate) recent_results: f64,
     pub(crate) recent_shares: f64,
 }
@@ -104,11 +104,11 @@ pub(crate) struct Sum {
 struct Contribution {
     /// Indices of the lines, sorted.
     lines: Vec<usize>,
-    findings: [f64; HEADS],
+    findings: [f64; HEAD_COUNT],
 }
 
 /// Returns the weight of a day. Only ratios of weights are used, so no sum changes as time passes.
-pub(crate) fn weight(day_ms: u64) -> f64 {
+pub(crate) fn day_weight(day_ms: u64) -> f64 {
     let days = (day_ms / DAY_MS) as f64 - f64::from(UNIT_WEIGHT_DAY.0);
     (days / HALF_LIFE_DAYS).clamp(-980.0, 980.0).exp2()
 }
@@ -141,26 +141,36 @@ impl Counts {
         self.results_by_day_ms.keys().next_back().copied()
     }
 
-    pub(crate) fn member(&self, id: &str) -> Option<usize> {
+    pub(crate) fn member_index(&self, id: &str) -> Option<usize> {
         self.members.iter().position(|it| *it.id == *id)
     }
 
     /// Adds a result (`sign` 1) or removes it (`sign` -1). A removal must use the same references
     /// as the addition.
-    pub(crate) fn count(&mut self, result: &ControlResult, references: &References, sign: i64) {
+    pub(crate) fn add_or_remove(
+        &mut self,
+        result: &ControlResult,
+        references: &References,
+        sign: i64,
+    ) {
         let Some(has_finding) = result.label() else { return };
         let consignment = &result.consignment;
-        let member = self.member(&result.member).unwrap_or_else(|| {
+        let member = self.member_index(&result.member).unwrap_or_else(|| {
             let id = result.member.clone();
-            let presence = Presence::default();
-            self.members.push(Member { id, presence, currencies: BTreeMap::new() });
+            let presence = FieldPresence::default();
+            self.members.push(MemberCounts {
+                id,
+                field_presence: presence,
+                currencies: BTreeMap::new(),
+            });
             self.members.len() - 1
         });
-        self.members[member].presence.count(result, has_finding, sign);
-        change(&mut self.results_by_day_ms, consignment.day_ms, sign);
-        let shares =
-            has_finding.then(|| std::array::from_fn::<_, HEADS, _>(|head| result.shares(head)));
-        let revenue_shares = shares.as_ref().map_or(&[][..], |it| &it[Threat::Revenue.head()]);
+        self.members[member].field_presence.add_or_remove(result, has_finding, sign);
+        adjust_count(&mut self.results_by_day_ms, consignment.day_ms, sign);
+        let shares = has_finding
+            .then(|| std::array::from_fn::<_, HEAD_COUNT, _>(|head| result.finding_shares(head)));
+        let revenue_shares =
+            shares.as_ref().map_or(&[][..], |it| &it[Threat::Revenue.head_index()]);
         let mut goods_with_recovery = BTreeSet::from([None]);
         // The key `None` holds the total for a kind of group. The total counts each line once, even
         // if the line's HS code has several successors.
@@ -168,12 +178,12 @@ impl Counts {
         let operators = consignment.operators(self.version, references);
         for (index, line) in consignment.lines.iter().enumerate() {
             if let Some(value) = line.value {
-                change(&mut self.members[member].currencies, value.currency, sign);
+                adjust_count(&mut self.members[member].currencies, value.currency, sign);
             }
-            let codes = line.hs.map(|hs| references.lineage(hs, consignment.edition));
+            let codes = line.hs.map(|hs| references.code_and_successors(hs, consignment.edition));
             let codes = codes.map_or(vec![None], |codes| codes.into_iter().map(Some).collect());
             for (generation, code) in codes.into_iter().enumerate() {
-                let keys = keys((consignment, operators), line, code, consignment.direction);
+                let keys = group_keys((consignment, operators), line, code, consignment.direction);
                 if let Some(hs6) = keys[Group::Hs6 as usize] {
                     self.count_amounts((consignment, line), hs6, references, sign);
                     // A code found under an earlier HS edition must not be suggested for a
@@ -209,8 +219,8 @@ impl Counts {
                 }
             }
         }
-        let stratum = member * CHECKS + result.check as usize;
-        let weight = weight(consignment.day_ms);
+        let stratum = member * CHECK_KINDS + result.check as usize;
+        let weight = day_weight(consignment.day_ms);
         for ((group, key), contribution) in contributions {
             let Some(key) = key else {
                 let totals = self.totals.entry(baseline_direction(consignment, group)).or_default();
@@ -235,18 +245,22 @@ impl Counts {
         sign: i64,
     ) {
         let Some(log_mass) = line.log_mass else { return };
-        self.medians.count(median_key(hs6, None), log_mass, sign);
+        self.medians.add_or_remove(median_key(hs6, None), log_mass, sign);
         let Some(value) = line.value else { return };
-        let converted = references.in_base(value, consignment.day);
+        let converted = references.convert_to_base(value, consignment.day);
         for value in converted.filter(|it| it.currency != value.currency).into_iter().chain([value])
         {
-            self.medians.count(median_key(hs6, Some(value.currency)), value.log() - log_mass, sign);
+            self.medians.add_or_remove(
+                median_key(hs6, Some(value.currency)),
+                value.log_amount() - log_mass,
+                sign,
+            );
         }
     }
 
     fn count_found_code(&mut self, hs6: Key, found_code: Hs, sign: i64) {
         let codes = self.found_codes.entry(hs6).or_default();
-        change(codes, found_code, sign);
+        adjust_count(codes, found_code, sign);
         if codes.is_empty() {
             self.found_codes.remove(&hs6);
         }
@@ -294,7 +308,7 @@ impl Tally {
     }
 }
 
-impl Findings {
+impl FindingCounts {
     fn count(
         &mut self,
         result: &ControlResult,

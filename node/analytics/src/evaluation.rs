@@ -23,18 +23,18 @@ use crate::{
         Segment, ThreatEvaluation, Warning,
     },
     consignment::{Key, Line, key},
-    features::HS_ORIGIN,
-    fields::Presence,
+    features::HS_ORIGIN_COLUMN,
+    fields::FieldPresence,
     label::Selection,
-    metrics::{BUDGETS, Ranking, estimate},
+    metrics::{BUDGET_PERCENTS, Ranking, estimate_metrics},
     profile::{DriftInput, MIN_CASES, Profile},
     references::{Currency, Money},
     score::{Scorer, drift_input, predict},
-    threat::{HEADS, Heads, OVERALL},
+    threat::{HEAD_COUNT, Heads, OVERALL},
     training::FEW_RANDOM_FINDINGS,
 };
 
-/// If the [`Lookup`] baseline exceeds this AUC, the labels may have leaked.
+/// If the [`LookupBaseline`] baseline exceeds this AUC, the labels may have leaked.
 const LEAK_AUC: f64 = 0.9;
 /// The metrics are unreliable if the test cases have fewer findings than this.
 pub(crate) const FEW_TEST_FINDINGS: u64 = 30;
@@ -42,7 +42,7 @@ pub(crate) const FEW_TEST_FINDINGS: u64 = 30;
 const MAX_ORIGINS: usize = 15;
 
 /// Declarations of a synthetic sample, each with the type of its irregularity if it has one.
-pub type Truth = [(Consignment, Option<String>)];
+pub type LabelledDeclarations = [(Consignment, Option<String>)];
 
 /// The evaluation of the overall score, and the evaluation of each threat's head.
 pub type Evaluations = (Evaluation, BTreeMap<Threat, ThreatEvaluation>);
@@ -51,7 +51,7 @@ pub type Evaluations = (Evaluation, BTreeMap<Threat, ThreatEvaluation>);
 pub(crate) struct Case<'a> {
     pub(crate) consignment: Consignment,
     /// For each head, whether the case has a finding.
-    pub(crate) labels: [bool; HEADS],
+    pub(crate) labels: [bool; HEAD_COUNT],
     /// The control result; `None` if the case is a declaration from a synthetic sample.
     pub(crate) result: Option<&'a ControlResult>,
 }
@@ -60,7 +60,7 @@ pub(crate) struct Case<'a> {
 #[derive(Default)]
 pub(crate) struct Prediction {
     /// For each head of the model, the highest score among the lines.
-    pub(crate) scores: [f64; HEADS],
+    pub(crate) scores: [f64; HEAD_COUNT],
     /// The score of the baseline that ranks by the rate of findings for HS subheading and origin.
     hs_origin_rate: f64,
     at_stake: Option<Money>,
@@ -75,7 +75,7 @@ pub(crate) struct Test<'a> {
     pub(crate) from: Date,
     pub(crate) cases: Vec<Case<'a>>,
     /// The lookup baseline, built from the cases before the test period.
-    pub(crate) lookup: Lookup,
+    pub(crate) lookup: LookupBaseline,
 }
 
 impl TrainingSet {
@@ -90,9 +90,9 @@ impl TrainingSet {
         model: &mut Model,
         holdout: Option<Model>,
         parameters: Parameters,
-        truth: Option<&Truth>,
+        truth: Option<&LabelledDeclarations>,
     ) -> Result<Option<Evaluations>, ModelError> {
-        let Some((from_ms, from)) = self.test else { return Ok(None) };
+        let Some((from_ms, from)) = self.test_start else { return Ok(None) };
         let is_own = |input: &&Input| input.record.owner == self.member;
         let own_results = self.cases().filter(|(input, _)| is_own(input)).map(|(_, case)| case);
         let own_results = Vec::from_iter(own_results.filter(|it| it.consignment.day_ms >= from_ms));
@@ -100,17 +100,17 @@ impl TrainingSet {
             Some(truth) => truth.iter().map(Case::from_declaration).collect(),
             None => own_results
                 .iter()
-                .map(|result| Case::controlled(result, &self.presence[&result.member]))
+                .map(|result| Case::from_control_result(result, &self.presence[&result.member]))
                 .collect(),
         };
         cases.retain(|case| case.consignment.day_ms >= from_ms);
         // Use the same order as a review, so that the same cases give the same bootstrap intervals.
         cases.sort_by_key(|case| (case.consignment.day, case.result.map(|it| it.seed)));
         let earlier = self.cases().map(|(_, case)| case).filter(|case| !self.is_holdout(case));
-        let lookup = Lookup::new(earlier, &cases);
+        let lookup = LookupBaseline::new(earlier, &cases);
         let test = Test { member: &self.member, references: &self.references, from, cases, lookup };
         let models: Vec<&Model> = [&*model].into_iter().chain(&holdout).collect();
-        let predictions = test.rank(&models, self.inputs.iter().map(Input::entry));
+        let predictions = test.predict_cases(&models, self.inputs.iter().map(Input::history_entry));
         model.profile = test.profile(&predictions[0]);
         let Some(holdout) = holdout else { return Ok(None) };
 
@@ -119,7 +119,8 @@ impl TrainingSet {
         if own_inputs.len() < self.inputs.len()
             && let Some(model) = self.local_model(own_inputs.clone(), parameters)?
         {
-            local = test.rank(&[&model], own_inputs.iter().map(Input::entry)).pop();
+            local =
+                test.predict_cases(&[&model], own_inputs.iter().map(Input::history_entry)).pop();
         }
         let evaluations = test.evaluate(&holdout, &predictions[1], local.as_deref());
         model.holdout = Some((Box::new(holdout), from));
@@ -179,15 +180,15 @@ impl Test<'_> {
             cases: cases.len() as u64,
             findings: findings(OVERALL),
             methods,
-            gain: local.and_then(|(_, local)| estimate(&rankings[0].1, Some(local))),
+            gain: local.and_then(|(_, local)| estimate_metrics(&rankings[0].1, Some(local))),
             segments: segments(cases, &pooled_scores, lookup),
             random: (!is_synthetic).then(|| random_controls(cases, &pooled_scores)),
             money: model.currency.and_then(|currency| self.recovered_shares(predictions, currency)),
         };
         let evaluate_threat = |threat: Threat| {
-            let head = threat.head();
-            let metrics = estimate(&rank(&head_scores(predictions, head), head), None)?;
-            let overall_score_metrics = estimate(&rank(&pooled_scores, head), None)?;
+            let head = threat.head_index();
+            let metrics = estimate_metrics(&rank(&head_scores(predictions, head), head), None)?;
+            let overall_score_metrics = estimate_metrics(&rank(&pooled_scores, head), None)?;
             let cases = cases.len() as u64;
             let findings = findings(head);
             Some((
@@ -203,7 +204,7 @@ impl Test<'_> {
 
     /// Returns each model's prediction for each case. A prediction uses only the `results` that
     /// were known before the case's day.
-    pub(crate) fn rank<'r>(
+    pub(crate) fn predict_cases<'r>(
         &self,
         models: &[&Model],
         results: impl Iterator<Item = (Fingerprint, &'r PackedResult)>,
@@ -279,27 +280,27 @@ impl Test<'_> {
         let shares = |percent| RecoveredShares {
             percent,
             at_stake: share(percent, &|it| amount(it.at_stake)),
-            score: share(percent, &|it| it.scores[Threat::Revenue.head()]),
+            score: share(percent, &|it| it.scores[Threat::Revenue.head_index()]),
             value: share(percent, &|it| amount(it.value)),
         };
         let findings = amounts.iter().filter(|it| **it > 0.0).count() as u64;
-        Some(Recovered { currency, findings, budgets: BUDGETS.map(shares).into() })
+        Some(Recovered { currency, findings, budgets: BUDGET_PERCENTS.map(shares).into() })
     }
 }
 
 impl Prediction {
     fn new(model: &Model, scorer: &Scorer<'_>, case: &Consignment) -> Prediction {
-        let lines = scorer.measure(case);
+        let lines = scorer.measure_lines(case);
         let mut prediction = Prediction::default();
         for (index, head) in model.heads() {
             let scores = predict(&lines, index, head);
             prediction.scores[index] = scores.iter().copied().fold(0.0, f64::max);
-            if index == Threat::Revenue.head() {
+            if index == Threat::Revenue.head_index() {
                 prediction.at_stake = scorer.at_stake(case, &lines, &scores);
-                prediction.value = scorer.value(case, &vec![1.0; lines.len()]);
+                prediction.value = scorer.weighted_value(case, &vec![1.0; lines.len()]);
             }
         }
-        let rates = lines.iter().map(|it| it.features[OVERALL][HS_ORIGIN]);
+        let rates = lines.iter().map(|it| it.features[OVERALL][HS_ORIGIN_COLUMN]);
         let rates = rates.map(|rate| if rate.is_nan() { 1.0 } else { rate.into() });
         Prediction {
             hs_origin_rate: rates.fold(0.0, f64::max),
@@ -312,7 +313,10 @@ impl Prediction {
 impl<'a> Case<'a> {
     /// Creates a test case from a control result. `presence` must cover all cases of the result's
     /// member.
-    pub(crate) fn controlled(result: &'a ControlResult, presence: &Presence) -> Case<'a> {
+    pub(crate) fn from_control_result(
+        result: &'a ControlResult,
+        presence: &FieldPresence,
+    ) -> Case<'a> {
         let labels = std::array::from_fn(|head| result.has_finding(head));
         Case { consignment: presence.masked_consignment(result, 0.0), labels, result: Some(result) }
     }
@@ -322,7 +326,7 @@ impl<'a> Case<'a> {
     }
 
     fn from_declaration((consignment, irregularity): &(Consignment, Option<String>)) -> Case<'a> {
-        let heads = irregularity.as_deref().map(|it| Heads::of(it, false));
+        let heads = irregularity.as_deref().map(|it| Heads::for_irregularity(it, false));
         let labels = std::array::from_fn(|head| heads.is_some_and(|it| it.has(head)));
         Case { consignment: consignment.clone(), labels, result: None }
     }
@@ -340,33 +344,38 @@ fn random_controls(cases: &[Case<'_>], scores: &[f64]) -> RandomControls {
         mean_score: Figure(
             random.iter().fold(0.0, |sum, (score, _)| sum + *score) / random.len().max(1) as f64,
         ),
-        metrics: ranking.and_then(|it| estimate(&it, None)),
+        metrics: ranking.and_then(|it| estimate_metrics(&it, None)),
     }
 }
 
 fn performance((method, ranking): &(Method, Ranking)) -> Option<Performance> {
-    let metrics = estimate(ranking, None)?;
+    let metrics = estimate_metrics(ranking, None)?;
     let curve = ranking.curve();
     // The card stores the recall at inspection budgets of 2 %, 4 %, and so on up to 100 %.
-    let curve = (1..=50).map(|step| Figure(curve.at(2 * step).1)).collect();
+    let curve = (1..=50).map(|step| Figure(curve.precision_and_recall_at(2 * step).1)).collect();
     Some(Performance { method: *method, metrics, curve })
 }
 
 /// A baseline that looks up earlier outcomes by HS subheading, departure, origin and mass. These
 /// four fields cannot predict real outcomes, so a high AUC reveals duplicates or leaked labels.
-pub(crate) struct Lookup {
+pub(crate) struct LookupBaseline {
     /// The numbers of earlier lines and findings, for each key that occurs in the test cases.
     seen: HashMap<Key, (f64, f64)>,
     overall_rate: f64,
 }
 
-impl Lookup {
-    pub(crate) fn new(earlier: impl Iterator<Item = ControlResult>, cases: &[Case<'_>]) -> Lookup {
-        let keys = cases.iter().flat_map(|it| Lookup::keys(&it.consignment)).flatten();
+impl LookupBaseline {
+    pub(crate) fn new(
+        earlier: impl Iterator<Item = ControlResult>,
+        cases: &[Case<'_>],
+    ) -> LookupBaseline {
+        let keys = cases.iter().flat_map(|it| LookupBaseline::keys(&it.consignment)).flatten();
         let mut seen: HashMap<Key, (f64, f64)> = keys.map(|key| (key, (0.0, 0.0))).collect();
         let mut totals = (0.0, 0.0);
         for result in earlier {
-            for (key, share) in Lookup::keys(&result.consignment).zip(result.shares(OVERALL)) {
+            for (key, share) in
+                LookupBaseline::keys(&result.consignment).zip(result.finding_shares(OVERALL))
+            {
                 let Some(key) = key else { continue };
                 for (lines, findings) in seen.get_mut(&key).into_iter().chain([&mut totals]) {
                     *lines += 1.0;
@@ -376,16 +385,16 @@ impl Lookup {
         }
         seen.retain(|_, (lines, _)| *lines > 0.0);
         let (total_lines, total_findings) = totals;
-        Lookup { seen, overall_rate: total_findings / f64::max(total_lines, 1.0) }
+        LookupBaseline { seen, overall_rate: total_findings / f64::max(total_lines, 1.0) }
     }
 
     fn keys(consignment: &Consignment) -> impl Iterator<Item = Option<Key>> {
-        consignment.lines.iter().map(|line| Lookup::key(consignment, line))
+        consignment.lines.iter().map(|line| LookupBaseline::key(consignment, line))
     }
 
     fn key(consignment: &Consignment, line: &Line) -> Option<Key> {
         Some(key((
-            line.hs?.first(6)?,
+            line.hs?.prefix(6)?,
             line.log_mass?.to_bits(),
             consignment.departure,
             line.origin,
@@ -394,12 +403,12 @@ impl Lookup {
 
     /// Returns the highest rate among the lines that were seen before.
     fn rate(&self, consignment: &Consignment) -> Option<f64> {
-        let seen = Lookup::keys(consignment).filter_map(|key| self.seen.get(&key?));
+        let seen = LookupBaseline::keys(consignment).filter_map(|key| self.seen.get(&key?));
         seen.map(|(lines, findings)| findings / lines).reduce(f64::max)
     }
 }
 
-fn segments(cases: &[Case<'_>], scores: &[f64], lookup: &Lookup) -> Vec<Segment> {
+fn segments(cases: &[Case<'_>], scores: &[f64], lookup: &LookupBaseline) -> Vec<Segment> {
     let mut order: Vec<usize> = (0..cases.len()).collect();
     order.sort_by(|a, b| scores[*b].total_cmp(&scores[*a]));
     // A case counts as selected if its score is in the top 5 %.
@@ -449,7 +458,7 @@ impl Evaluation {
     /// Returns the warnings that follow from the evaluation.
     pub fn warnings(&self) -> Vec<Warning> {
         let mut warnings = Vec::new();
-        let auc = |method| self.of(method).map_or(0.0, |it| it.metrics.auc.value.0);
+        let auc = |method| self.performance_of(method).map_or(0.0, |it| it.metrics.auc.value.0);
         let lookup = auc(Method::Lookup);
         let model = auc(Method::Pooled);
         if lookup > LEAK_AUC && lookup > model {
@@ -472,7 +481,7 @@ impl Evaluation {
             );
             warnings.push(Warning::new("few-test-findings", message));
         }
-        warnings.extend(self.weakness());
+        warnings.extend(self.weakness_warning());
         if let Some(RandomControls { cases, findings, metrics: None, .. }) = self.random {
             let message = format!(
                 "The test period has too few random controls to measure the model at the border: \

@@ -60,7 +60,7 @@ pub struct Metric {
 
 impl OwnerRecordCount {
     /// Counts the records of each owner. `records` must be sorted by owner.
-    pub fn count(records: &[TrainingRecord]) -> Vec<OwnerRecordCount> {
+    pub fn count_by_owner(records: &[TrainingRecord]) -> Vec<OwnerRecordCount> {
         let count_for_owner = |owner_records: &[TrainingRecord]| OwnerRecordCount {
             member: owner_records[0].owner.clone(),
             records: owner_records.len() as u64,

@@ -28,13 +28,13 @@ pub(crate) enum Group {
 }
 
 /// Number of kinds of groups.
-pub(crate) const GROUPS: usize = Group::Direction as usize + 1;
+pub(crate) const GROUP_COUNT: usize = Group::Direction as usize + 1;
 
 /// A line's key for each [`Group`]; `None` if the line lacks a field of the group.
-pub(crate) type Keys = [Option<Key>; GROUPS];
+pub(crate) type Keys = [Option<Key>; GROUP_COUNT];
 
 /// Returns the groups of a line whose HS code is `code`. Each `direction` has groups of its own.
-pub(crate) fn keys(
+pub(crate) fn group_keys(
     (consignment, Operators { importer, exporter, declarant }): (&Consignment, Operators),
     line: &Line,
     code: Option<Code>,
@@ -42,7 +42,7 @@ pub(crate) fn keys(
 ) -> Keys {
     let [hs6, hs4, hs2] = [6, 4, 2].map(|digits| {
         let (hs, edition) = code?;
-        Some(key((hs.first(digits)?, edition.filter(|_| digits == 6))))
+        Some(key((hs.prefix(digits)?, edition.filter(|_| digits == 6))))
     });
     let origin = line.origin.map(key);
     let single_field = |value: Option<Key>| Some((value?, 0));
@@ -132,7 +132,7 @@ pub struct Feature {
 impl Feature {
     /// Returns the features of a version, which are a prefix of [`FEATURES`]; `None` for an unknown
     /// version.
-    pub fn of_version(version: u64) -> Option<&'static [Feature]> {
+    pub fn for_version(version: u64) -> Option<&'static [Feature]> {
         match version {
             1 => Some(&FEATURES[..20]),
             2..=FEATURE_VERSION => Some(&FEATURES),
@@ -208,16 +208,16 @@ pub const FEATURES: [Feature; 26] = [
 ];
 
 /// Index of the feature `rate_hs6_origin`, which is also a baseline of the evaluation.
-pub(crate) const HS_ORIGIN: usize = 10;
+pub(crate) const HS_ORIGIN_COLUMN: usize = 10;
 
 /// Index of the feature `log_value`.
-pub(crate) const VALUE: usize = 16;
+pub(crate) const VALUE_COLUMN: usize = 16;
 
 /// Index of the feature `mass_vs_median`.
-pub(crate) const MASS_VS_MEDIAN: usize = 18;
+pub(crate) const MASS_VS_MEDIAN_COLUMN: usize = 18;
 
 /// Index of the feature `value_per_kg_vs_median`.
-pub(crate) const VALUE_VS_MEDIAN: usize = 19;
+pub(crate) const VALUE_VS_MEDIAN_COLUMN: usize = 19;
 
 /// The feature values of one line; NaN marks a missing value. The type is `f32`, as in XGBoost:
 /// with `f64`, some rows would take a different branch in an imported model.
@@ -225,7 +225,7 @@ pub type Features = [f32; FEATURES.len()];
 
 /// The counts from which a rate was computed. They are reported in the reasons for a score.
 #[derive(Default)]
-pub(crate) struct Evidence {
+pub(crate) struct RateCounts {
     pub(crate) controls: u64,
     pub(crate) findings: u64,
     /// Number of administrations that reported the findings.

@@ -85,7 +85,7 @@ impl Fields {
 /// Counts how often each field is filled in, separately for one member's clean results and
 /// findings.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
-pub(crate) struct Presence {
+pub(crate) struct FieldPresence {
     /// The number of results by outcome: index 0 for clean results, and index 1 for findings.
     results: [i64; 2],
     /// The sum of [`Consignment::completeness`](crate::Consignment::completeness), by field and
@@ -93,9 +93,9 @@ pub(crate) struct Presence {
     completeness_sums: [[i64; 2]; Field::ALL.len()],
 }
 
-impl Presence {
+impl FieldPresence {
     /// Adds a result (`sign` 1) or removes it (`sign` -1).
-    pub(crate) fn count(&mut self, result: &ControlResult, has_finding: bool, sign: i64) {
+    pub(crate) fn add_or_remove(&mut self, result: &ControlResult, has_finding: bool, sign: i64) {
         let consignment = &result.consignment;
         let outcome = usize::from(has_finding);
         self.results[outcome] += sign;
@@ -154,7 +154,7 @@ impl Presence {
             masked
                 .lines
                 .iter_mut()
-                .for_each(|line| line.hs = line.hs.map(|hs| hs.first(4).unwrap_or(hs)));
+                .for_each(|line| line.hs = line.hs.map(|hs| hs.prefix(4).unwrap_or(hs)));
         }
         masked
     }

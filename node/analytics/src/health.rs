@@ -42,20 +42,20 @@ impl TrainingRecords {
         let mut by_owner: BTreeMap<String, Vec<Fingerprint>> = BTreeMap::new();
         for record in decoder.array_iter::<TrainingRecord>()? {
             let record = record?;
-            let fingerprint = Fingerprint::of(&record);
+            let fingerprint = Fingerprint::from_record(&record);
             by_owner.entry(record.owner).or_default().push(fingerprint);
         }
         Ok(TrainingRecords(by_owner))
     }
 
     /// Returns the number of records.
-    pub fn records(&self) -> usize {
+    pub fn record_count(&self) -> usize {
         self.0.values().map(Vec::len).sum()
     }
 
     /// Returns the day after the newest control in the training data. Records that are missing from
     /// `history` are ignored.
-    pub fn unseen_from(&self, history: &History) -> Date {
+    pub fn first_day_after_training(&self, history: &History) -> Date {
         let results = self.0.values().flatten().filter_map(|it| history.results.get(*it));
         Date(results.map(|it| it.unpack().consignment.day.0 + 1).max().unwrap_or(0))
     }
@@ -70,7 +70,7 @@ impl TrainingRecords {
 
     /// Describes the model's health. `uncovered` is the result of [`Self::count_missing`].
     pub fn health(&self, history: &History, uncovered: &[u64]) -> Health {
-        let records = self.records() as u64;
+        let records = self.record_count() as u64;
         let missing_count = uncovered.iter().sum::<u64>();
         let affected_owners =
             || self.0.iter().zip(uncovered).filter(|(_, missing_count)| **missing_count > 0);

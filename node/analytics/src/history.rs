@@ -22,7 +22,7 @@ impl Fingerprint {
     }
 
     /// Returns the fingerprint of a record in a manifest.
-    pub fn of(record: &TrainingRecord) -> Fingerprint {
+    pub fn from_record(record: &TrainingRecord) -> Fingerprint {
         Fingerprint::new(&record.owner, record.id)
     }
 }
@@ -54,27 +54,27 @@ impl History {
     pub fn insert(&mut self, record: Fingerprint, result: PackedResult) {
         self.remove(record);
         let result = self.results.insert(record, result);
-        self.count(record, &result, 1);
+        self.add_or_remove(record, &result, 1);
     }
 
     /// Removes a record's result, if the history has one.
     pub fn remove(&mut self, record: Fingerprint) {
         let Some(result) = self.results.get(record) else { return };
-        self.count(record, &result.unpack(), -1);
+        self.add_or_remove(record, &result.unpack(), -1);
         self.results.remove(record);
     }
 
     /// Adds a result to all counts (`sign` 1), or removes it from them (`sign` -1).
-    fn count(&mut self, record: Fingerprint, result: &ControlResult, sign: i64) {
+    fn add_or_remove(&mut self, record: Fingerprint, result: &ControlResult, sign: i64) {
         if result.label().is_some() {
             self.labelled_count = self.labelled_count.saturating_add_signed(sign);
         }
         for (case, sign) in self.results.changes(record, result, sign) {
-            self.counts.count(&case, &self.references, sign);
-            self.hit_rates.count(&case, sign);
+            self.counts.add_or_remove(&case, &self.references, sign);
+            self.hit_rates.add_or_remove(&case, sign);
         }
         if let Some(counts) = self.version2.get_mut() {
-            counts.count(result, &self.references, sign);
+            counts.add_or_remove(result, &self.references, sign);
         }
         if let Some(counts) = self.version1.get_mut() {
             counts.count(result, sign);
@@ -96,7 +96,7 @@ impl History {
         self.counts
             .members
             .iter()
-            .map(|member| (&*member.id, member.presence.results()))
+            .map(|member| (&*member.id, member.field_presence.results()))
             .filter(|(_, cases)| *cases > 0)
     }
 
@@ -118,7 +118,7 @@ impl History {
         self.version2 = OnceLock::new();
         self.references = references;
         for (_, case) in self.results.cases() {
-            self.counts.count(&case.unpack(), &self.references, 1);
+            self.counts.add_or_remove(&case.unpack(), &self.references, 1);
         }
     }
 
@@ -126,7 +126,9 @@ impl History {
     pub(crate) fn counts(&self, version: Version) -> &Counts {
         let count_results = || {
             let mut counts = Counts::new(version);
-            self.results.iter().for_each(|it| counts.count(&it.unpack(), &self.references, 1));
+            self.results
+                .iter()
+                .for_each(|it| counts.add_or_remove(&it.unpack(), &self.references, 1));
             counts
         };
         if version.0 == 2 { self.version2.get_or_init(count_results) } else { &self.counts }

@@ -19,14 +19,14 @@ impl TrainingSet {
             return refuse("has other features than the model".into());
         }
         let cases: Vec<_> = self.sample.iter().map(|it| &it.case.consignment).collect();
-        let results = self.inputs.iter().map(Input::entry);
+        let results = self.inputs.iter().map(Input::history_entry);
         let pairs = History::new(self.references.clone()).replay(
             results,
             &cases,
             |history, case_indices| {
                 let scorer = history.scorer(model, &self.member);
                 let log_odds_of_both = |index: &usize| {
-                    let features = scorer.measure(cases[*index])[0].features[OVERALL];
+                    let features = scorer.measure_lines(cases[*index])[0].features[OVERALL];
                     [model, holdout].map(|it| it.overall.log_odds(&features))
                 };
                 case_indices.iter().map(log_odds_of_both).collect()
@@ -47,7 +47,7 @@ impl TrainingSet {
         // the test period both ways, and use the larger share.
         let rows = self.rows();
         let share_before_test = |weight: fn(&Row<'_>) -> f64| {
-            let weight_before_test: f64 = rows.iter().filter(|it| !it.holdout).map(weight).sum();
+            let weight_before_test: f64 = rows.iter().filter(|it| !it.is_holdout).map(weight).sum();
             weight_before_test / rows.iter().map(weight).sum::<f64>()
         };
         let expected_share = share_before_test(|_| 1.0).max(share_before_test(|it| it.weight));

@@ -54,7 +54,7 @@ pub struct ControlResult {
     /// Whether `known_ms` is the time of the control, because the result is part of an imported
     /// history.
     #[n(5)]
-    pub(crate) is_entry_assumed: bool,
+    pub(crate) is_backdated: bool,
     #[n(6)]
     pub(crate) check: Check,
     #[n(7)]
@@ -93,7 +93,7 @@ pub(crate) enum Check {
 }
 
 /// Number of kinds of checks.
-pub(crate) const CHECKS: usize = 5;
+pub(crate) const CHECK_KINDS: usize = 5;
 
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
 #[cbor(index_only)]
@@ -166,7 +166,7 @@ impl ControlResult {
             Irregularity {
                 line: number.and_then(|_| lines.position(|line| line.number == number)),
                 kind: kind.into(),
-                heads: Heads::of(kind, entry["severity"] == "serious"),
+                heads: Heads::for_irregularity(kind, entry["severity"] == "serious"),
             }
         };
         let name = document["selection"]["model"].as_str();
@@ -176,10 +176,10 @@ impl ControlResult {
         seed.copy_from_slice(&sha256(&parts.map(|it| it.unwrap_or_default().as_bytes())).0[..8]);
         ControlResult {
             member: member.into(),
-            identifiers: Identifier::all(document, member),
+            identifiers: Identifier::read_all(document, member),
             controlled_ms: controlled_ms.unwrap_or(entered_ms),
             known_ms: entered_ms,
-            is_entry_assumed: false,
+            is_backdated: false,
             check: most_thorough_check(document),
             outcome: outcome(document),
             irregularities: entries(&document["irregularities"]).map(irregularity).collect(),
@@ -204,7 +204,7 @@ impl ControlResult {
     }
 
     /// Returns the score that a risk system's model gave the consignment.
-    pub(crate) fn score(&self, model: &str) -> Option<f64> {
+    pub(crate) fn external_score(&self, model: &str) -> Option<f64> {
         self.scores.iter().find(|(name, _)| name == model).map(|(_, score)| *score)
     }
 
@@ -228,7 +228,7 @@ impl ControlResult {
 
     /// Divides the finding for `head` among the lines, and returns each line's share. The shares
     /// add up to 1, or to 0 if there is no finding.
-    pub(crate) fn shares(&self, head: usize) -> Vec<f64> {
+    pub(crate) fn finding_shares(&self, head: usize) -> Vec<f64> {
         let mut shares = vec![0.0; self.consignment.lines.len()];
         if !self.has_finding(head) {
             return shares;
@@ -272,7 +272,7 @@ pub fn backdate_imported<'a>(results: impl Iterator<Item = &'a mut PackedResult>
             && batch.len() as f64 >= MIN_IMPORT_SHARE * count_by_member[member] as f64
     });
     for (known_ms, packed) in late_batches.into_values().flatten() {
-        *packed = ControlResult { known_ms, is_entry_assumed: true, ..packed.unpack() }.pack();
+        *packed = ControlResult { known_ms, is_backdated: true, ..packed.unpack() }.pack();
     }
 }
 
@@ -317,17 +317,24 @@ mod tests {
     #[test]
     fn a_finding_is_shared_among_the_lines_that_it_names() {
         for result in FINDING_CODES {
-            assert_eq!(read(result, &["40"], json!([{"line": 7}])).shares(OVERALL), [0.0, 1.0]);
+            assert_eq!(
+                read(result, &["40"], json!([{"line": 7}])).finding_shares(OVERALL),
+                [0.0, 1.0]
+            );
         }
         let two_irregularities =
             read("A5", &["10"], json!([{"line": 7, "type": "wrong-hs"}, {"type": "drugs"}]));
-        let heads = [Threat::Revenue, Threat::Narcotics, Threat::Weapons].map(Threat::head);
+        let heads = [Threat::Revenue, Threat::Narcotics, Threat::Weapons].map(Threat::head_index);
         assert_eq!(
-            heads.map(|it| two_irregularities.shares(it)),
+            heads.map(|it| two_irregularities.finding_shares(it)),
             [[0.0, 1.0], [0.5, 0.5], [0.0, 0.0]]
         );
-        assert_eq!(read("A5", &["40"], Value::Null).shares(OVERALL), [0.5, 0.5], "withheld");
-        assert_eq!(read("A1", &["40"], Value::Null).shares(OVERALL), [0.0, 0.0]);
+        assert_eq!(
+            read("A5", &["40"], Value::Null).finding_shares(OVERALL),
+            [0.5, 0.5],
+            "withheld"
+        );
+        assert_eq!(read("A1", &["40"], Value::Null).finding_shares(OVERALL), [0.0, 0.0]);
     }
 
     #[test]
@@ -350,7 +357,7 @@ mod tests {
     #[test]
     fn a_seizure_without_lines_is_one_row() {
         let result = ControlResult::read(&json!({"result": "B1"}), "uy-dna", 0);
-        assert_eq!(result.shares(OVERALL), [1.0]);
+        assert_eq!(result.finding_shares(OVERALL), [1.0]);
     }
 
     #[test]

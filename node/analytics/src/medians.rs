@@ -13,22 +13,22 @@ pub(crate) struct Medians(HashMap<Key, (i64, BTreeMap<i16, i64>)>);
 
 impl Medians {
     /// Adds an amount (`sign` 1) or removes it (`sign` -1).
-    pub(crate) fn count(&mut self, group: Key, log_amount: f32, sign: i64) {
+    pub(crate) fn add_or_remove(&mut self, group: Key, log_amount: f32, sign: i64) {
         let (amount_count, histogram) = self.0.entry(group).or_default();
         *amount_count += sign;
-        change(histogram, (log_amount * STEPS_PER_LOG_UNIT).round() as i16, sign);
+        adjust_count(histogram, (log_amount * STEPS_PER_LOG_UNIT).round() as i16, sign);
         if *amount_count == 0 {
             self.0.remove(&group);
         }
     }
 
     /// Returns the number of amounts in a group.
-    pub(crate) fn amounts(&self, group: Key) -> i64 {
+    pub(crate) fn amount_count(&self, group: Key) -> i64 {
         self.0.get(&group).map_or(0, |(amount_count, _)| *amount_count)
     }
 
     /// Returns the median of a group's logarithmic amounts; `None` if the group is empty.
-    pub(crate) fn of(&self, group: Key) -> Option<f32> {
+    pub(crate) fn median(&self, group: Key) -> Option<f32> {
         let (amount_count, histogram) = self.0.get(&group)?;
         let mut cumulative_count = 0;
         let middle = histogram.iter().find(|(_, count)| {
@@ -40,7 +40,7 @@ impl Medians {
 }
 
 /// Adds `delta` to a count, and removes the entry if the count reaches zero.
-pub(crate) fn change<K: Ord + Clone>(counts: &mut BTreeMap<K, i64>, key: K, delta: i64) {
+pub(crate) fn adjust_count<K: Ord + Clone>(counts: &mut BTreeMap<K, i64>, key: K, delta: i64) {
     let count = counts.entry(key.clone()).or_default();
     *count += delta;
     if *count == 0 {

@@ -5,14 +5,14 @@ use std::array;
 use crate::card::{Budget, Estimate, Figure, Metrics};
 
 /// Inspection budgets, in percent of the cases.
-pub(crate) const BUDGETS: [u8; 4] = [1, 2, 5, 10];
+pub(crate) const BUDGET_PERCENTS: [u8; 4] = [1, 2, 5, 10];
 
 /// Number of bootstrap resamples. When sorted, the 5th and the 196th values are the ends of the
 /// 95 % interval.
 const RESAMPLES: usize = 200;
 
 /// The AUC, then precision and recall at each budget.
-type MetricValues = [f64; 1 + 2 * BUDGETS.len()];
+type MetricValues = [f64; 1 + 2 * BUDGET_PERCENTS.len()];
 
 /// Cases in descending order of score. For tied scores, a metric is its expected value over random
 /// orders.
@@ -79,7 +79,7 @@ impl Curve {
     }
 
     /// Returns precision and recall when the top `percent` of the cases are selected.
-    pub(crate) fn at(&self, percent: u8) -> (f64, f64) {
+    pub(crate) fn precision_and_recall_at(&self, percent: u8) -> (f64, f64) {
         let (case_count, finding_count) = self.total();
         let selected = case_count * f64::from(percent) / 100.0;
         let next =
@@ -94,7 +94,8 @@ impl Curve {
 
     fn values(&self) -> Option<MetricValues> {
         let auc = self.auc()?;
-        let budgets = BUDGETS.map(|percent| <[f64; 2]>::from(self.at(percent)));
+        let budgets =
+            BUDGET_PERCENTS.map(|percent| <[f64; 2]>::from(self.precision_and_recall_at(percent)));
         Some(array::from_fn(
             |index| if index == 0 { auc } else { budgets.as_flattened()[index - 1] },
         ))
@@ -103,7 +104,7 @@ impl Curve {
 
 /// Returns the metrics of a ranking. If `baseline` is another ranking of the same cases, returns
 /// the paired differences between their metrics instead. `None` unless both classes occur.
-pub(crate) fn estimate(ranking: &Ranking, baseline: Option<&Ranking>) -> Option<Metrics> {
+pub(crate) fn estimate_metrics(ranking: &Ranking, baseline: Option<&Ranking>) -> Option<Metrics> {
     let values = |weights: &[u32]| -> Option<MetricValues> {
         let metrics_of =
             |ranking: &Ranking| ranking.weighted_curve(|index| weights[index]).values();
@@ -138,7 +139,7 @@ pub(crate) fn estimate(ranking: &Ranking, baseline: Option<&Ranking>) -> Option<
     };
     Some(Metrics {
         auc: estimate(0),
-        budgets: BUDGETS.into_iter().enumerate().map(budget).collect(),
+        budgets: BUDGET_PERCENTS.into_iter().enumerate().map(budget).collect(),
     })
 }
 
@@ -163,7 +164,7 @@ mod tests {
         let curve = Ranking::new(cases.into_iter()).curve();
         assert_eq!(curve.auc(), Some(4.5 / 6.0));
         assert_eq!(
-            [20, 40, 60, 100].map(|it| curve.at(it)),
+            [20, 40, 60, 100].map(|it| curve.precision_and_recall_at(it)),
             [(1.0, 0.5), (0.5, 0.5), (0.5, 0.75), (0.4, 1.0)]
         );
     }
@@ -171,8 +172,8 @@ mod tests {
     #[test]
     fn equal_scores_are_random_choice_and_one_class_has_no_metrics() {
         let random = Ranking::new((0..200).map(|at| (0.0, at < 20))).curve();
-        assert_eq!((random.auc(), random.at(5)), (Some(0.5), (0.1, 0.05)));
-        assert_eq!(estimate(&Ranking::new([(0.3, true); 4].into_iter()), None), None);
+        assert_eq!((random.auc(), random.precision_and_recall_at(5)), (Some(0.5), (0.1, 0.05)));
+        assert_eq!(estimate_metrics(&Ranking::new([(0.3, true); 4].into_iter()), None), None);
     }
 
     #[test]
@@ -181,12 +182,12 @@ mod tests {
             Ranking::new((0..count).map(|at| (f64::from(at % 100), at % 7 == 0 || at % 100 > 94)))
         };
         let width = |count| {
-            let auc = estimate(&ranking(count), None).unwrap().auc;
+            let auc = estimate_metrics(&ranking(count), None).unwrap().auc;
             assert!(auc.low < auc.value && auc.value < auc.high);
             auc.high.0 - auc.low.0
         };
         assert!((3.0..5.5).contains(&(width(500) / width(8_000))));
-        let difference = estimate(&ranking(500), Some(&ranking(500))).unwrap().auc;
+        let difference = estimate_metrics(&ranking(500), Some(&ranking(500))).unwrap().auc;
         assert_eq!([difference.low, difference.high], [Figure(0.0); 2]);
     }
 }

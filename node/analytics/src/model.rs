@@ -56,7 +56,7 @@ pub struct Model {
     /// The heads for individual threats, sorted by threat.
     pub(crate) threats: Vec<(Threat, Head)>,
     /// The optional fields on which some head relies.
-    pub(crate) fields: Fields,
+    pub(crate) relevant_fields: Fields,
     /// The distributions of inputs and scores in the test period.
     pub(crate) profile: Option<Profile>,
     /// The holdout model, whose evaluation is on the card, and the first day of its test period. It
@@ -99,7 +99,7 @@ impl Model {
             currency,
             overall,
             threats,
-            fields,
+            relevant_fields: fields,
             profile,
             holdout,
         };
@@ -108,14 +108,14 @@ impl Model {
             .filter(|(_, share)| *share >= MIN_RELEVANT_GAIN)
             .map(|(feature, _)| feature)
             .collect();
-        model.fields = Fields::matching(|field| {
+        model.relevant_fields = Fields::matching(|field| {
             relevant_features.iter().any(|it| it.fields().contains(&field))
         });
         model
     }
 
     /// Returns a model without trees.
-    pub(crate) fn blank() -> Model {
+    pub(crate) fn without_trees() -> Model {
         Model::new(crate::FEATURE_VERSION, None, Head(GradientBooster::default()), Vec::new())
     }
 
@@ -138,7 +138,7 @@ impl Model {
     /// different columns from the model.
     #[must_use]
     pub fn with_default_version(self, version: u64) -> Model {
-        let columns = |version| Feature::of_version(version).map(<[Feature]>::len);
+        let columns = |version| Feature::for_version(version).map(<[Feature]>::len);
         match self.is_version_assumed && columns(version) == columns(self.version) {
             true => Model { version, is_version_assumed: false, ..self },
             false => self,
@@ -163,7 +163,7 @@ impl Model {
 
     /// Returns all heads, each with its index.
     pub(crate) fn heads(&self) -> impl Iterator<Item = (usize, &Head)> {
-        let threats = self.threats.iter().map(|(threat, head)| (threat.head(), head));
+        let threats = self.threats.iter().map(|(threat, head)| (threat.head_index(), head));
         [(OVERALL, &self.overall)].into_iter().chain(threats)
     }
 }
@@ -249,7 +249,7 @@ impl Head {
     }
 
     /// Returns the number of trees.
-    pub fn trees(&self) -> usize {
+    pub fn tree_count(&self) -> usize {
         self.0.trees.len()
     }
 
@@ -259,7 +259,7 @@ impl Head {
     }
 
     /// Returns the number of nodes in all trees; the cost of an explanation grows with it.
-    pub fn nodes(&self) -> usize {
+    pub fn node_count(&self) -> usize {
         self.0.trees.iter().map(|tree| tree.nodes.len()).sum()
     }
 }

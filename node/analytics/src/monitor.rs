@@ -31,7 +31,7 @@ type Key = (Arc<str>, u32, u32, Option<String>);
 
 impl HitRates {
     /// Adds a case (`sign` 1) or removes it (`sign` -1).
-    pub(crate) fn count(&mut self, case: &ControlResult, sign: i64) {
+    pub(crate) fn add_or_remove(&mut self, case: &ControlResult, sign: i64) {
         let model = match &case.selection {
             Selection::Model(name) => Some(name.clone()),
             Selection::Random => None,

@@ -11,7 +11,7 @@ use serde::{Deserialize, Serialize};
 use crate::{
     Model, Score,
     card::Warning,
-    features::{Group, MASS_VS_MEDIAN, VALUE, VALUE_VS_MEDIAN},
+    features::{Group, MASS_VS_MEDIAN_COLUMN, VALUE_COLUMN, VALUE_VS_MEDIAN_COLUMN},
     fields::Field,
 };
 
@@ -28,14 +28,15 @@ pub(crate) const COMPARED_FIELDS: [(Field, Group); 7] = [
 ];
 
 /// Indices of the numeric features that are compared with the test period.
-pub(crate) const AMOUNTS: [usize; 3] = [VALUE, MASS_VS_MEDIAN, VALUE_VS_MEDIAN];
+pub(crate) const AMOUNT_COLUMNS: [usize; 3] =
+    [VALUE_COLUMN, MASS_VS_MEDIAN_COLUMN, VALUE_VS_MEDIAN_COLUMN];
 
 /// The declarations whose score or amount is above, or below, a quantile of the test period.
 struct Band {
     name: &'static str,
     /// The phrase that describes the band in a warning.
     phrase: &'static str,
-    /// Index in [`AMOUNTS`]; `None` for the score.
+    /// Index in [`AMOUNT_COLUMNS`]; `None` for the score.
     amount_index: Option<usize>,
     quantile: f64,
     is_above: bool,
@@ -89,7 +90,7 @@ impl Band {
     /// Whether the band's share is about the same in selected controls as in all declarations. This
     /// is false for scores and values, which tend to be higher in selected controls.
     fn is_unaffected_by_selection(&self) -> bool {
-        self.amount_index.is_some_and(|index| AMOUNTS[index] != VALUE)
+        self.amount_index.is_some_and(|index| AMOUNT_COLUMNS[index] != VALUE_COLUMN)
     }
 }
 
@@ -104,7 +105,7 @@ const MIN_EXPECTED_KNOWN: f64 = 8.0;
 /// A low count of declarations in a band is reported only if at least this many were expected.
 const MIN_EXPECTED_IN_BAND: f64 = 20.0;
 
-/// [`DriftMonitor::fade`] halves all counts once there are more declarations than this.
+/// [`DriftMonitor::decay_counts`] halves all counts once there are more declarations than this.
 const MAX_DECLARATIONS: u64 = 300;
 
 /// The inputs of one declaration that are compared with the test period.
@@ -112,9 +113,9 @@ const MAX_DECLARATIONS: u64 = 300;
 pub struct DriftInput {
     /// For each compared field, whether an earlier control had the value; `None` if the declaration
     /// has none.
-    pub(crate) values: [Option<bool>; COMPARED_FIELDS.len()],
-    /// Each of [`AMOUNTS`], taken from the first line that has the amount.
-    pub(crate) amounts: [Option<f32>; AMOUNTS.len()],
+    pub(crate) is_value_known: [Option<bool>; COMPARED_FIELDS.len()],
+    /// Each of [`AMOUNT_COLUMNS`], taken from the first line that has the amount.
+    pub(crate) amounts: [Option<f32>; AMOUNT_COLUMNS.len()],
 }
 
 /// The distributions of a model's inputs and scores in its test period.
@@ -148,7 +149,7 @@ impl Profile {
         });
         let known = COMPARED_FIELDS.iter().enumerate().filter_map(|(index, (field, _))| {
             let known_flags: Vec<bool> =
-                cases.iter().filter_map(|(input, _)| input.values[index]).collect();
+                cases.iter().filter_map(|(input, _)| input.is_value_known[index]).collect();
             let share =
                 known_flags.iter().filter(|it| **it).count() as f64 / known_flags.len() as f64;
             (known_flags.len() >= MIN_CASES).then(|| (field.name().into(), share))
@@ -185,7 +186,7 @@ pub struct Comparison {
     /// The numerator: declarations that have a known value, or are in the band.
     pub count: u64,
     /// The denominator: declarations that have the field or the amount.
-    pub of: u64,
+    pub total: u64,
     /// The share in the test period.
     pub expected: f64,
     /// Whether the two shares are far apart.
@@ -196,7 +197,7 @@ impl DriftMonitor {
     /// Counts a score of the model.
     pub fn add(&mut self, model: &Model, score: &Score) {
         self.declarations += 1;
-        for (index, known) in score.known.values.into_iter().enumerate() {
+        for (index, known) in score.known.is_value_known.into_iter().enumerate() {
             self.with_value[index] += u64::from(known.is_some());
             self.known[index] += u64::from(known == Some(true));
         }
@@ -212,7 +213,7 @@ impl DriftMonitor {
     }
 
     /// Halves the counts when they grow large, so that older declarations weigh less.
-    pub fn fade(&mut self) {
+    pub fn decay_counts(&mut self) {
         if self.declarations > MAX_DECLARATIONS {
             let counts = self
                 .with_value
@@ -226,20 +227,20 @@ impl DriftMonitor {
 
     /// Compares the share of known values with the test period, for each field that the model
     /// relies on.
-    pub fn values(&self, model: &Model) -> Vec<Comparison> {
+    pub fn compare_known_values(&self, model: &Model) -> Vec<Comparison> {
         let compare = |(index, (field, _)): (usize, &(Field, Group))| {
-            let profile = model.profile.as_ref().filter(|_| model.fields.has(*field))?;
+            let profile = model.profile.as_ref().filter(|_| model.relevant_fields.has(*field))?;
             let count = self.known[index];
             let total = self.with_value[index];
             let expected = *profile.known.get(field.name())?;
             let is_unusual = is_far_below(count, expected * total as f64, MIN_EXPECTED_KNOWN);
-            Some(Comparison { name: field.name(), count, of: total, expected, is_unusual })
+            Some(Comparison { name: field.name(), count, total, expected, is_unusual })
         };
         COMPARED_FIELDS.iter().enumerate().filter_map(compare).collect()
     }
 
     /// Compares the distributions of the scores and of the amounts.
-    pub fn scores(&self, model: &Model) -> Vec<Comparison> {
+    pub fn compare_distributions(&self, model: &Model) -> Vec<Comparison> {
         let compare = |(index, band): (usize, &Band)| {
             let profile = model.profile.as_ref()?;
             let count = self.in_band[index];
@@ -253,7 +254,7 @@ impl DriftMonitor {
             Some(Comparison {
                 name: band.name,
                 count,
-                of: total,
+                total,
                 expected,
                 is_unusual: is_low || is_high,
             })
@@ -269,15 +270,16 @@ impl DriftMonitor {
                 let expected = 100.0 * comparison.expected;
                 format!(
                     "{} of {} declarations {phrase} (expected about {expected:.0} %)",
-                    comparison.count, comparison.of
+                    comparison.count, comparison.total
                 )
             };
             let descriptions: Vec<_> =
                 comparisons.into_iter().filter(|it| it.is_unusual).map(describe).collect();
             (!descriptions.is_empty()).then(|| descriptions.join("; "))
         };
-        let values_warning =
-            describe_unusual(self.values(model), |field| format!("have a known {field}"));
+        let values_warning = describe_unusual(self.compare_known_values(model), |field| {
+            format!("have a known {field}")
+        });
         let values_warning = values_warning.map(|details| {
             let message = format!(
                 "In one batch, only {details}. A value that occurs in no control result counts as average, so these \
@@ -285,7 +287,7 @@ impl DriftMonitor {
             );
             Warning::new("unknown-values", message)
         });
-        let scores_warning = describe_unusual(self.scores(model), |name| {
+        let scores_warning = describe_unusual(self.compare_distributions(model), |name| {
             BANDS.iter().filter(|it| it.name == name).map(|it| it.phrase).collect()
         });
         let scores_warning = scores_warning.map(|details| {

@@ -13,12 +13,12 @@ use std::{
 use crate::{
     Consignment, Currency, FEATURES, Features, References,
     consignment::{Key, Line},
-    counts::{Cell, Counts, Sum, Tally, baseline_direction, median_key, recovery_key, weight},
-    features::{Evidence, GROUPS, Group, Keys, Kind, Scope, keys},
+    counts::{Cell, Counts, Sum, Tally, baseline_direction, day_weight, median_key, recovery_key},
+    features::{GROUP_COUNT, Group, Keys, Kind, RateCounts, Scope, group_keys},
     fields::Fields,
-    label::CHECKS,
+    label::CHECK_KINDS,
     references::Money,
-    threat::HEADS,
+    threat::HEAD_COUNT,
 };
 
 /// Pseudo-count that is added to the actual and the expected findings. It pulls the rates of small
@@ -34,7 +34,7 @@ const MAX_FOUND_CODES: usize = 3;
 
 /// Hit rates, indexed by stratum, kind of group, scope (0 for all results, 1 for recent results)
 /// and head.
-type HitRates = Vec<[[[f64; HEADS]; 2]; GROUPS]>;
+type HitRates = Vec<[[[f64; HEAD_COUNT]; 2]; GROUP_COUNT]>;
 
 /// The counts, and the hit rates computed from them.
 pub(crate) struct Rates<'a> {
@@ -60,14 +60,15 @@ pub(crate) struct Subject<'a> {
 
 impl<'a> Rates<'a> {
     pub(crate) fn new(counts: &'a Counts, references: &'a References) -> Rates<'a> {
-        let strata = counts.members.len() * CHECKS;
+        let strata = counts.members.len() * CHECK_KINDS;
         let hit_rates = counts
             .totals
             .iter()
             .map(|(direction, totals)| (*direction, hit_rates(totals, strata)))
             .collect();
-        let ignored_fields = counts.members.iter().map(|it| it.presence.leaking_fields()).collect();
-        let newest_day_weight = weight(counts.newest_day_ms().unwrap_or(0));
+        let ignored_fields =
+            counts.members.iter().map(|it| it.field_presence.leaking_fields()).collect();
+        let newest_day_weight = day_weight(counts.newest_day_ms().unwrap_or(0));
         Rates { counts, references, hit_rates, ignored_fields, newest_day_weight }
     }
 
@@ -86,10 +87,10 @@ impl<'a> Rates<'a> {
         line: &'s Line,
         member: &str,
     ) -> Subject<'s> {
-        let code = line.hs.map(|hs| self.references.code(hs, consignment.edition));
+        let code = line.hs.map(|hs| self.references.lookup_code(hs, consignment.edition));
         let operators = consignment.operators(self.counts.version, self.references);
-        let keys = keys((consignment, operators), line, code, consignment.direction);
-        Subject { consignment, line, member: self.counts.member(member), keys }
+        let keys = group_keys((consignment, operators), line, code, consignment.direction);
+        Subject { consignment, line, member: self.counts.member_index(member), keys }
     }
 
     /// Computes the features of a line for each head, with amounts in `currency`.
@@ -97,7 +98,7 @@ impl<'a> Rates<'a> {
         &self,
         subject: &Subject<'_>,
         currency: Option<Currency>,
-    ) -> [Features; HEADS] {
+    ) -> [Features; HEAD_COUNT] {
         let line = subject.line;
         let hs6 = subject.keys[Group::Hs6 as usize];
         let value = line.value.zip(currency);
@@ -106,17 +107,17 @@ impl<'a> Rates<'a> {
         });
         let amount = |kind| match kind {
             Kind::Mass => line.log_mass,
-            Kind::Value => value.map(Money::log),
+            Kind::Value => value.map(Money::log_amount),
             Kind::ValuePerKg => line.log_per_kg(value?),
             Kind::MassVsMedian => {
-                Some(line.log_mass? - self.counts.medians.of(median_key(hs6?, None))?)
+                Some(line.log_mass? - self.counts.medians.median(median_key(hs6?, None))?)
             }
             Kind::ValueVsMedian => self.value_vs_median(subject, hs6?, value),
             Kind::Rate(..) => None,
         };
         let columns = FEATURES.map(|feature| match feature.kind {
             Kind::Rate(group, scope) => self.rate(subject, group, scope),
-            kind => [amount(kind).unwrap_or(f32::NAN); HEADS],
+            kind => [amount(kind).unwrap_or(f32::NAN); HEAD_COUNT],
         });
         array::from_fn(|head| array::from_fn(|column| columns[column][head]))
     }
@@ -131,35 +132,40 @@ impl<'a> Rates<'a> {
     ) -> Option<f32> {
         let value = subject.line.value?;
         let medians = &self.counts.medians;
-        let values =
-            [Some(value), converted, self.references.in_base(value, subject.consignment.day)];
+        let values = [
+            Some(value),
+            converted,
+            self.references.convert_to_base(value, subject.consignment.day),
+        ];
         let groups = values
             .into_iter()
             .flatten()
             .map(|money| (median_key(hs6, Some(money.currency)), money));
-        let (group, value) = groups.max_by_key(|(group, _)| medians.amounts(*group))?;
-        Some(subject.line.log_per_kg(value)? - medians.of(group)?)
+        let (group, value) = groups.max_by_key(|(group, _)| medians.amount_count(*group))?;
+        Some(subject.line.log_per_kg(value)? - medians.median(group)?)
     }
 
     /// Returns a group's actual findings divided by its expected findings, for each head. If the
     /// line lacks the group's fields, a wider group is used. If there is no wider group, the rate
     /// is 1.
-    fn rate(&self, subject: &Subject<'_>, group: Group, scope: Scope) -> [f32; HEADS] {
+    fn rate(&self, subject: &Subject<'_>, group: Group, scope: Scope) -> [f32; HEAD_COUNT] {
         if subject.keys[group as usize].is_none() {
-            return group.wider().map_or([1.0; HEADS], |wider| self.rate(subject, wider, scope));
+            return group
+                .wider()
+                .map_or([1.0; HEAD_COUNT], |wider| self.rate(subject, wider, scope));
         }
         let is_recent = scope == Scope::Recent;
         let shares = |sum: &Sum| if is_recent { sum.recent_shares } else { sum.shares };
-        let mut actual = [0.0; HEADS];
-        let mut expected = [0.0; HEADS];
+        let mut actual = [0.0; HEAD_COUNT];
+        let mut expected = [0.0; HEAD_COUNT];
         let Some(hit_rates) =
             self.hit_rates.get(&baseline_direction(subject.consignment, group as usize))
         else {
-            return [1.0; HEADS];
+            return [1.0; HEAD_COUNT];
         };
         for cell in self.cells(subject, group, scope) {
             let hit_rates = &hit_rates[cell.stratum][group as usize][usize::from(is_recent)];
-            for head in 0..HEADS {
+            for head in 0..HEAD_COUNT {
                 expected[head] += shares(&cell.controls) * hit_rates[head];
                 actual[head] += cell.findings.as_ref().map_or(0.0, |it| shares(&it.by_head[head]));
             }
@@ -179,7 +185,7 @@ impl<'a> Rates<'a> {
         let tally = subject.keys[group as usize].and_then(|key| self.counts.groups.get(&key));
         let own_member = subject.member;
         tally.into_iter().flat_map(|it| &it.0).filter(move |cell| {
-            let member = cell.stratum / CHECKS;
+            let member = cell.stratum / CHECK_KINDS;
             (scope != Scope::Own || own_member == Some(member))
                 && !self.ignored_fields[member].has_any(group.fields())
         })
@@ -187,7 +193,7 @@ impl<'a> Rates<'a> {
 
     /// Returns the index of the feature to cite as the reason for the feature `feature_index`. The
     /// two differ if the line falls back to a wider group.
-    pub(crate) fn source(subject: &Subject<'_>, feature_index: usize) -> usize {
+    pub(crate) fn cited_feature_index(subject: &Subject<'_>, feature_index: usize) -> usize {
         let Kind::Rate(group, scope) = FEATURES[feature_index].kind else { return feature_index };
         let mut groups = std::iter::successors(Some(group), |it| it.wider());
         let index =
@@ -205,7 +211,7 @@ impl<'a> Rates<'a> {
         subject: &Subject<'_>,
         (group, scope): (Group, Scope),
         head: usize,
-    ) -> Option<Evidence> {
+    ) -> Option<RateCounts> {
         subject.keys[group as usize]?;
         let results = |sum: &Sum| match scope {
             Scope::Recent => sum.recent_results / self.newest_day_weight,
@@ -214,7 +220,7 @@ impl<'a> Rates<'a> {
         let mut controls = 0.0;
         let mut findings = 0.0;
         let mut members = BTreeSet::new();
-        let mut evidence = Evidence::default();
+        let mut evidence = RateCounts::default();
         for cell in self.cells(subject, group, scope) {
             controls += results(&cell.controls);
             let Some(cell_findings) =
@@ -223,7 +229,7 @@ impl<'a> Rates<'a> {
                 continue;
             };
             findings += results(&cell_findings.by_head[head]);
-            members.insert(cell.stratum / CHECKS);
+            members.insert(cell.stratum / CHECK_KINDS);
             for irregularity in cell_findings.by_type.iter().filter(|it| it.heads.has(head)) {
                 *evidence.irregularities.entry(irregularity.kind.clone()).or_default() +=
                     irregularity.count;
@@ -233,7 +239,7 @@ impl<'a> Rates<'a> {
         evidence.findings = findings.round() as u64;
         evidence.members = members.len() as u64;
         if evidence.findings == 0 {
-            evidence = Evidence { controls: evidence.controls, ..Evidence::default() };
+            evidence = RateCounts { controls: evidence.controls, ..RateCounts::default() };
         }
         Some(evidence)
     }
@@ -256,7 +262,11 @@ impl<'a> Rates<'a> {
 
     /// Whether any control has been counted in the line's group; `None` if the line lacks the
     /// group's fields.
-    pub(crate) fn knows(&self, subject: &Subject<'_>, group: Group) -> Option<bool> {
+    pub(crate) fn has_controls_in_group(
+        &self,
+        subject: &Subject<'_>,
+        group: Group,
+    ) -> Option<bool> {
         Some(self.counts.groups.contains_key(&subject.keys[group as usize]?))
     }
 
@@ -271,8 +281,8 @@ impl<'a> Rates<'a> {
     }
 }
 
-fn hit_rates(totals: &[Tally; GROUPS], strata: usize) -> HitRates {
-    let mut hit_rates = vec![[[[0.0; HEADS]; 2]; GROUPS]; strata];
+fn hit_rates(totals: &[Tally; GROUP_COUNT], strata: usize) -> HitRates {
+    let mut hit_rates = vec![[[[0.0; HEAD_COUNT]; 2]; GROUP_COUNT]; strata];
     for (group, total) in totals.iter().enumerate() {
         for Cell { stratum, controls, findings } in &total.0 {
             let Some(findings) = findings else { continue };

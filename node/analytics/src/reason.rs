@@ -6,7 +6,7 @@ use serde::Serialize;
 
 use crate::{
     Currency, Feature, Threat,
-    features::{Evidence, Kind, Scope},
+    features::{Kind, RateCounts, Scope},
 };
 
 /// Maximum number of irregularity types in one reason.
@@ -43,7 +43,7 @@ impl Reason {
         contribution: f64,
         (value, is_stated): (Option<f32>, bool),
         currency: Option<Currency>,
-        Evidence { controls, findings, members, irregularities }: Evidence,
+        RateCounts { controls, findings, members, irregularities }: RateCounts,
     ) -> Reason {
         let mut kinds: Vec<_> = irregularities.into_iter().collect();
         kinds.sort_by_key(|(_, count)| Reverse(*count));

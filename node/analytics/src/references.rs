@@ -84,7 +84,7 @@ impl Money {
         (amount >= 0.0 && amount.is_finite()).then_some(Money { amount, currency })
     }
 
-    pub(crate) fn log(self) -> f32 {
+    pub(crate) fn log_amount(self) -> f32 {
         self.amount.ln() as f32
     }
 }
@@ -109,7 +109,7 @@ impl Hs {
     }
 
     /// Returns the first `digits` digits; `None` if the code has fewer.
-    pub(crate) fn first(self, digits: u8) -> Option<Hs> {
+    pub(crate) fn prefix(self, digits: u8) -> Option<Hs> {
         let dropped = self.digits.checked_sub(digits)?;
         Some(Hs { number: self.number / 10_u32.pow(dropped.into()), digits })
     }
@@ -211,13 +211,14 @@ impl References {
     }
 
     /// Returns the key of the firm with this canonical identifier.
-    pub(crate) fn firm(&self, scheme: Scheme, identifier: &str) -> Key {
-        self.linked(scheme, identifier).map_or_else(|| key((scheme.name(), identifier)), key)
+    pub(crate) fn firm_key(&self, scheme: Scheme, identifier: &str) -> Key {
+        self.aliased_firm_id(scheme, identifier)
+            .map_or_else(|| key((scheme.name(), identifier)), key)
     }
 
     /// Returns the firm id for a canonical identifier; `None` if the identifier has no declared
     /// alias.
-    pub(crate) fn linked(&self, scheme: Scheme, identifier: &str) -> Option<Hash> {
+    pub(crate) fn aliased_firm_id(&self, scheme: Scheme, identifier: &str) -> Option<Hash> {
         self.aliases.as_ref()?(scheme, identifier)
     }
 
@@ -247,7 +248,7 @@ impl References {
     }
 
     /// Converts an amount into the base currency of the exchange rates.
-    pub(crate) fn in_base(&self, money: Money, day: Date) -> Option<Money> {
+    pub(crate) fn convert_to_base(&self, money: Money, day: Date) -> Option<Money> {
         self.convert(money, self.base?, day)
     }
 
@@ -268,7 +269,7 @@ impl References {
     }
 
     /// Returns the code under which the goods of a subheading are looked up.
-    pub(crate) fn code(&self, hs: Hs, edition: Option<u16>) -> Code {
+    pub(crate) fn lookup_code(&self, hs: Hs, edition: Option<u16>) -> Code {
         (
             hs,
             self.correlation_chain(edition)
@@ -279,8 +280,8 @@ impl References {
 
     /// Returns the codes under which a result is counted: the declared code, and its successors in
     /// later editions.
-    pub(crate) fn lineage(&self, hs: Hs, edition: Option<u16>) -> Vec<Code> {
-        let mut codes = vec![self.code(hs, edition)];
+    pub(crate) fn code_and_successors(&self, hs: Hs, edition: Option<u16>) -> Vec<Code> {
+        let mut codes = vec![self.lookup_code(hs, edition)];
         let mut next_index = 0;
         while let Some(&(hs, last_edition)) = codes.get(next_index) {
             next_index += 1;
@@ -288,7 +289,7 @@ impl References {
             else {
                 continue;
             };
-            for successor in changes[&hs].iter().map(|it| self.code(*it, Some(*newer))) {
+            for successor in changes[&hs].iter().map(|it| self.lookup_code(*it, Some(*newer))) {
                 if codes.len() <= MAX_SUCCESSORS && !codes.contains(&successor) {
                     codes.push(successor);
                 }

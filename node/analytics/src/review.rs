@@ -13,12 +13,12 @@ use crate::{
     Candidate, ControlResult, Fingerprint, MAX_ROWS, Model, PackedResult, References, Threat,
     card::{Estimate, Evaluation, Figure, Metrics, ThreatEvaluation, Warning},
     cases::cases,
-    evaluation::{Case, FEW_TEST_FINDINGS, Lookup, Prediction, Test},
-    fields::Presence,
-    metrics::{Ranking, estimate},
+    evaluation::{Case, FEW_TEST_FINDINGS, LookupBaseline, Prediction, Test},
+    fields::FieldPresence,
+    metrics::{Ranking, estimate_metrics},
     sampling::oldest_to_skip,
     threat::OVERALL,
-    trained::assumed_entries,
+    trained::backdated_results_warning,
     verdict::Judgement,
 };
 
@@ -121,15 +121,15 @@ struct CaseSummary<'a> {
 fn case_summaries<'a>(
     member: &str,
     cases: &'a [(usize, PackedResult)],
-) -> (Vec<CaseSummary<'a>>, Presence) {
+) -> (Vec<CaseSummary<'a>>, FieldPresence) {
     let mut summaries = Vec::new();
-    let mut presence = Presence::default();
+    let mut presence = FieldPresence::default();
     for (_, case) in cases {
         let unpacked = case.unpack();
         let Some(has_finding) = unpacked.label().filter(|_| *unpacked.member == *member) else {
             continue;
         };
-        presence.count(&unpacked, has_finding, 1);
+        presence.add_or_remove(&unpacked, has_finding, 1);
         let day = unpacked.consignment.day;
         let rows = unpacked.consignment.lines.len();
         summaries.push(CaseSummary { day, seed: unpacked.seed, has_finding, rows, case });
@@ -152,7 +152,7 @@ pub fn review(
     let (from, models) = choose_start_and_models(&own_cases, candidates, period);
     // Use a model without trees in place of an external model. The baselines need only the rates of
     // findings.
-    let blank = Model::blank();
+    let blank = Model::without_trees();
     let models: Vec<&Model> = models.into_iter().map(|it| it.unwrap_or(&blank)).collect();
     own_cases.retain(|it| it.day >= from);
     let omitted = oldest_to_skip(own_cases.iter().map(|it| it.rows), MAX_ROWS);
@@ -160,12 +160,13 @@ pub fn review(
 
     let from = own_cases.first().map_or(from, |it| it.consignment.day);
     let from_ms = own_cases.iter().map(|it| it.consignment.day_ms).min().unwrap_or(0);
-    let cases: Vec<_> = own_cases.iter().map(|it| Case::controlled(it, &presence)).collect();
+    let cases: Vec<_> =
+        own_cases.iter().map(|it| Case::from_control_result(it, &presence)).collect();
     let earlier = all_cases.into_iter().map(|(_, case)| case.unpack());
     let earlier = earlier.filter(|it| it.label().is_some() && it.known_ms < from_ms);
-    let lookup = Lookup::new(earlier, &cases);
+    let lookup = LookupBaseline::new(earlier, &cases);
     let mut test = Test { member, references, from, cases, lookup };
-    let mut predictions = test.rank(&models, (0..).map(Fingerprint).zip(results));
+    let mut predictions = test.predict_cases(&models, (0..).map(Fingerprint).zip(results));
     let judge_candidate = |(model, predictions): (&Candidate, &Vec<Prediction>)| {
         let scored = test.cases.iter().zip(predictions).zip(&own_cases).filter_map(
             |((case, prediction), result)| {
@@ -173,7 +174,7 @@ pub fn review(
                     return Some((case, Some(prediction.scores[OVERALL])));
                 };
                 (result.controlled_ms >= external_model.judged_from_ms)
-                    .then(|| (case, result.score(&external_model.name)))
+                    .then(|| (case, result.external_score(&external_model.name)))
             },
         );
         Judgement::new(&Vec::from_iter(scored), model, today)
@@ -211,8 +212,8 @@ pub fn review(
             selected: Controls::new(scored.iter().filter(|(case, _)| !case.is_random())),
         }
     };
-    let assumed_count = results.iter().filter(|it| it.unpack().is_entry_assumed).count() as u64;
-    warnings.extend(assumed_entries(assumed_count, results.len() as u64));
+    let assumed_count = results.iter().filter(|it| it.unpack().is_backdated).count() as u64;
+    warnings.extend(backdated_results_warning(assumed_count, results.len() as u64));
     Review {
         from: test.from.to_string(),
         until: own_cases.last().map(|it| it.consignment.day.to_string()),
@@ -220,7 +221,9 @@ pub fn review(
         findings,
         models: judgements.into_iter().enumerate().map(review_model).collect(),
         difference: match &predictions[..] {
-            [a, b] if findings >= FEW_TEST_FINDINGS => estimate(&ranking(a), Some(&ranking(b))),
+            [a, b] if findings >= FEW_TEST_FINDINGS => {
+                estimate_metrics(&ranking(a), Some(&ranking(b)))
+            }
             _ => None,
         },
         warnings,
@@ -242,8 +245,10 @@ fn external_warnings(cases: &[ControlResult], candidates: &[Candidate]) -> Vec<W
             external_model.name
         );
         warnings.push(Warning::new("unverified-scores", message));
-        let unscored: Vec<_> =
-            cases.iter().filter(|case| case.score(&external_model.name).is_none()).collect();
+        let unscored: Vec<_> = cases
+            .iter()
+            .filter(|case| case.external_score(&external_model.name).is_none())
+            .collect();
         let message = format!(
             "{} of {} controls have no score of {}, and are not in the figures; {} of them are irregular.",
             unscored.len(),
@@ -267,7 +272,7 @@ fn apply_external_scores(
     for (model, predictions) in candidates.iter().zip(&mut *predictions) {
         let Some(model) = model.external() else { continue };
         for (index, case) in test.cases.iter().enumerate() {
-            match case.result.and_then(|it| it.score(&model.name)) {
+            match case.result.and_then(|it| it.external_score(&model.name)) {
                 Some(score) => predictions[index].scores[OVERALL] = score,
                 None => is_scored[index] = false,
             }
@@ -299,12 +304,12 @@ fn choose_start_and_models<'a>(
     let latest_start = |start: &dyn Fn(&Candidate) -> Date| {
         candidates.iter().map(start).chain(period.from).max().unwrap_or(Date(0))
     };
-    let mut from = latest_start(&Candidate::unseen_from);
+    let mut from = latest_start(&Candidate::first_day_after_training);
     let findings = own_cases.iter().filter(|it| it.day >= from && it.has_finding);
     if (findings.count() as u64) < FEW_TEST_FINDINGS && allows_holdouts(candidates.len(), period) {
         let earliest_start = |candidate: &Candidate| {
-            candidate.holdout().map_or(candidate.unseen_from(), |(_, test_start)| {
-                (*test_start).min(candidate.unseen_from())
+            candidate.holdout().map_or(candidate.first_day_after_training(), |(_, test_start)| {
+                (*test_start).min(candidate.first_day_after_training())
             })
         };
         let newest_start = candidates.iter().map(earliest_start).max().unwrap_or(from);
@@ -314,7 +319,7 @@ fn choose_start_and_models<'a>(
             if earliest_start(candidate).0 + MAX_HOLDOUT_GAP_DAYS >= newest_start.0 {
                 earliest_start(candidate)
             } else {
-                candidate.unseen_from()
+                candidate.first_day_after_training()
             }
         });
         from = if own_cases.last().is_some_and(|it| it.day >= start) { start } else { from };
@@ -322,7 +327,7 @@ fn choose_start_and_models<'a>(
     let model_to_test = |candidate: &'a Candidate| {
         candidate
             .holdout()
-            .filter(|_| from < candidate.unseen_from())
+            .filter(|_| from < candidate.first_day_after_training())
             .map(|(holdout, _)| &**holdout)
             .or(candidate.model())
     };
@@ -353,7 +358,8 @@ impl Controls {
         let month = |(month, cases): (String, Vec<(f64, bool)>)| {
             let stats = SubsetStats::new(&cases);
             let has_enough = stats.findings.min(stats.cases - stats.findings) >= MIN_MONTHLY_CASES;
-            let metrics = has_enough.then(|| estimate(&Ranking::new(cases.into_iter()), None));
+            let metrics =
+                has_enough.then(|| estimate_metrics(&Ranking::new(cases.into_iter()), None));
             (month, SubsetStats { auc: metrics.flatten().map(|it| it.auc), ..stats })
         };
         Controls {

@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 use crate::{
     ControlResult,
     label::Selection,
-    threat::{HEADS, OVERALL},
+    threat::{HEAD_COUNT, OVERALL},
 };
 
 /// Maximum number of rows used to train or to test a model. A row is one line of a case.
@@ -16,7 +16,7 @@ pub const MAX_ROWS: usize = 200_000;
 /// the member's own cases and its random controls in the sample.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 struct Stratum {
-    findings: [bool; HEADS],
+    findings: [bool; HEAD_COUNT],
     is_own: bool,
     is_own_random: bool,
 }

@@ -6,12 +6,12 @@ use crate::{
     Consignment, Currency, FEATURE_VERSION, FEATURES, Features, Head, History, Model, Reason,
     Threat,
     consignment::Line,
-    features::{Evidence, Kind, VALUE, VALUE_VS_MEDIAN},
+    features::{Kind, RateCounts, VALUE_COLUMN, VALUE_VS_MEDIAN_COLUMN},
     fields::{Field, Fields},
-    profile::{AMOUNTS, COMPARED_FIELDS, DriftInput},
+    profile::{AMOUNT_COLUMNS, COMPARED_FIELDS, DriftInput},
     rates::Rates,
     references::Money,
-    threat::{HEADS, OVERALL},
+    threat::{HEAD_COUNT, OVERALL},
     version::Version,
     version1,
 };
@@ -86,7 +86,7 @@ enum Counts<'a> {
 /// A line with its features for each head.
 pub(crate) struct MeasuredLine<'a> {
     line: &'a Line,
-    pub(crate) features: [Features; HEADS],
+    pub(crate) features: [Features; HEAD_COUNT],
     /// The share of the value that a revenue finding would recover.
     recovered_share: f64,
     /// For each compared field, whether an earlier control had the line's value; `None` if the line
@@ -97,12 +97,12 @@ pub(crate) struct MeasuredLine<'a> {
 impl History {
     /// Returns a scorer for `model` and the declarations that `member` receives.
     pub fn scorer<'a>(&'a self, model: &Model, member: &'a str) -> Scorer<'a> {
-        self.features(model.version, model.currency, member)
+        self.scorer_for_version(model.version, model.currency, member)
     }
 
     /// Returns a scorer that computes the features of `version`. Amounts are converted to
     /// `currency`, which defaults to the member's most frequent currency.
-    pub fn features<'a>(
+    pub fn scorer_for_version<'a>(
         &'a self,
         version: u64,
         currency: Option<Currency>,
@@ -124,16 +124,16 @@ impl History {
 
 impl Scorer<'_> {
     /// Returns the number of results from which the rates are computed.
-    pub fn results(&self) -> u64 {
+    pub fn result_count(&self) -> u64 {
         match self.counts {
-            Counts::Version1(counts) => counts.results(),
+            Counts::Version1(counts) => counts.result_count(),
             Counts::Version2OrLater(_) => self.history.labelled_count(),
         }
     }
 
     /// Returns each line's number and its features for the overall score.
-    pub fn by_line(&self, declaration: &Consignment) -> Vec<(u16, Features)> {
-        let lines = self.measure(declaration).into_iter();
+    pub fn features_by_line(&self, declaration: &Consignment) -> Vec<(u16, Features)> {
+        let lines = self.measure_lines(declaration).into_iter();
         lines
             .map(|measured_line| {
                 (measured_line.line.number.unwrap_or(1), measured_line.features[OVERALL])
@@ -141,10 +141,10 @@ impl Scorer<'_> {
             .collect()
     }
 
-    pub(crate) fn measure<'c>(&self, consignment: &'c Consignment) -> Vec<MeasuredLine<'c>> {
+    pub(crate) fn measure_lines<'c>(&self, consignment: &'c Consignment) -> Vec<MeasuredLine<'c>> {
         let measure = |line| match &self.counts {
             Counts::Version1(counts) => {
-                let features = [counts.features(consignment, line, self.member); HEADS];
+                let features = [counts.features(consignment, line, self.member); HEAD_COUNT];
                 MeasuredLine { line, features, recovered_share: 1.0, known: Default::default() }
             }
             Counts::Version2OrLater(rates) => {
@@ -153,7 +153,8 @@ impl Scorer<'_> {
                     line,
                     features: rates.features(&subject, self.currency),
                     recovered_share: rates.recovered_share(&subject),
-                    known: COMPARED_FIELDS.map(|(_, group)| rates.knows(&subject, group)),
+                    known: COMPARED_FIELDS
+                        .map(|(_, group)| rates.has_controls_in_group(&subject, group)),
                 }
             }
         };
@@ -163,7 +164,7 @@ impl Scorer<'_> {
     /// Scores a declaration by its riskiest line. Each score lists at most `max_reasons` reasons.
     /// `model` must be the model for which this scorer was created.
     pub fn score(&self, model: &Model, declaration: &Consignment, max_reasons: usize) -> Score {
-        let lines = self.measure(declaration);
+        let lines = self.measure_lines(declaration);
         let score_with_head = |index: usize, head: &Head| {
             let scores = predict(&lines, index, head);
             let riskiest =
@@ -174,7 +175,7 @@ impl Scorer<'_> {
         };
         let mut at_stake = None;
         let score_threat = |(threat, head): &(Threat, Head)| {
-            let (score, line, reasons, scores) = score_with_head(threat.head(), head);
+            let (score, line, reasons, scores) = score_with_head(threat.head_index(), head);
             let mut found_codes = Vec::new();
             if let (Threat::Revenue, Counts::Version2OrLater(rates)) = (threat, &self.counts) {
                 at_stake = self.at_stake(declaration, &lines, &scores);
@@ -195,10 +196,12 @@ impl Scorer<'_> {
             |field| declaration.lines.iter().any(|it| declaration.completeness(it, field) < 3);
         let is_unchecked = |MeasuredLine { line, features, .. }: &MeasuredLine<'_>| {
             line.value.is_some()
-                && [VALUE, VALUE_VS_MEDIAN].iter().all(|index| features[OVERALL][*index].is_nan())
+                && [VALUE_COLUMN, VALUE_VS_MEDIAN_COLUMN]
+                    .iter()
+                    .all(|index| features[OVERALL][*index].is_nan())
         };
         let unchecked = Fields::matching(|it| it == Field::Value && lines.iter().any(is_unchecked));
-        let relevant_fields = model.fields.iter();
+        let relevant_fields = model.relevant_fields.iter();
         Score {
             score,
             line: line.number.unwrap_or(1),
@@ -231,7 +234,7 @@ impl Scorer<'_> {
         lines: &[MeasuredLine<'_>],
         scores: &[f64],
     ) -> Option<Money> {
-        self.value(
+        self.weighted_value(
             consignment,
             &Vec::from_iter(
                 lines.iter().zip(scores).map(|(line, score)| line.recovered_share * score),
@@ -240,7 +243,11 @@ impl Scorer<'_> {
     }
 
     /// Returns the sum of the lines' values, each multiplied by its factor.
-    pub(crate) fn value(&self, consignment: &Consignment, factors: &[f64]) -> Option<Money> {
+    pub(crate) fn weighted_value(
+        &self,
+        consignment: &Consignment,
+        factors: &[f64],
+    ) -> Option<Money> {
         let amounts = consignment
             .lines
             .iter()
@@ -277,9 +284,9 @@ impl Scorer<'_> {
         };
         let mut contributions = [0.0; FEATURES.len()];
         for (feature_index, contribution) in (0..FEATURES.len()).zip(head.contributions(features)) {
-            let cited_index = subject
-                .as_ref()
-                .map_or(feature_index, |(_, subject)| Rates::source(subject, feature_index));
+            let cited_index = subject.as_ref().map_or(feature_index, |(_, subject)| {
+                Rates::cited_feature_index(subject, feature_index)
+            });
             contributions[cited_index] += contribution;
         }
         let mut ranked: Vec<_> = contributions
@@ -297,7 +304,7 @@ impl Scorer<'_> {
                 (_, Some((rates, subject)), Kind::Rate(group, scope)) => {
                     rates.evidence(subject, (group, scope), head_index)
                 }
-                _ => Some(Evidence::default()),
+                _ => Some(RateCounts::default()),
             };
             let value =
                 Some(features[feature_index]).filter(|it| !it.is_nan() && evidence.is_some());
@@ -305,7 +312,7 @@ impl Scorer<'_> {
                 feature.fields().iter().all(|it| consignment.completeness(line, *it) > 0);
             let currency = self.currency.or(line.value.map(|it| it.currency));
             Reason::new(
-                (feature, Threat::ALL.into_iter().find(|it| it.head() == head_index)),
+                (feature, Threat::ALL.into_iter().find(|it| it.head_index() == head_index)),
                 contribution,
                 (value, is_stated),
                 currency,
@@ -325,8 +332,10 @@ pub(crate) fn predict(lines: &[MeasuredLine<'_>], head_index: usize, head: &Head
 /// line occurred in an earlier control.
 pub(crate) fn drift_input(lines: &[MeasuredLine<'_>]) -> DriftInput {
     DriftInput {
-        values: std::array::from_fn(|index| lines.iter().filter_map(|it| it.known[index]).max()),
-        amounts: AMOUNTS.map(|index| {
+        is_value_known: std::array::from_fn(|index| {
+            lines.iter().filter_map(|it| it.known[index]).max()
+        }),
+        amounts: AMOUNT_COLUMNS.map(|index| {
             lines.iter().map(|it| it.features[OVERALL][index]).find(|it| !it.is_nan())
         }),
     }

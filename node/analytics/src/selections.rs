@@ -10,7 +10,7 @@ use crate::{
     evaluation::Case,
     label::Selection,
     threat::OVERALL,
-    verdict::{MAX_AGE_DAYS, RECENT_DAYS, ScoredCase, age},
+    verdict::{MAX_AGE_DAYS, RECENT_DAYS, ScoredCase, age_days},
 };
 
 /// Bounds for the expected lift, which is read from the model's card. The lift is the model's hit
@@ -48,7 +48,8 @@ impl Selections {
     ) -> Option<(Verdict, Selections)> {
         let count_cases_and_findings = |days: u32, selection: &Selection| {
             let is_counted = |case: &&Case<'_>| {
-                age(case, cases) < days && case.result.is_some_and(|it| it.selection == *selection)
+                age_days(case, cases) < days
+                    && case.result.is_some_and(|it| it.selection == *selection)
             };
             let counted_cases = cases.iter().map(|(case, _)| *case).filter(is_counted);
             counted_cases.fold((0, 0), |(total, findings), case| {
@@ -58,7 +59,7 @@ impl Selections {
         let card = model.card().and_then(|it| it.evaluation.as_ref());
         // Prefer the card's metrics on random controls to its metrics on all controls.
         let at_budget = card.and_then(|evaluation| {
-            evaluation.metrics(true).or(evaluation.metrics(false))?.at(BUDGET_PERCENT)
+            evaluation.metrics(true).or(evaluation.metrics(false))?.at_percent(BUDGET_PERCENT)
         });
         let expected_lift =
             at_budget.map_or(0.0, |budget| budget.recall.low.0 * 100.0 / f64::from(BUDGET_PERCENT));

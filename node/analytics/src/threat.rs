@@ -9,7 +9,7 @@ use precinto_records::CodeList;
 use serde::{Deserialize, Serialize};
 
 /// Number of heads: one for all findings, then one for each threat.
-pub(crate) const HEADS: usize = 1 + Threat::ALL.len();
+pub(crate) const HEAD_COUNT: usize = 1 + Threat::ALL.len();
 
 /// Index of the head for all findings.
 pub(crate) const OVERALL: usize = 0;
@@ -47,7 +47,7 @@ impl Threat {
     }
 
     /// Returns the index of the threat's head.
-    pub(crate) fn head(self) -> usize {
+    pub(crate) fn head_index(self) -> usize {
         1 + self as usize
     }
 }
@@ -65,14 +65,14 @@ pub(crate) struct Heads(#[n(0)] u8);
 
 impl Heads {
     /// Returns the heads that count this type of irregularity as a finding.
-    pub(crate) fn of(irregularity: &str, is_serious: bool) -> Heads {
+    pub(crate) fn for_irregularity(irregularity: &str, is_serious: bool) -> Heads {
         static CATEGORIES: LazyLock<BTreeMap<String, Category>> = LazyLock::new(|| {
             let codes = CodeList::named("irregularity-types").codes.into_iter();
             codes.filter_map(|entry| Some((entry.code, entry.category?.parse().ok()?))).collect()
         });
         let threats = CATEGORIES.get(irregularity).map_or(&[][..], |it| threats(*it));
         let threats = threats.iter().copied().chain(is_serious.then_some(Threat::Serious));
-        Heads(threats.fold(1 << OVERALL, |heads, threat| heads | 1 << threat.head()))
+        Heads(threats.fold(1 << OVERALL, |heads, threat| heads | 1 << threat.head_index()))
     }
 
     pub(crate) fn has(self, head: usize) -> bool {

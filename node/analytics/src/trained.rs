@@ -5,8 +5,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use precinto_protocol::aeo::Date;
 
 use crate::{
-    Currency, FEATURE_VERSION, FEATURES, Feature, Head, Input, Model, ModelError, Parameters, Part,
-    Threat, TrainingSet, Truth,
+    Currency, FEATURE_VERSION, FEATURES, Feature, Head, Input, LabelledDeclarations, Model,
+    ModelError, Parameters, Part, Threat, TrainingSet,
     card::{
         Calibration, Data, Evaluation, Figure, IgnoredField, Importance, Source, ThreatCard,
         Warning,
@@ -26,7 +26,7 @@ const WARNING_SHARE: f64 = 0.01;
 const MAX_NAMED: usize = 20;
 
 /// The warning for data that cannot be split into a training and a test period.
-pub const UNEVALUATED: &str = "The model was not evaluated. Evaluation needs results with and without \
+pub const NOT_EVALUATED_WARNING: &str = "The model was not evaluated. Evaluation needs results with and without \
     a finding in the last quarter of your own results, and before it.";
 
 /// The outcome of training.
@@ -59,7 +59,7 @@ pub enum TrainingError {
 
 impl TrainingSet {
     /// Returns the maximum number of steps that [`train`](Self::train) reports.
-    pub fn steps(&self) -> usize {
+    pub fn max_steps(&self) -> usize {
         2 * (1 + self.threats.len()) + 1
     }
 
@@ -71,7 +71,7 @@ impl TrainingSet {
     pub fn train(
         &self,
         parameters: Parameters,
-        truth: Option<&Truth>,
+        truth: Option<&LabelledDeclarations>,
         on_step: &mut dyn FnMut(),
     ) -> Result<TrainingOutput, TrainingError> {
         let (mut model, calibration) = self.fit(Part::All, (parameters, &self.threats), on_step)?;
@@ -82,7 +82,7 @@ impl TrainingSet {
             return Err(TrainingError::NoSplits);
         }
         let mut warnings = Vec::new();
-        if !xgboost::fits(&xgboost::write(&model)) {
+        if !xgboost::is_within_limits(&xgboost::write(&model)) {
             model.threats.clear();
             let message = "The model has no scores by threat, because its file would be too large \
                            with them. Train fewer or smaller trees.";
@@ -96,18 +96,20 @@ impl TrainingSet {
         }
         let threats: Vec<Threat> = model.threats.iter().map(|(threat, _)| *threat).collect();
         let mut holdout = None;
-        if self.test.is_some() && self.can_fit(OVERALL, Part::BeforeTest) {
+        if self.test_start.is_some() && self.can_fit(OVERALL, Part::BeforeTest) {
             let (holdout_model, _) = self.fit(Part::BeforeTest, (parameters, &threats), on_step)?;
             holdout = Some(holdout_model);
         }
         let evaluations = self.evaluate_holdout(&mut model, holdout, parameters, truth)?;
         on_step();
         let (evaluation, mut by_threat) = evaluations.unzip();
-        warnings.extend(evaluation.is_none().then(|| Warning::new("no-evaluation", UNEVALUATED)));
+        warnings.extend(
+            evaluation.is_none().then(|| Warning::new("no-evaluation", NOT_EVALUATED_WARNING)),
+        );
         let card = |(threat, head): &(Threat, Head)| ThreatCard {
             threat: *threat,
-            findings: self.findings[threat.head()],
-            importance: Importance::of(head),
+            findings: self.findings[threat.head_index()],
+            importance: Importance::for_head(head),
             evaluation: by_threat.as_mut().and_then(|it| it.remove(threat)),
         };
         let threats = model.threats.iter().map(card).collect();
@@ -126,7 +128,7 @@ impl TrainingSet {
     ///
     /// # Errors
     /// If the local baseline model cannot be trained with the size of the holdout model.
-    pub fn adopt(
+    pub fn calibrate_and_evaluate_imported(
         &self,
         (file, mut model): (&[u8], Model),
         mut holdout: Option<Model>,
@@ -140,7 +142,7 @@ impl TrainingSet {
         }
         let reference_head = &holdout.as_ref().unwrap_or(&model).overall;
         let parameters = Parameters {
-            trees: reference_head.trees(),
+            trees: reference_head.tree_count(),
             depth: reference_head.depth().max(1),
             ..Parameters::default()
         };
@@ -168,7 +170,7 @@ impl TrainingSet {
     }
 
     /// Summarizes the data for the card.
-    pub fn data(&self) -> Data {
+    pub fn data_summary(&self) -> Data {
         let mut sources: BTreeMap<_, Source> = BTreeMap::new();
         let mut days = BTreeSet::new();
         let mut assumed_known = 0;
@@ -181,7 +183,7 @@ impl TrainingSet {
             source.results += 1;
             let result = result.unpack();
             days.insert(result.consignment.day);
-            assumed_known += u64::from(result.is_entry_assumed);
+            assumed_known += u64::from(result.is_backdated);
         }
         let mut unbiased_controls = 0;
         let mut unbiased_findings = 0;
@@ -274,7 +276,7 @@ impl TrainingSet {
 
 /// Returns a warning if the time of entry was assumed for too many results: `assumed` out of
 /// `results`.
-pub(crate) fn assumed_entries(assumed: u64, results: u64) -> Option<Warning> {
+pub(crate) fn backdated_results_warning(assumed: u64, results: u64) -> Option<Warning> {
     let message = format!(
         "{assumed} results were entered together, more than {LATE_DAYS} days after their controls, as in \
          an imported history. The figures assume that each was known from the day after its control."
@@ -311,7 +313,7 @@ impl Data {
             warnings.push(Warning::new("no-partners", message));
         }
         let results: u64 = self.sources.iter().map(|it| it.results).sum();
-        warnings.extend(assumed_entries(self.assumed_known, results));
+        warnings.extend(backdated_results_warning(self.assumed_known, results));
         let members = self.ignored_fields.chunk_by(|a, b| a.member == b.member).map(|fields| {
             format!(
                 "{} ({})",
@@ -334,7 +336,7 @@ impl Data {
 
 impl Importance {
     /// Returns the features that a head uses, the most important first.
-    pub fn of(head: &Head) -> Vec<Importance> {
+    pub fn for_head(head: &Head) -> Vec<Importance> {
         let shares = FEATURES.iter().zip(head.importance()).filter(|(_, share)| *share > 0.0);
         let mut importances: Vec<_> = shares
             .map(|(feature, share)| Importance {

@@ -12,12 +12,12 @@ use crate::{
     ModelError, PackedResult, Parameters, References, Threat,
     card::Calibration,
     cases::cases,
-    fields::Presence,
+    fields::FieldPresence,
     label::{Check, Selection},
     model::{Example, logistic},
     rates::Rates,
     sampling::{Strata, oldest_to_skip},
-    threat::{HEADS, OVERALL},
+    threat::{HEAD_COUNT, OVERALL},
 };
 
 /// With fewer findings than this, a model is unreliable, and a threat gets no head.
@@ -50,8 +50,8 @@ pub struct Input {
 
 impl Input {
     /// Returns the fingerprint and the result, as [`History::replay`] expects them.
-    pub fn entry(&self) -> (Fingerprint, &PackedResult) {
-        (Fingerprint::of(&self.record), &self.result)
+    pub fn history_entry(&self) -> (Fingerprint, &PackedResult) {
+        (Fingerprint::from_record(&self.record), &self.result)
     }
 }
 
@@ -85,7 +85,7 @@ pub struct Row<'a> {
     /// Local day of the control.
     pub day: Date,
     /// Whether the row became known in the test period.
-    pub holdout: bool,
+    pub is_holdout: bool,
     /// Whether the line had a finding.
     pub label: bool,
     /// The sample weight. It makes each result count once, and gives all members and kinds of
@@ -117,15 +117,15 @@ pub struct TrainingSet {
     pub(crate) sample: Vec<SampledCase>,
     pub(crate) max_rows: usize,
     /// For each head, the number of cases with a finding.
-    pub(crate) findings: [u64; HEADS],
+    pub(crate) findings: [u64; HEAD_COUNT],
     pub(crate) references: Arc<References>,
     pub(crate) currency: Option<Currency>,
-    pub(crate) presence: BTreeMap<Arc<str>, Presence>,
+    pub(crate) presence: BTreeMap<Arc<str>, FieldPresence>,
     /// The threats that have enough findings to get a head.
     pub(crate) threats: Vec<Threat>,
     /// The start of the test period, as Unix time in milliseconds and as a date. The period covers
     /// the newest 25 % of the member's own cases, but at most `max_rows` rows.
-    pub(crate) test: Option<(u64, Date)>,
+    pub(crate) test_start: Option<(u64, Date)>,
     pub(crate) unlabelled: u64,
     pub(crate) findings_only: u64,
 }
@@ -171,14 +171,15 @@ impl TrainingSet {
         let own_cases = statistics.own_cases;
         let test_start_index = oldest_to_skip(own_cases.iter().map(|case| case.lines), max_rows)
             .max(own_cases.len() * 3 / 4);
-        let has_enough_findings = |it: &Threat| statistics.findings[it.head()] >= FEW_FINDINGS;
+        let has_enough_findings =
+            |it: &Threat| statistics.findings[it.head_index()] >= FEW_FINDINGS;
         let currencies = statistics
             .lines_by_currency
             .into_iter()
             .map(|((is_own, currency), count)| (is_own, currency, count));
         let mut set = TrainingSet {
             member: member.into(),
-            test: own_cases.get(test_start_index).map(|case| (case.day_ms, case.day)),
+            test_start: own_cases.get(test_start_index).map(|case| (case.day_ms, case.day)),
             currency: Currency::most_used(currencies),
             threats: Threat::ALL.into_iter().filter(has_enough_findings).collect(),
             sample: sample.collect(),
@@ -207,8 +208,8 @@ impl TrainingSet {
     /// Computes the features of each sampled case from the results that were known before its day.
     fn features_in_time_order(&self) -> Vec<Vec<Features>> {
         let cases: Vec<_> = self.sample.iter().map(|it| &it.case.consignment).collect();
-        let heads = [OVERALL].into_iter().chain(self.threats.iter().map(|it| it.head()));
-        let results = self.inputs.iter().map(Input::entry);
+        let heads = [OVERALL].into_iter().chain(self.threats.iter().map(|it| it.head_index()));
+        let results = self.inputs.iter().map(Input::history_entry);
         History::new(self.references.clone()).replay(results, &cases, |history, case_indices| {
             let rates = Rates::new(&history.counts, &history.references);
             let rates = rates.with_ignored_fields(|member| self.presence[member].leaking_fields());
@@ -237,7 +238,7 @@ impl TrainingSet {
     }
 
     fn rows_of(&self, threat: Option<Threat>, part: Part) -> Vec<Row<'_>> {
-        let head = threat.map_or(OVERALL, Threat::head);
+        let head = threat.map_or(OVERALL, Threat::head_index);
         let head_position =
             self.threats.iter().position(|it| Some(*it) == threat).map_or(0, |index| index + 1);
         let mut rows = Vec::new();
@@ -246,11 +247,21 @@ impl TrainingSet {
             let lines = &result.consignment.lines;
             let day = result.consignment.day;
             let features = &features[head_position * lines.len()..];
-            for ((line, share), features) in lines.iter().zip(result.shares(head)).zip(features) {
+            for ((line, share), features) in
+                lines.iter().zip(result.finding_shares(head)).zip(features)
+            {
                 let label = share > 0.0;
                 let holdout = self.is_holdout(result);
                 let weight = weight * if label { share } else { 1.0 / lines.len() as f64 };
-                let row = Row { record, line: line.number, day, holdout, label, weight, features };
+                let row = Row {
+                    record,
+                    line: line.number,
+                    day,
+                    is_holdout: holdout,
+                    label,
+                    weight,
+                    features,
+                };
                 rows.push(((&*result.member, result.check), row));
             }
         }
@@ -259,7 +270,7 @@ impl TrainingSet {
     }
 
     pub(crate) fn is_holdout(&self, result: &ControlResult) -> bool {
-        self.test.is_some_and(|(from_ms, _)| result.known_ms >= from_ms)
+        self.test_start.is_some_and(|(from_ms, _)| result.known_ms >= from_ms)
     }
 
     fn part(&self, part: Part) -> impl Iterator<Item = &SampledCase> {
@@ -269,7 +280,7 @@ impl TrainingSet {
     /// Returns the start of the test period, Unix time in milliseconds; `None` if the member has no
     /// results of its own.
     pub fn test_from_ms(&self) -> Option<u64> {
-        self.test.map(|(from_ms, _)| from_ms)
+        self.test_start.map(|(from_ms, _)| from_ms)
     }
 
     /// Whether a part has both outcomes, so that a head can be fitted to it.
@@ -296,7 +307,7 @@ impl TrainingSet {
         };
         let overall = fit(None)?;
         let mut heads = Vec::new();
-        for threat in threats.iter().filter(|it| self.can_fit(it.head(), part)) {
+        for threat in threats.iter().filter(|it| self.can_fit(it.head_index(), part)) {
             heads.push((*threat, fit(Some(*threat))?));
         }
         heads.retain(|(_, head)| head.depth() > 0);
@@ -361,8 +372,8 @@ struct CalibrationCase {
 
 /// Statistics of all cases of a training set, before sampling.
 struct CaseStatistics<'a> {
-    findings: [u64; HEADS],
-    presence: BTreeMap<Arc<str>, Presence>,
+    findings: [u64; HEAD_COUNT],
+    presence: BTreeMap<Arc<str>, FieldPresence>,
     /// The number of lines with a customs value. The key is `(belongs to this member, currency)`.
     lines_by_currency: BTreeMap<(bool, Currency), i64>,
     /// The member's own cases, oldest first.
@@ -382,7 +393,7 @@ struct OwnCase {
 impl CaseStatistics<'_> {
     fn new(member: &str, cases: impl Iterator<Item = ControlResult>) -> CaseStatistics<'_> {
         let mut statistics = CaseStatistics {
-            findings: [0; HEADS],
+            findings: [0; HEAD_COUNT],
             presence: BTreeMap::new(),
             lines_by_currency: BTreeMap::new(),
             own_cases: Vec::new(),
@@ -393,7 +404,7 @@ impl CaseStatistics<'_> {
                 *findings += u64::from(case.has_finding(head));
             }
             let presence = statistics.presence.entry(case.member.clone()).or_default();
-            presence.count(&case, case.has_finding(OVERALL), 1);
+            presence.add_or_remove(&case, case.has_finding(OVERALL), 1);
             let is_own = *case.member == *member;
             let consignment = &case.consignment;
             for value in consignment.lines.iter().filter_map(|line| line.value) {

@@ -11,7 +11,7 @@ use crate::{
     card::{Estimate, Evaluation, Method, Metrics, Warning},
     evaluation::{Case, FEW_TEST_FINDINGS},
     label::Selection,
-    metrics::{Ranking, estimate},
+    metrics::{Ranking, estimate_metrics},
     selections::Selections,
     threat::OVERALL,
 };
@@ -128,7 +128,7 @@ impl RecentCases {
         let is_unbiased = |case: &Case<'_>| {
             if random { case.is_random() } else { !is_model_in_use(case.consignment.day.0) }
         };
-        let age = |case: &Case<'_>| age(case, cases);
+        let age = |case: &Case<'_>| age_days(case, cases);
         let unbiased_cases = cases.iter().rev().filter(|(case, _)| {
             is_unbiased(case) && (include_outdated || age(case) < MAX_AGE_DAYS)
         });
@@ -165,7 +165,7 @@ impl RecentCases {
             random,
             cases: recent_cases.len() as u64,
             findings,
-            metrics: can_rank.then(|| estimate(&ranking, None)).flatten(),
+            metrics: can_rank.then(|| estimate_metrics(&ranking, None)).flatten(),
         }
     }
 }
@@ -279,7 +279,7 @@ impl Judgement {
         // Compare with the card, which is usually based on more cases. If the new interval includes
         // both the value for random choice and the card's value, the result is inconclusive.
         let reliable_card =
-            card.filter(|it| it.findings >= FEW_TEST_FINDINGS && it.weakness().is_none());
+            card.filter(|it| it.findings >= FEW_TEST_FINDINGS && it.weakness_warning().is_none());
         let card_metrics = reliable_card
             .and_then(|card| card.metrics(recent.random).or(card.metrics(!recent.random)));
         let expected = card_metrics.map(|card_metrics| {
@@ -316,7 +316,7 @@ impl Judgement {
 }
 
 /// Returns how many days older `case` is than the newest of `cases`.
-pub(crate) fn age(case: &Case<'_>, cases: &[ScoredCase<'_>]) -> u32 {
+pub(crate) fn age_days(case: &Case<'_>, cases: &[ScoredCase<'_>]) -> u32 {
     cases.last().map_or(0, |(newest, _)| newest.consignment.day.0 - case.consignment.day.0)
 }
 
@@ -328,15 +328,17 @@ impl Evaluation {
             Some(controls) if random => controls.metrics.as_ref(),
             // The evaluation used a synthetic sample, which has only unbiased cases.
             None if !random => None,
-            _ => Some(&self.of(Method::Pooled)?.metrics),
+            _ => Some(&self.performance_of(Method::Pooled)?.metrics),
         }
     }
 
     /// Returns a warning if the test had enough findings and the model was not clearly better than
     /// random choice.
-    pub fn weakness(&self) -> Option<Warning> {
-        let metrics =
-            &self.of(Method::Pooled).filter(|_| self.findings >= FEW_TEST_FINDINGS)?.metrics;
+    pub fn weakness_warning(&self) -> Option<Warning> {
+        let metrics = &self
+            .performance_of(Method::Pooled)
+            .filter(|_| self.findings >= FEW_TEST_FINDINGS)?
+            .metrics;
         weakness(metrics, self.cases, &format!("On the {} test cases of its card", self.cases))
     }
 }
@@ -345,14 +347,14 @@ impl Evaluation {
 /// choice achieves.
 fn tested_metrics(metrics: &Metrics, cases: u64) -> impl Iterator<Item = (Estimate, f64)> {
     let recall = metrics
-        .at(BUDGET)
+        .at_percent(BUDGET)
         .filter(|_| cases >= MIN_CASES_FOR_RECALL)
         .map(|it| (it.recall, f64::from(BUDGET) / 100.0));
     [(metrics.auc, 0.5)].into_iter().chain(recall)
 }
 
 fn weakness(metrics: &Metrics, case_count: u64, cases_phrase: &str) -> Option<Warning> {
-    let recall = metrics.at(BUDGET)?.recall;
+    let recall = metrics.at_percent(BUDGET)?.recall;
     let auc = metrics.auc;
     let chance = f64::from(BUDGET) / 100.0;
     let message = match auc.low.0 > 0.5 {

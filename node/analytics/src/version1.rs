@@ -9,9 +9,9 @@ use std::{
 use crate::{
     Consignment, ControlResult, FEATURES, Features,
     consignment::{Key, Line, key},
-    features::{Evidence, Kind, Scope, keys},
+    features::{Kind, RateCounts, Scope, group_keys},
     label::{Check, Outcome},
-    medians::{Medians, change},
+    medians::{Medians, adjust_count},
     threat::OVERALL,
 };
 
@@ -41,8 +41,8 @@ struct Tally {
 
 /// Returns a line's group for each rate.
 fn groups(consignment: &Consignment, line: &Line, member: &str) -> [Option<Key>; RATE_FEATURES] {
-    let subject = (consignment, consignment.written_operators());
-    let keys = keys(subject, line, line.hs.map(|it| (it, None)), None);
+    let subject = (consignment, consignment.operators_as_written());
+    let keys = group_keys(subject, line, line.hs.map(|it| (it, None)), None);
     std::array::from_fn(|index| match FEATURES[index].kind {
         Kind::Rate(group, Scope::Own) => Some(key((keys[group as usize]?, member))),
         Kind::Rate(group, _) => keys[group as usize],
@@ -53,7 +53,7 @@ fn groups(consignment: &Consignment, line: &Line, member: &str) -> [Option<Key>;
 /// Returns the logarithms of the mass and of the value per kilogram. Each comes with the key of the
 /// median that it is compared with.
 fn amounts(line: &Line) -> [Option<(Key, f32)>; 2] {
-    let hs6 = line.hs.and_then(|it| it.first(6));
+    let hs6 = line.hs.and_then(|it| it.prefix(6));
     let value = |value| Some((key((hs6?, line.value?.currency)), line.log_per_kg(value)?));
     [hs6.map(key).zip(line.log_mass), line.value.and_then(value)]
 }
@@ -66,12 +66,12 @@ fn labels(result: &ControlResult) -> Vec<Option<bool>> {
         Outcome::Passed | Outcome::Unknown => false,
     };
     let label = |share: f64| (share > 0.0 || is_clean).then_some(share > 0.0);
-    result.shares(OVERALL).into_iter().map(label).collect()
+    result.finding_shares(OVERALL).into_iter().map(label).collect()
 }
 
 impl Counts {
     /// Returns the number of labelled results.
-    pub(crate) fn results(&self) -> u64 {
+    pub(crate) fn result_count(&self) -> u64 {
         self.overall.controls.unsigned_abs()
     }
 
@@ -89,7 +89,7 @@ impl Counts {
                 findings_by_group.entry(key).or_default().extend(has_finding.then_some(index));
             }
             for (key, amount) in amounts(line).into_iter().flatten() {
-                self.medians.count(key, amount, sign);
+                self.medians.add_or_remove(key, amount, sign);
             }
         }
         for (key, finding_lines) in findings_by_group {
@@ -113,9 +113,9 @@ impl Counts {
         let rates = groups(consignment, line, member).map(|key| Some(self.relative_rate(key?)));
         let vs_median = amounts(line).map(|amount| {
             let (median_key, log_amount) = amount?;
-            Some(log_amount - self.medians.of(median_key)?)
+            Some(log_amount - self.medians.median(median_key)?)
         });
-        let log_value = line.value.map(|value| value.log());
+        let log_value = line.value.map(|value| value.log_amount());
         let log_value_per_kg = line.value.and_then(|value| line.log_per_kg(value));
         let amounts = [line.log_mass, log_value, log_value_per_kg];
         let values = rates.into_iter().chain(amounts).chain(vs_median);
@@ -132,10 +132,10 @@ impl Counts {
         line: &Line,
         member: &str,
         index: usize,
-    ) -> Evidence {
+    ) -> RateCounts {
         let tally =
             groups(consignment, line, member).get(index).and_then(|key| self.groups.get(&(*key)?));
-        tally.map_or_else(Evidence::default, |tally| Evidence {
+        tally.map_or_else(RateCounts::default, |tally| RateCounts {
             controls: tally.controls.unsigned_abs(),
             findings: tally.findings.unsigned_abs(),
             members: tally.findings_by_member.len() as u64,
@@ -160,10 +160,10 @@ impl Tally {
             return;
         }
         self.findings += sign;
-        change(&mut self.findings_by_member, result.member.clone(), sign);
+        adjust_count(&mut self.findings_by_member, result.member.clone(), sign);
         for irregularity in &result.irregularities {
             if irregularity.line.is_none_or(|line| finding_lines.binary_search(&line).is_ok()) {
-                change(&mut self.irregularities, irregularity.kind.clone(), sign);
+                adjust_count(&mut self.irregularities, irregularity.kind.clone(), sign);
             }
         }
     }

@@ -120,7 +120,7 @@ fn ensure(condition: bool, problem: impl FnOnce() -> String) -> Result<(), Model
 /// Reads and validates a file.
 pub(crate) fn read(file: &[u8]) -> Result<Model, ModelError> {
     ensure(file.len() <= MAX_MODEL_BYTES, || format!("the file exceeds {MAX_MODEL_BYTES} bytes"))?;
-    ensure(delimiters(file) <= MAX_DELIMITERS, || {
+    ensure(count_delimiters(file) <= MAX_DELIMITERS, || {
         format!("the file has more texts and lists than a model of {MAX_TREES} trees")
     })?;
     let not_xgboost = |error| ModelError(format!("the file is not an XGBoost JSON model: {error}"));
@@ -133,11 +133,11 @@ pub(crate) fn read(file: &[u8]) -> Result<Model, ModelError> {
         })?;
     }
     let matches_version = |version: &u64| {
-        let features = Feature::of_version(*version).unwrap_or_default();
+        let features = Feature::for_version(*version).unwrap_or_default();
         learner.feature_names.iter().eq(features.iter().map(|it| it.name))
     };
     let parse_version = |stated_version: &String| {
-        let version = stated_version.parse().ok().filter(|it| Feature::of_version(*it).is_some());
+        let version = stated_version.parse().ok().filter(|it| Feature::for_version(*it).is_some());
         version.ok_or_else(|| {
             ModelError(format!(
                 "the model needs feature version {stated_version:?}, but this release has versions 1 to {FEATURE_VERSION}"
@@ -180,7 +180,7 @@ fn read_head(learner: Learner, version: u64) -> Result<Head, ModelError> {
             kind.0, kind.1
         )
     })?;
-    let features = Feature::of_version(version).unwrap_or_default();
+    let features = Feature::for_version(version).unwrap_or_default();
     let names: Vec<_> = features.iter().map(|it| it.name).collect();
     // Avoid `names.join` here: LLVM 22 may unroll it, and an optimized build then never finishes.
     ensure(learner.feature_names == names, || {
@@ -336,7 +336,7 @@ fn finish(mut file: Value, model: &Model) -> Vec<u8> {
     if let Some((holdout, from)) = &model.holdout {
         file["holdout"] = write_head(&holdout.overall);
         file["holdout"]["learner"]["attributes"][TESTED_FROM] = json!(from.to_string());
-        text = Some(file.to_string()).filter(|it| fits(it.as_bytes())).unwrap_or(text);
+        text = Some(file.to_string()).filter(|it| is_within_limits(it.as_bytes())).unwrap_or(text);
     }
     text.replacen(&zero_checksum, &sha256(&[text.as_bytes()]).to_hex(), 1).into_bytes()
 }
@@ -346,11 +346,11 @@ fn base_score(Head(booster): &Head) -> String {
 }
 
 /// Whether a file is within the limits of [`read`].
-pub(crate) fn fits(file: &[u8]) -> bool {
-    file.len() <= MAX_MODEL_BYTES && delimiters(file) <= MAX_DELIMITERS
+pub(crate) fn is_within_limits(file: &[u8]) -> bool {
+    file.len() <= MAX_MODEL_BYTES && count_delimiters(file) <= MAX_DELIMITERS
 }
 
-fn delimiters(file: &[u8]) -> usize {
+fn count_delimiters(file: &[u8]) -> usize {
     file.iter().filter(|it| matches!(it, b'"' | b'[')).count()
 }
 

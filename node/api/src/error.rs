@@ -96,12 +96,12 @@ impl ApiError {
     }
 
     /// Sets the cause of an invalid field or parameter.
-    pub(crate) fn because(self, cause: impl Into<Option<Cause>>) -> ApiError {
+    pub(crate) fn with_cause(self, cause: impl Into<Option<Cause>>) -> ApiError {
         ApiError { cause: cause.into(), ..self }
     }
 
     /// Creates the error for an account that lacks `role`.
-    pub(crate) fn role(account: &str, role: Role) -> ApiError {
+    pub(crate) fn role_required(account: &str, role: Role) -> ApiError {
         let detail = format!("account {account:?} does not have the role `{role}`");
         ApiError::new(codes::ROLE_REQUIRED, detail)
     }
@@ -140,7 +140,7 @@ impl ApiError {
 
     /// Returns the error of a rejected or expired transaction; `None` if it has committed or may
     /// still commit.
-    pub(crate) fn of_transaction(view: &TransactionView) -> Option<ApiError> {
+    pub(crate) fn from_failed_transaction(view: &TransactionView) -> Option<ApiError> {
         let error = match (view.status, &view.outcome) {
             (Status::Expired, _) => {
                 ApiError::new("expired", "the transaction expired before it was executed")
@@ -171,7 +171,7 @@ impl ApiError {
     }
 
     /// Whether the error is caused by the node's current condition rather than by the request.
-    pub(crate) fn is_of_node(&self) -> bool {
+    pub(crate) fn is_caused_by_node(&self) -> bool {
         self.retryable || self.status().is_server_error()
     }
 

@@ -21,7 +21,7 @@ pub(crate) enum EventSource {
 
 /// Whether an event matches a topic such as `aeo.suspended`. A `topic` that ends with a dot, such
 /// as `aeo.`, matches as a prefix.
-pub(crate) fn is_of_topic(event: &EventView, topic: &str) -> bool {
+pub(crate) fn matches_topic(event: &EventView, topic: &str) -> bool {
     let event_topic = &event.event.topic;
     if topic.ends_with('.') { event_topic.starts_with(topic) } else { event_topic == topic }
 }
@@ -31,12 +31,12 @@ impl EventSource {
     pub(crate) fn events(&self, from: Cursor, limit: usize) -> PortFuture<'_, Vec<EventView>> {
         match self {
             EventSource::Ledger(node) => node.events(from, limit),
-            EventSource::Received(records) => records.received(from, limit),
+            EventSource::Received(records) => records.arrival_events(from, limit),
         }
     }
 
     /// Returns the earliest position for which this node stores events.
-    pub(crate) async fn first(&self) -> Result<Cursor, NodeError> {
+    pub(crate) async fn first_cursor(&self) -> Result<Cursor, NodeError> {
         let height = match self {
             EventSource::Ledger(node) => node.first_height().await?,
             EventSource::Received(_) => 1,
@@ -45,21 +45,21 @@ impl EventSource {
     }
 
     /// Whether the node still expects to receive older events, which precede
-    /// [`EventSource::first`].
+    /// [`EventSource::first_cursor`].
     pub(crate) fn expects_history(&self) -> bool {
         matches!(self, EventSource::Ledger(node) if node.expects_history())
     }
 
     /// Watches the height of the newest events. The receiver closes when the node stops.
-    pub(crate) fn heights(&self) -> watch::Receiver<u64> {
+    pub(crate) fn watch_height(&self) -> watch::Receiver<u64> {
         match self {
-            EventSource::Ledger(node) => node.heights(),
-            EventSource::Received(records) => records.received_heights(),
+            EventSource::Ledger(node) => node.watch_height(),
+            EventSource::Received(records) => records.watch_arrival_height(),
         }
     }
 
     /// Returns the position at which future events start.
-    pub(crate) fn next(&self) -> Cursor {
-        Cursor { height: self.heights().borrow().saturating_add(1), index: 0 }
+    pub(crate) fn end_cursor(&self) -> Cursor {
+        Cursor { height: self.watch_height().borrow().saturating_add(1), index: 0 }
     }
 }

@@ -25,7 +25,7 @@ use precinto_protocol::{
     cbor,
     proof::Removals,
 };
-use precinto_register::{Checker, Extended, Extensions, NameIndex, Register};
+use precinto_register::{Checker, ExtendedWithholdings, Extensions, NameIndex, Register};
 use tokio::{
     sync::Mutex,
     time::{Instant, sleep, timeout},
@@ -40,7 +40,7 @@ use crate::{
         port::{NodePort, OfficerCall, Wait},
         search::{IndexGuard, SearchPort},
     },
-    routes::aeo::guarding::revision,
+    routes::aeo::guarding::contract_revision,
 };
 
 /// Interval at which the task looks for missing extensions.
@@ -57,7 +57,7 @@ const MAX_CALLS: usize = 100;
 
 /// Whether a request needs operators' names, which are indexed from private records.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Naming {
+pub(crate) enum NameRequirement {
     /// The result depends on the names, so the request fails while the node is indexing them.
     Required,
     /// The response has no names while the node is indexing them.
@@ -75,7 +75,7 @@ pub(crate) struct Snapshot {
     pub(crate) register: IndexGuard<Register>,
     pub(crate) removals: Removals,
     /// The withholdings after extension, and the extensions that the ledger still lacks.
-    pub(crate) extended: Arc<Extended>,
+    pub(crate) extended: Arc<ExtendedWithholdings>,
 }
 
 /// Computes and records the extensions of withholdings in one channel.
@@ -104,7 +104,7 @@ impl Extender {
         search: Arc<dyn SearchPort>,
         grounds: Arc<Grounds>,
     ) -> Arc<Extender> {
-        let heights = node.heights();
+        let heights = node.watch_height();
         let extender = Arc::new(Extender {
             node,
             search,
@@ -141,19 +141,19 @@ impl Extender {
     /// least as recent as the authorizations. The caller must not hold a lock on the register or
     /// the name index.
     pub(crate) async fn removals(&self) -> Result<Removals, ApiError> {
-        let recorded = self.recorded().await?;
+        let recorded = self.recorded_removals().await?;
         match self.has_withheld.load(Ordering::Relaxed) {
-            true => Ok(self.snapshot(Naming::Unneeded).await?.removals),
+            true => Ok(self.snapshot(NameRequirement::Unneeded).await?.removals),
             false => Ok(recorded),
         }
     }
 
     /// Returns the removed members and the withholdings on the ledger, without unrecorded
     /// extensions. Unlike [`Extender::removals`], this method never waits for an index.
-    pub(crate) async fn recorded(&self) -> Result<Removals, ApiError> {
+    pub(crate) async fn recorded_removals(&self) -> Result<Removals, ApiError> {
         let member = self.node.member();
         let former_members = self.node.former_members().await?;
-        let withholdings = self.grounds.restore(self.node.withholdings().await?, &member);
+        let withholdings = self.grounds.fill_placeholders(self.node.withholdings().await?, &member);
         if !self.has_withheld.load(Ordering::Relaxed)
             && withholdings.logs().any(|log| log[0].decision.party == member)
         {
@@ -164,34 +164,35 @@ impl Extender {
 
     /// Returns the register with its removals, after a short attempt to record the missing
     /// extensions.
-    pub(crate) async fn snapshot(&self, naming: Naming) -> Result<Snapshot, ApiError> {
+    pub(crate) async fn snapshot(&self, naming: NameRequirement) -> Result<Snapshot, ApiError> {
         let snapshot = self.read_snapshot(naming).await?;
         if !self.can_record(&snapshot.extended).await? {
             return Ok(snapshot);
         }
         drop(snapshot);
-        self.settle().await;
+        self.try_record_extensions().await;
         self.read_snapshot(naming).await
     }
 
     /// Tries for a short time to record the missing extensions. After a failure, the background
     /// task retries and logs the error.
-    pub(crate) async fn settle(&self) {
+    pub(crate) async fn try_record_extensions(&self) {
         timeout(RECORD_WAIT, self.record_missing()).await.ok();
     }
 
     /// Runs `learn`, which passes the operator links found by a query to [`Extensions::learn`].
     /// Returns whether a new link may change the query's result.
-    pub(crate) async fn learn(&self, learn: impl FnOnce(&mut Extensions) -> bool) -> bool {
+    pub(crate) async fn learn_links(&self, learn: impl FnOnce(&mut Extensions) -> bool) -> bool {
         learn(&mut *self.extensions.lock().await) && self.has_withheld.load(Ordering::Relaxed)
     }
 
-    async fn read_snapshot(&self, naming: Naming) -> Result<Snapshot, ApiError> {
+    async fn read_snapshot(&self, naming: NameRequirement) -> Result<Snapshot, ApiError> {
         loop {
             let has_withheld = self.has_withheld.load(Ordering::Relaxed);
-            let names = self.names(if has_withheld { Naming::Required } else { naming }).await?;
+            let names =
+                self.names(if has_withheld { NameRequirement::Required } else { naming }).await?;
             let register = self.search.register().await?;
-            let removals = self.recorded().await?;
+            let removals = self.recorded_removals().await?;
             let snapshot = Snapshot { names, register, removals, extended: Arc::default() };
             if has_withheld {
                 return self.extend(snapshot).await;
@@ -204,9 +205,12 @@ impl Extender {
         }
     }
 
-    async fn names(&self, naming: Naming) -> Result<Option<IndexGuard<NameIndex>>, ApiError> {
+    async fn names(
+        &self,
+        naming: NameRequirement,
+    ) -> Result<Option<IndexGuard<NameIndex>>, ApiError> {
         match naming {
-            Naming::Required => match self.search.names(INDEX_WAIT).await {
+            NameRequirement::Required => match self.search.names(INDEX_WAIT).await {
                 // The name index is unavailable after a restart without a quorum. Continue without
                 // it, so that lookups by identifier or authorization number still work.
                 Err(error)
@@ -216,8 +220,8 @@ impl Extender {
                 }
                 names => Ok(Some(names?)),
             },
-            Naming::Preferred => Ok(self.search.names(NAMES_WAIT).await.ok()),
-            Naming::Unneeded => Ok(None),
+            NameRequirement::Preferred => Ok(self.search.names(NAMES_WAIT).await.ok()),
+            NameRequirement::Unneeded => Ok(None),
         }
     }
 
@@ -226,7 +230,7 @@ impl Extender {
         let mut extensions = self.extensions.clone().lock_owned().await;
         let Snapshot { register, removals, .. } = &snapshot;
         if let Some(cached) =
-            extensions.current(register, snapshot.name_index(), removals.withholdings())
+            extensions.cached_if_current(register, snapshot.name_index(), removals.withholdings())
         {
             return Ok(snapshot.with_extensions(cached));
         }
@@ -241,17 +245,17 @@ impl Extender {
                 tag: &|scheme: Scheme, identifier: &str| node.lookup_tag(scheme, identifier),
                 country: precinto_import::country,
             };
-            let extended = extensions.follow(&checker, &node.member());
+            let extended = extensions.recompute(&checker, &node.member());
             snapshot.with_extensions(extended)
         };
         let result = tokio::task::spawn_blocking(update_extensions).await;
         result.map_err(|error| ApiError::new(codes::INTERNAL, error.to_string()))
     }
 
-    async fn can_record(&self, extended: &Extended) -> Result<bool, ApiError> {
+    async fn can_record(&self, extended: &ExtendedWithholdings) -> Result<bool, ApiError> {
         Ok(!extended.missing.is_empty()
             && self.node.cut_off().is_none()
-            && revision(&*self.node).await? >= EXTENDING_REVISION)
+            && contract_revision(&*self.node).await? >= EXTENDING_REVISION)
     }
 
     /// Submits the missing extensions, and waits for their outcomes. The contract refuses an
@@ -259,11 +263,11 @@ impl Extender {
     async fn record_missing(&self) -> Result<(), ApiError> {
         let mut recent_calls = self.recent_calls.lock().await;
         // The result is not needed, but the call updates `has_withheld`.
-        self.recorded().await?;
+        self.recorded_removals().await?;
         if !self.has_withheld.load(Ordering::Relaxed) {
             return Ok(());
         }
-        let extended = self.read_snapshot(Naming::Unneeded).await?.extended;
+        let extended = self.read_snapshot(NameRequirement::Unneeded).await?.extended;
         if !self.can_record(&extended).await? {
             return Ok(());
         }
@@ -286,9 +290,9 @@ impl Extender {
                 .iter()
                 .map(|args| SubmittedCall { args: (*args).clone(), submitted_at: Instant::now() }),
         );
-        let ids = self.node.call_own(unsubmitted.into_iter().map(call).collect()).await;
+        let ids = self.node.call_as_node(unsubmitted.into_iter().map(call).collect()).await;
         let ids = ids.into_iter().collect::<Result<_, _>>()?;
-        self.node.wait(ids, Wait { attested: false, within: RETRY_PAUSE }).await?;
+        self.node.wait(ids, Wait { attested: false, timeout: RETRY_PAUSE }).await?;
         Ok(())
     }
 }
@@ -298,7 +302,7 @@ impl Snapshot {
         self.names.as_ref().map(|guard| &***guard)
     }
 
-    fn with_extensions(self, extended: Arc<Extended>) -> Snapshot {
+    fn with_extensions(self, extended: Arc<ExtendedWithholdings>) -> Snapshot {
         let removals = self.removals.with_withholdings(extended.withholdings.clone());
         Snapshot { removals, extended, ..self }
     }

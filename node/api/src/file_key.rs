@@ -43,7 +43,10 @@ impl FileKey {
     ///
     /// # Errors
     /// If the file is encrypted, and `key` does not decrypt it.
-    pub fn read(key: Option<&FileKey>, file_text: &str) -> Result<Zeroizing<String>, &'static str> {
+    pub fn decrypt_if_encrypted(
+        key: Option<&FileKey>,
+        file_text: &str,
+    ) -> Result<Zeroizing<String>, &'static str> {
         if !FileKey::is_encrypted(file_text) {
             return Ok(Zeroizing::new(file_text.to_owned()));
         }

@@ -31,7 +31,7 @@ use crate::{access::accounts::random_bytes, codes, error::ApiError, json_file};
 /// Prefix of the placeholder that the ledger stores instead of the real reference.
 const PLACEHOLDER_PREFIX: &str = "not-published";
 
-/// Prefix of a reference that [`Grounds::restore`] has filled in from the file. The prefix is
+/// Prefix of a reference that [`Grounds::fill_placeholders`] has filled in from the file. The prefix is
 /// unambiguous, because no reference on the ledger can have a colon.
 const PRIVATE_PREFIX: &str = "private:";
 
@@ -40,7 +40,7 @@ const MAX_DECISIONS: usize = 100_000;
 
 /// The location of a decision's grounds.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(crate) enum Place {
+pub(crate) enum GroundsLocation {
     /// The grounds are in the ledger entry, because a node of release 0.5 recorded the decision.
     Ledger,
     /// The grounds are in this node's file.
@@ -50,13 +50,13 @@ pub(crate) enum Place {
 }
 
 /// Returns the location of a decision's grounds, and the reference to show.
-pub(crate) fn locate(decision: &Withholding) -> (Place, &str) {
+pub(crate) fn locate(decision: &Withholding) -> (GroundsLocation, &str) {
     match decision.reference.strip_prefix(PRIVATE_PREFIX) {
-        Some(reference) => (Place::Private, reference),
+        Some(reference) => (GroundsLocation::Private, reference),
         None if decision.reference.starts_with(PLACEHOLDER_PREFIX) => {
-            (Place::Unavailable, &decision.reference)
+            (GroundsLocation::Unavailable, &decision.reference)
         }
-        None => (Place::Ledger, &decision.reference),
+        None => (GroundsLocation::Ledger, &decision.reference),
     }
 }
 
@@ -107,7 +107,7 @@ impl StoredGrounds {
 /// The store for the grounds of one channel's withholdings.
 pub(crate) struct Grounds {
     directory: PathBuf,
-    /// The cached result of [`Grounds::restore`]. Its lock also ensures that the file is updated by
+    /// The cached result of [`Grounds::fill_placeholders`]. Its lock also ensures that the file is updated by
     /// one caller at a time.
     cache: Mutex<Option<Arc<Withholdings>>>,
 }
@@ -119,7 +119,7 @@ impl Grounds {
 
     /// Stores the grounds of a decision that is about to be submitted, and returns the placeholder
     /// to submit as the decision's reference.
-    pub(crate) fn keep(
+    pub(crate) fn store(
         &self,
         operator: Hash,
         class: ReasonClass,
@@ -164,7 +164,11 @@ impl Grounds {
 
     /// Returns the ledger's decisions. In the decisions of `party`, the grounds from this node's
     /// file replace the placeholders.
-    pub(crate) fn restore(&self, ledger: Arc<Withholdings>, party: &str) -> Arc<Withholdings> {
+    pub(crate) fn fill_placeholders(
+        &self,
+        ledger: Arc<Withholdings>,
+        party: &str,
+    ) -> Arc<Withholdings> {
         let mut cache = self.cache.lock();
         // The ledger's list only grows, so a cached list of at least the same length is current.
         if let Some(cached) =
@@ -206,14 +210,14 @@ impl Grounds {
         *cache = None;
         directory_created
             .and_then(|()| json_file::write(&path, &by_placeholder))
-            .map_err(|error| json_file::failure(&path, &error))?;
+            .map_err(|error| json_file::report_failure(&path, &error))?;
         Ok(result)
     }
 
     fn read(&self) -> Result<BTreeMap<String, StoredGrounds>, ApiError> {
         let path = self.path();
         Ok(json_file::read(&path)
-            .map_err(|error| json_file::failure(&path, &error))?
+            .map_err(|error| json_file::report_failure(&path, &error))?
             .unwrap_or_default())
     }
 

@@ -44,7 +44,7 @@ pub(crate) fn replace(path: &Path, text: &str) -> io::Result<()> {
 }
 
 /// Logs the failure to read or write a file, and returns the error for the client.
-pub(crate) fn failure(path: &Path, error: &io::Error) -> ApiError {
+pub(crate) fn report_failure(path: &Path, error: &io::Error) -> ApiError {
     tracing::error!(%error, file = %path.display(), "failed to use a file of the node");
     ApiError::new(codes::INTERNAL, "the node cannot read or write one of its files")
 }

@@ -72,7 +72,7 @@ pub use access::{
 pub use file_key::FileKey;
 pub use grounds::discloses_grounds;
 pub use http::{
-    channels::{ChannelStates, Channels, Siblings},
+    channels::{ChannelRegistry, ChannelStates, Channels},
     limits,
     metrics::{HttpMetrics, MetricsError},
     outbound::{Outbound, OutboundError},
@@ -90,7 +90,7 @@ pub use ports::{
     },
     exchange::{
         AccessReport, Deliveries, ExchangeStatus, Holder, LostRecord, LostRecords,
-        OutstandingErasures, Partner, ReadBy, Recovery, ReplacedErasure, UnerasedRecord,
+        OutstandingErasures, Partner, Recovery, ReplacedErasure, ReportedReads, UnerasedRecord,
     },
     feed::{ChangesQuery, RecordChanges, ShownRecord},
     governance::{

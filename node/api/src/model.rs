@@ -93,7 +93,7 @@ pub(crate) struct OnBehalfAnswer {
 impl TransactionAnswer {
     /// Adds the code `history-not-held` to the status `unknown` if the node lacks the blocks before
     /// height `first_height`.
-    pub(crate) fn searched_from(mut self, first_height: u64) -> TransactionAnswer {
+    pub(crate) fn with_missing_history_notice(mut self, first_height: u64) -> TransactionAnswer {
         if first_height > 1 && self.status == Status::Unknown.to_string() {
             self.code = Some(crate::codes::HISTORY_NOT_HELD.into());
             self.message = Some(format!(
@@ -190,7 +190,7 @@ pub(crate) enum WaitFor {
 
 impl WaitParams {
     /// Validates the parameters, and returns the wait; `None` if the client does not wait.
-    pub(crate) fn limit(&self) -> Result<Option<Wait>, ApiError> {
+    pub(crate) fn to_wait(&self) -> Result<Option<Wait>, ApiError> {
         let limit = self.timeout_ms.map_or(DEFAULT_WAIT, Duration::from_millis);
         match self.wait {
             _ if limit > MAX_WAIT => {
@@ -201,7 +201,7 @@ impl WaitParams {
                 Err(ApiError::parameter("timeout_ms", "requires the parameter `wait`"))
             }
             None => Ok(None),
-            Some(until) => Ok(Some(Wait { attested: until == WaitFor::Attested, within: limit })),
+            Some(until) => Ok(Some(Wait { attested: until == WaitFor::Attested, timeout: limit })),
         }
     }
 }
@@ -236,7 +236,7 @@ pub(crate) trait AsOfExt: Sized {
     async fn newest(node: &dyn NodePort) -> Result<Self, ApiError>;
 
     /// Returns the effective time and the recorded time to use when a query asks about the present.
-    fn present(self) -> aeo::AsOf;
+    fn current_times(self) -> aeo::AsOf;
 }
 
 impl AsOfExt for AsOf {
@@ -249,7 +249,7 @@ impl AsOfExt for AsOf {
         Ok(AsOf::new(node, status.height, status.time_ms))
     }
 
-    fn present(self) -> aeo::AsOf {
+    fn current_times(self) -> aeo::AsOf {
         aeo::AsOf { effective_ms: self.now_ms(), recorded_ms: self.time_ms }
     }
 }

@@ -49,7 +49,7 @@ macro_rules! codes {
 
 impl Code {
     /// Returns the kind of problem with this stable code.
-    pub fn named(name: &str) -> Option<Code> {
+    pub fn from_name(name: &str) -> Option<Code> {
         Code::ALL.iter().copied().find(|it| it.kind().name == name)
     }
 

@@ -16,16 +16,16 @@ use crate::{codes, error::ApiError, json_file};
 
 /// An officer's decision on a spelling, as the file stores it.
 #[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) struct Stored {
+pub(crate) struct StoredSpelling {
     #[serde(flatten)]
     pub(crate) decision: ConfirmedSpelling,
     /// [`Checker::name_hash`] at the time of the decision, in hexadecimal.
     pub(crate) name_hash: String,
 }
 
-impl Stored {
+impl StoredSpelling {
     /// Whether the operator still has the legal name that the officer saw.
-    pub(crate) fn holds(&self, checker: &Checker<'_>) -> bool {
+    pub(crate) fn is_current(&self, checker: &Checker<'_>) -> bool {
         let ConfirmedSpelling { spelling, member, number, .. } = &self.decision;
         let current_hash =
             spelling.parse().ok().and_then(|it| checker.name_hash(it, member, number));
@@ -34,7 +34,7 @@ impl Stored {
 }
 
 /// The decisions, by the id of their spelling.
-pub(crate) type Decisions = BTreeMap<String, Stored>;
+pub(crate) type Decisions = BTreeMap<String, StoredSpelling>;
 
 /// The confirmed spellings of one channel.
 pub(crate) struct Spellings {
@@ -75,10 +75,10 @@ impl Spellings {
         }
         let _guard = self.change_lock.lock();
         let path = self.directory.join("spellings.json");
-        let failure = |error: std::io::Error| json_file::failure(&path, &error);
+        let failure = |error: std::io::Error| json_file::report_failure(&path, &error);
         let before: Decisions = json_file::read(&path).map_err(failure)?.unwrap_or_default();
         let mut decisions = before.clone();
-        decisions.retain(|_, it| it.holds(checker));
+        decisions.retain(|_, it| it.is_current(checker));
         let result = change(&mut decisions)?;
         if decisions != before {
             let created = DirBuilder::new().recursive(true).mode(0o700).create(&self.directory);

@@ -8,19 +8,19 @@ use prometheus::Registry;
 use tokio::sync::{Semaphore, watch};
 
 use crate::{
-    access::{accounts::Accounts, audit::Trail, read_audit::FilesRead, sso::Sso},
+    access::{accounts::Accounts, audit::Trail, read_audit::ActiveFileReads, sso::Sso},
     extender::Extender,
     feed::StateFeed,
     grounds::Grounds,
     http::{
-        channels::{ChannelStates, Siblings},
+        channels::{ChannelRegistry, ChannelStates},
         limits::{
             MAX_ANONYMOUS_REQUESTS, MAX_CHECKS, MAX_EVENT_STREAMS, MAX_PREVIEWS, MAX_REQUESTS,
         },
         metrics::HttpMetrics,
         shedding::Shedder,
     },
-    idempotency::Keys,
+    idempotency::IdempotencyKeys,
     ports::{
         analytics::AnalyticsPort, governance::GovernancePort, library::LibraryPort, port::NodePort,
         records::RecordsPort, search::SearchPort, tlog::TlogPort,
@@ -57,13 +57,13 @@ pub struct ApiConfig {
     /// The webhooks that the node notifies.
     pub webhooks: Webhooks,
     /// The directory for data that accounts save at the node. It is created on first use.
-    pub saved: PathBuf,
+    pub saved_data_directory: PathBuf,
     /// The audit trail, which records reads.
     pub trail: Trail,
     /// The node's other channels.
     pub channels: watch::Receiver<ChannelStates>,
     /// The APIs of all channels of the node.
-    pub siblings: Siblings,
+    pub siblings: ChannelRegistry,
     /// The reverse proxy whose `X-Forwarded-For` is trusted.
     pub trusted_proxy: Option<IpAddr>,
     /// The registry that `/metrics` exposes.
@@ -97,34 +97,34 @@ pub(crate) struct Shared {
     pub(crate) grounds: Arc<Grounds>,
     /// Extends each withholding of benefits to the other operators of the same firm.
     pub(crate) extender: Arc<Extender>,
-    pub(crate) watching: WatchLists,
+    pub(crate) watch_lists: WatchLists,
     pub(crate) spellings: Spellings,
     pub(crate) mappings: Mappings,
     /// The idempotency keys of recent requests.
-    pub(crate) keys: Arc<Keys>,
+    pub(crate) idempotency_keys: Arc<IdempotencyKeys>,
     pub(crate) trail: Trail,
-    pub(crate) files_read: FilesRead,
+    pub(crate) files_read: ActiveFileReads,
     pub(crate) trainer: Trainer,
     pub(crate) channels: watch::Receiver<ChannelStates>,
-    pub(crate) siblings: Siblings,
+    pub(crate) siblings: ChannelRegistry,
     pub(crate) trusted_proxy: Option<IpAddr>,
     pub(crate) registry: Registry,
     pub(crate) metrics: HttpMetrics,
     pub(crate) metrics_open_on_loopback: bool,
-    pub(crate) requests: Semaphore,
+    pub(crate) request_slots: Semaphore,
     /// Refuses requests while the node is overloaded.
     pub(crate) shedder: Shedder,
     pub(crate) anonymous_requests: Arc<Semaphore>,
     pub(crate) event_streams: Arc<Semaphore>,
     /// Limits the number of concurrent import previews.
-    pub(crate) previews: Arc<Semaphore>,
+    pub(crate) preview_slots: Arc<Semaphore>,
     /// Limits the number of concurrent checks of operator lists and declarations.
-    pub(crate) checks: Semaphore,
+    pub(crate) check_slots: Semaphore,
 }
 
 impl AppState {
     pub(crate) fn new(config: ApiConfig) -> AppState {
-        let grounds = Arc::new(Grounds::new(config.saved.clone()));
+        let grounds = Arc::new(Grounds::new(config.saved_data_directory.clone()));
         let extender = Extender::start(config.node.clone(), config.search.clone(), grounds.clone());
         let feed = StateFeed::new(
             config.node.clone(),
@@ -133,7 +133,7 @@ impl AppState {
             extender.clone(),
         );
         let feed = Arc::new(feed);
-        config.webhooks.follow(feed.clone(), config.trail.clone());
+        config.webhooks.start_feed_deliveries(feed.clone(), config.trail.clone());
         let shared = Arc::new(Shared {
             feed,
             grounds,
@@ -149,12 +149,12 @@ impl AppState {
             accounts: config.accounts,
             sso: config.sso,
             webhooks: config.webhooks,
-            watching: WatchLists::new(config.saved.join("watch")),
-            spellings: Spellings::new(config.saved.clone()),
-            mappings: Mappings::new(config.saved.join("mappings")),
-            keys: Keys::new(config.saved.join("idempotency")),
+            watch_lists: WatchLists::new(config.saved_data_directory.join("watch")),
+            spellings: Spellings::new(config.saved_data_directory.clone()),
+            mappings: Mappings::new(config.saved_data_directory.join("mappings")),
+            idempotency_keys: IdempotencyKeys::new(config.saved_data_directory.join("idempotency")),
             trail: config.trail,
-            files_read: FilesRead::default(),
+            files_read: ActiveFileReads::default(),
             trainer: Trainer::new(),
             channels: config.channels,
             siblings: config.siblings,
@@ -162,12 +162,12 @@ impl AppState {
             registry: config.registry,
             metrics: config.metrics,
             metrics_open_on_loopback: config.metrics_open_on_loopback,
-            requests: Semaphore::new(MAX_REQUESTS),
+            request_slots: Semaphore::new(MAX_REQUESTS),
             shedder: Shedder::default(),
             anonymous_requests: Arc::new(Semaphore::new(MAX_ANONYMOUS_REQUESTS)),
             event_streams: Arc::new(Semaphore::new(MAX_EVENT_STREAMS)),
-            checks: Semaphore::new(MAX_CHECKS),
-            previews: Arc::new(Semaphore::new(MAX_PREVIEWS)),
+            check_slots: Semaphore::new(MAX_CHECKS),
+            preview_slots: Arc::new(Semaphore::new(MAX_PREVIEWS)),
         });
         shared.siblings.add(&shared);
         AppState(shared)

@@ -68,7 +68,7 @@ impl WatchLists {
     pub(crate) fn read(&self, account: &str) -> Result<Watch, ApiError> {
         let path = self.path(account);
         Ok(json_file::read(&path)
-            .map_err(|error| json_file::failure(&path, &error))?
+            .map_err(|error| json_file::report_failure(&path, &error))?
             .unwrap_or_default())
     }
 
@@ -87,7 +87,7 @@ impl WatchLists {
             let created = DirBuilder::new().recursive(true).mode(0o700).create(&self.directory);
             created
                 .and_then(|()| json_file::write(&path, &watch))
-                .map_err(|error| json_file::failure(&path, &error))?;
+                .map_err(|error| json_file::report_failure(&path, &error))?;
         }
         Ok(watch)
     }

@@ -33,7 +33,7 @@ fn last_status() -> Option<CutOff> {
 
 /// Awaits client calls, and records whether their responses report that the node is cut off. A
 /// spawned task must wrap its own calls.
-pub(crate) fn observed<F: Future>(calls: F) -> impl Future<Output = F::Output> {
+pub(crate) fn track_status<F: Future>(calls: F) -> impl Future<Output = F::Output> {
     on_cut_off(|it| *LAST_STATUS.lock() = Some(it), calls)
 }
 
@@ -43,7 +43,7 @@ pub(crate) async fn run_and_warn(
     command: impl Future<Output = anyhow::Result<()>>,
 ) -> anyhow::Result<()> {
     HAS_MAX_AGE.store(has_max_age, Ordering::Relaxed);
-    let result = observed(command).await;
+    let result = track_status(command).await;
     let has_result = result.as_ref().err().is_none_or(|it| it.is::<ConditionNotMet>());
     if let Some(notice) =
         notice().filter(|_| has_result && !IS_WARNING_PRINTED.load(Ordering::Relaxed))
@@ -54,7 +54,7 @@ pub(crate) async fn run_and_warn(
 }
 
 /// Prints a final warning line in the text output, if the node is cut off.
-pub(crate) fn print() {
+pub(crate) fn print_warning() {
     if let Some(notice) = notice() {
         output::line(format_args!("NOT CONFIRMED: {notice}, so this may lack later changes"));
         IS_WARNING_PRINTED.store(true, Ordering::Relaxed);
@@ -69,14 +69,14 @@ pub(crate) fn notice() -> Option<String> {
 }
 
 /// Returns the value of [`COLUMN`], if the node is cut off.
-pub(crate) fn since() -> Option<String> {
+pub(crate) fn column_value() -> Option<String> {
     last_status().map(|it| rfc_3339(it.since_ms))
 }
 
 /// Adds [`COLUMN`] to a JSON object, or to each object of an array. Returns `None` if the node is
 /// not cut off.
 pub(crate) fn with_cut_off_column(result: &impl Serialize) -> Option<Value> {
-    let since = since()?;
+    let since = column_value()?;
     let mut value = serde_json::to_value(result).expect("our own types serialize");
     let items = match &mut value {
         Value::Array(items) => &mut items[..],
@@ -94,7 +94,7 @@ fn rfc_3339(time_ms: u64) -> String {
 
 /// Returns the result of a command that has the option `--check`. A stale response fails the check,
 /// unless `--max-age` accepts it.
-pub(crate) fn verdict(has_check_option: bool, is_condition_met: bool) -> anyhow::Result<()> {
+pub(crate) fn check_outcome(has_check_option: bool, is_condition_met: bool) -> anyhow::Result<()> {
     match notice() {
         _ if !has_check_option => Ok(()),
         _ if !is_condition_met => Err(ConditionNotMet.into()),
@@ -110,7 +110,7 @@ pub(crate) fn verdict(has_check_option: bool, is_condition_met: bool) -> anyhow:
 }
 
 /// Parses a number of seconds, or a number with the unit `s`, `m`, `h` or `d`.
-pub(crate) fn age(text: &str) -> Result<Duration, &'static str> {
+pub(crate) fn parse_max_age(text: &str) -> Result<Duration, &'static str> {
     let units = [("s", 1), ("m", 60), ("h", 3600), ("d", 86_400), ("", 1)];
     let seconds = units.into_iter().find_map(|(unit, unit_seconds)| {
         text.strip_suffix(unit)?.parse::<u64>().ok()?.checked_mul(unit_seconds)

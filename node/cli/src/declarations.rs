@@ -65,7 +65,11 @@ impl TableOptions {
     pub(crate) fn read(&self, file: &Path) -> anyhow::Result<Declarations> {
         let mapping = self.reading.mapping()?;
         let defaults = self.defaults()?;
-        let bytes = input::lines(file, usize::try_from(MAX_FILE_BYTES)?, MAX_DOCUMENT_BYTES)?;
+        let bytes = input::read_with_line_limit(
+            file,
+            usize::try_from(MAX_FILE_BYTES)?,
+            MAX_DOCUMENT_BYTES,
+        )?;
         if *self == TableOptions::default() {
             match json_documents(&bytes) {
                 Err(error) if error.code == "is-a-table" => {}

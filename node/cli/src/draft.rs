@@ -94,7 +94,7 @@ impl ImportTable<'_> {
     /// Suggests a next step after an import has refused the table. Without a mapping, writes a
     /// draft mapping beside the table, if a draft would help. With a mapping, prints the questions
     /// that the mapping leaves open.
-    pub fn offer(&self, has_mapping: bool) {
+    pub fn suggest_mapping(&self, has_mapping: bool) {
         let Ok(draft) = self.draft() else { return };
         if has_mapping {
             return print_open_questions(&draft, self.path);
@@ -376,22 +376,22 @@ fn write_field(out: &mut String, draft: &Draft, field: &DraftField) {
             "Choose one line. Partners see the reference, so never choose a person's number.",
         );
     }
-    for offer in &field.offers {
+    for offer in &field.suggested_sources {
         if !offer.digest.is_empty() {
             DIGEST_EXPLANATION.lines().for_each(|it| write_comment(out, it));
         }
         let _ = writeln!(out, "#? {name} = {}", toml_value(&json!(offer)));
     }
     let Some(Source(rule)) = source else {
-        if is_unmapped_reference && field.offers.iter().all(|it| it.digest.is_empty()) {
-            if field.offers.is_empty() {
+        if is_unmapped_reference && field.suggested_sources.iter().all(|it| it.digest.is_empty()) {
+            if field.suggested_sources.is_empty() {
                 let _ = writeln!(out, "#? {name} = {{ column = \"?\" }}");
             }
             DIGEST_EXPLANATION.lines().for_each(|it| write_comment(out, it));
             let _ = writeln!(out, "#? {name} = {{ digest = [\"?\"] }}");
             return;
         }
-        if !field.offers.is_empty() {
+        if !field.suggested_sources.is_empty() {
             return;
         }
         let when = field

@@ -122,7 +122,7 @@ impl Sources {
 
     /// Calls `create` with the paths of the network file and of the contracts directory. Embedded
     /// files are extracted to a temporary directory, which is removed after the call.
-    pub(crate) fn with<T>(
+    pub(crate) fn with_paths<T>(
         &self,
         create: impl FnOnce(&Path, &Path) -> anyhow::Result<T>,
     ) -> anyhow::Result<T> {

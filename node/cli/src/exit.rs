@@ -76,7 +76,7 @@ impl Failure {
     }
 
     /// Attaches the reason why a proof was refused, so that a report can classify the refusal.
-    pub(crate) fn because(self, cause: ProofError) -> Self {
+    pub(crate) fn with_cause(self, cause: ProofError) -> Self {
         Failure { cause: Some(Box::new(cause)), ..self }
     }
 

@@ -13,7 +13,7 @@ use precinto_protocol::aeo::Date;
 ///
 /// # Errors
 /// If the text is not a date, or the date is before 1970. The error names the expected format.
-pub fn day(text: &str) -> Result<Date, String> {
+pub fn parse_date(text: &str) -> Result<Date, String> {
     Date::parse(text).ok_or_else(|| "expected a date as YYYY-MM-DD".into())
 }
 
@@ -40,7 +40,7 @@ fn open(file: &Path) -> anyhow::Result<Box<dyn Read>> {
 /// # Errors
 /// If the input cannot be read, or has more than `max_bytes` bytes.
 pub fn read_all(file: &Path, max_bytes: usize) -> anyhow::Result<Vec<u8>> {
-    lines(file, max_bytes, max_bytes)
+    read_with_line_limit(file, max_bytes, max_bytes)
 }
 
 /// Reads all of `file`, or of standard input if `file` is `-`. Fails as soon as a line is too long.
@@ -48,7 +48,11 @@ pub fn read_all(file: &Path, max_bytes: usize) -> anyhow::Result<Vec<u8>> {
 /// # Errors
 /// If the input cannot be read, has more than `max_bytes` bytes, or has a line of more than
 /// `max_line_bytes` bytes.
-pub fn lines(file: &Path, max_bytes: usize, max_line_bytes: usize) -> anyhow::Result<Vec<u8>> {
+pub fn read_with_line_limit(
+    file: &Path,
+    max_bytes: usize,
+    max_line_bytes: usize,
+) -> anyhow::Result<Vec<u8>> {
     let name = file.display();
     let mut source = BufReader::new(open(file)?);
     let size = file.metadata().map_or(0, |it| it.len());

@@ -25,7 +25,7 @@ static CLIENT: OnceLock<Client> = OnceLock::new();
 ///
 /// # Errors
 /// If a system call fails, or standard input has no token.
-pub fn adopt() -> anyhow::Result<()> {
+pub fn init_if_job() -> anyhow::Result<()> {
     if env::var_os(JOB_VARIABLE).is_none() {
         return Ok(());
     }

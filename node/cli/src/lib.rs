@@ -47,7 +47,7 @@ use commands::{
 use target::{Target, TargetArgs};
 
 /// Maximum time that a command waits for its transaction to become final.
-const WAIT: Duration = Duration::from_secs(20);
+const TRANSACTION_TIMEOUT: Duration = Duration::from_secs(20);
 
 /// Precinto: a permissioned ledger with which customs administrations share verifiable data
 #[derive(Debug, Parser)]
@@ -193,7 +193,7 @@ impl Cli {
         let Cli { target, json, log_format, command } = self;
         // A node sets up its own logging from its configuration.
         if !matches!(command, Command::Node(node::NodeCommand::Run { .. })) {
-            logging::of_command();
+            logging::init_for_command();
             // Like a node, a development network handles signals itself.
             if !matches!(command, Command::Network(network::NetworkCommand::Run(_))) {
                 interrupt::clean_up_on_signals()?;

@@ -126,7 +126,7 @@ pub fn short(hash: &str) -> &str {
 }
 
 /// Formats a duration in its largest unit, rounded down: `3 d`, `5 h`, `12 min`, `8 s`.
-pub fn span(span_ms: u64) -> String {
+pub fn duration(span_ms: u64) -> String {
     let seconds = span_ms / 1000;
     let units = [(86_400, "d"), (3600, "h"), (60, "min")];
     let unit = units.into_iter().find(|(unit_seconds, _)| seconds >= *unit_seconds);
@@ -176,7 +176,7 @@ mod tests {
 
     #[test]
     fn spans_have_one_unit() {
-        let spans = [999, 59_999, 60_000, 7_199_999, 86_400_000 * 40].map(span);
+        let spans = [999, 59_999, 60_000, 7_199_999, 86_400_000 * 40].map(duration);
         assert_eq!(spans, ["0 s", "59 s", "1 min", "1 h", "40 d"]);
     }
 }

@@ -21,14 +21,14 @@ const WORKER_THREADS: usize = 2;
 /// # Panics
 /// If the system cannot start a thread.
 pub fn run(version: &'static str) -> ExitCode {
-    if std::env::args_os().nth(1).is_some_and(|it| it == decoding::ARGUMENT) {
+    if std::env::args_os().nth(1).is_some_and(|it| it == decoding::DECODER_ARGUMENT) {
         decoding::serve();
     }
     let matches = help::command().version(version).get_matches();
     let cli = Cli::from_arg_matches(&matches).unwrap_or_else(|error| error.exit());
     drop(matches);
     let json = cli.json();
-    if let Err(error) = job::adopt() {
+    if let Err(error) = job::init_if_job() {
         return exit::report(&error, json);
     }
     let runtime = runtime::Builder::new_multi_thread()

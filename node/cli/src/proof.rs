@@ -43,7 +43,7 @@ pub struct ProofArgs {
 impl ProofArgs {
     /// Returns the current ledger time, or 0 if no proof is requested. Call this before a query
     /// whose response does not include the ledger time.
-    pub async fn start(&self, client: &Client) -> anyhow::Result<u64> {
+    pub async fn ledger_time_ms(&self, client: &Client) -> anyhow::Result<u64> {
         Ok(if self.proof.is_some() { client.status().await?.as_of.time_ms } else { 0 })
     }
 

@@ -62,7 +62,7 @@ mod tests {
             (Remedy::new("ignore", &["#11"]), "--ignore-column '#11'"),
             (Remedy::new("harmless", &["l'an $(date)\u{1b}"]), r"--harmless 'l'\''an $(date) '"),
             (Remedy::new("empty", &["-"]), "--empty=-"),
-            (Remedy::open("accept_irregular_rfc"), "--accept-irregular-rfc"),
+            (Remedy::without_choices("accept_irregular_rfc"), "--accept-irregular-rfc"),
         ];
         for (remedy, expected) in cases {
             assert_eq!(with_flags("decide", Some(&remedy)), format!("decide: {expected}"));

@@ -10,7 +10,7 @@ use precinto_protocol::{
 };
 use precinto_server::keyfile;
 
-use super::WAIT;
+use super::TRANSACTION_TIMEOUT;
 use crate::output::received::{Receive, Received};
 
 /// Lifetime of a signed call: half of a channel's default maximum.
@@ -43,5 +43,5 @@ pub async fn submit(
         on_behalf: None,
     };
     let statement = Statement::sign_with(call, KeyId::of(&key.public()), |it| key.sign(it))?;
-    Ok(client.submit(&Transaction::new(statement), Some(WAIT)).received().await?)
+    Ok(client.submit(&Transaction::new(statement), Some(TRANSACTION_TIMEOUT)).keep_json().await?)
 }

@@ -117,7 +117,7 @@ impl Target {
         }
         let node = args.node()?;
         if let Some(account) = &args.account {
-            return Self::of_account(&args.dir, node, account);
+            return Self::for_account(&args.dir, node, account);
         }
         let target = Self::local(&args.dir, node, "officer")?;
         let session = session_file(&target.url)?;
@@ -141,12 +141,12 @@ impl Target {
     }
 
     /// Returns the target for the `officer` account of a local node.
-    pub fn of_node(dir: &Path, node: u64) -> anyhow::Result<Target> {
-        Self::of_account(dir, node, "officer")
+    pub fn for_node(dir: &Path, node: u64) -> anyhow::Result<Target> {
+        Self::for_account(dir, node, "officer")
     }
 
     /// Returns the target for an account of a local node.
-    pub fn of_account(dir: &Path, node: u64, account: &str) -> anyhow::Result<Target> {
+    pub fn for_account(dir: &Path, node: u64, account: &str) -> anyhow::Result<Target> {
         let target = Self::local(dir, node, account)?;
         if !target.token_file.exists() {
             return Err(unknown_account(&target.token_file, account, node));
@@ -200,11 +200,11 @@ impl Target {
                 Client::new(&format!("{}/channels/{name}", self.url.trim_end_matches('/')), &token)?
             }
         };
-        self.trusting(self.max_age.into_iter().fold(client, Client::with_max_age))
+        self.apply_ca_file(self.max_age.into_iter().fold(client, Client::with_max_age))
     }
 
     /// Makes a client trust the certificates of `--ca-file`, if the option is specified.
-    pub fn trusting(&self, client: Client) -> anyhow::Result<Client> {
+    pub fn apply_ca_file(&self, client: Client) -> anyhow::Result<Client> {
         let Some(file) = &self.ca_file else { return Ok(client) };
         let error_context = || format!("cannot use the CA file {}", file.display());
         let pem = files::read_small(file).with_context(error_context)?;

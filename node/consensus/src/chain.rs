@@ -46,7 +46,7 @@ pub enum BlockRefusal {
     Invalid(#[from] BlockError),
     /// The ledger, term or index in the block's signed header does not match the log entry.
     #[error("signed for a different ledger, term or log index")]
-    WrongPlace,
+    WrongPosition,
     /// The block does not link to the previous block.
     #[error("does not link to the previous block")]
     BrokenChain,
@@ -72,7 +72,7 @@ pub(crate) struct Link {
 }
 
 impl Link {
-    pub(crate) fn of(block: &Block) -> Link {
+    pub(crate) fn from_block(block: &Block) -> Link {
         Link { content: block.header.content, time_ms: block.time_ms() }
     }
 }
@@ -103,13 +103,13 @@ impl Chain {
     }
 
     /// Returns the last block in the log.
-    pub(crate) fn last(&self) -> Link {
+    pub(crate) fn last_block(&self) -> Link {
         self.entries.back().map_or(self.base, |entry| entry.link)
     }
 
     /// Returns the last block at or before `index`, which must be between the applied index and the
     /// last index.
-    pub(crate) fn at(&self, index: u64) -> Link {
+    pub(crate) fn last_block_at(&self, index: u64) -> Link {
         match index - self.base_index {
             0 => self.base,
             offset => self.entries[offset as usize - 1].link,
@@ -123,14 +123,14 @@ impl Chain {
             "a new entry must be above the applied index and leave no gap"
         );
         self.entries.truncate((index - self.base_index - 1) as usize);
-        let link = block.unwrap_or(self.last());
+        let link = block.unwrap_or(self.last_block());
         self.entries.push_back(ChainEntry { link, is_block: block.is_some() });
     }
 
     /// Drops the entries up to `applied`, which have been executed.
     pub(crate) fn drop_applied(&mut self, applied: &Applied) {
         assert!(
-            self.at(applied.index) == applied.link(),
+            self.last_block_at(applied.index) == applied.link(),
             "the ledger executed another block at index {} than the log holds",
             applied.index,
         );
@@ -153,7 +153,7 @@ pub(crate) struct Verifier<'a> {
     pub(crate) now_ms: u64,
     /// A quorum is assumed to have accepted the blocks up to this index, so their times are not
     /// compared with this node's clock.
-    pub(crate) accepted: u64,
+    pub(crate) quorum_accepted_index: u64,
 }
 
 impl Verifier<'_> {
@@ -163,18 +163,18 @@ impl Verifier<'_> {
         let header = &block.header;
         if (header.origin, header.term, header.raft_index) != (self.origin, entry.term, entry.index)
         {
-            return Err(BlockRefusal::WrongPlace);
+            return Err(BlockRefusal::WrongPosition);
         }
         if header.previous != previous.content {
             return Err(BlockRefusal::BrokenChain);
         }
-        let link = Link::of(&block);
+        let link = Link::from_block(&block);
         if link.time_ms <= previous.time_ms {
             return Err(BlockRefusal::TimeNotIncreasing);
         }
         let ahead_ms = link.time_ms.saturating_sub(self.now_ms);
         let is_too_far_ahead = ahead_ms > MAX_CLOCK_AHEAD_MS && !mutated("accept-far-time");
-        if entry.index > self.accepted && is_too_far_ahead {
+        if entry.index > self.quorum_accepted_index && is_too_far_ahead {
             return Err(BlockRefusal::ClockAhead { ahead_ms });
         }
         let key = self.keys.get(&header.leader);
@@ -218,7 +218,12 @@ mod tests {
     fn check_bytes(data: Vec<u8>, accepted: u64) -> Result<Link, BlockRefusal> {
         let public_key = key().public();
         let keys = BTreeMap::from([(public_key.key_id(), public_key)]);
-        let verifier = Verifier { origin: ORIGIN, keys: &keys, now_ms: 2_000, accepted };
+        let verifier = Verifier {
+            origin: ORIGIN,
+            keys: &keys,
+            now_ms: 2_000,
+            quorum_accepted_index: accepted,
+        };
         verifier.check(&Entry { index: 7, term: 2, data, ..Entry::default() }, PREVIOUS)
     }
 
@@ -231,7 +236,7 @@ mod tests {
             BlockPlace { origin: Origin { epoch: 1, ..ORIGIN }, ..place() },
         ];
         for place in wrong_positions {
-            assert_eq!(check(place, 1_001, &key()), Err(BlockRefusal::WrongPlace));
+            assert_eq!(check(place, 1_001, &key()), Err(BlockRefusal::WrongPosition));
         }
         let other_chain = BlockPlace { previous: Hash::ZERO, ..place() };
         assert_eq!(check(other_chain, 1_001, &key()), Err(BlockRefusal::BrokenChain));
@@ -266,8 +271,11 @@ mod tests {
         chain.set(4, None);
         chain.set(5, Some(link(2)));
         chain.set(6, None);
-        assert_eq!((chain.at(3), chain.at(4), chain.at(5)), (link(1), link(1), link(2)));
-        assert_eq!((chain.last(), chain.last_index()), (link(2), 6));
+        assert_eq!(
+            (chain.last_block_at(3), chain.last_block_at(4), chain.last_block_at(5)),
+            (link(1), link(1), link(2))
+        );
+        assert_eq!((chain.last_block(), chain.last_index()), (link(2), 6));
         assert_eq!(
             (chain.blocks_above(0), chain.blocks_above(4), chain.blocks_above(5)),
             (1, 1, 0)
@@ -282,7 +290,10 @@ mod tests {
         }
         chain.drop_applied(&applied(1, link(1)));
         chain.set(3, Some(link(9)));
-        assert_eq!((chain.last_index(), chain.last(), chain.at(2)), (3, link(9), link(2)));
+        assert_eq!(
+            (chain.last_index(), chain.last_block(), chain.last_block_at(2)),
+            (3, link(9), link(2))
+        );
     }
 
     #[test]

@@ -20,7 +20,7 @@ pub struct Config {
     pub node: NodeId,
     /// The Raft group's membership as of the last applied entry.
     pub membership: Membership,
-    /// The nodes in the registry. Later changes arrive as [`crate::Input::Members`].
+    /// The nodes in the registry. Later changes arrive as [`crate::Input::RegisteredNodes`].
     pub nodes: Vec<Node>,
     /// Nodes that peers report as registered. Later changes arrive as [`crate::Input::Contacts`].
     pub contacts: BTreeSet<NodeId>,
@@ -133,7 +133,7 @@ impl Config {
         }
     }
 
-    pub(crate) fn raft(&self, applied_index: u64) -> raft::Config {
+    pub(crate) fn raft_config(&self, applied_index: u64) -> raft::Config {
         raft::Config {
             id: self.node,
             applied: applied_index,

@@ -19,7 +19,7 @@ pub(crate) struct Delivery {
     /// The last index delivered.
     delivered_index: u64,
     /// The last index that may be delivered: it is committed, and persisted on this node.
-    committed: u64,
+    committed_index: u64,
     /// The index and size of each entry in flight.
     window: VecDeque<(u64, usize)>,
     bytes: usize,
@@ -31,7 +31,7 @@ impl Delivery {
     pub(crate) fn new(applied: u64) -> Delivery {
         Delivery {
             delivered_index: applied,
-            committed: applied,
+            committed_index: applied,
             window: VecDeque::new(),
             bytes: 0,
             changes: BTreeMap::new(),
@@ -39,7 +39,7 @@ impl Delivery {
     }
 
     /// Returns the membership change that was delivered at `index`.
-    pub(crate) fn change(&self, index: u64) -> Option<MembershipChange> {
+    pub(crate) fn change_at(&self, index: u64) -> Option<MembershipChange> {
         self.changes.get(&index).copied()
     }
 
@@ -73,7 +73,7 @@ impl<L: LogStore> Replica<L> {
     pub(crate) fn deliver(&mut self, entries: Vec<Entry>) {
         for entry in entries {
             let next = self.delivery.delivered_index + 1;
-            self.delivery.committed = entry.index;
+            self.delivery.committed_index = entry.index;
             if entry.index == next {
                 self.try_deliver(entry);
             }
@@ -81,15 +81,15 @@ impl<L: LogStore> Replica<L> {
     }
 
     /// Delivers committed entries that did not fit the window earlier.
-    pub(crate) fn deliver_rest(&mut self) {
-        while self.delivery.delivered_index < self.delivery.committed {
+    pub(crate) fn deliver_backlog(&mut self) {
+        while self.delivery.delivered_index < self.delivery.committed_index {
             let free_bytes = APPLY_WINDOW_BYTES.saturating_sub(self.delivery.bytes) as u64;
             if free_bytes == 0 {
                 return;
             }
             let low = self.delivery.delivered_index + 1;
-            let high = self.delivery.committed + 1;
-            let entries = self.raw.store().read(low, high, free_bytes);
+            let high = self.delivery.committed_index + 1;
+            let entries = self.raw_node.store().read(low, high, free_bytes);
             for entry in entries.expect("the raft log cannot be read") {
                 if !self.try_deliver(entry) {
                     return;
@@ -129,7 +129,7 @@ impl<L: LogStore> Replica<L> {
         self.chain.drop_applied(&applied);
         self.delivery.on_applied(applied.index);
         self.applied = applied;
-        self.raw.advance_apply_to(applied.index);
+        self.raw_node.advance_apply_to(applied.index);
     }
 }
 

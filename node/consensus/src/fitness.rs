@@ -50,7 +50,7 @@ impl<L: LogStore> Replica<L> {
     /// Transfers leadership if this node is unfit to lead. If no other voter can take over, the
     /// node remains the leader and proposes no blocks.
     fn transfer_if_unfit(&mut self) {
-        let is_leader = self.raw.raft.state == StateRole::Leader;
+        let is_leader = self.raw_node.raft.state == StateRole::Leader;
         if is_leader && !self.may_lead() {
             self.transfer_leadership();
         }
@@ -77,6 +77,6 @@ impl<L: LogStore> Replica<L> {
         let last_tick = self.unfit_election_timeout() - 1;
         is_follower_or_candidate
             && !self.may_campaign()
-            && self.raw.raft.election_elapsed >= last_tick
+            && self.raw_node.raft.election_elapsed >= last_tick
     }
 }

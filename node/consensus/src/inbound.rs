@@ -63,8 +63,8 @@ impl<L: LogStore> Replica<L> {
     /// a leader that is missing them.
     fn stop_participating(&mut self) {
         self.log_lost = true;
-        let term = self.raw.raft.term;
-        self.raw.raft.become_follower(term, raft::INVALID_ID);
+        let term = self.raw_node.raft.term;
+        self.raw_node.raft.become_follower(term, raft::INVALID_ID);
     }
 
     /// Returns whether this node must drop the message because it is currently unfit to handle it.
@@ -86,7 +86,7 @@ impl<L: LogStore> Replica<L> {
     pub(crate) fn step(&mut self, message: Message) {
         // raft-rs can still fail on a response from an untracked peer, or on a dropped proposal.
         // Neither kind of message reaches this point.
-        let result = self.raw.step(message);
+        let result = self.raw_node.step(message);
         debug_assert!(result.is_ok(), "raft-rs refused a validated message: {result:?}");
     }
 
@@ -97,7 +97,7 @@ impl<L: LogStore> Replica<L> {
         kind: MessageType,
         message: &Message,
     ) -> Result<(), MessageRefusal> {
-        let raft = &self.raw.raft;
+        let raft = &self.raw_node.raft;
         let last_index = raft.raft_log.last_index();
         if !self.may_send(kind, message.from) {
             return Err(MessageRefusal::UnknownPeer);
@@ -164,7 +164,7 @@ impl<L: LogStore> Replica<L> {
         );
         let is_registered =
             || self.nodes.get(&peer).map_or(self.contacts.contains(&peer), Node::is_active);
-        self.raw.raft.prs().get(peer).is_some() || (!is_reply && is_registered())
+        self.raw_node.raft.prs().get(peer).is_some() || (!is_reply && is_registered())
     }
 
     /// Returns whether a peer may be or become the leader. A registered learner may not, unless
@@ -179,7 +179,7 @@ impl<L: LogStore> Replica<L> {
     /// Returns whether an append or snapshot message conflicts with an entry that this node has
     /// committed. For an append, the entry that precedes the new entries is checked too.
     fn contradicts_committed(&self, message: &Message) -> bool {
-        let log = &self.raw.raft.raft_log;
+        let log = &self.raw_node.raft.raft_log;
         let differs = |index, term| {
             (log.first_index()..=log.committed).contains(&index) && !log.match_term(index, term)
         };
@@ -192,10 +192,10 @@ impl<L: LogStore> Replica<L> {
     /// Handles a forwarded read. Only the leader can confirm it. The number of pending reads is
     /// limited, so that no peer can exhaust the leader's memory.
     fn receive_read(&mut self, message: Message) {
-        let raft = &self.raw.raft;
+        let raft = &self.raw_node.raft;
         if raft.state == StateRole::Leader
             && raft.pending_read_count() < MAX_FORWARDED_READS
-            && self.forwarded.is_new(message.from, &message.entries[0].data)
+            && self.forwarded_rounds.record_if_new(message.from, &message.entries[0].data)
         {
             self.step(message);
         }
@@ -209,8 +209,9 @@ impl<L: LogStore> Replica<L> {
                 let last = message.entries.last().map(|entry| (entry.index, entry.term));
                 self.step(message);
                 // raft-rs appends either all entries or, if it rejected the message, none.
-                if last.is_some_and(|(index, term)| self.raw.raft.raft_log.match_term(index, term))
-                {
+                if last.is_some_and(|(index, term)| {
+                    self.raw_node.raft.raft_log.match_term(index, term)
+                }) {
                     for (index, block) in links {
                         self.chain.set(index, block);
                     }
@@ -226,7 +227,7 @@ impl<L: LogStore> Replica<L> {
     /// before that block. The signer's registration may be in the earlier blocks, which must be
     /// executed first.
     fn verify_append(&self, message: &mut Message) -> Result<NewLinks, Alarm> {
-        let raft = &self.raw.raft;
+        let raft = &self.raw_node.raft;
         let log = &raft.raft_log;
         let will_append = message.term >= raft.term
             && message.index >= log.committed
@@ -242,14 +243,14 @@ impl<L: LogStore> Replica<L> {
             origin: self.origin,
             keys: &self.keys,
             now_ms: self.now_ms,
-            accepted: log.committed.max(claimed_commit),
+            quorum_accepted_index: log.committed.max(claimed_commit),
         };
         let is_in_log = |index, term| log.match_term(index, term);
         let known_entries =
             message.entries.iter().take_while(|entry| is_in_log(entry.index, entry.term));
         let known_count = known_entries.count();
         self.check_known_entries(&verifier, message.from, &message.entries[..known_count])?;
-        let mut previous = self.chain.at(message.index + known_count as u64);
+        let mut previous = self.chain.last_block_at(message.index + known_count as u64);
         let mut links = Vec::with_capacity(message.entries.len() - known_count);
         for entry in &message.entries[known_count..] {
             let mut link = None;
@@ -282,13 +283,14 @@ impl<L: LogStore> Replica<L> {
     ) -> Result<(), Alarm> {
         let has_different_block = |entry: &&Entry| {
             let received_hash = Block::header_of(&entry.data).map(|signed| signed.header.content);
-            is_block(&entry.data) && received_hash != Some(self.chain.at(entry.index).content)
+            is_block(&entry.data)
+                && received_hash != Some(self.chain.last_block_at(entry.index).content)
         };
         let Some(conflicting) = known.iter().find(has_different_block) else { return Ok(()) };
         let index = conflicting.index;
-        let checked = verifier.check(conflicting, self.chain.at(index - 1));
+        let checked = verifier.check(conflicting, self.chain.last_block_at(index - 1));
         checked.map_err(|reason| Alarm::Block { from, index, reason })?;
-        let log = &self.raw.raft.raft_log;
+        let log = &self.raw_node.raft.raft_log;
         let local = log.slice(index, index + 1, None, GetEntriesContext::empty(false));
         let local = local.ok().and_then(|local| Block::header_of(&local.first()?.data));
         match (local, Block::header_of(&conflicting.data)) {

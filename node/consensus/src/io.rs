@@ -35,7 +35,7 @@ pub enum Input {
         /// An encoded message from the peer's [`Output::messages`].
         bytes: Vec<u8>,
     },
-    /// An opaque transaction to order. Refused transactions are returned in [`Output::returned`].
+    /// An opaque transaction to order. Refused transactions are returned in [`Output::returned_transactions`].
     /// An accepted transaction may still be lost if leadership changes. Submit it again in that
     /// case: execution drops duplicates.
     Submit(Vec<u8>),
@@ -46,7 +46,7 @@ pub enum Input {
     /// Committed entries up to this one have been executed.
     Applied(Applied),
     /// A committed entry with a membership change has been executed.
-    Changed {
+    MembershipChanged {
         /// The applied position, as in [`Input::Applied`].
         applied: Applied,
         /// The membership from this entry on. It is unchanged if the registry did not require the
@@ -55,7 +55,7 @@ pub enum Input {
     },
     /// The new list of nodes in the registry. Feed it before reporting the block that changed the
     /// list as applied.
-    Members(Vec<Node>),
+    RegisteredNodes(Vec<Node>),
     /// The new set of nodes that peers report as registered. A node that is joining, or was
     /// offline, accepts messages from these nodes, but accepts a block only if its own registry
     /// lists the block's signer. The set includes a known learner only if peers report that the
@@ -111,7 +111,7 @@ pub struct Output {
     /// The results of reads.
     pub reads: Vec<ReadOutcome>,
     /// Transactions that were not appended to the log.
-    pub returned: Vec<Returned>,
+    pub returned_transactions: Vec<Returned>,
     /// Set when role, term or leader changed.
     pub leadership: Option<Leadership>,
     /// Download and verify this snapshot, then feed [`Input::SnapshotStaged`] or
@@ -147,11 +147,11 @@ pub struct Committed {
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct ReadOutcome {
     /// The id that was passed in [`Input::Read`].
-    pub read: u64,
+    pub read_id: u64,
     /// Whether the applied ledger now reflects every transaction that was committed when the read
     /// was requested. If false, retry: for example, no leader is known, or the leader cannot
     /// confirm the read yet.
-    pub ready: bool,
+    pub is_ready: bool,
 }
 
 /// A transaction that is certainly not in the log.

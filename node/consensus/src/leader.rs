@@ -22,8 +22,9 @@ use crate::{
     mutated::mutated,
     replica::Replica,
     settings::{
-        BATCH_BYTES, EMPTY_BLOCK_AFTER_MS, MAX_BYTES_IN_FLIGHT, MAX_FILL_MS, MAX_UNAPPLIED_ENTRIES,
-        MAX_UNCOMMITTED_BYTES, PIPELINE_GAP_MS, PIPELINE_GAP_PER_BLOCK_MS, SLOW_LINK_TICKS,
+        BATCH_BYTES, EMPTY_BLOCK_AFTER_MS, MAX_BATCH_WAIT_MS, MAX_BYTES_IN_FLIGHT,
+        MAX_UNAPPLIED_ENTRIES, MAX_UNCOMMITTED_BYTES, PIPELINE_GAP_MS, PIPELINE_GAP_PER_BLOCK_MS,
+        SLOW_LINK_TICKS,
     },
 };
 
@@ -56,7 +57,7 @@ impl<L: LogStore> Replica<L> {
     }
 
     fn may_propose(&self) -> bool {
-        let raft = &self.raw.raft;
+        let raft = &self.raw_node.raft;
         let has_capacity = raft.uncommitted_size() + MAX_BLOCK_BYTES <= MAX_UNCOMMITTED_BYTES
             && raft.raft_log.last_index() - self.applied.index < MAX_UNAPPLIED_ENTRIES;
         if raft.state != StateRole::Leader
@@ -74,7 +75,7 @@ impl<L: LogStore> Replica<L> {
         } else if self.queue.is_empty() {
             blocks_in_flight == 0 && self.last_block_is_older_than(EMPTY_BLOCK_AFTER_MS)
         } else if blocks_in_flight == 0 {
-            !is_executing || self.last_block_is_older_than(MAX_FILL_MS)
+            !is_executing || self.last_block_is_older_than(MAX_BATCH_WAIT_MS)
         } else {
             // The blocks in flight wait only for the round trip, so the next can be pipelined.
             let gap_ms = PIPELINE_GAP_MS + PIPELINE_GAP_PER_BLOCK_MS * blocks_in_flight as u64;
@@ -85,24 +86,26 @@ impl<L: LogStore> Replica<L> {
     }
 
     fn last_block_is_older_than(&self, age_ms: u64) -> bool {
-        self.now_ms >= self.chain.last().time_ms.saturating_add(age_ms)
+        self.now_ms >= self.chain.last_block().time_ms.saturating_add(age_ms)
     }
 
     fn propose_block(&mut self, transactions: Vec<Vec<u8>>) {
-        let previous = self.chain.last();
+        let previous = self.chain.last_block();
         let previous_time_ms = if mutated("time-goes-back") { 0 } else { previous.time_ms };
         let time_ms = self.now_ms.max(previous_time_ms + 1);
         let place = BlockPlace {
             origin: self.origin,
-            term: self.raw.raft.term,
-            raft_index: self.raw.raft.raft_log.last_index() + 1,
+            term: self.raw_node.raft.term,
+            raft_index: self.raw_node.raft.raft_log.last_index() + 1,
             previous: previous.content,
         };
-        let content =
-            BlockContent { version: self.protocol, ..BlockContent::new(time_ms, transactions) };
+        let content = BlockContent {
+            version: self.protocol_version,
+            ..BlockContent::new(time_ms, transactions)
+        };
         let block = Block::sign(&content, place, &self.signing_key);
         let link = Link { content: block.header.content, time_ms };
-        self.raw
+        self.raw_node
             .propose(Vec::new(), block.encode())
             .expect("`may_propose` checked that raft-rs accepts a proposal");
         self.chain.set(place.raft_index, Some(link));
@@ -121,23 +124,23 @@ impl<L: LogStore> Replica<L> {
         let mut successors = self.status().peers;
         successors.retain(|peer| peer.active && self.membership.voters.contains(&peer.node));
         successors.sort_by_key(|peer| Reverse(peer.matched));
-        if let Some(successor_index) = self.transfers.checked_rem(successors.len()) {
-            self.transfers += 1;
-            self.raw.transfer_leader(successors[successor_index].node);
+        if let Some(successor_index) = self.transfer_attempts.checked_rem(successors.len()) {
+            self.transfer_attempts += 1;
+            self.raw_node.transfer_leader(successors[successor_index].node);
         }
     }
 
     /// Returns whether to pass this tick to raft-rs. A tick is withheld if it would only advance
     /// this node towards an election that it should not start.
     pub(crate) fn may_tick(&mut self) -> bool {
-        let raft = &self.raw.raft;
+        let raft = &self.raw_node.raft;
         if raft.leader_id != INVALID_ID || raft.state != StateRole::Follower {
             self.stall.abstain_ticks_left = 0;
         }
         self.stall.abstain_ticks_left = self.stall.abstain_ticks_left.saturating_sub(1);
         self.stall.abstain_ticks_left == 0
             && !self.is_election_clock_stopped()
-            && !self.awaits_leader()
+            && !self.awaits_leader_on_slow_link()
     }
 
     /// Records a reply to a heartbeat or an append, and whether the sender's disk is full.
@@ -179,13 +182,13 @@ impl<L: LogStore> Replica<L> {
     /// nothing either, and so could serve no reads. Time during which entries are in transit over a
     /// slow link to a voter is not counted, up to [`SLOW_LINK_TICKS`].
     pub(crate) fn check_stall(&mut self) {
-        let is_delayed_by_slow_link = self.raw.raft.prs().iter().any(|(node, progress)| {
-            progress.matched <= self.raw.raft.raft_log.committed
+        let is_delayed_by_slow_link = self.raw_node.raft.prs().iter().any(|(node, progress)| {
+            progress.matched <= self.raw_node.raft.raft_log.committed
                 && self.membership.voters.contains(node)
-                && self.is_slow(*node)
+                && self.is_link_slow(*node)
         });
         let may_commit = self.membership.voters.len() > 1 && self.majority_has_disk_space();
-        let raft = &mut self.raw.raft;
+        let raft = &mut self.raw_node.raft;
         let durable_index = raft.raft_log.committed.min(raft.raft_log.persisted);
         let uncommitted = raft.raft_log.last_index() - durable_index;
         let awaits_commit = raft.state == StateRole::Leader && uncommitted > 0 && may_commit;

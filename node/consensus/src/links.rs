@@ -73,18 +73,18 @@ impl<L: LogStore> Replica<L> {
     /// Whether Raft messages to or from a peer currently wait behind bulk data. Commits and reads
     /// then take longer, and repeating a request only adds to the queue.
     pub fn has_slow_link(&self) -> bool {
-        self.links.keys().any(|peer| self.is_slow(*peer))
+        self.links.keys().any(|peer| self.is_link_slow(*peer))
     }
 
-    pub(crate) fn is_slow(&self, peer: NodeId) -> bool {
+    pub(crate) fn is_link_slow(&self, peer: NodeId) -> bool {
         self.links.get(&peer).is_some_and(|link| link.is_slow(self.ticks))
     }
 
     pub(crate) fn record_traffic(&mut self, traffic: &Traffic) {
         let now = self.ticks;
-        let grace_ticks = self.timing.grace_ticks();
+        let grace_ticks = self.timing.slow_link_grace_ticks();
         let overdue_ticks = self.timing.overdue_ticks();
-        let raft = &self.raw.raft;
+        let raft = &self.raw_node.raft;
         for (peer, link) in &mut self.links {
             let expects_messages = raft.state == StateRole::Leader || raft.leader_id == *peer;
             if !expects_messages || now - link.last_message_tick < overdue_ticks {
@@ -112,7 +112,7 @@ impl<L: LogStore> Replica<L> {
                 let is_heartbeat =
                     matches!(kind, MessageType::MsgHeartbeat | MessageType::MsgHeartbeatResponse);
                 if is_heartbeat && message.reject_hint == SLOW_LINK_MARK {
-                    link.reported_slow_until = self.ticks + self.timing.grace_ticks();
+                    link.reported_slow_until = self.ticks + self.timing.slow_link_grace_ticks();
                 }
             }
             // Forget the link: a candidate is neither a leader nor a follower, even if it still
@@ -127,19 +127,19 @@ impl<L: LogStore> Replica<L> {
     /// Returns whether a response is only a keep-alive, which raft-rs must not see. raft-rs sends
     /// more entries after every heartbeat response, even beyond the limit of appends in flight.
     pub(crate) fn is_only_keep_alive(&self, response: &Message) -> bool {
-        let raft = &self.raw.raft;
+        let raft = &self.raw_node.raft;
         let is_append_window_full =
             raft.prs().get(response.from).is_some_and(|progress| progress.ins.full());
         response.msg_type() == MessageType::MsgHeartbeatResponse
             && response.term == raft.term
             && response.context.is_empty()
-            && self.is_slow(response.from)
+            && self.is_link_slow(response.from)
             && (response.reject_hint == SLOW_LINK_MARK || is_append_window_full)
     }
 
     /// Returns whether this node follows a leader whose silence is explained by a slow link.
-    pub(crate) fn awaits_leader(&self) -> bool {
-        let raft = &self.raw.raft;
+    pub(crate) fn awaits_leader_on_slow_link(&self) -> bool {
+        let raft = &self.raw_node.raft;
         raft.state == StateRole::Follower
             && self.links.get(&raft.leader_id).is_some_and(|link| link.explains_silence(self.ticks))
     }
@@ -147,7 +147,7 @@ impl<L: LogStore> Replica<L> {
     /// Keeps check-quorum from deposing a leader because of slow links. Runs at every tick.
     pub(crate) fn keep_links_alive(&mut self) {
         let now = self.ticks;
-        let raft = &mut self.raw.raft;
+        let raft = &mut self.raw_node.raft;
         if raft.state == StateRole::Leader {
             for (peer, _) in self.links.iter().filter(|(_, link)| link.explains_silence(now)) {
                 if let Some(progress) = raft.mut_prs().get_mut(*peer) {
@@ -167,7 +167,7 @@ impl<L: LogStore> Replica<L> {
         // Ignore the leader's report here. Otherwise the two nodes would keep renewing each other's
         // reports.
         let is_observed = now < link.observed_slow_until.max(link.other_traffic_until);
-        if is_due && is_observed && self.awaits_leader() && self.term_is_on_disk() {
+        if is_due && is_observed && self.awaits_leader_on_slow_link() && self.term_is_on_disk() {
             self.send(vec![Message {
                 msg_type: MessageType::MsgHeartbeatResponse as i32,
                 from: self.node,
@@ -189,8 +189,8 @@ impl<L: LogStore> Replica<L> {
     /// Whether a message repeats a large probe that is probably still in transit. Raft repeats a
     /// probe, such as the first append after an election, at every heartbeat response. A large
     /// probe that is not a repeat is recorded as sent.
-    pub(crate) fn repeats_probe(&mut self, message: &Message) -> bool {
-        let progress = self.raw.raft.prs().get(message.to);
+    pub(crate) fn check_repeated_probe(&mut self, message: &Message) -> bool {
+        let progress = self.raw_node.raft.prs().get(message.to);
         let is_probe = message.msg_type() == MessageType::MsgAppend
             && progress.is_some_and(|progress| progress.state == ProgressState::Probe);
         let bytes: usize = message.entries.iter().map(|entry| entry.data.len()).sum();

@@ -1,8 +1,8 @@
 //! Changes of the Raft group's membership: their log entries, and how the leader proposes them.
 //!
-//! [`crate::Input::Members`] reports the membership that the registry requires. The leader proposes
+//! [`crate::Input::RegisteredNodes`] reports the membership that the registry requires. The leader proposes
 //! one change towards that membership at a time. When the entry is executed, every node decides in
-//! the same way whether the change takes effect ([`crate::Input::Changed`]). The entry holds one
+//! the same way whether the change takes effect ([`crate::Input::MembershipChanged`]). The entry holds one
 //! change in the encoding of raft-rs.
 
 use precinto_protocol::{
@@ -88,7 +88,7 @@ impl<L: LogStore> Replica<L> {
     /// the leader and no change is pending. A leader that was retired or demoted transfers
     /// leadership instead, and its successor proposes that change.
     pub(crate) fn propose_change(&mut self) {
-        let raft = &self.raw.raft;
+        let raft = &self.raw_node.raft;
         // A leader knows which changes are committed only after it has committed in its own term.
         let may_propose = raft.state == StateRole::Leader
             && raft.lead_transferee.is_none()
@@ -101,8 +101,8 @@ impl<L: LogStore> Replica<L> {
             None => {}
             Some(change) if change.node() == self.node => self.transfer_leadership(),
             Some(change) => {
-                let index = self.raw.raft.raft_log.last_index() + 1;
-                self.raw
+                let index = self.raw_node.raft.raft_log.last_index() + 1;
+                self.raw_node
                     .propose_conf_change(Vec::new(), to_raft(change))
                     .expect("a leader that is not transferring leadership may propose");
                 self.chain.set(index, None);
@@ -127,7 +127,7 @@ impl<L: LogStore> Replica<L> {
 
     /// Returns whether a learner has caught up enough to contribute to the quorum immediately.
     fn has_caught_up(&self, node: NodeId) -> bool {
-        let raft = &self.raw.raft;
+        let raft = &self.raw_node.raft;
         raft.prs().get(node).is_some_and(|progress| {
             progress.recent_active
                 && progress.state == ProgressState::Replicate
@@ -140,16 +140,16 @@ impl<L: LogStore> Replica<L> {
         if !self.advances_applied_index(&applied) {
             return;
         }
-        let change = self.delivery.change(applied.index);
+        let change = self.delivery.change_at(applied.index);
         let change = change.expect("the executed entry was delivered as a membership change");
         if membership != *self.membership {
-            let raft = &mut self.raw.raft;
+            let raft = &mut self.raw_node.raft;
             if !membership.voters.contains(&self.node) && raft.state == StateRole::Leader {
                 // raft-rs does not support a leader that is not a voter.
                 let term = raft.term;
                 raft.become_follower(term, raft::INVALID_ID);
             }
-            self.raw
+            self.raw_node
                 .apply_conf_change(&to_raft(change))
                 .expect("execution never accepts a change that removes the last voter");
             self.membership = membership.into();

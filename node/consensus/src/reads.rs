@@ -51,7 +51,7 @@ struct PeerRun {
 
 impl ForwardedRounds {
     /// Records a context. Returns false if the peer has sent this round, or a later one, before.
-    pub(crate) fn is_new(&mut self, peer: NodeId, context: &[u8]) -> bool {
+    pub(crate) fn record_if_new(&mut self, peer: NodeId, context: &[u8]) -> bool {
         let [_, seed, round] = context.as_chunks().0 else { return false };
         let round = u64::from_be_bytes(*round);
         let runs = self.0.entry(peer).or_default();
@@ -160,7 +160,7 @@ impl<L: LogStore> Replica<L> {
     /// Begins a round for the queued reads. Fails them instead if raft-rs would silently drop the
     /// request: this node is a leader that has not committed in its term, or it knows no leader.
     pub(crate) fn request_read_index(&mut self) {
-        let raft = &self.raw.raft;
+        let raft = &self.raw_node.raft;
         let can_request = match raft.state {
             StateRole::Leader => raft.commit_to_current_term(),
             StateRole::Follower => raft.leader_id != raft::INVALID_ID,
@@ -174,7 +174,7 @@ impl<L: LogStore> Replica<L> {
             if skips_quorum || mutated("read-without-quorum") {
                 self.reads.confirm(&context, raft.raft_log.committed);
             }
-            self.raw.read_index(context);
+            self.raw_node.read_index(context);
         }
     }
 
@@ -189,20 +189,22 @@ impl<L: LogStore> Replica<L> {
     /// Fails the rounds that have timed out without a reply.
     pub(crate) fn expire_reads(&mut self) {
         let extra_ticks = if self.has_slow_link() { SLOW_LINK_TICKS } else { 0 };
-        if let Some(tick) = self.ticks.checked_sub(self.timing.read_ticks() + extra_ticks) {
+        if let Some(tick) = self.ticks.checked_sub(self.timing.read_timeout_ticks() + extra_ticks) {
             let reads = self.reads.take_rounds_up_to(tick);
             self.complete_reads(reads, false);
         }
     }
 
     /// Fails all rounds, because the node that they were sent to may no longer be the leader.
-    pub(crate) fn fail_rounds(&mut self) {
+    pub(crate) fn fail_read_rounds(&mut self) {
         let reads = self.reads.take_rounds_up_to(self.ticks);
         self.complete_reads(reads, false);
     }
 
     fn complete_reads(&mut self, reads: Vec<u64>, ready: bool) {
-        self.output.reads.extend(reads.into_iter().map(|read| ReadOutcome { read, ready }));
+        self.output
+            .reads
+            .extend(reads.into_iter().map(|read| ReadOutcome { read_id: read, is_ready: ready }));
     }
 }
 

@@ -34,7 +34,7 @@ pub(crate) struct PendingWrite {
 
 impl<L: LogStore> Replica<L> {
     pub(crate) fn handle_ready(&mut self) {
-        let mut ready = self.raw.ready();
+        let mut ready = self.raw_node.ready();
         let mut messages = ready.take_persisted_messages();
         if self.term_is_on_disk() {
             self.send(ready.take_messages());
@@ -47,20 +47,20 @@ impl<L: LogStore> Replica<L> {
         let committed = ready.take_committed_entries();
         let number = ready.number();
         if ready.must_sync() {
-            let begins_term = self.raw.raft.term != self.written.term;
+            let begins_term = self.raw_node.raft.term != self.written_hard_state.term;
             self.write(&mut ready);
             if mutated("promise-before-write") {
                 self.send(messages.clone());
             }
-            self.unpersisted.push_back(PendingWrite {
+            self.pending_writes.push_back(PendingWrite {
                 task: number,
                 last_ready: number,
                 begins_term,
                 messages,
             });
-            self.raw.advance_append_async(ready);
+            self.raw_node.advance_append_async(ready);
             if mutated("count-unwritten-log") {
-                self.raw.on_persist_ready(number);
+                self.raw_node.on_persist_ready(number);
             }
             self.deliver(committed);
             return;
@@ -69,16 +69,16 @@ impl<L: LogStore> Replica<L> {
             ready.entries().is_empty() && ready.snapshot().is_empty(),
             "a Ready that needs no sync must not contain entries or a snapshot"
         );
-        match self.unpersisted.back_mut() {
+        match self.pending_writes.back_mut() {
             Some(last) => {
                 last.last_ready = number;
                 last.messages.extend(messages);
-                self.raw.advance_append_async(ready);
+                self.raw_node.advance_append_async(ready);
                 self.deliver(committed);
             }
             None => {
                 self.send(messages);
-                let mut light_ready = self.raw.advance_append(ready);
+                let mut light_ready = self.raw_node.advance_append(ready);
                 assert!(
                     light_ready.commit_index().is_none() && light_ready.messages().is_empty(),
                     "a Ready without a write must not commit entries or produce further messages"
@@ -95,8 +95,8 @@ impl<L: LogStore> Replica<L> {
     /// a crash it would lead in the same term again. It therefore proposes no block and sends no
     /// message until its term is persisted.
     pub(crate) fn term_is_on_disk(&self) -> bool {
-        self.raw.raft.term == self.written.term
-            && self.unpersisted.iter().all(|write| !write.begins_term)
+        self.raw_node.raft.term == self.written_hard_state.term
+            && self.pending_writes.iter().all(|write| !write.begins_term)
     }
 
     /// Appends the entries of a `Ready` to the log, and requests the write that makes them durable.
@@ -107,10 +107,10 @@ impl<L: LogStore> Replica<L> {
             .then_some(SnapshotMark { index: metadata.index, term: metadata.term });
         if let Some(mark) = snapshot {
             assert!(
-                self.unpersisted.is_empty(),
+                self.pending_writes.is_empty(),
                 "all earlier writes must be persisted before a snapshot is installed"
             );
-            self.raw.mut_store().reset(mark);
+            self.raw_node.mut_store().reset(mark);
         }
         let entries = ready.take_entries();
         let log_entries = entries.iter().map(|entry| LogEntry {
@@ -119,14 +119,14 @@ impl<L: LogStore> Replica<L> {
             payload: entry.data.clone(),
         });
         let log_entries = log_entries.collect();
-        let truncate_from = self.raw.mut_store().append(number, entries);
+        let truncate_from = self.raw_node.mut_store().append(number, entries);
         // The commit index is written with the entries. A node that has a membership change on disk
         // must know after a crash that the previous change is committed. Otherwise it would
         // campaign with an outdated membership.
-        let state = self.raw.raft.hard_state();
+        let state = self.raw_node.raft.hard_state();
         let state = HardState { term: state.term, vote: state.vote, commit: state.commit };
-        let hard_state = (state != self.written).then_some(state);
-        self.written = state;
+        let hard_state = (state != self.written_hard_state).then_some(state);
+        self.written_hard_state = state;
         let task = WriteTask { number, snapshot, truncate_from, entries: log_entries, hard_state };
         self.output.writes.push(task);
     }
@@ -134,19 +134,19 @@ impl<L: LogStore> Replica<L> {
     pub(crate) fn on_persisted(&mut self, number: u64) {
         let mut last_ready = None;
         let mut messages = Vec::new();
-        while let Some(write) = self.unpersisted.pop_front_if(|write| write.task <= number) {
+        while let Some(write) = self.pending_writes.pop_front_if(|write| write.task <= number) {
             last_ready = Some(write.last_ready);
             messages.extend(write.messages);
         }
         let last_ready = last_ready.expect("only a pending write can be reported as persisted");
-        self.raw.mut_store().on_persisted(number);
-        self.raw.on_persist_ready(last_ready);
+        self.raw_node.mut_store().on_persisted(number);
+        self.raw_node.on_persist_ready(last_ready);
         self.finish_install();
         self.send(messages);
     }
 
     pub(crate) fn send(&mut self, mut messages: Vec<Message>) {
-        messages.retain(|message| !self.repeats_probe(message));
+        messages.retain(|message| !self.check_repeated_probe(message));
         for message in &mut messages {
             match message.msg_type() {
                 MessageType::MsgSnapshot => {

@@ -47,16 +47,16 @@ pub struct Replica<L: LogStore> {
     pub(crate) membership: Arc<Membership>,
     pub(crate) signing_key: SigningKey,
     pub(crate) origin: Origin,
-    pub(crate) protocol: u32,
+    pub(crate) protocol_version: u32,
     seed: u64,
     pub(crate) margin: Margin,
 
     // The raft-rs node, and the state that mirrors its log.
-    pub(crate) raw: RawNode<TailedLog<L>>,
+    pub(crate) raw_node: RawNode<TailedLog<L>>,
     pub(crate) chain: Chain,
-    pub(crate) unpersisted: VecDeque<PendingWrite>,
+    pub(crate) pending_writes: VecDeque<PendingWrite>,
     /// The hard state as of the last write task, which may not be persisted yet.
-    pub(crate) written: HardState,
+    pub(crate) written_hard_state: HardState,
     pub(crate) applied: Applied,
     pub(crate) delivery: Delivery,
     pub(crate) snapshots: Snapshots,
@@ -66,7 +66,7 @@ pub struct Replica<L: LogStore> {
     // Pending transactions and reads.
     pub(crate) queue: Queue,
     pub(crate) reads: Reads,
-    pub(crate) forwarded: ForwardedRounds,
+    pub(crate) forwarded_rounds: ForwardedRounds,
 
     // Time, as reported by the inputs.
     pub(crate) timing: Timing,
@@ -76,7 +76,7 @@ pub struct Replica<L: LogStore> {
     pub(crate) links: Links,
     pub(crate) fitness: Fitness,
     /// The number of attempts to transfer leadership. Each attempt picks the next voter.
-    pub(crate) transfers: usize,
+    pub(crate) transfer_attempts: usize,
 
     leadership: Leadership,
     pub(crate) refused_messages: u64,
@@ -105,7 +105,7 @@ impl<L: LogStore> Replica<L> {
         check_log(&log, &applied)?;
         let chain = read_chain(&log, &applied)?;
         let logger = slog::Logger::root(slog::Discard, slog::o!());
-        let raw = RawNode::new(&config.raft(applied.index), log, &logger)?;
+        let raw = RawNode::new(&config.raft_config(applied.index), log, &logger)?;
         let mut replica = Replica {
             node: config.node,
             keys: keys_of(&config.nodes),
@@ -114,7 +114,7 @@ impl<L: LogStore> Replica<L> {
             membership: config.membership.into(),
             signing_key: config.signing_key,
             origin: config.origin,
-            protocol: PROTOCOL_VERSION,
+            protocol_version: PROTOCOL_VERSION,
             seed: config.seed,
             margin: config.margin,
             leadership: Leadership {
@@ -122,15 +122,15 @@ impl<L: LogStore> Replica<L> {
                 term: raw.raft.term,
                 leader: None,
             },
-            raw,
+            raw_node: raw,
             chain,
-            unpersisted: VecDeque::new(),
-            written,
+            pending_writes: VecDeque::new(),
+            written_hard_state: written,
             applied,
             delivery: Delivery::new(applied.index),
             snapshots: Snapshots::default(),
             log_lost: false,
-            forwarded: ForwardedRounds::default(),
+            forwarded_rounds: ForwardedRounds::default(),
             queue: Queue::default(),
             reads: Reads::new(config.node, config.seed),
             timing: config.timing,
@@ -139,7 +139,7 @@ impl<L: LogStore> Replica<L> {
             stall: StallDetector::default(),
             links: Links::new(),
             fitness: Fitness::default(),
-            transfers: 0,
+            transfer_attempts: 0,
             refused_messages: 0,
             output: Output::default(),
         };
@@ -161,23 +161,23 @@ impl<L: LogStore> Replica<L> {
             Input::Read(read) => self.read(read),
             Input::Persisted(number) => self.on_persisted(number),
             Input::Applied(applied) => self.on_applied(applied),
-            Input::Changed { applied, membership } => {
+            Input::MembershipChanged { applied, membership } => {
                 self.on_membership_changed(applied, membership)
             }
-            Input::Members(nodes) => {
+            Input::RegisteredNodes(nodes) => {
                 self.keys = keys_of(&nodes);
                 self.nodes = by_id(nodes);
             }
             Input::Contacts(contacts) => self.contacts = contacts,
-            Input::Protocol(version) => self.protocol = version,
+            Input::Protocol(version) => self.protocol_version = version,
             Input::Fitness(fitness) => self.set_fitness(fitness),
             Input::TransferLeadership => self.transfer_leadership(),
             Input::Unreachable(node) => {
                 self.links.remove(&node);
-                self.raw.report_unreachable(node);
+                self.raw_node.report_unreachable(node);
             }
             Input::Synced(index) => self.compact(index),
-            Input::SnapshotReady(source) => self.raw.mut_store().set_source(source),
+            Input::SnapshotReady(source) => self.raw_node.mut_store().set_snapshot_source(source),
             Input::SnapshotDelivered { node, complete } => {
                 self.on_snapshot_delivered(node, complete)
             }
@@ -194,20 +194,20 @@ impl<L: LogStore> Replica<L> {
         self.request_read_index();
         self.propose();
         self.propose_change();
-        while self.raw.has_ready() {
+        while self.raw_node.has_ready() {
             self.handle_ready();
         }
-        self.deliver_rest();
+        self.deliver_backlog();
         self.finish_reads();
-        self.output.snapshot_wanted = self.raw.mut_store().take_wanted();
+        self.output.snapshot_wanted = self.raw_node.mut_store().take_snapshot_requests();
         std::mem::take(&mut self.output)
     }
 
     fn submit(&mut self, transaction: Vec<u8>) {
         if transaction.len() > MAX_TRANSACTION_BYTES {
             self.return_transaction(transaction, ReturnReason::TooLarge);
-        } else if self.raw.raft.state != StateRole::Leader {
-            let leader = node_id(self.raw.raft.leader_id);
+        } else if self.raw_node.raft.state != StateRole::Leader {
+            let leader = node_id(self.raw_node.raft.leader_id);
             self.return_transaction(transaction, ReturnReason::NotLeader(leader));
         } else if let Err(transaction) = self.queue.push(transaction) {
             self.return_transaction(transaction, ReturnReason::Busy);
@@ -215,14 +215,14 @@ impl<L: LogStore> Replica<L> {
     }
 
     fn return_transaction(&mut self, transaction: Vec<u8>, reason: ReturnReason) {
-        self.output.returned.push(Returned { transaction, reason });
+        self.output.returned_transactions.push(Returned { transaction, reason });
     }
 
     fn tick(&mut self) {
         self.ticks += 1;
         self.keep_links_alive();
         if self.may_tick() {
-            self.raw.tick();
+            self.raw_node.tick();
         }
         self.check_stall();
         self.retry_transfer();
@@ -235,7 +235,7 @@ impl<L: LogStore> Replica<L> {
     pub(crate) fn after_step(&mut self) {
         let may_campaign = self.may_campaign();
         let longest_timeout = self.unfit_election_timeout();
-        let raft = &mut self.raw.raft;
+        let raft = &mut self.raw_node.raft;
         // raft-rs draws a new timeout from the system's randomness whenever its role changes. It
         // does not read the value before the next tick, so overwriting it here is early enough.
         let timeout = match may_campaign {
@@ -263,29 +263,29 @@ impl<L: LogStore> Replica<L> {
     /// not the leader also returns its queued transactions.
     fn report_leadership(&mut self) {
         let leader = self.leader();
-        let leadership = Leadership { role: self.role(), term: self.raw.raft.term, leader };
+        let leadership = Leadership { role: self.role(), term: self.raw_node.raft.term, leader };
         if leadership == self.leadership {
             return;
         }
         self.leadership = leadership;
         self.output.leadership = Some(leadership);
-        self.fail_rounds();
-        if self.raw.raft.state != StateRole::Leader {
+        self.fail_read_rounds();
+        if self.raw_node.raft.state != StateRole::Leader {
             let reason = ReturnReason::NotLeader(leader);
             let returned = self.queue.drain().map(|transaction| Returned { transaction, reason });
-            self.output.returned.extend(returned);
+            self.output.returned_transactions.extend(returned);
         }
     }
 
     /// Drops log entries that the synced ledger no longer needs, but keeps some for slow followers.
     fn compact(&mut self, synced_index: u64) {
-        let log = self.raw.store();
+        let log = self.raw_node.store();
         let safe_index = synced_index.min(self.applied.index);
         let cutoff_by_count = safe_index.saturating_sub(self.margin.entries);
         let cutoff_by_bytes = log.cutoff_for_size(safe_index, self.margin.bytes);
         // A change of the commit index alone causes no write, so the stored commit index may be
         // below the applied index. The log must not drop entries above the stored commit index.
-        let mut index = cutoff_by_count.max(cutoff_by_bytes).min(self.written.commit);
+        let mut index = cutoff_by_count.max(cutoff_by_bytes).min(self.written_hard_state.commit);
         if let Some(catch_up_limit) = self.snapshots.compaction_limit(self.ticks) {
             // Retain the entries that followers need after their snapshots, up to a size limit.
             let size_cutoff = log.cutoff_for_size(safe_index, CATCH_UP_MARGINS * self.margin.bytes);
@@ -302,7 +302,7 @@ impl<L: LogStore> Replica<L> {
         }
         let term = log.term(index).expect("an applied index above the log's start is in the log");
         let mark = SnapshotMark { index, term };
-        self.raw.mut_store().compact(mark);
+        self.raw_node.mut_store().compact(mark);
         self.output.compact = Some(mark);
     }
 }
@@ -347,7 +347,9 @@ fn read_chain<L: LogStore>(log: &TailedLog<L>, applied: &Applied) -> Result<Chai
                 true => None,
                 false => {
                     let block = Block::decode(&entry.data);
-                    Some(Link::of(&block.map_err(|error| StartError::Damaged { index, error })?))
+                    Some(Link::from_block(
+                        &block.map_err(|error| StartError::Damaged { index, error })?,
+                    ))
                 }
             };
             chain.set(index, link);

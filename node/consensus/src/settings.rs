@@ -50,7 +50,7 @@ pub const BATCH_BYTES: usize = 256 * 1024;
 
 /// The leader holds back a partial batch while it is still executing the previous block, but for at
 /// most this many milliseconds.
-pub const MAX_FILL_MS: u64 = 250;
+pub const MAX_BATCH_WAIT_MS: u64 = 250;
 
 /// Once this many bytes are uncommitted, the leader holds back even a full batch. The amount is
 /// enough to keep disks and links busy concurrently.

@@ -91,7 +91,7 @@ impl<L: LogStore> Replica<L> {
         if self.log_covers(mark) {
             // raft-rs reports this log's position to the leader, and installs nothing.
             self.step(message);
-        } else if message.term >= self.raw.raft.term && self.snapshots.is_idle() {
+        } else if message.term >= self.raw_node.raft.term && self.snapshots.is_idle() {
             let membership = membership_of(message.get_snapshot().get_metadata().get_conf_state());
             let membership = membership.expect("the membership was validated on arrival");
             self.snapshots.offered = Some((mark, membership.clone()));
@@ -103,7 +103,7 @@ impl<L: LogStore> Replica<L> {
     }
 
     fn log_covers(&self, mark: SnapshotMark) -> bool {
-        let log = &self.raw.raft.raft_log;
+        let log = &self.raw_node.raft.raft_log;
         mark.index <= log.committed || log.match_term(mark.index, mark.term)
     }
 
@@ -123,9 +123,9 @@ impl<L: LogStore> Replica<L> {
             self.output.snapshot_discarded = Some(applied.index);
             return;
         }
-        let raft = &self.raw.raft;
+        let raft = &self.raw_node.raft;
         let has_leader = raft.state == StateRole::Follower && raft.leader_id != INVALID_ID;
-        if !has_leader || !self.unpersisted.is_empty() {
+        if !has_leader || !self.pending_writes.is_empty() {
             return;
         }
         let mut snapshot = Snapshot::default();
@@ -143,7 +143,7 @@ impl<L: LogStore> Replica<L> {
         };
         self.step(message);
         assert!(
-            self.raw.snap().is_some(),
+            self.raw_node.snap().is_some(),
             "raft-rs must accept a snapshot that is ahead of the follower's log"
         );
         self.snapshots.staged = None;
@@ -159,7 +159,7 @@ impl<L: LogStore> Replica<L> {
     pub(crate) fn finish_install(&mut self) {
         if let Some(applied) = self.snapshots.installing.take() {
             self.applied = applied;
-            self.raw.advance_apply_to(applied.index);
+            self.raw_node.advance_apply_to(applied.index);
         }
     }
 
@@ -171,13 +171,13 @@ impl<L: LogStore> Replica<L> {
             catch_up.until_tick = catch_up.until_tick.min(self.ticks + INSTALL_TICKS);
         }
         let status = if is_complete { SnapshotStatus::Finish } else { SnapshotStatus::Failure };
-        self.raw.report_snapshot(node, status);
+        self.raw_node.report_snapshot(node, status);
     }
 
     /// Stops retaining entries for followers that have caught up.
     pub(crate) fn finish_catch_ups(&mut self) {
         let Snapshots { catch_ups, .. } = &mut self.snapshots;
-        let raft = &self.raw.raft;
+        let raft = &self.raw_node.raft;
         let caught_up_index = raft.raft_log.last_index().saturating_sub(self.margin.entries / 2);
         catch_ups.retain(|node, follower| {
             let matched = raft.prs().get(*node).map_or(u64::MAX, |progress| progress.matched);
@@ -191,8 +191,9 @@ impl<L: LogStore> Replica<L> {
     /// the offer nor sends entries until it learns the outcome.
     pub(crate) fn retry_snapshots(&mut self) {
         let mut waiting_since = BTreeMap::new();
-        for (&node, progress) in self.raw.raft.prs().iter() {
-            if self.raw.raft.state == StateRole::Leader && progress.state == ProgressState::Snapshot
+        for (&node, progress) in self.raw_node.raft.prs().iter() {
+            if self.raw_node.raft.state == StateRole::Leader
+                && progress.state == ProgressState::Snapshot
             {
                 let since_tick =
                     self.snapshots.waiting_since.get(&node).copied().unwrap_or(self.ticks);

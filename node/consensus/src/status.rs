@@ -36,7 +36,7 @@ pub struct Status {
     pub leader: Option<NodeId>,
     /// Whether the leader is known to have committed an entry in its term. Until it has, the leader
     /// does not know which entries its predecessors committed, and serves no linearizable read.
-    pub settled: bool,
+    pub has_committed_in_term: bool,
     /// Highest raft index known to be committed.
     pub commit: u64,
     /// Index of the last executed entry.
@@ -73,14 +73,14 @@ pub struct PeerStatus {
 impl<L: LogStore> Replica<L> {
     /// Returns the replica's current state.
     pub fn status(&self) -> Status {
-        let raft = &self.raw.raft;
+        let raft = &self.raw_node.raft;
         let leader = self.leader();
         Status {
             node: self.node,
             role: self.role(),
             term: raft.term,
             leader,
-            settled: leader.is_some() && raft.commit_to_current_term(),
+            has_committed_in_term: leader.is_some() && raft.commit_to_current_term(),
             commit: raft.raft_log.committed,
             applied: self.applied.index,
             first_index: raft.store().first(),
@@ -100,14 +100,15 @@ impl<L: LogStore> Replica<L> {
     /// returns `None` for a learner after two election timeouts of silence. For a voter that must
     /// not campaign, it returns `None` once the election clock has stopped.
     pub(crate) fn leader(&self) -> Option<NodeId> {
-        let is_leader_silent = self.raw.raft.election_elapsed >= 2 * self.timing.election_ticks();
+        let is_leader_silent =
+            self.raw_node.raft.election_elapsed >= 2 * self.timing.election_ticks();
         let is_leader_presumed_gone = (is_leader_silent && self.role() == RaftRole::Learner)
             || self.is_election_clock_stopped();
-        node_id(self.raw.raft.leader_id).filter(|_| !is_leader_presumed_gone)
+        node_id(self.raw_node.raft.leader_id).filter(|_| !is_leader_presumed_gone)
     }
 
     pub(crate) fn role(&self) -> RaftRole {
-        match self.raw.raft.state {
+        match self.raw_node.raft.state {
             StateRole::Leader => RaftRole::Leader,
             StateRole::Candidate | StateRole::PreCandidate => RaftRole::Candidate,
             StateRole::Follower if self.membership.voters.contains(&self.node) => {
@@ -122,7 +123,7 @@ impl<L: LogStore> Replica<L> {
         if self.role() != RaftRole::Leader {
             return Vec::new();
         }
-        let peer_progress = self.raw.raft.prs().iter().filter(|(node, _)| **node != self.node);
+        let peer_progress = self.raw_node.raft.prs().iter().filter(|(node, _)| **node != self.node);
         let mut peers: Vec<_> = peer_progress
             .map(|(&node, progress)| PeerStatus {
                 node,

@@ -42,7 +42,7 @@ pub(crate) struct TailedLog<L> {
     /// the entry at `last_index`.
     sizes: VecDeque<u64>,
     persisted_task: u64,
-    source: Option<SnapshotSource>,
+    snapshot_source: Option<SnapshotSource>,
     /// Followers that need a snapshot. It is a `RefCell` because raft-rs requests snapshots through
     /// `&self`.
     snapshot_requests: RefCell<BTreeSet<NodeId>>,
@@ -70,7 +70,7 @@ impl<L: LogStore> TailedLog<L> {
             tail_bytes: 0,
             sizes: VecDeque::new(),
             persisted_task: 0,
-            source: None,
+            snapshot_source: None,
             snapshot_requests: RefCell::default(),
         })
     }
@@ -168,11 +168,11 @@ impl<L: LogStore> TailedLog<L> {
         size.copied().unwrap_or(0)
     }
 
-    pub(crate) fn set_source(&mut self, source: SnapshotSource) {
-        self.source = Some(source);
+    pub(crate) fn set_snapshot_source(&mut self, source: SnapshotSource) {
+        self.snapshot_source = Some(source);
     }
 
-    pub(crate) fn take_wanted(&mut self) -> BTreeSet<NodeId> {
+    pub(crate) fn take_snapshot_requests(&mut self) -> BTreeSet<NodeId> {
         self.snapshot_requests.take()
     }
 
@@ -266,7 +266,7 @@ impl<L: LogStore> Storage for TailedLog<L> {
             source.mark.index >= request_index.max(self.last_compacted.index)
                 && source.membership.contains(to)
         };
-        let Some(source) = self.source.as_ref().filter(is_usable) else {
+        let Some(source) = self.snapshot_source.as_ref().filter(is_usable) else {
             self.snapshot_requests.borrow_mut().insert(to);
             return Err(StorageError::SnapshotTemporarilyUnavailable.into());
         };
@@ -408,13 +408,13 @@ mod tests {
             membership: Membership { voters: [7].into(), ..Membership::default() },
             manifest: vec![],
         };
-        log.set_source(source(2));
+        log.set_snapshot_source(source(2));
         assert!(log.snapshot(0, 7).is_err());
-        assert_eq!(log.take_wanted(), BTreeSet::from([7]));
-        log.set_source(source(3));
+        assert_eq!(log.take_snapshot_requests(), BTreeSet::from([7]));
+        log.set_snapshot_source(source(3));
         assert_eq!(log.snapshot(0, 7).expect("usable").get_metadata().index, 3);
-        assert!(log.take_wanted().is_empty());
+        assert!(log.take_snapshot_requests().is_empty());
         assert!(log.snapshot(0, 8).is_err(), "node 8 joined later");
-        assert_eq!(log.take_wanted(), BTreeSet::from([8]));
+        assert_eq!(log.take_snapshot_requests(), BTreeSet::from([8]));
     }
 }

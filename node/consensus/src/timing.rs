@@ -82,14 +82,14 @@ impl Timing {
 
     /// A read round fails after this many ticks without a reply. The timeout is needed because
     /// raft-rs drops some requests silently.
-    pub(crate) fn read_ticks(self) -> u64 {
+    pub(crate) fn read_timeout_ticks(self) -> u64 {
         4 * self.election_ticks
     }
 
     /// Ticks for which a link still counts as slow after it was last observed to be slow. The delay
     /// is needed because, after a lost packet, TCP delivers nothing for one or more round trips on
     /// the congested link.
-    pub(crate) fn grace_ticks(self) -> u64 {
+    pub(crate) fn slow_link_grace_ticks(self) -> u64 {
         4 * self.election_ticks
     }
 

@@ -24,7 +24,7 @@ use precinto_storage::{
 
 use crate::{
     EventRecord, LedgerCell, StatePort,
-    open::applied,
+    open::applied_position,
     pending::Pending,
     provable::{Provable, Version},
 };
@@ -139,7 +139,10 @@ impl JobResult {
     ///
     /// # Errors
     /// Any storage error.
-    pub fn settle(&self, pending: &Pending) -> Result<Vec<TransactionId>, StorageError> {
+    pub fn remove_finished_from(
+        &self,
+        pending: &Pending,
+    ) -> Result<Vec<TransactionId>, StorageError> {
         let Some(view) = &self.snapshot_view else {
             let mut finished_ids: Vec<_> = self.finished_transactions().collect();
             finished_ids.extend(pending.finish(self.finished_transactions(), self.time_ms));
@@ -152,7 +155,7 @@ impl JobResult {
 
     /// Returns the inputs for the replica, in the order in which it must receive them.
     pub fn inputs(&self) -> impl Iterator<Item = Input> + use<> {
-        let members = self.nodes.clone().map(Input::Members);
+        let members = self.nodes.clone().map(Input::RegisteredNodes);
         members.into_iter().chain(self.protocol.map(Input::Protocol)).chain(self.applied.clone())
     }
 
@@ -173,7 +176,7 @@ pub struct Applier {
     ledger: LedgerCell,
     /// The recent versions of the state, from which proofs are built.
     provable: Provable,
-    last: Applied,
+    last_applied: Applied,
     height: u64,
 }
 
@@ -185,16 +188,16 @@ impl Applier {
     /// If the ledger has no genesis.
     pub fn new(executor: Executor, ledger: LedgerCell, provable: Provable) -> Applier {
         let head = ledger.get().head().expect("an opened ledger has a genesis");
-        let last = applied(&head);
+        let last = applied_position(&head);
         let height = head.block.height;
         let trie = executor.trie().clone();
-        provable.replaced(Version { block: head.block, trie, view: ledger.view() });
-        Applier { executor, ledger, provable, last, height }
+        provable.reset_to(Version { block: head.block, trie, view: ledger.view() });
+        Applier { executor, ledger, provable, last_applied: last, height }
     }
 
     /// Returns the last executed entry.
-    pub fn last(&self) -> Applied {
-        self.last
+    pub fn last_applied(&self) -> Applied {
+        self.last_applied
     }
 
     /// Returns the ledger in use.
@@ -217,7 +220,7 @@ impl Applier {
         match payload {
             Payload::Empty => {
                 self.advance(index, term)?;
-                Ok(self.base_result(Input::Applied(self.last)))
+                Ok(self.base_result(Input::Applied(self.last_applied)))
             }
             Payload::Change(change) => self.apply_change(EntryId { index, term }, change),
             Payload::Block { bytes, block } => {
@@ -239,7 +242,7 @@ impl Applier {
         *self = Applier::new(executor, self.ledger.clone(), self.provable.clone());
         let nodes = self.nodes()?;
         let snapshot_view = Some(self.ledger.view());
-        let result = self.base_result(Input::Applied(self.last));
+        let result = self.base_result(Input::Applied(self.last_applied));
         Ok(JobResult {
             nodes: Some(nodes),
             protocol: Some(self.protocol()?),
@@ -254,7 +257,7 @@ impl Applier {
             nodes: None,
             protocol: None,
             effects: None,
-            time_ms: self.last.time_ms,
+            time_ms: self.last_applied.time_ms,
             height: self.height,
             change: None,
             applied: Some(applied),
@@ -276,7 +279,8 @@ impl Applier {
         // node would then keep requesting votes from former voters that may be permanently gone.
         self.ledger.get().sync()?;
         let membership = self.executor.membership().clone();
-        let result = self.base_result(Input::Changed { applied: self.last, membership });
+        let result =
+            self.base_result(Input::MembershipChanged { applied: self.last_applied, membership });
         Ok(JobResult { change: Some((change, took_effect)), ..result })
     }
 
@@ -284,8 +288,8 @@ impl Applier {
     fn advance(&mut self, index: u64, term: u64) -> Result<(), ApplyError> {
         let applied = precinto_storage::Applied { index, term, commit: index };
         let membership = cbor::encode(self.executor.membership());
-        self.ledger.get().advance(applied, &membership)?;
-        self.last = Applied { index, term, ..self.last };
+        self.ledger.get().advance_applied(applied, &membership)?;
+        self.last_applied = Applied { index, term, ..self.last_applied };
         Ok(())
     }
 
@@ -308,14 +312,15 @@ impl Applier {
         let nodes_prefix = RegistryKey::nodes();
         let nodes_changed = effects.writes.plain.keys().any(|key| nodes_prefix.is_prefix_of(key));
         let membership = cbor::encode(self.executor.membership());
-        let batch = batch(EntryId { index, term }, bytes, &mut effects, membership);
+        let batch = block_batch(EntryId { index, term }, bytes, &mut effects, membership);
         let ledger = self.ledger.get();
         ledger.commit_block(&batch)?;
         let trie = self.executor.trie().clone();
         let view = ledger.view();
         let writes = batch.state_writes.len() + batch.record_logs.len();
-        self.provable.executed(Version { block: batch.summary, trie, view }, writes);
-        self.last = Applied { index, term, content: effects.content, time_ms: effects.time_ms };
+        self.provable.add_version(Version { block: batch.summary, trie, view }, writes);
+        self.last_applied =
+            Applied { index, term, content: effects.content, time_ms: effects.time_ms };
         self.height = effects.height;
         let nodes = nodes_changed.then(|| self.nodes()).transpose()?;
         let protocol = protocol_changed.then(|| self.protocol()).transpose()?;
@@ -323,7 +328,7 @@ impl Applier {
             nodes,
             protocol,
             effects: Some(effects),
-            ..self.base_result(Input::Applied(self.last))
+            ..self.base_result(Input::Applied(self.last_applied))
         })
     }
 
@@ -341,7 +346,7 @@ impl Applier {
 }
 
 /// Builds the ledger's write batch for a block. Writes, leaves and log nodes move out of `effects`.
-pub(crate) fn batch(
+pub(crate) fn block_batch(
     entry: EntryId,
     bytes: Vec<u8>,
     effects: &mut BlockEffects,
@@ -376,13 +381,13 @@ pub(crate) fn state_batch(
             height: effects.height,
             raft_index: index,
             raft_term: term,
-            content: effects.content,
+            content_hash: effects.content,
             time_ms: effects.time_ms,
             state_root: effects.state_root,
             log_size: effects.log.size(),
             log_root: effects.log_root,
-            outcomes: effects.outcomes.len() as u32,
-            events: effects.events.len() as u32,
+            outcome_count: effects.outcomes.len() as u32,
+            event_count: effects.events.len() as u32,
         },
         commit_index: index,
         block: Vec::new(),
@@ -408,7 +413,7 @@ fn record_logs(
         .into_iter()
         .map(|(key, append)| RecordLogAppend {
             key: key.into_bytes(),
-            first: append.first,
+            first_index: append.first,
             entries: append.entries,
             commitment: cbor::encode(&append.frontier),
         })

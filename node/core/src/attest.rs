@@ -27,7 +27,7 @@ mod dispute;
 mod store;
 
 pub use dispute::Dispute;
-pub use store::stored;
+pub use store::to_stored_checkpoint;
 
 use std::{collections::BTreeMap, mem, sync::Arc};
 
@@ -131,7 +131,7 @@ impl Draft {
     /// Any storage error; [`StorageError::ContradictsSigned`] if the checkpoint conflicts with one
     /// that this node signed before.
     pub fn save(self) -> Result<SavedCheckpoint, StorageError> {
-        let stored = stored(&self.signed);
+        let stored = to_stored_checkpoint(&self.signed);
         self.ledger.save_own_checkpoint(&stored)?;
         prune(&self.ledger, &stored)?;
         Ok(SavedCheckpoint { signed: self.signed, block: self.block })
@@ -208,7 +208,7 @@ impl Attestation {
     /// signs the newest block instead. Returns `None` if that block is already signed, or if this
     /// node must not sign. `time_s` is the Unix time of the signature, in seconds.
     ///
-    /// The caller must save the draft and report the result with [`Attestation::saved`] before it
+    /// The caller must save the draft and report the result with [`Attestation::handle_save_result`] before it
     /// drafts the next checkpoint.
     ///
     /// # Errors
@@ -252,20 +252,20 @@ impl Attestation {
     ///
     /// # Errors
     /// Any storage error.
-    pub fn attested(&self) -> Result<u64, StorageError> {
+    pub fn attested_size(&self) -> Result<u64, StorageError> {
         let signers = signer_set(&self.attester.ledger.view())?;
         let local_size = self.newest.map_or(0, |newest| newest.checkpoint.size);
-        Ok(self.comparison.attested(&signers, (self.attester.node, local_size)))
+        Ok(self.comparison.attested_size(&signers, (self.attester.node, local_size)))
     }
 
     /// Returns the log size that more than half of the members have signed, as a proof requires.
     ///
     /// # Errors
     /// Any storage error.
-    pub fn signed_by_majority(&self) -> Result<u64, StorageError> {
+    pub fn majority_signed_size(&self) -> Result<u64, StorageError> {
         let signers = signer_set(&self.attester.ledger.view())?;
         let local_size = self.newest.map_or(0, |newest| newest.checkpoint.size);
-        Ok(self.comparison.signed_by(
+        Ok(self.comparison.size_signed_by(
             signers.majority(),
             &signers,
             (self.attester.node, local_size),
@@ -276,7 +276,7 @@ impl Attestation {
     ///
     /// # Errors
     /// Any storage error, after which the node must stop.
-    pub fn saved(
+    pub fn handle_save_result(
         &mut self,
         saved: Result<SavedCheckpoint, StorageError>,
     ) -> Result<Option<SignedCheckpoint>, StorageError> {
@@ -289,7 +289,7 @@ impl Attestation {
         };
         self.newest = Some(signed);
         self.newest_block = Some(block);
-        self.attester.provable.cosigned(&signed)?;
+        self.attester.provable.add_cosignature(&signed)?;
         self.strengthen_evidence(&signed)?;
         Ok(Some(signed))
     }
@@ -305,7 +305,7 @@ impl Attestation {
         from: NodeId,
     ) -> Result<(), StorageError> {
         let key = self.keys.get(&signed.node);
-        let is_ours = self.is_ours(&signed.checkpoint);
+        let is_ours = self.matches_origin(&signed.checkpoint);
         if is_ours && key.is_none() && signed.node == from {
             // The peer was just retired, or this ledger has not reached its registration yet.
             return Ok(());
@@ -340,7 +340,7 @@ impl Attestation {
     }
 
     /// Returns the height of the newest state that can be proven; 0 if there is none.
-    pub fn proven(&self) -> u64 {
+    pub fn proven_height(&self) -> u64 {
         self.attester.provable.proven().map_or(0, |proven| proven.version.block.height)
     }
 
@@ -354,7 +354,7 @@ impl Attestation {
     }
 
     /// Whether the checkpoint belongs to this channel and epoch.
-    fn is_ours(&self, checkpoint: &Checkpoint) -> bool {
+    fn matches_origin(&self, checkpoint: &Checkpoint) -> bool {
         let Origin { channel, epoch } = self.attester.origin;
         checkpoint.genesis == channel && checkpoint.epoch == u64::from(epoch)
     }
@@ -376,7 +376,7 @@ impl Attestation {
                 self.record_agreement(&signed)?;
             }
             Boundary::At(_) => self.record_contradiction(signed)?,
-            Boundary::Ahead => self.comparison.wait(signed),
+            Boundary::Ahead => self.comparison.add_waiting(signed),
             // No honest node signs inside a block, but such a checkpoint misleads nobody if its
             // root is correct.
             Boundary::Within => match root_at(&view, signed.checkpoint.size)? {
@@ -391,12 +391,12 @@ impl Attestation {
     }
 
     fn record_agreement(&mut self, signed: &SignedCheckpoint) -> Result<(), StorageError> {
-        self.attester.provable.cosigned(signed)?;
+        self.attester.provable.add_cosignature(signed)?;
         if !self.comparison.record_agreement(signed.node, signed.checkpoint.size) {
             return Ok(());
         }
         let ledger = self.attester.ledger.get();
-        let stored = stored(signed);
+        let stored = to_stored_checkpoint(signed);
         if unless_writes_disabled(ledger.save_peer_checkpoint(&stored))?.is_some() {
             unless_writes_disabled(prune(&ledger, &stored))?;
         }
@@ -415,7 +415,7 @@ impl Attestation {
                 false => Ok(()),
             };
         }
-        let first = self.comparison.strength(node).is_none();
+        let first = self.comparison.evidence_strength(node).is_none();
         self.notices.push(Notice::Contradiction { signed, first });
         self.comparison.record_contradiction(signed);
         self.attester.distrust(node)?;
@@ -435,8 +435,12 @@ impl Attestation {
     /// Builds and stores evidence against the signer of `signed`, which contradicts this node.
     fn build_evidence(&mut self, signed: &SignedCheckpoint) -> Result<(), StorageError> {
         let view = self.attester.ledger.view();
-        let evidence =
-            evidence::against(&view, signed, &self.nodes, self.may_outvote(&view, signed)?)?;
+        let evidence = evidence::build_against_signer(
+            &view,
+            signed,
+            &self.nodes,
+            self.may_outvote(&view, signed)?,
+        )?;
         evidence.map_or(Ok(()), |evidence| self.store_evidence(&evidence))
     }
 
@@ -460,16 +464,16 @@ impl Attestation {
 
     /// Stores evidence if it is stronger than the existing evidence against the same node.
     fn store_evidence(&mut self, evidence: &Evidence) -> Result<(), StorageError> {
-        if self.comparison.strength(evidence.node) == Some(EvidenceStrength::Equivocated) {
+        if self.comparison.evidence_strength(evidence.node) == Some(EvidenceStrength::Equivocated) {
             return Ok(());
         }
-        let strength = strength(evidence, &self.attester.origin.channel, &self.nodes);
-        if self.comparison.strength(evidence.node) < Some(strength)
+        let strength = evidence_strength(evidence, &self.attester.origin.channel, &self.nodes);
+        if self.comparison.evidence_strength(evidence.node) < Some(strength)
             && unless_writes_disabled(self.attester.ledger.get().save_evidence(&evidence.encode()))?
                 .is_some()
         {
-            self.comparison.set_strength(evidence.node, strength);
-            self.disputes.due = true;
+            self.comparison.set_evidence_strength(evidence.node, strength);
+            self.disputes.messages_due = true;
         }
         Ok(())
     }
@@ -489,7 +493,7 @@ impl Attestation {
             Verdict::Refuted { size, against } => self.halt(format!(
                 "the checkpoints of {against} of {} members at size {size} contradict this \
                  node's root",
-                self.comparison.members()
+                self.comparison.member_count()
             )),
         }
     }
@@ -524,7 +528,7 @@ fn first_of_slot(view: &LedgerView, mut block: BlockSummary) -> Result<BlockSumm
 }
 
 /// Returns the strength of this evidence against the accused node.
-fn strength(evidence: &Evidence, channel: &Hash, nodes: &[Node]) -> EvidenceStrength {
+fn evidence_strength(evidence: &Evidence, channel: &Hash, nodes: &[Node]) -> EvidenceStrength {
     match (evidence.verify(channel, nodes), &evidence.misconduct) {
         (Err(_), _) => EvidenceStrength::Unproven,
         (Ok(_), Misconduct::Outvoted { .. }) => EvidenceStrength::Outvoted,

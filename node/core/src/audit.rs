@@ -143,7 +143,7 @@ impl Audit {
                 PublicKey::from_bytes(&leader.identity_key).map_err(|_| BlockError::BadSignature);
             key.and_then(|key| block.block().verify(&key)).map_err(Refusal::Invalid)?;
         }
-        let previous = self.replay.entry();
+        let previous = self.replay.last_raft_entry();
         if header.raft_index <= previous.index || header.term < previous.term {
             return Err(Refusal::OutOfOrder.into());
         }
@@ -166,7 +166,7 @@ impl Audit {
         self.replay.advance(executed)
     }
 
-    /// Stores an executed block with its history; see [`Replay::commit`].
+    /// Stores an executed block in full, including its bytes; see [`Replay::commit`].
     pub(crate) fn commit(
         &mut self,
         executed: ReplayedBlock,

@@ -43,7 +43,7 @@ use crate::{
 /// replay that no source can continue, or stops using a replaced ledger.
 const DISTRUST_AFTER_FAILURES: u32 = 3;
 
-/// The reachable peers, each with its [`LedgerView::history_from`].
+/// The reachable peers, each with its [`LedgerView::history_start_height`].
 pub type PeerHistories = BTreeMap<NodeId, u64>;
 
 /// A supplier of blocks.
@@ -79,7 +79,7 @@ pub enum Step {
         from: u64,
     },
     /// Obtain this contract module. If that fails, call [`Backfill::receive`] without blocks.
-    Module(Hash),
+    FetchModule(Hash),
     /// No progress is possible now, for the given reason. The caller pauses.
     Waiting(&'static str),
 }
@@ -163,7 +163,7 @@ impl Backfill {
     }
 
     /// Returns the height that the current replay has reached, or 0 if no replay is running.
-    pub fn replayed(&self) -> u64 {
+    pub fn replayed_height(&self) -> u64 {
         self.attempt.as_ref().map_or(0, |attempt| head_height(&attempt.ledger))
     }
 
@@ -186,7 +186,7 @@ impl Backfill {
         };
         let is_unusable = match &error {
             Error::Segment(OpenError::Execution(Fatal::MissingCode(hash))) => {
-                return Ok(Step::Module(*hash));
+                return Ok(Step::FetchModule(*hash));
             }
             Error::Storage(Storage::InUse { .. } | Storage::WritesDisabled) => {
                 return Ok(Step::Waiting("a snapshot is replacing the ledger"));
@@ -203,7 +203,8 @@ impl Backfill {
         };
         self.failed_attempts = self.failed_attempts.saturating_add(1);
         let segment = self.attempt.take().map(|attempt| attempt.segment);
-        if let Some(replay) = segment.filter(|segment| is_unusable && segment.end.is_none()) {
+        if let Some(replay) = segment.filter(|segment| is_unusable && segment.end_height.is_none())
+        {
             self.directory.remove_segment(&replay)?;
         }
         Err(error)
@@ -232,9 +233,10 @@ impl Backfill {
         histories: &PeerHistories,
         has_disk_space: &dyn Fn() -> bool,
     ) -> Result<Step, BackfillError> {
-        let base = ledger.view().base()?;
-        self.attempt
-            .take_if(|attempt| attempt.target_height != base || attempt.segment.base >= base);
+        let base = ledger.view().base_height()?;
+        self.attempt.take_if(|attempt| {
+            attempt.target_height != base || attempt.segment.base_height >= base
+        });
         if self.attempt.is_none() {
             self.remove_covered(ledger, base)?;
         }
@@ -248,12 +250,12 @@ impl Backfill {
             self.attempt = Some(self.start_attempt(ledger, base, histories, has_disk_space)?);
             return Ok(Step::Progressed);
         };
-        if attempt.segment.end.is_some() || head_height(&attempt.ledger) >= base {
+        if attempt.segment.end_height.is_some() || head_height(&attempt.ledger) >= base {
             attempt.audit = None;
             if !ledger.extend_history(&attempt.ledger.view())? {
                 return Err(BackfillError::OtherHistory(attempt.suppliers.clone()));
             }
-            attempt.target_height = ledger.view().base()?;
+            attempt.target_height = ledger.view().base_height()?;
             self.failed_attempts = 0;
             return Ok(Step::Progressed);
         }
@@ -271,7 +273,9 @@ impl Backfill {
 
     /// Removes the segments and the archive whose blocks are all in the ledger.
     fn remove_covered(&mut self, ledger: &Ledger, base: u64) -> Result<(), BackfillError> {
-        for segment in self.directory.segments()?.iter().filter(|segment| segment.base >= base) {
+        for segment in
+            self.directory.segments()?.iter().filter(|segment| segment.base_height >= base)
+        {
             // Sync before removing the segment. The sync fails if a snapshot has replaced `ledger`.
             // In that case `ledger` has itself become a segment, and must not be removed.
             ledger.sync()?;
@@ -317,12 +321,14 @@ impl Backfill {
         let has_other_source = directory.has_archive() || histories.values().any(|from| *from == 0);
         let is_distrusted = self.failed_attempts >= DISTRUST_AFTER_FAILURES && has_other_source;
         let is_usable = |segment: &&Segment| {
-            !is_distrusted && segment.base < base && segment.end > Some(segment.base)
+            !is_distrusted
+                && segment.base_height < base
+                && segment.end_height > Some(segment.base_height)
         };
-        let replaced = segments.iter().filter(is_usable).max_by_key(|segment| segment.end);
+        let replaced = segments.iter().filter(is_usable).max_by_key(|segment| segment.end_height);
         let segment = match replaced {
-            Some(segment) if segment.end >= Some(base) => segment.clone(),
-            _ => Segment::replay(replaced.and_then(|segment| segment.end).unwrap_or(0)),
+            Some(segment) if segment.end_height >= Some(base) => segment.clone(),
+            _ => Segment::for_replay(replaced.and_then(|segment| segment.end_height).unwrap_or(0)),
         };
         if !segments.contains(&segment) {
             let start =
@@ -335,7 +341,7 @@ impl Backfill {
             )?;
         }
         let opened = directory.open_segment(&segment, identity);
-        if opened.is_err() && segment.end.is_none() {
+        if opened.is_err() && segment.end_height.is_none() {
             directory.remove_segment(&segment)?;
         }
         Ok(Attempt {
@@ -353,7 +359,7 @@ impl Backfill {
 
     /// Chooses the source of the next blocks.
     fn request_blocks(&mut self, histories: &PeerHistories) -> Result<Step, BackfillError> {
-        let from = self.replayed() + 1;
+        let from = self.replayed_height() + 1;
         let archive = self.archive()?;
         let attempt = self.attempt.as_mut().expect("blocks are requested only during an attempt");
         let peers = histories

@@ -28,7 +28,7 @@ pub fn read_block_range(
 ) -> Result<BlockRead, StorageError> {
     let newest = view.head()?.map_or(0, |head| head.block.height);
     // The block at the snapshot's height is unavailable too: the ledger stores only its summary.
-    let base = view.base()?;
+    let base = view.base_height()?;
     if from <= base {
         return Ok(BlockRead::BeforeSnapshot { first: base + 1 });
     }

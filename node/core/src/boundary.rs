@@ -22,7 +22,7 @@ pub enum Boundary {
 /// # Errors
 /// Any storage error.
 pub fn boundary(view: &LedgerView, size: u64) -> Result<Boundary, StorageError> {
-    let Some(block) = first_block(view, |block| block.log_size >= size)? else {
+    let Some(block) = first_block_where(view, |block| block.log_size >= size)? else {
         return Ok(Boundary::Ahead);
     };
     if block.log_size == size {
@@ -34,7 +34,7 @@ pub fn boundary(view: &LedgerView, size: u64) -> Result<Boundary, StorageError> 
 
 /// Returns the first stored block for which `predicate` is true. `predicate` must be monotonic:
 /// once true, it stays true at greater heights.
-pub(crate) fn first_block(
+pub(crate) fn first_block_where(
     view: &LedgerView,
     predicate: impl Fn(&BlockSummary) -> bool,
 ) -> Result<Option<BlockSummary>, StorageError> {

@@ -89,7 +89,7 @@ impl StateView for BufferedState<'_> {
         for BlockBatch { state_writes, .. } in self.blocks.iter().map(Arc::as_ref) {
             let from = state_writes.partition_point(|(key, _)| key.as_slice() < begin);
             for (key, value) in &state_writes[from..] {
-                let key = ports::state_key(key)?;
+                let key = ports::decode_state_key(key)?;
                 if !prefix.is_prefix_of(&key) {
                     break;
                 }
@@ -113,16 +113,17 @@ impl StateView for BufferedState<'_> {
 
     fn record_log(&self, key: &StateKey) -> Result<Option<Frontier>, ViewError> {
         match self.find_in_newest_block(|block| find_append(block, key)) {
-            Some(log) => ports::frontier(&log.commitment).map(Some),
+            Some(log) => ports::decode_frontier(&log.commitment).map(Some),
             None => self.ledger.record_log(key),
         }
     }
 
     fn record_log_entry(&self, key: &StateKey, index: u64) -> Result<Option<Vec<u8>>, ViewError> {
-        let log = self
-            .find_in_newest_block(|block| find_append(block, key).filter(|log| log.first <= index));
+        let log = self.find_in_newest_block(|block| {
+            find_append(block, key).filter(|log| log.first_index <= index)
+        });
         let Some(log) = log else { return self.ledger.record_log_entry(key, index) };
-        let position = usize::try_from(index - log.first).ok();
+        let position = usize::try_from(index - log.first_index).ok();
         Ok(position.and_then(|position| log.entries.get(position)).cloned())
     }
 }
@@ -158,7 +159,7 @@ mod tests {
             log.append(leaf_hash(&[*entry]));
             RecordLogAppend {
                 key: record_log(*number).into_bytes(),
-                first,
+                first_index: first,
                 entries: vec![vec![*entry]],
                 commitment: cbor::encode(log),
             }
@@ -168,13 +169,13 @@ mod tests {
                 height,
                 raft_index: height,
                 raft_term: 1,
-                content: Hash::ZERO,
+                content_hash: Hash::ZERO,
                 time_ms: height,
                 state_root: Hash::ZERO,
                 log_size: 0,
                 log_root: Hash::ZERO,
-                outcomes: 0,
-                events: 0,
+                outcome_count: 0,
+                event_count: 0,
             },
             commit_index: height,
             block: Vec::new(),

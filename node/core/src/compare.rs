@@ -97,13 +97,13 @@ impl PeerComparison {
     }
 
     /// Returns the number of members that have an active node.
-    pub(crate) fn members(&self) -> usize {
+    pub(crate) fn member_count(&self) -> usize {
         self.member_by_node.values().collect::<BTreeSet<_>>().len()
     }
 
     /// Retains a checkpoint until this node's log reaches its size. Above the limit, drops the
     /// signer's largest checkpoint.
-    pub(crate) fn wait(&mut self, signed: SignedCheckpoint) {
+    pub(crate) fn add_waiting(&mut self, signed: SignedCheckpoint) {
         let sizes = self.waiting.entry(signed.node).or_default();
         sizes.entry(signed.checkpoint.size).or_insert(signed);
         if sizes.len() > MAX_WAITING {
@@ -163,7 +163,7 @@ impl PeerComparison {
 
     /// Whether these nodes belong to more than half of the members.
     pub(crate) fn is_majority(&self, nodes: &[NodeId]) -> bool {
-        2 * self.count_members(nodes.iter()) > self.members()
+        2 * self.count_members(nodes.iter()) > self.member_count()
     }
 
     fn count_members<'a>(&self, nodes: impl Iterator<Item = &'a NodeId>) -> usize {
@@ -180,7 +180,7 @@ impl PeerComparison {
             } else {
                 EvidenceStrength::Outvoted
             };
-            let can_strengthen = self.strength(*accused)? < target_strength;
+            let can_strengthen = self.evidence_strength(*accused)? < target_strength;
             let (_, signed) = sizes.range(..=size).next().filter(|_| can_strengthen)?;
             Some(*signed)
         };
@@ -188,18 +188,18 @@ impl PeerComparison {
     }
 
     /// Returns the strength of the evidence against `node`, if there is any.
-    pub(crate) fn strength(&self, node: NodeId) -> Option<EvidenceStrength> {
+    pub(crate) fn evidence_strength(&self, node: NodeId) -> Option<EvidenceStrength> {
         self.strengths.get(&node).copied()
     }
 
     /// Records the strength of the evidence against `node`.
-    pub(crate) fn set_strength(&mut self, node: NodeId, strength: EvidenceStrength) {
+    pub(crate) fn set_evidence_strength(&mut self, node: NodeId, strength: EvidenceStrength) {
         self.strengths.insert(node, strength);
     }
 
     /// Returns the worst verdict that holds at any log size.
     pub(crate) fn verdict(&self) -> Verdict {
-        let members = self.members();
+        let members = self.member_count();
         let mut verdict = Verdict::Upheld;
         let sizes =
             self.contradictions.values().flat_map(BTreeMap::keys).chain(self.diverged_at.values());
@@ -218,19 +218,20 @@ impl PeerComparison {
     /// Returns the largest log size that enough members have signed to attest it; `signers` defines
     /// how many are enough. Ignores nodes that contradicted this one. `local_signature` is this
     /// node's id and the size that it signed last.
-    pub(crate) fn attested(&self, signers: &SignerSet, local_signature: (NodeId, u64)) -> u64 {
-        self.signed_by(signers.attesting(), signers, local_signature)
+    pub(crate) fn attested_size(&self, signers: &SignerSet, local_signature: (NodeId, u64)) -> u64 {
+        self.size_signed_by(signers.attesting(), signers, local_signature)
     }
 
     /// Like `attested`, but requires the signatures of `count` members.
-    pub(crate) fn signed_by(
+    pub(crate) fn size_signed_by(
         &self,
         count: usize,
         signers: &SignerSet,
         local_signature: (NodeId, u64),
     ) -> u64 {
         let mut members: BTreeMap<&MemberId, u64> = BTreeMap::new();
-        let agreed = self.agreed_sizes.iter().filter(|(node, _)| self.strength(**node).is_none());
+        let agreed =
+            self.agreed_sizes.iter().filter(|(node, _)| self.evidence_strength(**node).is_none());
         for (node, size) in agreed.map(|(node, size)| (*node, *size)).chain([local_signature]) {
             if let Some(signer) = signers.signer(node) {
                 let signed = members.entry(&signer.member).or_default();
@@ -312,8 +313,8 @@ mod tests {
     fn the_nearest_checkpoints_of_each_node_wait_until_they_are_reached() {
         let mut comparison = comparison_for(&["uy", "br"]);
         let limit = MAX_WAITING as u64;
-        (1..=limit + 9).rev().for_each(|size| comparison.wait(checkpoint(1, size)));
-        comparison.wait(checkpoint(2, 2));
+        (1..=limit + 9).rev().for_each(|size| comparison.add_waiting(checkpoint(1, size)));
+        comparison.add_waiting(checkpoint(2, 2));
         let mut take = |size| -> Vec<u64> {
             comparison.take_waiting(size).iter().map(|signed| signed.checkpoint.size).collect()
         };
@@ -390,7 +391,7 @@ mod tests {
         let mut comparison = comparison_for(&["uy", "br", "pe"]);
         for (node, size) in [(2, 5), (2, 7), (3, 7)] {
             comparison.record_contradiction(checkpoint(node, size));
-            comparison.set_strength(node, EvidenceStrength::Unproven);
+            comparison.set_evidence_strength(node, EvidenceStrength::Unproven);
         }
         let unproven = |comparison: &PeerComparison, node, size| -> Vec<(NodeId, u64)> {
             let unproven = comparison.unproven_contradictions(node, size).into_iter();
@@ -400,10 +401,10 @@ mod tests {
         assert_eq!(unproven(&comparison, 2, 7), [(2, 5), (3, 7)]);
         assert_eq!(unproven(&comparison, 1, 8), [(2, 5), (3, 7)]);
         assert_eq!(unproven(&comparison, 1, 4), []);
-        comparison.set_strength(2, EvidenceStrength::Outvoted);
+        comparison.set_evidence_strength(2, EvidenceStrength::Outvoted);
         assert_eq!(unproven(&comparison, 1, 7), [(3, 7)]);
         assert_eq!(unproven(&comparison, 2, 6), [(2, 5)]);
-        comparison.set_strength(2, EvidenceStrength::Equivocated);
+        comparison.set_evidence_strength(2, EvidenceStrength::Equivocated);
         assert_eq!(unproven(&comparison, 2, 6), []);
     }
 
@@ -414,8 +415,8 @@ mod tests {
         let signers = SignerSet::of(1, Some(2), &nodes);
         comparison.record_agreement(2, 9);
         comparison.record_agreement(3, 7);
-        assert_eq!(comparison.attested(&signers, (1, 9)), 9);
-        comparison.set_strength(2, EvidenceStrength::Unproven);
-        assert_eq!(comparison.attested(&signers, (1, 9)), 7);
+        assert_eq!(comparison.attested_size(&signers, (1, 9)), 9);
+        comparison.set_evidence_strength(2, EvidenceStrength::Unproven);
+        assert_eq!(comparison.attested_size(&signers, (1, 9)), 7);
     }
 }

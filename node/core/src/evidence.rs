@@ -19,9 +19,9 @@ use precinto_protocol::{
 use precinto_storage::{Ledger, LedgerView, MAX_READ_ITEMS, StorageError};
 
 use crate::{
-    boundary::{first_block, root_at},
+    boundary::{first_block_where, root_at},
     log_path,
-    prove::{ProveError, log_entries},
+    prove::{ProveError, record_log_entries},
 };
 
 /// Builds the strongest available evidence against the signer of `signed`, a checkpoint that
@@ -30,7 +30,7 @@ use crate::{
 /// Prefers a conflicting checkpoint of the same node. Otherwise, if `may_outvote`, uses the
 /// checkpoints of other members, which may be too few to prove misconduct. Returns `None` if the
 /// signer is unknown, or if this ledger cannot determine the root at that size.
-pub(crate) fn against(
+pub(crate) fn build_against_signer(
     view: &LedgerView,
     signed: &SignedCheckpoint,
     nodes: &[Node],
@@ -59,7 +59,7 @@ fn prove_two_histories(
     // signer at this size or a larger size therefore conflicts with `signed`.
     let Some(stored) = view.checkpoints(signed.node, local.size, 1)?.pop() else { return Ok(None) };
     let Ok(second) = cbor::decode(&stored.bytes) else { return Ok(None) };
-    let path = path(view, local, stored.size)?;
+    let path = build_consistency_path(view, local, stored.size)?;
     Ok(path.map(|path| Misconduct::TwoHistories { first: *signed, second, path }))
 }
 
@@ -85,7 +85,7 @@ fn build_outvoted_claim(
     agreeing_checkpoints.sort_unstable_by_key(|other| other.node);
     let other = agreeing_checkpoints.first().map_or(*local, |other| other.checkpoint);
     let checkpoint = *signed;
-    Ok(match path(view, local, other.size)? {
+    Ok(match build_consistency_path(view, local, other.size)? {
         Some(path) => {
             let cosignatures = agreeing_checkpoints.iter().map(Cosignature::from).collect();
             Misconduct::Outvoted { checkpoint, other, path, cosignatures }
@@ -100,7 +100,7 @@ fn build_outvoted_claim(
 
 /// Returns the consistency path from `local` to the log of `size` leaves. The path is empty if the
 /// sizes are equal, and `None` if it cannot be built.
-pub(crate) fn path(
+pub(crate) fn build_consistency_path(
     view: &LedgerView,
     local: &Checkpoint,
     size: u64,
@@ -140,7 +140,7 @@ pub(crate) fn header_at_size(
     view: &LedgerView,
     size: u64,
 ) -> Result<Option<SignedHeader>, StorageError> {
-    let block = first_block(view, |block| block.log_size >= size)?;
+    let block = first_block_where(view, |block| block.log_size >= size)?;
     block.map_or(Ok(None), |block| signed_header(view, block.height))
 }
 
@@ -153,12 +153,12 @@ pub(crate) fn compare_blocks(
 ) -> Result<(), StorageError> {
     let view = ledger.view();
     let index = peer_header.header.raft_index;
-    let Some(local_block) = first_block(&view, |block| block.raft_index >= index)? else {
+    let Some(local_block) = first_block_where(&view, |block| block.raft_index >= index)? else {
         return Ok(());
     };
-    if local_block.content == peer_header.header.content {
+    if local_block.content_hash == peer_header.header.content {
         let previous = view.summary(local_block.height.saturating_sub(1))?;
-        if previous.is_some_and(|block| block.content == peer_header.header.previous) {
+        if previous.is_some_and(|block| block.content_hash == peer_header.header.previous) {
             // The blocks are the same. This usual case does not need to read the block.
             return Ok(());
         }
@@ -256,12 +256,12 @@ pub fn load_all(view: &LedgerView) -> Result<Vec<Evidence>, StorageError> {
 ///
 /// # Errors
 /// See [`ProveError`].
-pub fn notarized(
+pub fn report_height(
     view: &LedgerView,
     node: NodeId,
     misconduct: &str,
 ) -> Result<Option<u64>, ProveError> {
-    for entry in log_entries(view, &RegistryKey::misconduct(node))? {
+    for entry in record_log_entries(view, &RegistryKey::misconduct(node))? {
         let reported: Evidence = cbor::decode(&entry.payload)?;
         if reported.misconduct.code() == misconduct {
             return Ok(Some(entry.height));
@@ -275,5 +275,5 @@ pub fn notarized(
 /// # Errors
 /// See [`ProveError`].
 pub fn is_reported(view: &LedgerView, node: NodeId) -> Result<bool, ProveError> {
-    Ok(!log_entries(view, &RegistryKey::misconduct(node))?.is_empty())
+    Ok(!record_log_entries(view, &RegistryKey::misconduct(node))?.is_empty())
 }

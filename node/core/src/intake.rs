@@ -36,7 +36,7 @@ pub struct Now {
     /// Unix time in milliseconds, used to check expiry.
     pub wall_ms: u64,
     /// Monotonic time since an arbitrary start, used for rate limits and resend timers.
-    pub steady: Duration,
+    pub monotonic: Duration,
 }
 
 /// The reason why a transaction was not accepted.
@@ -152,7 +152,7 @@ impl Intake {
             }
         };
         let mut context =
-            RequestContext { intake: self, admission, limits, ledger_time_ms, now: now.steady };
+            RequestContext { intake: self, admission, limits, ledger_time_ms, now: now.monotonic };
         let accept_one = |bytes| match context.accept(bytes) {
             // This is a retry, so the client gets the status of the earlier submission.
             Err(IntakeError::Refused(AdmissionError::Duplicate(id))) => Ok(id),
@@ -166,8 +166,8 @@ impl Intake {
     pub fn route(&self, status: &Status, selection: Due, now: Now) -> Route {
         let Some(leader) = status.leader else { return Route::Nowhere };
         let transactions = match selection {
-            Due::New => self.pending.take_unsent(status.term, now.steady),
-            Due::All => self.pending.take_due(status.term, now.steady),
+            Due::New => self.pending.take_unsent(status.term, now.monotonic),
+            Due::All => self.pending.take_due(status.term, now.monotonic),
         };
         if transactions.is_empty() {
             Route::Nowhere
@@ -179,8 +179,8 @@ impl Intake {
     }
 
     /// Delays all resends. Call this while a slow link holds up transactions in transit.
-    pub fn postpone(&self, delay: Duration) {
-        self.pending.postpone(delay);
+    pub fn postpone_resends(&self, delay: Duration) {
+        self.pending.postpone_resends(delay);
     }
 
     /// Records that these transactions did not reach their destination, so that they are resent
@@ -200,7 +200,7 @@ impl Intake {
         match reply {
             Some(reply) if reply != ForwardReply::default() => {
                 let id_at = |position: &u64| ids.get(usize::try_from(*position).ok()?).copied();
-                self.pending.defer(reply.deferred.iter().filter_map(id_at), now.steady);
+                self.pending.defer(reply.deferred.iter().filter_map(id_at), now.monotonic);
             }
             _ => self.pending.mark_unsent(ids.iter().copied()),
         }
@@ -275,7 +275,7 @@ impl RequestContext<'_> {
         }
         let expires_ms = transaction.statement.call().expires_ms;
         let accepted = AcceptedTransaction { id, bytes, expires_ms, member: member.clone() };
-        match pending.insert(accepted, self.limits.pending) {
+        match pending.insert(accepted, self.limits.max_pending) {
             Ok(()) => Ok(id),
             Err(LimitReached::Node) => Err(IntakeError::Busy),
             Err(LimitReached::Member) => Err(IntakeError::OverBudget(member)),

@@ -14,7 +14,7 @@ use precinto_storage::{
 
 use crate::{
     mutated::mutated,
-    ports::{StatePort, frontier, state_key},
+    ports::{StatePort, decode_frontier, decode_state_key},
 };
 
 /// The resources that execution needs besides the ledger. Queries share them.
@@ -25,7 +25,7 @@ pub struct Tools {
     /// The cache of parsed public keys.
     pub keys: Arc<KeyCache>,
     /// Builds the state tree of a stored ledger.
-    pub build: BuildParts,
+    pub build_parts: BuildParts,
 }
 
 /// The reason why execution cannot resume from a ledger.
@@ -58,11 +58,11 @@ pub fn open(ledger: &Ledger, genesis: &Genesis, tools: &Tools) -> Result<Executo
 }
 
 /// Converts a ledger's head to the applied position that consensus uses.
-pub fn applied(head: &Head) -> Applied {
+pub fn applied_position(head: &Head) -> Applied {
     Applied {
         index: head.applied.index - u64::from(mutated("apply-twice") && head.applied.index > 0),
         term: head.applied.term,
-        content: head.block.content,
+        content: head.block.content_hash,
         time_ms: head.block.time_ms,
     }
 }
@@ -77,13 +77,13 @@ fn write_genesis(ledger: &Ledger, genesis: &Genesis, tools: &Tools) -> Result<Ex
             height: 0,
             raft_index: 0,
             raft_term: 0,
-            content: Hash::ZERO,
+            content_hash: Hash::ZERO,
             time_ms: genesis.created_ms,
             state_root: effects.state_root,
             log_size: 0,
             log_root: empty_log.root(),
-            outcomes: 0,
-            events: 0,
+            outcome_count: 0,
+            event_count: 0,
         },
         commit_index: 0,
         block: cbor::encode(genesis),
@@ -117,15 +117,15 @@ pub fn restore(view: &LedgerView, genesis: &Genesis, tools: &Tools) -> Result<Ex
         origin: Origin { channel: genesis.hash(), epoch },
         height: head.block.height,
         time_ms: head.block.time_ms,
-        content: head.block.content,
+        content: head.block.content_hash,
     };
     let plain = view.state_entries().map(|entry| {
         let (key, value) = entry.map_err(to_view_error)?;
-        Ok((state_key(&key)?, value))
+        Ok((decode_state_key(&key)?, value))
     });
     let record_logs = view.record_logs().map(|entry| {
         let (key, head) = entry.map_err(to_view_error)?;
-        Ok((state_key(&key)?, frontier(&head.commitment)?))
+        Ok((decode_state_key(&key)?, decode_frontier(&head.commitment)?))
     });
     let membership = cbor::decode(&head.membership).map_err(OpenError::Membership)?;
     let persisted = PersistedLedger {
@@ -136,7 +136,7 @@ pub fn restore(view: &LedgerView, genesis: &Genesis, tools: &Tools) -> Result<Ex
         plain,
         record_logs,
     };
-    let Tools { runtime, keys, build } = tools.clone();
+    let Tools { runtime, keys, build_parts: build } = tools.clone();
     Ok(Executor::restore(persisted, &state, runtime, keys, build)?)
 }
 
@@ -147,20 +147,20 @@ pub fn restore(view: &LedgerView, genesis: &Genesis, tools: &Tools) -> Result<Ex
 ///
 /// # Errors
 /// [`StorageError::BadSnapshot`] if the snapshot does not match its manifest; I/O errors.
-pub fn verify(
+pub fn verify_snapshot(
     install: LedgerInstall,
     genesis: &Genesis,
     tools: &Tools,
 ) -> Result<(StagedLedger, Executor), StorageError> {
-    verify_fetching(install, genesis, tools, &|_| {})
+    fetch_modules_and_verify_snapshot(install, genesis, tools, &|_| {})
 }
 
-/// Like [`verify`], but first calls `fetch` with the code hash of each contract in the snapshot,
+/// Like [`verify_snapshot`], but first calls `fetch` with the code hash of each contract in the snapshot,
 /// because members may have installed modules that this node lacks.
 ///
 /// # Errors
-/// As [`verify`].
-pub fn verify_fetching(
+/// As [`verify_snapshot`].
+pub fn fetch_modules_and_verify_snapshot(
     install: LedgerInstall,
     genesis: &Genesis,
     tools: &Tools,

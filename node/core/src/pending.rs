@@ -130,12 +130,12 @@ impl Pending {
     }
 
     /// Returns the number of pending transactions.
-    pub fn unfinished(&self) -> usize {
+    pub fn pending_count(&self) -> usize {
         self.0.lock().entries.len()
     }
 
     /// Returns the number of transactions that have left the table since it was created.
-    pub fn finished(&self) -> u64 {
+    pub fn finished_count(&self) -> u64 {
         let state = self.0.lock();
         state.next_sequence - state.entries.len() as u64
     }
@@ -240,7 +240,7 @@ impl Pending {
 
     /// Delays the resend of every transaction that was sent. A new term still triggers an immediate
     /// resend.
-    pub fn postpone(&self, delay: Duration) {
+    pub fn postpone_resends(&self, delay: Duration) {
         for sent in self.0.lock().entries.values_mut().filter_map(|entry| entry.sent.as_mut()) {
             sent.at += delay;
         }
@@ -325,7 +325,10 @@ mod tests {
         // A Raft entry without a block repeats the previous block's time, which must not reset the
         // interval.
         pending.finish([].into_iter(), 1_040);
-        assert_eq!((pending.block_interval(), pending.finished()), (Duration::from_millis(40), 1));
+        assert_eq!(
+            (pending.block_interval(), pending.finished_count()),
+            (Duration::from_millis(40), 1)
+        );
     }
 
     #[test]

@@ -56,12 +56,12 @@ impl StateView for StatePort {
     ) -> Result<Vec<(StateKey, Vec<u8>)>, ViewError> {
         let after = after.map(StateKey::as_bytes);
         let items = self.0.state_scan(prefix.as_bytes(), after, limit).map_err(view_error)?;
-        items.into_iter().map(|(key, value)| Ok((state_key(&key)?, value))).collect()
+        items.into_iter().map(|(key, value)| Ok((decode_state_key(&key)?, value))).collect()
     }
 
     fn record_log(&self, key: &StateKey) -> Result<Option<Frontier>, ViewError> {
         let head = self.0.record_log(key.as_bytes()).map_err(view_error)?;
-        head.map(|head| frontier(&head.commitment)).transpose()
+        head.map(|head| decode_frontier(&head.commitment)).transpose()
     }
 
     fn record_log_entry(&self, key: &StateKey, index: u64) -> Result<Option<Vec<u8>>, ViewError> {
@@ -70,13 +70,13 @@ impl StateView for StatePort {
 }
 
 /// Decodes a stored state key.
-pub(crate) fn state_key(bytes: &[u8]) -> Result<StateKey, ViewError> {
+pub(crate) fn decode_state_key(bytes: &[u8]) -> Result<StateKey, ViewError> {
     StateKey::from_bytes(bytes)
         .map_err(|error| ViewError::Io(format!("invalid stored key: {error}")))
 }
 
 /// Decodes a stored frontier.
-pub(crate) fn frontier(bytes: &[u8]) -> Result<Frontier, ViewError> {
+pub(crate) fn decode_frontier(bytes: &[u8]) -> Result<Frontier, ViewError> {
     cbor::decode(bytes).map_err(|error| ViewError::Io(format!("invalid stored frontier: {error}")))
 }
 

@@ -88,7 +88,7 @@ struct Versions {
 impl Provable {
     /// Restarts from `version` after the ledger was replaced. Only the set of distrusted nodes is
     /// kept.
-    pub fn replaced(&self, version: Version) {
+    pub fn reset_to(&self, version: Version) {
         let old = self.update(|versions| {
             let distrusted = mem::take(&mut versions.distrusted);
             let old = mem::replace(versions, Versions { distrusted, ..Versions::default() });
@@ -120,7 +120,7 @@ impl Provable {
 
     /// Adds the version that results from an executed block. `writes` is the number of state keys
     /// that the block wrote.
-    pub fn executed(&self, version: Version, writes: usize) {
+    pub fn add_version(&self, version: Version, writes: usize) {
         self.update(|versions| versions.add_version(version, writes));
     }
 
@@ -128,7 +128,7 @@ impl Provable {
     ///
     /// # Errors
     /// Any storage error.
-    pub fn cosigned(&self, signed: &SignedCheckpoint) -> Result<(), StorageError> {
+    pub fn add_cosignature(&self, signed: &SignedCheckpoint) -> Result<(), StorageError> {
         self.update(|versions| versions.add_cosignature(signed))
     }
 
@@ -242,7 +242,8 @@ impl Versions {
     /// Estimates the memory that the waiting versions do not share with their successors.
     fn waiting_bytes(&self) -> u64 {
         let unshared_bytes = |(older, newer): (&SignedVersion, &SignedVersion)| {
-            let copied = (newer.version.writes - older.version.writes) * BYTES_PER_WRITE;
+            let copied =
+                (newer.version.total_writes - older.version.total_writes) * BYTES_PER_WRITE;
             copied.min(older.version.trie.len() * BYTES_PER_KEY)
         };
         self.waiting.iter().zip(self.waiting.iter().skip(1)).map(unshared_bytes).sum()

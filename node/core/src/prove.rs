@@ -45,7 +45,7 @@ pub enum ProveError {
     NotCovered(TransactionId),
     /// This node started from a snapshot, and lacks the history before this height.
     #[error("this node does not hold the history before height {0}")]
-    NotHeld(u64),
+    HistoryMissing(u64),
     /// The signed version would give another result than the node's state.
     #[error(
         "members have signed the state only up to height {0}, and a proof of that state would be out of date"
@@ -68,14 +68,14 @@ pub enum ProveError {
 /// The progress of the handover to a new signer set.
 pub enum Sealing {
     /// The registry has no pending signer set.
-    Nothing,
+    NoPendingSet,
     /// A signer set is pending, but too few members have signed a state that contains it.
-    NotYet,
+    AwaitingSignatures,
     /// All members have signed. Holds the argument for the governance contract's method `seal`.
-    Due(Box<Seal>),
+    SignedByAll(Box<Seal>),
     /// A majority has signed, but not all members. The seal is valid, but more cosignatures would
     /// let a verifier demand a higher threshold.
-    Incomplete(Box<Seal>),
+    SignedByMajority(Box<Seal>),
 }
 
 impl Sealing {
@@ -84,9 +84,9 @@ impl Sealing {
     ///
     /// # Errors
     /// See [`ProveError`].
-    pub fn of(view: &LedgerView, provable: &Provable) -> Result<Sealing, ProveError> {
+    pub fn determine(view: &LedgerView, provable: &Provable) -> Result<Sealing, ProveError> {
         let Some(pending_set) = view.state(RegistryKey::next_signer_set().as_bytes())? else {
-            return Ok(Sealing::Nothing);
+            return Ok(Sealing::NoPendingSet);
         };
         let seal = provable.proven().map(|proven| proven.seal()).transpose()?.flatten();
         // Ignore a seal of a different pending set. It comes from a state before the registry's
@@ -94,9 +94,9 @@ impl Sealing {
         let seal = seal.filter(|seal| cbor::encode(&seal.next) == pending_set);
         let members = signer_set(view)?.members();
         Ok(match seal.map(Box::new) {
-            None => Sealing::NotYet,
-            Some(seal) if seal.head.cosignatures.len() < members => Sealing::Incomplete(seal),
-            Some(seal) => Sealing::Due(seal),
+            None => Sealing::AwaitingSignatures,
+            Some(seal) if seal.head.cosignatures.len() < members => Sealing::SignedByMajority(seal),
+            Some(seal) => Sealing::SignedByAll(seal),
         })
     }
 }
@@ -326,7 +326,7 @@ pub fn dated_seals(view: &LedgerView) -> Result<Vec<DatedSeal>, ProveError> {
     let dated = |entry: RecordLogEntry| {
         Ok(DatedSeal::new(cbor::decode(&entry.payload)?, entry.height, entry.time_ms))
     };
-    log_entries(view, &RegistryKey::seals())?.into_iter().map(dated).collect()
+    record_log_entries(view, &RegistryKey::seals())?.into_iter().map(dated).collect()
 }
 
 /// Returns the members that appear in a bundle, each with the registry key under which its removal
@@ -342,7 +342,7 @@ fn is_signer(signers: &SignerSet, member: &str) -> bool {
 
 fn missing_history_error(view: &LedgerView) -> ProveError {
     let oldest = view.summaries(0, 1).ok().and_then(|summaries| summaries.first().cloned());
-    ProveError::NotHeld(oldest.map_or(0, |block| block.height))
+    ProveError::HistoryMissing(oldest.map_or(0, |block| block.height))
 }
 
 /// Reads the value or the record log of a state leaf.
@@ -352,12 +352,12 @@ fn read_record(view: &LedgerView, leaf: &StateLeaf) -> Result<RecordValue, Prove
             let value = view.state(leaf.key.as_bytes())?.ok_or(CborError::Malformed)?;
             Ok(RecordValue::Plain(value.into()))
         }
-        EntryKind::RecordLog => Ok(RecordValue::Log(log_entries(view, &leaf.key)?)),
+        EntryKind::RecordLog => Ok(RecordValue::Log(record_log_entries(view, &leaf.key)?)),
     }
 }
 
 /// Returns all entries of a record log; an empty list if the log does not exist.
-pub(crate) fn log_entries(
+pub(crate) fn record_log_entries(
     view: &LedgerView,
     key: &StateKey,
 ) -> Result<Vec<RecordLogEntry>, ProveError> {
@@ -430,13 +430,13 @@ mod tests {
             height: 0,
             raft_index: 0,
             raft_term: 0,
-            content: Hash::ZERO,
+            content_hash: Hash::ZERO,
             time_ms: 0,
             state_root: trie.root(),
             log_size: 1,
             log_root: frontier.root(),
-            outcomes: 0,
-            events: 0,
+            outcome_count: 0,
+            event_count: 0,
         };
         let batch = BlockBatch {
             summary: block.clone(),

@@ -33,7 +33,7 @@ pub(crate) struct RateLimits {
     transactions_per_second: u64,
     bytes_per_second: u64,
     /// Maximum number of one member's transactions that may be pending at this node.
-    pub(crate) pending: usize,
+    pub(crate) max_pending: usize,
 }
 
 impl RateLimits {
@@ -47,7 +47,7 @@ impl RateLimits {
                 DEFAULT_TRANSACTIONS_PER_SECOND,
             )?,
             bytes_per_second: read(parameter::MEMBER_BYTES_PER_SECOND, DEFAULT_BYTES_PER_SECOND)?,
-            pending: usize::try_from(pending).unwrap_or(usize::MAX),
+            max_pending: usize::try_from(pending).unwrap_or(usize::MAX),
         })
     }
 }
@@ -139,7 +139,7 @@ mod tests {
     use super::*;
 
     const LIMITS: RateLimits =
-        RateLimits { transactions_per_second: 10, bytes_per_second: 10_000, pending: 5 };
+        RateLimits { transactions_per_second: 10, bytes_per_second: 10_000, max_pending: 5 };
 
     fn count_allowed(limiter: &RateLimiter, member: &str, bytes: usize, now: Duration) -> usize {
         (0..1_000).take_while(|_| limiter.charge(member, &LIMITS, bytes, now)).count()

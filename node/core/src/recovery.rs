@@ -287,7 +287,7 @@ impl Survivor<'_> {
         statement: &RootStatement,
         mark: SnapshotMark,
     ) -> Result<bool, RecoveryError> {
-        let pending = Registry::new(&StatePort(self.ledger.view())).recovery()?;
+        let pending = Registry::new(&StatePort(self.ledger.view())).pending_recovery()?;
         Ok(pending == Some(statement.digest()) && self.raft_log.mark().index < mark.index)
     }
 
@@ -374,7 +374,7 @@ impl Survivor<'_> {
         statement: &RootStatement,
         cut_ms: u64,
     ) -> Result<(Block, ReplayedBlock), RecoveryError> {
-        let block = statement.recovery_block(replay.content(), cut_ms);
+        let block = statement.recovery_block(replay.last_content_hash(), cut_ms);
         let block = block.ok_or_else(|| bad_statement("the statement is not a recovery"))?;
         let executed =
             replay.execute(&PreparedBlock::new(block.clone(), &self.tools.keys), None)?;

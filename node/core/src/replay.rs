@@ -57,7 +57,7 @@ pub struct Replay {
     executor: Executor,
     state: BufferedLedger,
     /// Raft index and term of the newest block's entry.
-    entry: EntryId,
+    last_raft_entry: EntryId,
 }
 
 impl Replay {
@@ -73,7 +73,7 @@ impl Replay {
         Ok(Replay {
             executor,
             state: BufferedLedger::new(ledger),
-            entry: entry.unwrap_or_default(),
+            last_raft_entry: entry.unwrap_or_default(),
         })
     }
 
@@ -83,7 +83,7 @@ impl Replay {
     }
 
     /// Returns the newest block's content hash, to which the next block links.
-    pub fn content(&self) -> Hash {
+    pub fn last_content_hash(&self) -> Hash {
         self.executor.tip().content
     }
 
@@ -93,8 +93,8 @@ impl Replay {
     }
 
     /// Returns the Raft index and term of the newest block's entry.
-    pub fn entry(&self) -> EntryId {
-        self.entry
+    pub fn last_raft_entry(&self) -> EntryId {
+        self.last_raft_entry
     }
 
     /// Returns the state after the newest block.
@@ -137,7 +137,7 @@ impl Replay {
     /// Any storage error. The replay cannot continue afterwards.
     pub fn commit(&mut self, executed: ReplayedBlock, bytes: Vec<u8>) -> Result<(), StorageError> {
         let (entry, mut effects, membership) = self.adopt(executed);
-        self.state.ledger.commit_block(&apply::batch(entry, bytes, &mut effects, membership))
+        self.state.ledger.commit_block(&apply::block_batch(entry, bytes, &mut effects, membership))
     }
 
     /// Advances past an executed block without storing its history, and returns its state changes.
@@ -159,7 +159,7 @@ impl Replay {
         let ReplayedBlock { executor, effects, entry } = executed;
         let membership = cbor::encode(executor.membership());
         self.executor = executor;
-        self.entry = entry;
+        self.last_raft_entry = entry;
         (entry, effects, membership)
     }
 

@@ -23,7 +23,7 @@ use crate::{
 pub struct RetainedVersion {
     version: Version,
     /// Total number of key writes between the opening of the ledger and this version.
-    pub(crate) writes: u64,
+    pub(crate) total_writes: u64,
     signers: OnceLock<SignerSet>,
     /// Cache of the ids of active contracts, by name.
     contracts: Mutex<BTreeMap<String, u32>>,
@@ -37,7 +37,7 @@ impl RetainedVersion {
     pub(crate) fn new(version: Version, writes: u64) -> Arc<RetainedVersion> {
         Arc::new(RetainedVersion {
             version,
-            writes,
+            total_writes: writes,
             signers: OnceLock::new(),
             contracts: Mutex::default(),
             seals: OnceLock::new(),

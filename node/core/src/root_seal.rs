@@ -62,7 +62,7 @@ impl SealFile {
     }
 
     /// Returns the members that have cosigned, with a node's key or their root key.
-    pub fn signed(&self) -> Vec<MemberId> {
+    pub fn cosigning_members(&self) -> Vec<MemberId> {
         let signers = self
             .seal
             .head
@@ -89,7 +89,7 @@ impl SealFile {
             code: code::BAD_ROOT_SIGNATURE,
             message: "the key is no root key of the signer set in force; after a rotation that is not sealed, use the old key".into(),
         })?;
-        if !self.signed().contains(&root_signer.member) {
+        if !self.cosigning_members().contains(&root_signer.member) {
             let head = &mut self.seal.head;
             let cosigned = key.cosign(checkpoint, root_signer.node, head.block.time_ms / 1000)?;
             head.cosignatures.push((&cosigned).into());

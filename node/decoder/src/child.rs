@@ -33,15 +33,15 @@ impl Entry {
 pub struct Output(BufWriter<UnixStream>);
 
 impl Output {
-    /// Sends a message for [`Child::message`](crate::Child::message).
-    pub fn message(&mut self, message: &impl Serialize) {
-        self.bytes(
+    /// Sends a message for [`Child::read_message`](crate::Child::read_message).
+    pub fn send_message(&mut self, message: &impl Serialize) {
+        self.send_bytes(
             &serde_json::to_vec(message).expect("the maps in a message must have string keys"),
         );
     }
 
-    /// Sends a message for [`Child::bytes`](crate::Child::bytes).
-    pub fn bytes(&mut self, bytes: &[u8]) {
+    /// Sends a message for [`Child::read_bytes`](crate::Child::read_bytes).
+    pub fn send_bytes(&mut self, bytes: &[u8]) {
         if write_frame(&mut self.0, &[bytes]).is_err() {
             exit(1);
         }
@@ -80,7 +80,7 @@ fn run<J: Job>(mut socket: UnixStream) -> io::Result<()> {
 fn apply_limits(limits: Limits) -> io::Result<()> {
     for (resource, limit) in [
         (Resource::Data, limits.memory_mib << 20),
-        (Resource::Cpu, limits.seconds),
+        (Resource::Cpu, limits.cpu_seconds),
         (Resource::Core, 0),
     ] {
         let inherited = process::getrlimit(resource);

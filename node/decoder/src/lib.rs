@@ -42,7 +42,7 @@ pub struct Limits {
     /// Heap, including the file, in MiB.
     pub memory_mib: u64,
     /// Processor time, in seconds.
-    pub seconds: u64,
+    pub cpu_seconds: u64,
     /// Size of one message to the parent, in MiB.
     pub message_mib: u64,
 }
@@ -53,7 +53,7 @@ pub enum Failure {
     /// The child exceeded [`Limits::memory_mib`] or its stack.
     #[error("decoding the file needs more than {0} MiB of memory")]
     Memory(u64),
-    /// The child exceeded [`Limits::seconds`].
+    /// The child exceeded [`Limits::cpu_seconds`].
     #[error("decoding the file needs more than {0} seconds of processor time")]
     Time(u64),
     /// A message exceeded [`Limits::message_mib`].

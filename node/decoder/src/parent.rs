@@ -146,19 +146,19 @@ impl Child {
         Ok(child)
     }
 
-    /// Returns the next message, which [`Output::message`](crate::Output::message) sent.
+    /// Returns the next message, which [`Output::send_message`](crate::Output::send_message) sent.
     ///
     /// # Errors
     /// If the child has ended without the message, or the message is too large.
-    pub fn message<T: DeserializeOwned>(&mut self) -> Result<T, Failure> {
-        serde_json::from_slice(&self.bytes()?).map_err(|_| Failure::Crashed)
+    pub fn read_message<T: DeserializeOwned>(&mut self) -> Result<T, Failure> {
+        serde_json::from_slice(&self.read_bytes()?).map_err(|_| Failure::Crashed)
     }
 
-    /// Returns the next message, which [`Output::bytes`](crate::Output::bytes) sent.
+    /// Returns the next message, which [`Output::send_bytes`](crate::Output::send_bytes) sent.
     ///
     /// # Errors
-    /// As for [`Child::message`].
-    pub fn bytes(&mut self) -> Result<Vec<u8>, Failure> {
+    /// As for [`Child::read_message`].
+    pub fn read_bytes(&mut self) -> Result<Vec<u8>, Failure> {
         let frame = read_frame(&mut self.socket, self.limits.message_mib << 20);
         frame
             .map_err(|error| self.diagnose_failure(error))
@@ -166,7 +166,7 @@ impl Child {
     }
 
     /// Returns the size of all messages so far, in bytes.
-    pub fn received(&self) -> usize {
+    pub fn received_bytes(&self) -> usize {
         self.received_bytes
     }
 
@@ -181,7 +181,7 @@ impl Child {
         let Ok(status) = self.kill_and_wait() else { return error.into() };
         match status.signal().and_then(Signal::from_named_raw) {
             Some(Signal::ABORT) => Failure::Memory(self.limits.memory_mib),
-            Some(Signal::XCPU) => Failure::Time(self.limits.seconds),
+            Some(Signal::XCPU) => Failure::Time(self.limits.cpu_seconds),
             Some(Signal::SEGV) => Failure::Crashed,
             _ if status.code() == Some(PANIC_EXIT_CODE) => Failure::Crashed,
             _ => io::Error::other(format!("{error} ({status})")).into(),

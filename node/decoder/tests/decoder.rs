@@ -19,18 +19,18 @@ enum Parser {
 }
 
 impl Job for Parser {
-    const LIMITS: Limits = Limits { memory_mib: 64, seconds: 1, message_mib: 1 };
+    const LIMITS: Limits = Limits { memory_mib: 64, cpu_seconds: 1, message_mib: 1 };
 
     fn run(self, file: &[u8], output: &mut Output) {
         match self {
-            Parser::Echo => output.bytes(file),
-            Parser::Allocate => output.bytes(&black_box(vec![1; 65 << 20])[..1]),
+            Parser::Echo => output.send_bytes(file),
+            Parser::Allocate => output.send_bytes(&black_box(vec![1; 65 << 20])[..1]),
             Parser::Spin => while black_box(true) {},
             Parser::Panic => panic!("damaged"),
             Parser::Hang => {
-                output.message(&std::process::id());
+                output.send_message(&std::process::id());
                 // A large message flushes the buffer.
-                output.bytes(&vec![0; 1 << 20]);
+                output.send_bytes(&vec![0; 1 << 20]);
                 thread::sleep(Duration::from_secs(600));
             }
         }
@@ -45,7 +45,7 @@ fn child() {
 
 #[test]
 fn each_limit_is_enforced_and_named() {
-    let run = |parser, bytes| Child::start(ARGUMENTS, &parser, vec![7; bytes])?.bytes();
+    let run = |parser, bytes| Child::start(ARGUMENTS, &parser, vec![7; bytes])?.read_bytes();
     assert_eq!(run(Parser::Echo, 1 << 20).unwrap(), vec![7; 1 << 20]);
     assert!(matches!(run(Parser::Echo, (1 << 20) + 1), Err(Failure::Output(1))));
     assert!(matches!(run(Parser::Allocate, 0), Err(Failure::Memory(64))));
@@ -58,12 +58,12 @@ async fn a_child_holds_its_slot_and_ends_with_its_request() {
     static DECODER: Decoder = Decoder::new(ARGUMENTS, 1);
     let (started, id) = oneshot::channel::<u32>();
     let request = tokio::spawn(DECODER.run(Parser::Hang, Vec::new(), |child| {
-        started.send(child.message()?).unwrap();
-        child.bytes()?;
-        child.bytes()
+        started.send(child.read_message()?).unwrap();
+        child.read_bytes()?;
+        child.read_bytes()
     }));
     let process = format!("/proc/{}", id.await.unwrap());
-    let mut next = Box::pin(DECODER.run(Parser::Echo, vec![7], Child::bytes));
+    let mut next = Box::pin(DECODER.run(Parser::Echo, vec![7], Child::read_bytes));
     assert!(timeout(Duration::from_millis(200), &mut next).await.is_err());
     assert!(Path::new(&process).exists());
     request.abort();

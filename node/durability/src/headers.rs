@@ -41,7 +41,7 @@ pub fn check_headers(directory: &Path) -> Result<(), VerifyError> {
 ///
 /// # Errors
 /// [`VerifyError::Header`] if such a header cannot be overwritten.
-pub fn mark_headers(directory: &Path) -> Result<(), VerifyError> {
+pub fn mark_damaged_headers(directory: &Path) -> Result<(), VerifyError> {
     misleading_types(directory).try_for_each(|(file, offset)| {
         let opened = File::options().write(true).open(&file);
         let written = opened.and_then(|handle| handle.write_all_at(&[UNKNOWN_TYPE], offset));

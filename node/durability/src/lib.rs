@@ -15,7 +15,7 @@
 //!   failure, but it is never ahead of what was on disk, so a crash cannot cause a refusal.
 //! * [`verify`] changes no file. It must run before the database is opened for writing, which
 //!   discards the WAL.
-//! * [`check_headers`] or [`mark_headers`] must succeed on a database before RocksDB opens it.
+//! * [`check_headers`] or [`mark_damaged_headers`] must succeed on a database before RocksDB opens it.
 //!
 //! # What this crate must never depend on
 //! Any other crate of ours.
@@ -32,7 +32,7 @@ use std::{
 use parking_lot::Mutex;
 use rocksdb::{BlockBasedOptions, DB, DBRecoveryMode, Options, WriteBatch, WriteOptions};
 
-pub use crate::headers::{check_headers, mark_headers};
+pub use crate::headers::{check_headers, mark_damaged_headers};
 
 /// Name of the watermark file. It holds the sequence number and its complement, each as a
 /// big-endian `u64`.
@@ -90,7 +90,7 @@ pub fn verify(directory: &Path) -> Result<DB, VerifyError> {
 
 /// Returns table options that produce files which every supported RocksDB version can read. RocksDB
 /// 9 writes format 6 by default, but the release packages use RocksDB 7, which refuses that format.
-pub fn portable_blocks() -> BlockBasedOptions {
+pub fn portable_table_options() -> BlockBasedOptions {
     let mut blocks = BlockBasedOptions::default();
     blocks.set_format_version(5);
     blocks
@@ -182,7 +182,7 @@ mod tests {
             let mut bytes = intact.clone();
             bytes[bit / 8] ^= 1 << (bit % 8);
             fs::write(&wal, bytes).unwrap();
-            mark_headers(directory.path()).unwrap();
+            mark_damaged_headers(directory.path()).unwrap();
             assert_eq!(verify(directory.path()).is_ok(), bit / 8 >= synced_length, "bit {bit}");
         }
         for length in 0..=intact.len() {
@@ -227,7 +227,7 @@ mod tests {
             };
             assert_eq!((&file, offset), (&path, type_offset as u64));
             assert!(fs::read(&path).unwrap() == bytes, "verify changed {name}");
-            mark_headers(directory.path()).unwrap();
+            mark_damaged_headers(directory.path()).unwrap();
             let refusal = verify(directory.path());
             assert!(matches!(refusal, Err(VerifyError::Lost(_) | VerifyError::Database(_))));
             fs::write(&path, intact).unwrap();

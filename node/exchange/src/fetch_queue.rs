@@ -41,17 +41,17 @@ impl FetchQueue {
     /// do not exist, and they would not be requested again.
     pub fn next_request(&self, acks: Vec<DeliveryAck>) -> FetchRequest {
         let records = self.queued.iter().take(MAX_REQUESTED).copied().collect();
-        FetchRequest { records, receipts: acks, height: self.height }
+        FetchRequest { records, acks, height: self.height }
     }
 
-    /// Remembers records for [`FetchQueue::resume`].
+    /// Remembers records for [`FetchQueue::requeue_postponed`].
     pub fn postpone(&mut self, records: Vec<VersionRef>) {
         let capacity = MAX_QUEUED - self.postponed.len();
         self.postponed.extend(records.into_iter().take(capacity));
     }
 
     /// Queues the postponed records again. Returns whether there were any.
-    pub fn resume(&mut self) -> bool {
+    pub fn requeue_postponed(&mut self) -> bool {
         let postponed: Vec<VersionRef> = std::mem::take(&mut self.postponed).into_iter().collect();
         let has_any = !postponed.is_empty();
         self.add(postponed, 0);
@@ -60,7 +60,7 @@ impl FetchQueue {
 
     /// Removes records from the queue. Returns whether the queue is now empty and must be refilled
     /// with the dropped records.
-    pub fn done(&mut self, records: &[VersionRef]) -> bool {
+    pub fn mark_done(&mut self, records: &[VersionRef]) -> bool {
         for record in records {
             self.queued.remove(record);
             self.postponed.remove(record);
@@ -93,11 +93,11 @@ mod tests {
         queue.add(vec![record(MAX_QUEUED + 9)], 1);
         let first = queue.next_request(Vec::new()).records;
         assert_eq!((first.len(), first[0]), (MAX_REQUESTED, record(0)));
-        assert!(!queue.done(&first));
+        assert!(!queue.mark_done(&first));
         assert_eq!(queue.take_refill_start(), None);
         assert_eq!(queue.next_request(Vec::new()).records[0], record(MAX_REQUESTED));
         let rest: Vec<VersionRef> = (0..MAX_QUEUED).map(record).collect();
-        assert!(queue.done(&rest));
+        assert!(queue.mark_done(&rest));
         assert_eq!(
             [queue.take_refill_start(), queue.take_refill_start()],
             [Some(record(MAX_QUEUED)), None]

@@ -78,14 +78,14 @@ impl IdKeys {
     }
 
     /// Derives one record id from `reference` with each key. A new record gets the first id.
-    pub fn ids(&self, record_type: RecordType, reference: &str) -> Vec<RecordId> {
+    pub fn derive_ids(&self, record_type: RecordType, reference: &str) -> Vec<RecordId> {
         self.0.iter().map(|it| RecordId(it.digest(record_type.name(), reference))).collect()
     }
 
     /// Maps a declaration's reference to a pseudorandom value between 0 and 1, which is used to
     /// select random controls. Returns `None` if there is no key. The value depends on a secret
     /// key, so that a trader cannot choose a reference that avoids selection.
-    pub fn draw(&self, reference: &str) -> Option<f64> {
+    pub fn random_control_value(&self, reference: &str) -> Option<f64> {
         let number = u32::from_be_bytes(self.0.first()?.digest("random-control", reference));
         Some(f64::from(number) / 2_f64.powi(32))
     }
@@ -125,10 +125,10 @@ mod tests {
         let all = restored.merged(&second).merged(&first);
         assert_eq!(all, first.merged(&second).merged(&restored));
         assert_eq!(
-            all.ids(TYPE, "UY/1"),
-            [first.ids(TYPE, "UY/1"), second.ids(TYPE, "UY/1")].concat()
+            all.derive_ids(TYPE, "UY/1"),
+            [first.derive_ids(TYPE, "UY/1"), second.derive_ids(TYPE, "UY/1")].concat()
         );
-        assert_eq!(all.draw("UY/1"), first.draw("UY/1"));
+        assert_eq!(all.random_control_value("UY/1"), first.random_control_value("UY/1"));
     }
 
     #[test]
@@ -146,7 +146,10 @@ mod tests {
     #[test]
     fn record_ids_and_random_control_values_match_earlier_releases() {
         let keys = IdKeys::new(1, 0, [1; 32]);
-        assert_eq!(keys.ids(TYPE, "UY/1")[0].to_string(), "b0c3c40b7e7f4e8e79ef9188a83b24cc");
-        assert_eq!(keys.draw("UY/1"), Some(2733273565.0 / 2_f64.powi(32)));
+        assert_eq!(
+            keys.derive_ids(TYPE, "UY/1")[0].to_string(),
+            "b0c3c40b7e7f4e8e79ef9188a83b24cc"
+        );
+        assert_eq!(keys.random_control_value("UY/1"), Some(2733273565.0 / 2_f64.powi(32)));
     }
 }

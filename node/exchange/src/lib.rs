@@ -29,7 +29,7 @@
 //! * No content of a record is on the disk in plaintext, not even its search terms.
 //! * Sender and receiver both check a delivery against the agreements, each in its own copy of the
 //!   ledger.
-//! * After [`Vault::destroy_all`] and [`Vault::wipe`], no vault file contains the record's key or
+//! * After [`Vault::erase_all`] and [`Vault::wipe`], no vault file contains the record's key or
 //!   search tokens.
 //!
 //! # What this crate must never depend on
@@ -59,6 +59,6 @@ pub use rules::{
 };
 pub use vault::{
     Arrival, CHUNK_BYTES, Defect, DefectKind, Entry, FileState, IndexPosition, MAX_FILE_BYTES,
-    MAX_FOUND, MAX_TERMS, Opening, Proposal, ReadBy, ReceivedReport, Reference, ReportProgress,
-    Search, SearchPage, VAULT_FORMAT, Vault, VaultError,
+    MAX_PAGE_RECORDS, MAX_TERMS, Opening, Proposal, ReceivedReport, Reference, ReportProgress,
+    ReportedReads, Search, SearchPage, VAULT_FORMAT, Vault, VaultError,
 };

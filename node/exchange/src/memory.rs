@@ -47,7 +47,7 @@ impl MemoryStore {
         self.lock_and_sync().contents.entries.insert(entry.commitment, entry);
     }
 
-    /// See [`crate::Vault::holders`].
+    /// See [`crate::Vault::deliveries_of`].
     pub fn holders(&self, record_type: RecordType, id: &RecordId) -> Vec<DeliveryEntry> {
         let disk = self.0.lock();
         let deliveries = disk.contents.deliveries.values();
@@ -92,9 +92,9 @@ impl Store for MemoryStore {
             let DeliveryEntry { record, member, node, .. } = delivery;
             let key = (record.record_type, record.id, member.clone(), *node);
             let previous = stored.get(&key).filter(|it| it.record == *record);
-            let ack = previous.and_then(|it| it.answer.clone());
-            let ack = ack.or_else(|| delivery.answer.clone());
-            stored.insert(key, DeliveryEntry { answer: ack, ..delivery.clone() });
+            let ack = previous.and_then(|it| it.ack.clone());
+            let ack = ack.or_else(|| delivery.ack.clone());
+            stored.insert(key, DeliveryEntry { ack, ..delivery.clone() });
         }
         Ok(())
     }
@@ -107,15 +107,15 @@ impl Store for MemoryStore {
     ) -> Result<Vec<DeliveryAck>, VaultError> {
         let Disk { contents, unsynced } = &mut *self.0.lock();
         let mut unmatched_acks = Vec::new();
-        for DeliveryAck { record, fault } in acks {
+        for DeliveryAck { record, error_code: fault } in acks {
             let key = (record.record_type, record.id, member.clone(), node);
             let stored = contents.deliveries.get_mut(&key).filter(|it| it.record == record);
             let Some(delivery) = stored else {
-                unmatched_acks.push(DeliveryAck { record, fault });
+                unmatched_acks.push(DeliveryAck { record, error_code: fault });
                 continue;
             };
             unsynced.push(Undo::Delivery(key, delivery.clone()));
-            delivery.answer = Some(ReceivedAck { fault, received_ms });
+            delivery.ack = Some(ReceivedAck { error_code: fault, received_ms });
         }
         Ok(unmatched_acks)
     }
@@ -134,7 +134,7 @@ impl Store for MemoryStore {
         Ok(())
     }
 
-    fn receipts(&self, owner: &MemberId, limit: usize) -> Result<Vec<DeliveryAck>, VaultError> {
+    fn pending_acks(&self, owner: &MemberId, limit: usize) -> Result<Vec<DeliveryAck>, VaultError> {
         let disk = self.0.lock();
         let acks =
             disk.contents.pending_acks.iter().filter(|((recipient, ..), _)| recipient == owner);

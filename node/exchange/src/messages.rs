@@ -55,7 +55,7 @@ pub struct FetchRequest {
     pub records: Vec<VersionRef>,
     /// Acknowledgements of earlier deliveries, at most [`MAX_REQUESTED`].
     #[n(1)]
-    pub receipts: Vec<DeliveryAck>,
+    pub acks: Vec<DeliveryAck>,
     /// The height that the requesting node has executed. The target node must not reply from an
     /// older state, which would not contain the newest records.
     #[n(2)]
@@ -71,7 +71,7 @@ pub struct DeliveryAck {
     /// The stable error code if the receiver rejected the record; `None` if the record was verified
     /// and is on disk.
     #[n(1)]
-    pub fault: Option<String>,
+    pub error_code: Option<String>,
 }
 
 /// The reply for one requested record.
@@ -107,7 +107,7 @@ pub enum RecordReply {
 
 impl RecordReply {
     /// Whether the reply has no content and carries the code `reason`.
-    pub fn is(&self, reason: &str) -> bool {
+    pub fn has_reason(&self, reason: &str) -> bool {
         matches!(self, RecordReply::Nothing(code) if code == reason)
     }
 
@@ -168,10 +168,10 @@ pub struct DeliveryEntry {
     pub agreement: String,
     /// Time of the delivery by this node's clock, as Unix time in milliseconds.
     #[n(3)]
-    pub given_ms: u64,
+    pub delivered_ms: u64,
     /// The receiver's acknowledgement and its arrival time; `None` until it arrives.
     #[n(4)]
-    pub answer: Option<ReceivedAck>,
+    pub ack: Option<ReceivedAck>,
     /// The receiving node. Each node of a member has its own copy.
     #[n(5)]
     pub node: NodeId,
@@ -180,16 +180,16 @@ pub struct DeliveryEntry {
 impl DeliveryEntry {
     /// Whether the receiver has acknowledged that the delivery matches the notarized record.
     pub fn is_verified(&self) -> bool {
-        self.answer.as_ref().is_some_and(|ack| ack.fault.is_none())
+        self.ack.as_ref().is_some_and(|ack| ack.error_code.is_none())
     }
 }
 
 /// A delivery acknowledgement with its arrival time.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct ReceivedAck {
-    /// The error code if the receiver rejected the record; see [`DeliveryAck::fault`].
+    /// The error code if the receiver rejected the record; see [`DeliveryAck::error_code`].
     #[n(0)]
-    pub fault: Option<String>,
+    pub error_code: Option<String>,
     /// Arrival time by the owner's clock, as Unix time in milliseconds.
     #[n(1)]
     pub received_ms: u64,

@@ -24,7 +24,10 @@ pub trait Ledger {
     ///
     /// # Errors
     /// If the ledger cannot be read.
-    fn version(&self, record: &RecordRef) -> Result<Option<Version<Self::Facts>>, Self::Error>;
+    fn newest_version(
+        &self,
+        record: &RecordRef,
+    ) -> Result<Option<Version<Self::Facts>>, Self::Error>;
 
     /// Returns the agreement under which the owner delivers a version to another member, or the
     /// obstacle that prevents the delivery.
@@ -44,7 +47,7 @@ pub trait Ledger {
     ///
     /// # Errors
     /// If the ledger cannot be read.
-    fn state(
+    fn copy_state(
         &self,
         holder: &str,
         (record_type, newest): (RecordType, &Version<Self::Facts>),
@@ -91,8 +94,8 @@ pub trait Store {
         now_ms: u64,
     ) -> Result<(), VaultError>;
 
-    /// See [`Vault::receipts`].
-    fn receipts(&self, owner: &MemberId, limit: usize) -> Result<Vec<DeliveryAck>, VaultError>;
+    /// See [`Vault::pending_acks`].
+    fn pending_acks(&self, owner: &MemberId, limit: usize) -> Result<Vec<DeliveryAck>, VaultError>;
 
     /// See [`Vault::remove_acks`].
     fn remove_acks(&self, owner: &MemberId, confirmed: &[DeliveryAck]) -> Result<(), VaultError>;
@@ -105,7 +108,7 @@ impl Store for Vault {
 
     fn withheld_if_stored(&self, commitment: &Hash) -> Result<Option<Vec<String>>, VaultError> {
         let is_stored = self.has(commitment)? && !self.is_damaged(commitment);
-        is_stored.then(|| self.withheld(commitment)).transpose()
+        is_stored.then(|| self.withheld_fields(commitment)).transpose()
     }
 
     fn record_deliveries(&self, deliveries: &[DeliveryEntry]) -> Result<(), VaultError> {
@@ -131,8 +134,8 @@ impl Store for Vault {
         Vault::store_received(self, owner, entries, acks, now_ms)
     }
 
-    fn receipts(&self, owner: &MemberId, limit: usize) -> Result<Vec<DeliveryAck>, VaultError> {
-        Vault::receipts(self, owner, limit)
+    fn pending_acks(&self, owner: &MemberId, limit: usize) -> Result<Vec<DeliveryAck>, VaultError> {
+        Vault::pending_acks(self, owner, limit)
     }
 
     fn remove_acks(&self, owner: &MemberId, confirmed: &[DeliveryAck]) -> Result<(), VaultError> {

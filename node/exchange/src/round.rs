@@ -44,7 +44,7 @@ impl FetchRound {
         self.nodes_replied += 1;
         let missing: Vec<usize> = self.missing_indices().collect();
         for (index, reply) in missing.into_iter().zip(node_replies) {
-            if !reply.is(NOT_HELD) {
+            if !reply.has_reason(NOT_HELD) {
                 self.replies[index] = reply;
             }
         }
@@ -63,7 +63,8 @@ impl FetchRound {
     /// Returns the indices of the records that no node has had so far.
     fn missing_indices(&self) -> impl Iterator<Item = usize> {
         let replies = self.replies.iter().enumerate();
-        let missing = replies.filter(|(_, reply)| reply.is(NOT_HELD) || reply.is(LOST));
+        let missing =
+            replies.filter(|(_, reply)| reply.has_reason(NOT_HELD) || reply.has_reason(LOST));
         missing.map(|(index, _)| index)
     }
 }

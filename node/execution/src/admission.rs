@@ -128,13 +128,13 @@ impl<'a> Admission<'a> {
         item: PrecheckedItem,
     ) -> Result<Transaction, AdmissionError> {
         let verdict = self.validator.validate(&item, self.state)?;
-        admitted(verdict, &item)?;
+        require_admitted(verdict, &item)?;
         Ok(item.content?.transaction)
     }
 }
 
 /// Returns the admitted item with the results of its checks, or converts the verdict into an error.
-pub(crate) fn admitted<'a>(
+pub(crate) fn require_admitted<'a>(
     verdict: Verdict<'a>,
     item: &PrecheckedItem,
 ) -> Result<AdmittedItem<'a>, AdmissionError> {

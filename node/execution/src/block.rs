@@ -142,7 +142,7 @@ impl<'a> BlockRun<'a> {
     }
 
     /// Removes expired replay entries. `trie` is the state before the block.
-    pub(crate) fn prune(&mut self, trie: &Trie) {
+    pub(crate) fn prune_replay_entries(&mut self, trie: &Trie) {
         for key in expired_replay_keys(trie, self.position.time_ms) {
             self.state.remove(key);
         }
@@ -204,7 +204,7 @@ impl<'a> BlockRun<'a> {
         admitted: &AdmittedItem<'_>,
     ) -> Result<TransactionResult, Fatal> {
         let transaction = &admitted.item.transaction;
-        if let Some(statement) = &admitted.root {
+        if let Some(statement) = &admitted.root_statement {
             let entry = self.record_log_template(
                 index,
                 admitted.item.id.0,

@@ -94,7 +94,7 @@ impl Ledger {
         }
         let changes = genesis_changes(genesis);
         let mut trie = Trie::new();
-        trie.update(overlay::entries(&changes));
+        trie.update(overlay::tree_entries(&changes));
         let effects = GenesisEffects {
             writes: StateWrites::new(changes, &Trie::new()),
             state_root: trie.root(),
@@ -127,7 +127,7 @@ impl Ledger {
         L: IntoIterator<Item = Result<(StateKey, Frontier), ViewError>>,
     {
         let PersistedLedger { tip, state_root, log, membership, plain, record_logs } = persisted;
-        let trie = parts::tree(plain.into_iter(), record_logs.into_iter(), build)?;
+        let trie = parts::build_tree(plain.into_iter(), record_logs.into_iter(), build)?;
         if trie.root() != state_root {
             return Err(Fatal::RootMismatch { expected: state_root, found: trie.root() });
         }
@@ -213,7 +213,7 @@ impl Ledger {
             return Err(Fatal::Discontinuous("it has a different protocol version"));
         }
         run.record_membership(&self.membership)?;
-        run.prune(&self.trie);
+        run.prune_replay_entries(&self.trie);
         let recovered_membership = recovery.map(|statement| run.recover(&statement)).transpose()?;
         if recovered_membership.is_none() {
             for (index, item) in (0..).zip(&prepared.items) {
@@ -222,7 +222,7 @@ impl Ledger {
         }
         let (changes, output, signer_set) = run.close()?;
         let mut trie = self.trie.clone();
-        trie.update(overlay::entries(&changes));
+        trie.update(overlay::tree_entries(&changes));
         let writes = StateWrites::new(changes, &self.trie);
         let effects =
             self.finish_block(prepared, position, output, (trie.root(), signer_set), writes);

@@ -61,7 +61,7 @@ pub use effects::{BlockEffects, EmittedEvent, GenesisEffects, ItemResult, LogNod
 pub use fatal::Fatal;
 pub use ledger::{Ledger, PersistedLedger, Tip};
 pub use overlay::RecordLogAppend;
-pub use parts::{BuildParts, BuiltPart, TreePart, one_by_one};
+pub use parts::{BuildParts, BuiltPart, TreePart, build_sequentially};
 pub use precheck::{
     KeyCache, MAX_CACHED_KEYS, PrecheckedItem, PreparedBlock, precheck, precheck_decoded,
 };
@@ -69,5 +69,5 @@ pub use query::{Queries, Query, QueryAt, QueryError};
 pub use registry::Registry;
 pub use root::{VerifiedStatement, verify_root_statement};
 pub use runtime::{CodeSource, Runtime};
-pub use simulation::{Proposal, Simulation, SimulationError};
+pub use simulation::{SimulatedTransaction, Simulation, SimulationError};
 pub use view::{StateView, ViewError};

@@ -53,7 +53,7 @@ pub(crate) type Changes = BTreeMap<StateKey, Change>;
 
 /// Returns the state tree's entry for each change. A run of equal values, such as a block's replay
 /// entries, is hashed once.
-pub(crate) fn entries(changes: &Changes) -> impl Iterator<Item = (&StateKey, Option<Entry>)> {
+pub(crate) fn tree_entries(changes: &Changes) -> impl Iterator<Item = (&StateKey, Option<Entry>)> {
     let mut last: Option<(&Change, Option<Entry>)> = None;
     changes.iter().map(move |(key, change)| {
         let entry = match last {
@@ -287,7 +287,9 @@ mod tests {
             (StateKey::new(number), Change::Plain(value.map(|byte| vec![byte])))
         };
         let changes: Changes = (0..).zip(values).map(change).collect();
-        assert!(entries(&changes).eq(changes.iter().map(|(key, change)| (key, change.entry()))));
+        assert!(
+            tree_entries(&changes).eq(changes.iter().map(|(key, change)| (key, change.entry())))
+        );
     }
 
     fn apply_changes(

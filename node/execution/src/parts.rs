@@ -51,7 +51,7 @@ impl TreePart {
 pub type BuildParts = fn(&mut dyn Iterator<Item = TreePart>) -> Vec<BuiltPart>;
 
 /// Builds the parts sequentially on the calling thread. Usable as a [`BuildParts`] function.
-pub fn one_by_one(parts: &mut dyn Iterator<Item = TreePart>) -> Vec<BuiltPart> {
+pub fn build_sequentially(parts: &mut dyn Iterator<Item = TreePart>) -> Vec<BuiltPart> {
     parts.map(TreePart::build).collect()
 }
 
@@ -59,7 +59,7 @@ type LoadedEntry<T> = Result<(StateKey, T), ViewError>;
 
 /// Builds the state tree from the plain values and the record logs. Each iterator must be in
 /// ascending key order.
-pub(crate) fn tree(
+pub(crate) fn build_tree(
     plain: impl Iterator<Item = LoadedEntry<Vec<u8>>>,
     logs: impl Iterator<Item = LoadedEntry<Frontier>>,
     build: BuildParts,
@@ -134,11 +134,11 @@ mod tests {
         let plain = key_numbers.clone().filter(|n| !is_log(n)).map(|n| Ok((key(n), value(n))));
         let logs = key_numbers.clone().filter(is_log).map(|n| Ok((key(n), Frontier::new())));
         let reversed: BuildParts = |parts| {
-            let built = one_by_one(parts);
+            let built = build_sequentially(parts);
             assert!(built.iter().map(|it| it.preceding_keys).eq([0, 1, MAX_PART_KEYS as u64 + 1]));
             built.into_iter().rev().collect()
         };
         let expected_tree = Trie::from_sorted(key_numbers.map(entry)).unwrap();
-        assert_eq!(tree(plain, logs, reversed).unwrap().root(), expected_tree.root());
+        assert_eq!(build_tree(plain, logs, reversed).unwrap().root(), expected_tree.root());
     }
 }

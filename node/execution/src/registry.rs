@@ -92,7 +92,7 @@ impl<'a> Registry<'a> {
 
     /// Returns the digest of the recovery statement, if a recovery is still waiting for its
     /// signatures.
-    pub fn recovery(&self) -> Result<Option<Hash>, ViewError> {
+    pub fn pending_recovery(&self) -> Result<Option<Hash>, ViewError> {
         self.entry(&SystemKey::recovery())
     }
 
@@ -118,11 +118,14 @@ impl<'a> Registry<'a> {
 
     /// Returns the open and accepted proposals, oldest first.
     pub fn pending_proposals(&self) -> Result<Vec<Proposal>, ViewError> {
-        self.pending_ids()?.into_iter().filter_map(|id| self.proposal(id).transpose()).collect()
+        self.pending_proposal_ids()?
+            .into_iter()
+            .filter_map(|id| self.proposal(id).transpose())
+            .collect()
     }
 
     /// Returns the ids of the open and accepted proposals, in ascending order.
-    pub fn pending_ids(&self) -> Result<Vec<ProposalId>, ViewError> {
+    pub fn pending_proposal_ids(&self) -> Result<Vec<ProposalId>, ViewError> {
         let pending: Option<Vec<(ProposalId, MemberId)>> =
             self.entry(&RegistryKey::pending_proposals())?;
         Ok(pending.into_iter().flatten().map(|(id, _)| id).collect())

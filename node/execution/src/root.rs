@@ -51,7 +51,7 @@ pub fn verify_root_statement(
     let registry = Registry::new(state);
     let configuration = registry.configuration()?;
     let epoch = registry.epoch()?;
-    let recovery = registry.recovery()?;
+    let recovery = registry.pending_recovery()?;
     let next_signer_set = registry.next_signer_set()?;
     let bad_statement =
         |message: &str| Objection { code: code::BAD_ROOT_STATEMENT, message: message.into() };

@@ -8,7 +8,7 @@ use precinto_protocol::{
     outcome::Event,
     registry::ContractEntry,
 };
-use precinto_vm::{CallResult, Entry, Failure, LoadError, Module, ModuleCache};
+use precinto_vm::{CallResult, EntryPoint, Failure, LoadError, Module, ModuleCache};
 
 use crate::{Fatal, host::CallHost, overlay::Changes, view::StateView};
 
@@ -102,7 +102,7 @@ impl Runtime {
         call: ContractCall<'_>,
         state: &dyn StateView,
     ) -> Result<CallEffects, Fatal> {
-        self.run(Entry::Call, call, state)
+        self.run(EntryPoint::Call, call, state)
     }
 
     /// Calls a method that only reads.
@@ -111,12 +111,12 @@ impl Runtime {
         call: ContractCall<'_>,
         state: &dyn StateView,
     ) -> Result<CallEffects, Fatal> {
-        self.run(Entry::Query, call, state)
+        self.run(EntryPoint::Query, call, state)
     }
 
     fn run(
         &self,
-        entry: Entry,
+        entry: EntryPoint,
         call: ContractCall<'_>,
         state: &dyn StateView,
     ) -> Result<CallEffects, Fatal> {

@@ -15,7 +15,7 @@ use precinto_vm::Failure;
 
 use crate::{
     AdmissionError, Fatal,
-    admission::admitted,
+    admission::require_admitted,
     precheck::{KeyCache, precheck},
     query::QueryAt,
     runtime::{ContractCall, Runtime},
@@ -25,7 +25,7 @@ use crate::{
 
 /// A transaction that may still lack endorsements.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Proposal {
+pub struct SimulatedTransaction {
     /// The statement and the endorsements so far, all valid.
     pub transaction: Transaction,
     /// The author, followed by the current endorsers in key id order.
@@ -106,13 +106,18 @@ impl<'a> Simulation<'a> {
     ///
     /// # Errors
     /// See [`SimulationError`].
-    pub fn run(&mut self, bytes: &[u8]) -> Result<Proposal, SimulationError> {
+    pub fn run(&mut self, bytes: &[u8]) -> Result<SimulatedTransaction, SimulationError> {
         let item = precheck(bytes, self.keys);
         let verdict = self.validator.validate_without_policy(&item, self.state)?;
-        let AdmittedItem { item, signers, contract, policy, root } = admitted(verdict, &item)?;
+        let AdmittedItem { item, signers, contract, policy, root_statement: root } =
+            require_admitted(verdict, &item)?;
         let policy = (*policy).clone();
         if root.is_some() {
-            return Ok(Proposal { transaction: item.transaction.clone(), signers, policy });
+            return Ok(SimulatedTransaction {
+                transaction: item.transaction.clone(),
+                signers,
+                policy,
+            });
         }
         let call = item.transaction.statement.call();
         let call = ContractCall {
@@ -130,18 +135,22 @@ impl<'a> Simulation<'a> {
             fuel: self.validator.parameters.call_fuel,
         };
         self.runtime.call(call, self.state)?.output?;
-        Ok(Proposal { transaction: item.transaction.clone(), signers, policy })
+        Ok(SimulatedTransaction { transaction: item.transaction.clone(), signers, policy })
     }
 
     /// Runs the checks of [`Simulation::run`], without calling the contract.
     ///
     /// # Errors
     /// See [`SimulationError`].
-    pub fn check(&mut self, bytes: &[u8]) -> Result<Proposal, SimulationError> {
+    pub fn check(&mut self, bytes: &[u8]) -> Result<SimulatedTransaction, SimulationError> {
         let item = precheck(bytes, self.keys);
         let verdict = self.validator.validate_without_policy(&item, self.state)?;
-        let AdmittedItem { item, signers, policy, .. } = admitted(verdict, &item)?;
-        Ok(Proposal { transaction: item.transaction.clone(), signers, policy: (*policy).clone() })
+        let AdmittedItem { item, signers, policy, .. } = require_admitted(verdict, &item)?;
+        Ok(SimulatedTransaction {
+            transaction: item.transaction.clone(),
+            signers,
+            policy: (*policy).clone(),
+        })
     }
 
     /// Returns the signer for this key, or `None` if the key is not allowed to sign in the next

@@ -88,7 +88,7 @@ impl BlockParameters {
             max_expiry_ms: max_expiry_ms.unwrap_or(DEFAULT_MAX_EXPIRY_MS),
             call_fuel: call_fuel.unwrap_or(CALL_FUEL),
             protocol: registry.protocol()?,
-            is_recovery_pending: registry.recovery()?.is_some(),
+            is_recovery_pending: registry.pending_recovery()?.is_some(),
         })
     }
 }
@@ -123,7 +123,7 @@ pub(crate) struct AdmittedItem<'a> {
     /// The endorsement policy of the called method.
     pub(crate) policy: Arc<Policy>,
     /// The root statement that execution applies in place of a call.
-    pub(crate) root: Option<Box<VerifiedStatement>>,
+    pub(crate) root_statement: Option<Box<VerifiedStatement>>,
 }
 
 /// Validates items one by one against a state. Caches registry reads until
@@ -257,7 +257,13 @@ impl<'k> Validator<'k> {
             return rejected(author, code::UNKNOWN_METHOD);
         };
         Ok(match self.signers(item, author, state)? {
-            Some(signers) => Verdict::Call(AdmittedItem { item, signers, contract, policy, root }),
+            Some(signers) => Verdict::Call(AdmittedItem {
+                item,
+                signers,
+                contract,
+                policy,
+                root_statement: root,
+            }),
             None => Verdict::Void(VoidReason::Endorsements),
         })
     }

@@ -13,7 +13,7 @@ use serde_json::Value;
 
 use crate::{
     Decision, Mapping, Place, RowError, Rule,
-    mapping::{is_same, label, position},
+    mapping::{eq_folded, label, position},
     problem::shortened,
     steps::{Class, Steps},
 };
@@ -102,7 +102,7 @@ impl Mapping {
         if problems.is_empty() {
             Ok(binding)
         } else {
-            Err(bad_columns(head, problems, hint).with(Remedy::open("fields")))
+            Err(bad_columns(head, problems, hint).with_remedy(Remedy::without_choices("fields")))
         }
     }
 
@@ -176,7 +176,7 @@ impl Mapping {
                 None => unread.push((index, heading.clone())),
                 Some(name) if field_indexes.contains_key(&name) => {
                     let first: &BoundField = &fields[field_indexes[&name]];
-                    problems.push(match is_same(&first.column, heading) {
+                    problems.push(match eq_folded(&first.column, heading) {
                         true => duplicate_column_message(heading, index),
                         false => format!(
                             "both {:?} and {heading:?} could be the field {name}: choose one",
@@ -210,7 +210,7 @@ impl Mapping {
             }
         }
         let mut typed_columns = BTreeMap::new();
-        for field in fields.iter().filter(|it| it.steps.class.is_converted()) {
+        for field in fields.iter().filter(|it| it.steps.class.is_locale_dependent()) {
             for &index in field.columns() {
                 typed_columns.insert(
                     index,
@@ -242,8 +242,12 @@ impl Mapping {
 
 /// Whether a row is a subheading or a note, or has so few values that it may be one.
 pub(crate) fn is_remark(row: &Row) -> bool {
-    let filled_count =
-        row.cells.iter().filter(|it| !it.is_empty()).count().saturating_sub(row.copies.len());
+    let filled_count = row
+        .cells
+        .iter()
+        .filter(|it| !it.is_empty())
+        .count()
+        .saturating_sub(row.copied_columns.len());
     row.kind != RowKind::Data || filled_count <= MAX_REMARK_CELLS.min(row.cells.len() / 2)
 }
 
@@ -260,7 +264,7 @@ pub(crate) fn bad_columns(head: &Head, mut problems: Vec<String>, hint: &str) ->
         problems.truncate(MAX_LISTED_PROBLEMS);
         problems.push(format!("and {more} more"));
     }
-    Error::new("bad-columns", problems.join("; "), hint).at(head.line)
+    Error::new("bad-columns", problems.join("; "), hint).at_line(head.line)
 }
 
 fn origin(rule: &Rule, key: &str, headings: &[String]) -> Result<Origin, String> {
@@ -303,7 +307,7 @@ fn find_column(column: &str, headings: &[String]) -> Result<usize, String> {
     };
     let mut matches = positions(&|it| it == column);
     if matches.is_empty() {
-        matches = positions(&|it| is_same(it, column));
+        matches = positions(&|it| eq_folded(it, column));
     }
     match matches[..] {
         [index] => Ok(index),
@@ -334,7 +338,7 @@ impl BoundField {
     /// Returns a rule that reads this field's source, for reuse by another field.
     pub(crate) fn rule(&self) -> Rule {
         match self.columns() {
-            [index] if self.is_guessed() => {
+            [index] if self.is_matched_by_heading() => {
                 Rule { column: Some(label(*index, "")), ..Rule::default() }
             }
             _ => Rule { when: None, ..self.steps.rule.clone() },
@@ -342,7 +346,7 @@ impl BoundField {
     }
 
     /// Whether the field was matched by a heading, and not named in the mapping.
-    pub(crate) fn is_guessed(&self) -> bool {
+    pub(crate) fn is_matched_by_heading(&self) -> bool {
         let Rule { column, columns, digest, value, .. } = &self.steps.rule;
         column.is_none() && columns.is_empty() && digest.is_empty() && value.is_none()
     }
@@ -358,7 +362,7 @@ impl Binding {
     /// remark.
     pub(crate) fn skips(&self, row: &Row) -> bool {
         (row.hidden && self.mapping.hidden_rows == Some(Decision::Skip))
-            || (!row.struck.is_empty() && self.mapping.struck_rows == Some(Decision::Skip))
+            || (!row.struck_columns.is_empty() && self.mapping.struck_rows == Some(Decision::Skip))
             || self.is_harmless(row)
     }
 
@@ -372,7 +376,7 @@ impl Binding {
     ///
     /// # Errors
     /// If the user must decide.
-    pub(crate) fn settle_typed(&mut self) -> Result<Vec<Finding>, Error> {
+    pub(crate) fn resolve_converted_columns(&mut self) -> Result<Vec<Finding>, Error> {
         let Some(untyped_evidence) = &self.untyped_evidence else { return Ok(Vec::new()) };
         let mut dates = Vec::new();
         let mut numbers = Vec::new();
@@ -380,14 +384,14 @@ impl Binding {
             if *class == Class::Date { &mut dates } else { &mut numbers }
                 .push((heading.as_str(), evidence));
         }
-        let findings = ConversionEvidence::settle_dates(
+        let findings = ConversionEvidence::decide_dates(
             &mut dates,
             untyped_evidence,
             self.mapping.typed_dates,
         )?;
         Ok([
             findings,
-            ConversionEvidence::settle_numbers(&mut numbers, self.mapping.typed_numbers)?,
+            ConversionEvidence::decide_numbers(&mut numbers, self.mapping.typed_numbers)?,
         ]
         .concat())
     }
@@ -398,14 +402,14 @@ impl Binding {
         let original = self
             .typed_columns
             .get(&index)
-            .map(|column| column.evidence.original(&row.cells[index]))
+            .map(|column| column.evidence.original_cell(&row.cells[index]))
             .transpose()?;
         Ok(original.flatten().map_or(Cow::Borrowed(&row.cells[index]), Cow::Owned))
     }
 
     /// Returns a cell's text with dates and numbers normalized, so that it does not depend on the
     /// file's format.
-    pub(crate) fn canonical(&self, row: &Row, index: usize) -> String {
+    pub(crate) fn canonical_text(&self, row: &Row, index: usize) -> String {
         let cell = self.original(row, index).unwrap_or(Cow::Borrowed(&row.cells[index]));
         let number = self.spelling.decimal(&cell).ok().map(|number| match number.contains('.') {
             true => number.trim_end_matches('0').trim_end_matches('.').into(),
@@ -419,15 +423,15 @@ impl Binding {
     /// Examines a row during the first pass, to detect conventions such as the decimal sign and the
     /// date order.
     pub(crate) fn observe(&mut self, row: &Row, evidence: &mut Evidence) {
-        row.cells.iter().for_each(|cell| evidence.other(cell, row.line));
+        row.cells.iter().for_each(|cell| evidence.add_other(cell, row.line));
         if let Some(untyped_evidence) = &mut self.untyped_evidence {
             for (index, cell) in row.cells.iter().enumerate() {
                 match self.typed_columns.get_mut(&index) {
                     Some(column) if column.class == Class::Date => {
-                        column.evidence.date(cell, row.line)
+                        column.evidence.add_date(cell, row.line)
                     }
-                    Some(column) => column.evidence.number(cell, row.line),
-                    None => untyped_evidence.other(cell, row.line),
+                    Some(column) => column.evidence.add_number(cell, row.line),
+                    None => untyped_evidence.add_other(cell, row.line),
                 }
             }
         }
@@ -437,9 +441,9 @@ impl Binding {
                 steps.observe(cell);
                 match steps.class {
                     Class::Number | Class::Percentage | Class::Share => {
-                        evidence.number(cell, row.line)
+                        evidence.add_number(cell, row.line)
                     }
-                    Class::Date if self.mapping.days.is_none() => evidence.date(cell, row.line),
+                    Class::Date if self.mapping.days.is_none() => evidence.add_date(cell, row.line),
                     _ => {}
                 }
             }
@@ -453,7 +457,7 @@ impl Binding {
     /// fails.
     pub(crate) fn cells(&self, row: &Row) -> Result<Vec<Cell>, Vec<RowError>> {
         if let Some(row_problem) = self.row_problem(row) {
-            return Err(vec![RowError::of_cell(self.place(row), "", "", row_problem)]);
+            return Err(vec![RowError::for_cell(self.place(row), "", "", row_problem)]);
         }
         let mut cells = Vec::with_capacity(self.fields.len());
         let mut errors = Vec::new();
@@ -475,35 +479,38 @@ impl Binding {
             let reason = format!("the row is a subheading: {:?}", shortened(&row.text()));
             return Some(
                 Misread::new(reason, hint)
-                    .coded("subheading")
-                    .with(Remedy::new("harmless", &[row.text()])),
+                    .with_code("subheading")
+                    .with_remedy(Remedy::new("harmless", &[row.text()])),
             );
         }
         if row.hidden && self.mapping.hidden_rows.is_none() {
             let hint = "skip or read such rows";
             return Some(
                 Misread::new("the row is hidden", hint)
-                    .coded("hidden-row")
-                    .with(Decision::remedy("hidden_rows")),
+                    .with_code("hidden-row")
+                    .with_remedy(Decision::remedy("hidden_rows")),
             );
         }
-        if let Some(index) = row.struck.first().filter(|_| self.mapping.struck_rows.is_none()) {
+        if let Some(index) =
+            row.struck_columns.first().filter(|_| self.mapping.struck_rows.is_none())
+        {
             let hint = "skip or read such rows";
             let reason = format!("the row is struck through in column {}", index + 1);
             return Some(
                 Misread::new(reason, hint)
-                    .coded("struck-row")
-                    .with(Decision::remedy("struck_rows")),
+                    .with_code("struck-row")
+                    .with_remedy(Decision::remedy("struck_rows")),
             );
         }
         let hint = "write one cell for each column, and put quotes around a cell that contains the separator";
-        row.problem.clone().map(|problem| Misread::new(problem, hint).coded("malformed-row"))
+        row.problem.clone().map(|problem| Misread::new(problem, hint).with_code("malformed-row"))
     }
 
     /// Returns the value of one field, even in a malformed row.
     pub(crate) fn cell(&self, row: &Row, field: usize) -> Result<Cell, RowError> {
         let BoundField { column, origin, steps, .. } = &self.fields[field];
-        let error = |text: &str, misread| RowError::of_cell(self.place(row), column, text, misread);
+        let error =
+            |text: &str, misread| RowError::for_cell(self.place(row), column, text, misread);
         let apply = |cell: &Cell| match cell {
             Cell::Text(_) if self.is_exact => Ok(cell.clone()),
             _ => steps.apply(cell, &self.spelling).map_err(|it| error(cell.text(), it)),

@@ -12,7 +12,7 @@ const CODES: &str = "AED AFN ALL AMD ANG AOA ARS AUD AWG AZN BAM BBD BDT BGN BHD
     UYU UZS VES VND VUV WST XAF XCD XCG XDR XOF XPF YER ZAR ZMW ZWG";
 
 /// Returns the currency code that equals `word`, ignoring case.
-pub(crate) fn named(word: &str) -> Option<&'static str> {
+pub(crate) fn find_code(word: &str) -> Option<&'static str> {
     CODES.split(' ').find(|code| code.eq_ignore_ascii_case(word))
 }
 

@@ -5,7 +5,7 @@ use std::{collections::BTreeMap, fmt};
 
 use precinto_tabular::{
     DayOrder, DecimalSign, Error, Format, Options, Remedy, Spelling, TypedDates, TypedNumbers,
-    ascii, fold,
+    fold, normalize_to_ascii,
 };
 use serde::{
     Deserialize, Deserializer, Serialize,
@@ -187,7 +187,7 @@ impl Mapping {
     pub(crate) fn ignores(&self, headings: &[String], index: usize) -> bool {
         let matches_column = |ignored: &String| {
             position(ignored, headings)
-                .map_or_else(|| is_same(ignored, &headings[index]), |it| it == index)
+                .map_or_else(|| eq_folded(ignored, &headings[index]), |it| it == index)
         };
         self.ignore.iter().any(matches_column)
     }
@@ -195,14 +195,14 @@ impl Mapping {
     /// Whether the user declared a remark harmless. Case, spaces, accents and punctuation do not
     /// count.
     pub(crate) fn is_harmless(&self, remark: &str) -> bool {
-        self.harmless.iter().any(|it| is_same(it, remark))
+        self.harmless.iter().any(|it| eq_folded(it, remark))
     }
 
     /// Whether a heading is used in the mapping, or is recognized by the function `field`.
     pub fn is_known(&self, heading: &str, field: impl Fn(&str) -> Option<String>) -> bool {
         let mut mapped_columns =
             self.fields.values().flat_map(|it| it.0.column.iter().chain(&it.0.columns));
-        field(heading).is_some() || mapped_columns.any(|column| is_same(column, heading))
+        field(heading).is_some() || mapped_columns.any(|column| eq_folded(column, heading))
     }
 }
 
@@ -219,7 +219,7 @@ pub(crate) fn label(index: usize, heading: &str) -> String {
 }
 
 /// Whether two headings differ only in case, spaces, punctuation and accents.
-pub(crate) fn is_same(one: &str, other: &str) -> bool {
+pub(crate) fn eq_folded(one: &str, other: &str) -> bool {
     let folded = fold(one);
     one == other || (!folded.is_empty() && folded == fold(other))
 }
@@ -227,7 +227,7 @@ pub(crate) fn is_same(one: &str, other: &str) -> bool {
 /// Normalizes a code for comparison. Punctuation in numbers is significant, so `4.0` equals `4` and
 /// not `40`.
 pub(crate) fn code_key(text: &str) -> String {
-    let text = &*ascii(text);
+    let text = &*normalize_to_ascii(text);
     let integer_part = text.strip_suffix(".0").unwrap_or(text);
     if integer_part.bytes().all(|it| it.is_ascii_digit()) {
         format!("#{}", integer_part.trim_start_matches('0'))

@@ -3,7 +3,7 @@
 use std::{borrow::Cow, fmt};
 
 use precinto_records::Problem;
-use precinto_tabular::{Finding, Misread, Remedy};
+use precinto_tabular::{ConventionNotice, Misread, Remedy};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
@@ -44,7 +44,7 @@ pub struct Notice {
     pub code: &'static str,
     /// The human-readable message.
     pub detail: String,
-    /// The [`cause`](precinto_tabular::Finding::cause), if `code` is `spelling`.
+    /// The [`cause`](precinto_tabular::ConventionNotice::cause), if `code` is `spelling`.
     pub cause: Option<&'static str>,
     /// The value that the notice concerns, or the list with which `detail` ends.
     pub value: Option<String>,
@@ -64,8 +64,8 @@ impl Notice {
     }
 }
 
-impl From<Finding> for Notice {
-    fn from(Finding { cause, value, line, detail, remedy }: Finding) -> Notice {
+impl From<ConventionNotice> for Notice {
+    fn from(ConventionNotice { cause, value, line, detail, remedy }: ConventionNotice) -> Notice {
         Notice {
             code: "spelling",
             detail,
@@ -133,16 +133,16 @@ pub struct RowError {
 
 impl RowError {
     /// Creates an error about a whole row.
-    pub fn of_row(
+    pub fn for_row(
         place: impl Into<Place>,
         reason: impl Into<String>,
         hint: impl Into<String>,
     ) -> RowError {
-        RowError::of_cell(place, "", "", misread(reason, hint))
+        RowError::for_cell(place, "", "", misread(reason, hint))
     }
 
     /// Creates an error about one cell.
-    pub fn of_cell(
+    pub fn for_cell(
         place: impl Into<Place>,
         column: &str,
         value: &str,
@@ -166,11 +166,11 @@ impl RowError {
             Some(Value::Number(number)) => number.to_string(),
             _ => String::new(),
         };
-        RowError::of_cell(
+        RowError::for_cell(
             place,
             &column,
             &value,
-            misread(problem.hint, "").coded(problem.code.code()),
+            misread(problem.hint, "").with_code(problem.code.code()),
         )
     }
 

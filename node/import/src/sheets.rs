@@ -64,5 +64,5 @@ pub(crate) fn check(
     );
     let hint =
         "move the rows that belong to the table onto its sheet, or choose the only sheet to read";
-    Err(Error::new("other-sheets", message, hint).with(sheet_remedy(head)))
+    Err(Error::new("other-sheets", message, hint).with_remedy(sheet_remedy(head)))
 }

@@ -3,7 +3,7 @@
 
 use std::collections::BTreeMap;
 
-use precinto_tabular::{Cell, Misread, Remedy, Spelling, ascii, typed_number};
+use precinto_tabular::{Cell, Misread, Remedy, Spelling, normalize_to_ascii, typed_number};
 
 use crate::{
     Rule,
@@ -21,7 +21,7 @@ const RESTORE_ZEROS_HINT: &str =
     "format the column as text, or give the code's full length as `pad` in the mapping";
 
 /// Hint for zeros that were lost after a decimal point, which `pad` cannot restore.
-pub(crate) const RESTORE_DECIMALS: &str =
+pub(crate) const RESTORE_DECIMALS_HINT: &str =
     "give the column the format 0000.00, or enter the codes as text";
 
 /// The kind of value in a field, which determines how its column is read.
@@ -43,7 +43,7 @@ pub(crate) enum Class {
     /// An HS code, or a national code that extends one.
     Commodity,
     /// A commodity code that is cut to its first six digits.
-    CutCommodity,
+    TruncatedCommodity,
     Number,
     /// A number from 0 to 100.
     Percentage,
@@ -55,7 +55,7 @@ pub(crate) enum Class {
 
 impl Class {
     /// Whether a spreadsheet converts such values by the conventions of its locale.
-    pub(crate) fn is_converted(self) -> bool {
+    pub(crate) fn is_locale_dependent(self) -> bool {
         matches!(self, Class::Date | Class::Number | Class::Percentage | Class::Share)
     }
 }
@@ -82,9 +82,9 @@ impl Steps {
             stored_translation.take_if(|stored_translation| stored_translation != to);
         }
         let conceals_lost_zero = rule.take.is_some()
-            || class == Class::CutCommodity
+            || class == Class::TruncatedCommodity
             || (rule.prefix.is_some() && class == Class::Identifier);
-        let is_commodity = matches!(class, Class::Commodity | Class::CutCommodity);
+        let is_commodity = matches!(class, Class::Commodity | Class::TruncatedCommodity);
         let lengths =
             (conceals_lost_zero && rule.pad.is_none()).then(|| Lengths::new(is_commodity));
         Steps { rule, class, translations_by_key, lengths }
@@ -110,7 +110,7 @@ impl Steps {
             && !matches!(self.class, Class::Text | Class::Name | Class::Choice | Class::Date)
         {
             return Err(misread("lacks one of the joined values", "fill in each of the columns")
-                .coded("missing"));
+                .with_code("missing"));
         }
         Ok(Cell::Text(parts.join(self.rule.join.as_deref().unwrap_or(" "))))
     }
@@ -156,7 +156,7 @@ impl Steps {
                     format!("is a spreadsheet error ({error})"),
                     "correct the cell",
                 )
-                .coded("spreadsheet-error"));
+                .with_code("spreadsheet-error"));
             }
             (_, Class::Unchecked) if !is_reshaped => false,
             (Cell::Text(text), Class::Text | Class::Choice) if !is_reshaped => is_marker(text),
@@ -175,12 +175,15 @@ impl Steps {
         {
             return Err(placeholder_error(cell));
         }
-        let is_padded = matches!(cell, Cell::Shown(it) if it.padded);
+        let is_padded = matches!(cell, Cell::Formatted(it) if it.padded);
         if !is_padded
-            && self.lengths.as_ref().is_some_and(|it| it.suspects(&letters_and_digits(cell)))
+            && self
+                .lengths
+                .as_ref()
+                .is_some_and(|it| it.may_have_lost_zero(&letters_and_digits(cell)))
         {
             return Err(misread("may have lost a leading zero", RESTORE_ZEROS_HINT)
-                .coded("changed-by-spreadsheet"));
+                .with_code("changed-by-spreadsheet"));
         }
         Ok(cell.clone())
     }
@@ -189,9 +192,9 @@ impl Steps {
     fn normalize(&self, cell: Cell) -> Cell {
         match (cell, self.class) {
             // A scale of 2 is the percent format, which displays the stored value times 100.
-            (Cell::Shown(it), Class::Percentage) if it.scale == 2 => Cell::Number(it.scaled()),
-            (Cell::Shown(it), Class::Share) if it.scale == 2 => Cell::Number(it.value),
-            (Cell::Shown(mut shown), _) => {
+            (Cell::Formatted(it), Class::Percentage) if it.scale == 2 => Cell::Number(it.scaled()),
+            (Cell::Formatted(it), Class::Share) if it.scale == 2 => Cell::Number(it.value),
+            (Cell::Formatted(mut shown), _) => {
                 // Avoid a double prefix if the mapping adds the same text as the display format.
                 let prefix = self
                     .rule
@@ -201,14 +204,16 @@ impl Steps {
                 if let Some(rest) = prefix.and_then(|prefix| shown.text.strip_prefix(prefix)) {
                     shown.text = rest.to_owned();
                 }
-                Cell::Shown(shown)
+                Cell::Formatted(shown)
             }
             (Cell::Text(text), Class::Percentage) => {
-                let text = ascii(&text);
+                let text = normalize_to_ascii(&text);
                 Cell::Text(text.strip_suffix(['%', '\u{66a}']).unwrap_or(&text).trim_end().into())
             }
             (cell, Class::Unchecked | Class::Text | Class::Name) => cell,
-            (Cell::Text(text), _) if !text.is_ascii() => Cell::Text(ascii(&text).into()),
+            (Cell::Text(text), _) if !text.is_ascii() => {
+                Cell::Text(normalize_to_ascii(&text).into())
+            }
             (cell, _) => cell,
         }
     }
@@ -229,7 +234,7 @@ impl Steps {
                 .or_else(|| self.translations_by_key.get(&code_key(text)).map(Option::as_ref))
         };
         let listed_translation = match cell {
-            Cell::Shown(it) => find(&it.text).or_else(|| find(&it.value)),
+            Cell::Formatted(it) => find(&it.text).or_else(|| find(&it.value)),
             _ => find(cell.text()),
         };
         match listed_translation.unwrap_or(codes.get(ANY)).map(String::as_str) {
@@ -241,31 +246,34 @@ impl Steps {
             }
             Some(code) => Ok(Some(Cell::Text(code.into()))),
             None => Err(misread("has no translation", "add the value to `codes` in the mapping")
-                .coded("no-translation")),
+                .with_code("no-translation")),
         }
     }
 }
 
 fn placeholder_error(cell: &Cell) -> Misread {
     misread("is a placeholder, not a value", "write the value, or read this text as an empty cell")
-        .coded("placeholder")
-        .with(Remedy::new("empty", &[cell.text()]))
+        .with_code("placeholder")
+        .with_remedy(Remedy::new("empty", &[cell.text()]))
 }
 
 /// Returns the letters and digits of a code.
 fn letters_and_digits(cell: &Cell) -> String {
-    without_fraction(&ascii(cell.text())).chars().filter(|it| it.is_alphanumeric()).collect()
+    without_float_suffix(&normalize_to_ascii(cell.text()))
+        .chars()
+        .filter(|it| it.is_alphanumeric())
+        .collect()
 }
 
 /// Removes the `.0` that tools such as pandas append when they store a code as a float.
-pub(crate) fn without_fraction(text: &str) -> &str {
+pub(crate) fn without_float_suffix(text: &str) -> &str {
     text.strip_suffix(".0").filter(|it| it.len() > 4).unwrap_or(text)
 }
 
 /// Whether a cell is a number whose format does not restore its leading zeros.
 pub(crate) fn is_bare_number(cell: &Cell) -> bool {
     match cell {
-        Cell::Shown(it) => !it.padded,
+        Cell::Formatted(it) => !it.padded,
         other => matches!(other, Cell::Number(_)),
     }
 }
@@ -274,18 +282,18 @@ pub(crate) fn is_bare_number(cell: &Cell) -> bool {
 fn pad_and_truncate(cell: &Cell, pad: Option<u8>, take: Option<u8>) -> Result<String, Misread> {
     let code = letters_and_digits(cell);
     let width = usize::from(pad.unwrap_or(0));
-    let is_digits = without_fraction(cell.text()).bytes().all(|it| it.is_ascii_digit());
+    let is_digits = without_float_suffix(cell.text()).bytes().all(|it| it.is_ascii_digit());
     if is_bare_number(cell) && (pad.is_none() || (!is_digits && matches!(cell, Cell::Number(_)))) {
-        let hint = if is_digits { RESTORE_ZEROS_HINT } else { RESTORE_DECIMALS };
+        let hint = if is_digits { RESTORE_ZEROS_HINT } else { RESTORE_DECIMALS_HINT };
         return Err(misread("is stored as a number, and may have lost zeros", hint)
-            .coded("changed-by-spreadsheet"));
+            .with_code("changed-by-spreadsheet"));
     }
     if cell.text().contains("E+") || cell.text().contains("e+") {
         return Err(misread(
             "is in scientific notation, and has lost digits",
             "format the column as text",
         )
-        .coded("changed-by-spreadsheet"));
+        .with_code("changed-by-spreadsheet"));
     }
     if !is_digits && code.chars().count() < width {
         let hint = "write the whole code; zeros are restored only before plain digits";

@@ -21,7 +21,7 @@ const MAX_ENCODING_SAMPLES: usize = 8;
 pub(crate) struct Table<'a, R> {
     pub input: R,
     pub mapping: &'a Mapping,
-    pub field: &'a dyn Fn(&str) -> Option<String>,
+    pub field_for_heading: &'a dyn Fn(&str) -> Option<String>,
     /// The rows of an already parsed XML message. If present, they are used instead of `input`.
     pub parsed: Option<(&'a Head, &'a [Row])>,
 }
@@ -65,13 +65,13 @@ impl<R: Read + Seek> Table<'_, R> {
         let (spelling, reasons) = evidence.decide();
         binding.spelling = spelling;
         let mut notices = observations.notices(&head, binding);
-        let typed_cell_reasons = binding.settle_typed()?;
+        let typed_cell_reasons = binding.resolve_converted_columns()?;
         notices.extend(reasons.into_iter().chain(typed_cell_reasons).map(Notice::from));
         Ok((head, columns, notices))
     }
 
     /// Passes every row to `on_row`, including those that the survey reported as skipped.
-    pub(crate) fn rows<E: From<Error>>(
+    pub(crate) fn for_each_row<E: From<Error>>(
         &mut self,
         head: &Head,
         mut on_row: impl FnMut(Row) -> Result<(), E>,
@@ -84,7 +84,7 @@ impl<R: Read + Seek> Table<'_, R> {
             }
         };
         let width = Some(head.headings.len());
-        let options = Options { width, ignores_sheets: true, ..self.mapping.options()? };
+        let options = Options { width, ignores_other_sheets: true, ..self.mapping.options()? };
         self.run_pass(options, start, |(), row| on_row(row))
     }
 
@@ -96,7 +96,7 @@ impl<R: Read + Seek> Table<'_, R> {
         start: impl FnOnce(Head) -> Result<S, E>,
         mut on_row: impl FnMut(&mut S, Row) -> Result<(), E>,
     ) -> Result<S, E> {
-        let Table { input, mapping, field, parsed } = self;
+        let Table { input, mapping, field_for_heading: field, parsed } = self;
         let empty_markers: BTreeSet<&str> = mapping.empty.iter().map(String::as_str).collect();
         let is_known = |heading: &str| mapping.is_known(heading, *field);
         let mut visit = |state: &mut S, mut row: Row| {
@@ -156,7 +156,7 @@ impl Observations {
             sheets::notice(head),
             encoding_samples
                 .notice("guessed-encoding", &guess)
-                .map(|it| it.with(Remedy::open("encoding"))),
+                .map(|it| it.with(Remedy::without_choices("encoding"))),
             hidden.notice("hidden-columns", "hidden columns are read"),
             self.skipped_lines.notice("skipped-rows", "skipped hidden or struck lines"),
             self.notes.notice("notes", "skipped notes"),

@@ -41,7 +41,7 @@ impl Lengths {
     }
 
     /// Whether a code of the column may have lost a zero.
-    pub(crate) fn suspects(&self, code: &str) -> bool {
+    pub(crate) fn may_have_lost_zero(&self, code: &str) -> bool {
         if !is_code(code) {
             return false;
         }

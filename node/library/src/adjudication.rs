@@ -5,20 +5,23 @@ use std::collections::BTreeSet;
 use serde_json::{Value, json};
 
 use crate::{
-    edit::{Drawn, EditError, matching, replace, set_answers, with_taxonomy},
+    edit::{
+        Drawn, EditError, group_into_objects, replace_annotations_of_author, set_answers,
+        with_taxonomy,
+    },
     labels::LabelTableName,
-    matching::{Annotation, FINAL_PREFIX, authors, entries, is_final, stated_annotators},
+    matching::{Annotation, FINAL_PREFIX, authors, entries, is_final, stated_annotator_count},
 };
 
 /// An adjudicator's decision on a scan.
 #[derive(Clone, Copy, Debug)]
 pub struct Decision<'a> {
     /// Pseudonym of the adjudicator.
-    pub by: &'a str,
+    pub adjudicator: &'a str,
     /// Role of the adjudicator.
     pub role: &'a str,
     /// Time of the decision (RFC 3339).
-    pub decided: &'a str,
+    pub decided_at: &'a str,
     /// The table of labels to use, if it changes or the scan has none yet.
     pub taxonomy: Option<&'a LabelTableName>,
     /// The adjudicator's ruling on the objects in the scan.
@@ -48,8 +51,8 @@ pub enum Ruling<'a> {
 /// contradictory.
 pub fn adjudicate(source: &Value, decision: &Decision<'_>) -> Result<Value, EditError> {
     let mut other_annotators = authors(source);
-    let total_count = other_annotators.len().max(stated_annotators(source));
-    let other_count = total_count - usize::from(other_annotators.remove(decision.by));
+    let total_count = other_annotators.len().max(stated_annotator_count(source));
+    let other_count = total_count - usize::from(other_annotators.remove(decision.adjudicator));
     let mut document = match decision.ruling {
         Ruling::Shapes(_) if other_count < 2 => return Err(EditError::NoThirdPerson),
         Ruling::Shapes(shapes) => {
@@ -68,7 +71,7 @@ pub fn adjudicate(source: &Value, decision: &Decision<'_>) -> Result<Value, Edit
         adjudication["decided"] = source["adjudication"]["decided"].clone();
         // An unchanged decision keeps its original time, so that it creates no new version.
         if document != *source {
-            document["adjudication"]["decided"] = decision.decided.into();
+            document["adjudication"]["decided"] = decision.decided_at.into();
         }
     }
     Ok(document)
@@ -89,27 +92,28 @@ fn with_shapes(
     annotator_count: usize,
 ) -> Result<Value, EditError> {
     let mut document = with_taxonomy(source, decision.taxonomy, shapes)?;
-    let answers = annotator_annotations(source).filter(|it| it["author"] != decision.by);
+    let answers = annotator_annotations(source).filter(|it| it["author"] != decision.adjudicator);
     set_answers(&mut document, answers.cloned().collect(), other_annotators, annotator_count)?;
     let answers = Vec::from_iter(entries(&document["annotations"]));
-    let annotations = replace(&answers, decision.by, shapes, FINAL_PREFIX)?;
+    let annotations =
+        replace_annotations_of_author(&answers, decision.adjudicator, shapes, FINAL_PREFIX)?;
     if annotations.is_empty() {
         // Everyone agrees that the scan shows no object.
         return Ok(document);
     }
     document["annotations"] = annotations.into();
-    document["adjudication"] = json!({ "by": decision.by });
+    document["adjudication"] = json!({ "by": decision.adjudicator });
 
     let draft = document.clone();
-    let matching = matching(&draft)?;
+    let matching = group_into_objects(&draft)?;
     let mut contested = Vec::new();
     for object in &matching.objects {
-        let members = matching.members(object);
+        let members = matching.annotations_of(object);
         let accepted = members.iter().copied().find(|it| it.is_final);
         let is_disputed =
             !object.unanimous || members.iter().any(|it| !has_accepted_label(it, accepted));
         contested.extend(members.iter().filter(|it| is_disputed && !it.is_final).map(|it| it.id));
-        set_reviews(&mut document, &object.members, &members, accepted);
+        set_reviews(&mut document, &object.annotation_indexes, &members, accepted);
     }
     let final_annotations = matching.annotations.iter().filter(|it| it.is_final);
     document["consensus"] = final_annotations.map(|it| it.id).collect();
@@ -124,16 +128,17 @@ fn with_choice(
     accept: &[String],
     reject: &[String],
 ) -> Result<Value, EditError> {
-    let matching = matching(source)?;
+    let matching = group_into_objects(source)?;
     if matching.annotations.iter().any(|it| it.is_final) {
         return Err(EditError::HasFinalShapes);
     }
     let disputed = matching.objects.iter().filter(|it| !it.unanimous);
-    let disputed = Vec::from_iter(disputed.flat_map(|it| matching.members(it)));
+    let disputed = Vec::from_iter(disputed.flat_map(|it| matching.annotations_of(it)));
     if disputed.is_empty() {
         return Err(EditError::NothingToDecide);
     }
-    if let Some(own_annotation) = disputed.iter().find(|it| it.author == Some(decision.by)) {
+    if let Some(own_annotation) = disputed.iter().find(|it| it.author == Some(decision.adjudicator))
+    {
         return Err(EditError::OwnAnnotation(own_annotation.id.into()));
     }
     let disputed_ids: BTreeSet<&str> = disputed.iter().map(|it| it.id).collect();
@@ -145,7 +150,7 @@ fn with_choice(
     let mut document = with_taxonomy(source, decision.taxonomy, &[])?;
     let mut consensus = Vec::new();
     for object in &matching.objects {
-        let members = matching.members(object);
+        let members = matching.annotations_of(object);
         let chosen: Vec<_> = members.iter().copied().filter(|it| accept.contains(it.id)).collect();
         let accepted = match (&chosen[..], members.iter().any(|it| reject.contains(it.id))) {
             _ if object.unanimous => object.majority.map(|index| &matching.annotations[index]),
@@ -156,12 +161,12 @@ fn with_choice(
                 return Err(EditError::Undecided(ids.join(", ")));
             }
         };
-        set_reviews(&mut document, &object.members, &members, accepted);
+        set_reviews(&mut document, &object.annotation_indexes, &members, accepted);
         consensus.extend(accepted.map(|it| it.id));
     }
     document["consensus"] = consensus.into();
     let contested = Vec::from_iter(disputed.iter().map(|it| it.id));
-    document["adjudication"] = json!({ "by": decision.by, "contested": contested });
+    document["adjudication"] = json!({ "by": decision.adjudicator, "contested": contested });
     Ok(document)
 }
 

@@ -128,7 +128,7 @@ pub struct ScanFilter {
     pub reference: Option<String>,
     /// The pseudonym of an annotator, and whether that person must have annotated the scan (`true`)
     /// or must not (`false`).
-    pub answered: Option<(String, bool)>,
+    pub annotated_by: Option<(String, bool)>,
     /// Id of the linked control result.
     pub control_result: Option<RecordId>,
 }
@@ -149,7 +149,7 @@ impl ScanFilter {
             && self.nature.is_none_or(|it| it.name() == outline.nature)
             && self.review.is_none_or(|it| it == outline.review)
             && self.control_result.is_none_or(|it| scan.control_result == Some(it))
-            && self.answered.as_ref().is_none_or(|(annotator, must_have_annotated)| {
+            && self.annotated_by.as_ref().is_none_or(|(annotator, must_have_annotated)| {
                 scan.authors.contains(annotator) == *must_have_annotated
             })
             && self.threat.as_deref().is_none_or(|it| outline.threat_names().contains(&it))
@@ -230,7 +230,7 @@ pub(crate) struct ScanAgreement {
 impl Scan {
     /// Returns the outline, with each label code replaced by its class name.
     fn outline_with_classes(&self, tables: &LabelTables) -> ScanOutline {
-        let labels = self.outline.labels.iter().map(|it| tables.class(&self.labelling, it));
+        let labels = self.outline.labels.iter().map(|it| tables.class_name(&self.labelling, it));
         ScanOutline { labels: labels.collect(), ..self.outline.clone() }
     }
 }
@@ -256,8 +256,8 @@ impl Catalogue {
         if facts.modality != Modality::XRay {
             return None;
         }
-        let matching = Matching::of_copy(document, withheld);
-        let review = ScanReview::of_matching(document, &matching, Some(facts));
+        let matching = Matching::from_partial_copy(document, withheld);
+        let review = ScanReview::from_matching(document, &matching, Some(facts));
         let text = |name: &str| document[name].as_str().map(str::to_owned);
         let device = ["maker", "model"].iter().filter_map(|it| document["device"][it].as_str());
         let unrejected = matching.annotations.iter().filter(|it| it.review != Some("rejected"));
@@ -366,7 +366,7 @@ fn label_uses(matching: &Matching<'_>, review: &ScanReview) -> Vec<(String, Labe
         uses.entry(label).or_default().images += 1;
     }
     for object in matching.compared_objects() {
-        let votes = matching.members(object).into_iter().filter(|it| !it.is_final);
+        let votes = matching.annotations_of(object).into_iter().filter(|it| !it.is_final);
         for label in BTreeSet::from_iter(votes.filter_map(|it| it.label)) {
             let counts = uses.entry(label).or_default();
             counts.objects += 1;

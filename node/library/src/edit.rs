@@ -11,7 +11,7 @@ use utoipa::ToSchema;
 
 use crate::{
     labels::LabelTableName,
-    matching::{FINAL_PREFIX, Matching, authors, entries, is_final, stated_annotators},
+    matching::{FINAL_PREFIX, Matching, authors, entries, is_final, stated_annotator_count},
     shape::Shape,
 };
 
@@ -86,7 +86,7 @@ pub fn annotate(
 ) -> Result<Value, EditError> {
     let mut document = with_taxonomy(source, taxonomy, drawn)?;
     let old_annotations = Vec::from_iter(entries(&source["annotations"]));
-    let mut annotations = replace(&old_annotations, author, drawn, "a")?;
+    let mut annotations = replace_annotations_of_author(&old_annotations, author, drawn, "a")?;
     let mut annotators = authors(source);
     annotators.extend(drawing_adjudicator(source));
     let is_new_annotator = annotators.insert(author);
@@ -99,7 +99,7 @@ pub fn annotate(
     }
     // Take the larger count instead of adding one. A record without an `answers` list does not
     // identify the annotators who saw nothing, so the new author may already be counted.
-    let count = annotators.len().max(stated_annotators(source));
+    let count = annotators.len().max(stated_annotator_count(source));
     set_answers(&mut document, annotations, &annotators, count)?;
     Ok(document)
 }
@@ -131,7 +131,7 @@ fn drawing_adjudicator(document: &Value) -> Option<&str> {
 
 /// Returns all annotations, with those of `author` replaced by `drawn`. An unchanged annotation
 /// keeps its position, id, method and confidence. The id of a new annotation begins with `prefix`.
-pub(crate) fn replace(
+pub(crate) fn replace_annotations_of_author(
     old_annotations: &[&Value],
     author: &str,
     drawn: &[Drawn],
@@ -225,7 +225,7 @@ fn add_agreement_and_consensus(
 ) -> Result<bool, EditError> {
     document["agreement"] = json!({ "measure": "mean-iou", "annotators": annotator_count });
     let source = document.clone();
-    let matching = matching(&source)?;
+    let matching = group_into_objects(&source)?;
     let overlap = format!("{:.4}", matching.overlap().unwrap_or(0.0));
     document["agreement"]["value"] = overlap.trim_end_matches('0').trim_end_matches('.').into();
     let majority = matching.objects.iter().filter_map(|it| it.majority);
@@ -233,14 +233,14 @@ fn add_agreement_and_consensus(
     for object in &matching.objects {
         let review = if object.unanimous { "accepted" } else { "proposed" };
         object
-            .members
+            .annotation_indexes
             .iter()
             .for_each(|index| document["annotations"][index]["review"] = review.into());
     }
-    Ok(matching.objects.iter().any(|it| matching.is_of_minority(it)))
+    Ok(matching.objects.iter().any(|it| matching.is_drawn_by_minority(it)))
 }
 
 /// Groups a document's annotations into objects. Fails if too many shapes overlap to compare them.
-pub(crate) fn matching(document: &Value) -> Result<Matching<'_>, EditError> {
+pub(crate) fn group_into_objects(document: &Value) -> Result<Matching<'_>, EditError> {
     Some(Matching::of(document)).filter(|it| !it.truncated).ok_or(EditError::TooComplex)
 }

@@ -159,7 +159,7 @@ impl LabelTables {
 
     /// Returns each version that a new record can use, together with the names that refer to it,
     /// shortest first.
-    pub fn usable(&self) -> impl Iterator<Item = (Vec<String>, &PublishedLabels)> {
+    pub fn usable_versions(&self) -> impl Iterator<Item = (Vec<String>, &PublishedLabels)> {
         let usable = (0..self.tables.len()).filter(|index| self.is_usable(*index));
         usable.map(|index| {
             let table = &self.tables[index];
@@ -170,7 +170,7 @@ impl LabelTables {
     }
 
     /// Returns the usable versions whose files the node has.
-    pub fn held(&self) -> Vec<LabelTable> {
+    pub fn available_tables(&self) -> Vec<LabelTable> {
         let describe = |index: usize| {
             let table = &self.tables[index];
             let labels = table.labels.as_ref().filter(|_| self.is_usable(index))?;
@@ -191,7 +191,7 @@ impl LabelTables {
     }
 
     /// Describes the labels of a document's annotations.
-    pub fn of_scan(&self, labelling: &Labelling, document: &Value) -> ScanLabels {
+    pub fn describe_scan_labels(&self, labelling: &Labelling, document: &Value) -> ScanLabels {
         let table_index = self.find_scan_table(labelling);
         let used_labels = entries(&document["annotations"]).filter_map(|it| it["label"].as_str());
         let used_labels = BTreeSet::from_iter(used_labels);
@@ -221,7 +221,7 @@ impl LabelTables {
     ///
     /// # Errors
     /// A description of the first label that would change its meaning.
-    pub fn check_move<'a>(
+    pub fn check_meanings_preserved<'a>(
         &self,
         before: &Labelling,
         after: &Labelling,
@@ -248,7 +248,7 @@ impl LabelTables {
 
     /// Returns the name of a label's class. This is the bare code if the member's own table or the
     /// common table gives that code the same meaning. Otherwise, a table's name is appended.
-    pub(crate) fn class(&self, labelling: &Labelling, label: &str) -> String {
+    pub(crate) fn class_name(&self, labelling: &Labelling, label: &str) -> String {
         let local_index = self.find_local_table(label);
         let Some(scan_index) = self.find_scan_table(labelling) else {
             let needs_no_qualifier = local_index.is_none() && labelling.owner == self.member;
@@ -272,7 +272,7 @@ impl LabelTables {
     pub(crate) fn matches(&self, text: &str, labelling: &Labelling, label: &str) -> bool {
         text.starts_with(label)
             && ((text == label && self.find_local_table(label).is_none())
-                || self.class(labelling, label) == text)
+                || self.class_name(labelling, label) == text)
     }
 
     /// Searches the member's own tables, then the common ones, and returns the position of the

@@ -46,7 +46,7 @@ impl Annotation<'_> {
 /// The annotations of one object, at most one by each annotator.
 pub(crate) struct Object {
     /// Indexes into [`Matching::annotations`], ascending.
-    pub(crate) members: Vec<usize>,
+    pub(crate) annotation_indexes: Vec<usize>,
     /// Mean IoU over all pairs of annotators; a pair counts 0 if one of them drew nothing.
     pub(crate) overlap: f64,
     /// Whether all annotators gave the same label.
@@ -62,7 +62,7 @@ pub(crate) struct Object {
 pub(crate) struct Matching<'a> {
     pub(crate) annotations: Vec<Annotation<'a>>,
     /// Number of annotators, including those who drew nothing.
-    pub(crate) annotators: usize,
+    pub(crate) annotator_count: usize,
     /// Whether the document lists its annotators in `answers`. If it does, only an adjudicator can
     /// discard an object.
     pub(crate) has_answers: bool,
@@ -90,17 +90,23 @@ impl<'a> Matching<'a> {
         let votes = annotations.iter().filter(|it| !it.is_final);
         let authors: BTreeSet<_> = votes.map(|it| it.author).collect();
         let answer_count = entries(&document["answers"]).count();
-        let annotators = authors.len().max(answer_count).max(stated_annotators(document));
+        let annotators = authors.len().max(answer_count).max(stated_annotator_count(document));
         let mut matches = Matches::new();
         let truncated = annotators > 1 && find_matching_pairs(&annotations, &mut matches).is_none();
         let object = |members| build_object(members, &annotations, annotators, &matches);
         let objects = group(annotations.len(), &matches).map(object).collect();
-        Matching { annotations, annotators, has_answers: answer_count > 0, objects, truncated }
+        Matching {
+            annotations,
+            annotator_count: annotators,
+            has_answers: answer_count > 0,
+            objects,
+            truncated,
+        }
     }
 
     /// Groups the annotations of a partner's copy, which lacks the `withheld` fields. If `answers`
     /// is withheld, the original is assumed to have that list.
-    pub(crate) fn of_copy(document: &'a Value, withheld: &[String]) -> Matching<'a> {
+    pub(crate) fn from_partial_copy(document: &'a Value, withheld: &[String]) -> Matching<'a> {
         let mut matching = Matching::of(document);
         matching.has_answers |= withheld.iter().any(|it| it.starts_with("/answers"));
         matching
@@ -108,7 +114,7 @@ impl<'a> Matching<'a> {
 
     /// Returns the objects that annotators drew. Returns nothing if there is only one annotator.
     pub(crate) fn compared_objects(&self) -> impl Iterator<Item = &Object> {
-        self.objects.iter().filter(|it| it.has_votes && self.annotators > 1)
+        self.objects.iter().filter(|it| it.has_votes && self.annotator_count > 1)
     }
 
     /// Returns the mean overlap of the compared objects; `None` if there is none.
@@ -119,14 +125,15 @@ impl<'a> Matching<'a> {
     }
 
     /// Whether fewer than half of the annotators drew an object.
-    pub(crate) fn is_of_minority(&self, object: &Object) -> bool {
-        let votes = object.members.iter().filter(|index| !self.annotations[**index].is_final);
-        2 * votes.count() < self.annotators
+    pub(crate) fn is_drawn_by_minority(&self, object: &Object) -> bool {
+        let votes =
+            object.annotation_indexes.iter().filter(|index| !self.annotations[**index].is_final);
+        2 * votes.count() < self.annotator_count
     }
 
     /// Returns the annotations of an object.
-    pub(crate) fn members(&self, object: &Object) -> Vec<&Annotation<'a>> {
-        object.members.iter().map(|index| &self.annotations[*index]).collect()
+    pub(crate) fn annotations_of(&self, object: &Object) -> Vec<&Annotation<'a>> {
+        object.annotation_indexes.iter().map(|index| &self.annotations[*index]).collect()
     }
 }
 
@@ -150,7 +157,7 @@ pub(crate) fn authors(document: &Value) -> BTreeSet<&str> {
 }
 
 /// Returns the number of annotators that a document states, or 0.
-pub(crate) fn stated_annotators(document: &Value) -> usize {
+pub(crate) fn stated_annotator_count(document: &Value) -> usize {
     document["agreement"]["annotators"].as_u64().map_or(0, |it| it.min(100) as usize)
 }
 
@@ -229,6 +236,6 @@ fn build_object(
         majority: majority_votes
             .min_by(|a, b| total_overlap(b).total_cmp(&total_overlap(a)))
             .copied(),
-        members,
+        annotation_indexes: members,
     }
 }

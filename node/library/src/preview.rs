@@ -37,7 +37,7 @@ pub struct PreviewSize {
     /// Maximum width in pixels.
     pub width: u32,
     /// Whether to keep the 16-bit values of a grey image, instead of reducing them to 8 bits.
-    pub deep: bool,
+    pub keeps_16_bits: bool,
 }
 
 /// The reason why a file has no preview.
@@ -71,10 +71,10 @@ pub fn preview(
 ) -> Result<Vec<u8>, PreviewError> {
     let mut image = decode(file)?;
     match &mut image {
-        DynamicImage::ImageLuma16(samples) if !size.deep => {
+        DynamicImage::ImageLuma16(samples) if !size.keeps_16_bits => {
             stretch_to_16_bits(samples, 1, bit_depth)
         }
-        DynamicImage::ImageLumaA16(samples) if !size.deep => {
+        DynamicImage::ImageLumaA16(samples) if !size.keeps_16_bits => {
             stretch_to_16_bits(samples, 2, bit_depth)
         }
         DynamicImage::ImageRgb16(samples) => stretch_to_16_bits(samples, 3, bit_depth),
@@ -88,7 +88,7 @@ pub fn preview(
     }
     let image: DynamicImage = match image.color() {
         color if color.has_color() => image.into_rgb8().into(),
-        color if size.deep && color.bytes_per_pixel() > color.channel_count() => {
+        color if size.keeps_16_bits && color.bytes_per_pixel() > color.channel_count() => {
             image.into_luma16().into()
         }
         _ => image.into_luma8().into(),

@@ -202,7 +202,7 @@ impl Catalogue {
         for scan in self.scans.values() {
             for (label, usage) in &scan.labels {
                 let (count, owners) =
-                    labels.entry(tables.class(&scan.labelling, label)).or_default();
+                    labels.entry(tables.class_name(&scan.labelling, label)).or_default();
                 if count.description.is_none() {
                     count.description =
                         tables.description(&scan.labelling, label).map(str::to_owned);

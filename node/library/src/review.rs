@@ -93,16 +93,24 @@ pub struct ScanReview {
 impl ScanReview {
     /// Reviews a whole reference-data document.
     pub fn of(document: &Value) -> ScanReview {
-        ScanReview::of_matching(document, &Matching::of(document), None)
+        ScanReview::from_matching(document, &Matching::of(document), None)
     }
 
     /// Reviews a copy that lacks the `withheld` fields. The public facts show whether annotations
     /// or irregularities exist.
-    pub fn of_copy(document: &Value, facts: &ReferenceFacts, withheld: &[String]) -> ScanReview {
-        ScanReview::of_matching(document, &Matching::of_copy(document, withheld), Some(facts))
+    pub fn from_partial_copy(
+        document: &Value,
+        facts: &ReferenceFacts,
+        withheld: &[String],
+    ) -> ScanReview {
+        ScanReview::from_matching(
+            document,
+            &Matching::from_partial_copy(document, withheld),
+            Some(facts),
+        )
     }
 
-    pub(crate) fn of_matching(
+    pub(crate) fn from_matching(
         document: &Value,
         matching: &Matching<'_>,
         facts: Option<&ReferenceFacts>,
@@ -112,7 +120,7 @@ impl ScanReview {
         let mut consensus = Vec::new();
         let mut objects = Vec::new();
         for object in &matching.objects {
-            let members = matching.members(object);
+            let members = matching.annotations_of(object);
             let accepted_annotations =
                 accepted_annotations(matching, object, stated_consensus.as_ref())
                     .filter(|accepted| accepted.iter().all(|annotation| annotation.is_complete()));
@@ -133,7 +141,7 @@ impl ScanReview {
         let state = match objects.iter().all(|it| it.settled) {
             _ if annotations_withheld => ReviewState::None,
             _ if objects.is_empty() => state_without_objects(document),
-            false if matching.annotators > 1 => ReviewState::Contested,
+            false if matching.annotator_count > 1 => ReviewState::Contested,
             false => ReviewState::Proposed,
             true if document.get("adjudication").is_some() => ReviewState::Adjudicated,
             true => ReviewState::Reviewed,
@@ -144,7 +152,7 @@ impl ScanReview {
             && is_clean(&document["goods"], state, may_have_objects);
         ScanReview {
             state,
-            annotators: matching.annotators,
+            annotators: matching.annotator_count,
             authors: authors(document).into_iter().map(str::to_owned).collect(),
             clean,
             overlap: matching.overlap(),
@@ -182,10 +190,10 @@ fn accepted_annotations<'m, 'a>(
     object: &Object,
     stated_consensus: Option<&BTreeSet<&str>>,
 ) -> Option<Vec<&'m Annotation<'a>>> {
-    let mut members = matching.members(object);
+    let mut members = matching.annotations_of(object);
     // A record without an `answers` list follows the older rule: an object that only a minority
     // drew is discarded.
-    let is_outvoted = !matching.has_answers && matching.is_of_minority(object);
+    let is_outvoted = !matching.has_answers && matching.is_drawn_by_minority(object);
     members.retain(|it| it.review != Some("rejected"));
     if members.is_empty() {
         return Some(members);
@@ -205,7 +213,7 @@ fn accepted_annotations<'m, 'a>(
         return members.iter().find(|it| 2 * votes(it) > members.len()).map(|it| vec![*it]);
     }
     let majority = object.majority.map(|index| &matching.annotations[index]);
-    match majority.filter(|it| matching.annotators > 1 && it.review != Some("rejected")) {
+    match majority.filter(|it| matching.annotator_count > 1 && it.review != Some("rejected")) {
         Some(annotation) => Some(vec![annotation]),
         None => is_outvoted.then(Vec::new),
     }

@@ -209,7 +209,7 @@ impl Driver {
             // A guest's connections have no lanes, so close them before it becomes a peer.
             self.remove_guest(id);
             let state = Arc::new(PeerState::new(peer.node, id, peer.storage_id));
-            self.shared.add(Arc::clone(&state));
+            self.shared.add_peer(Arc::clone(&state));
             self.swarm.behaviour_mut().allowed.allow_peer(id);
             self.links.insert(id, Link::new(state, peer, &self.shared, &self.signal_sender));
         }
@@ -227,9 +227,9 @@ impl Driver {
             return;
         };
         self.swarm.behaviour_mut().allowed.disallow_peer(id);
-        self.shared.remove(link.state.node);
+        self.shared.remove_peer(link.state.node);
         for lane in Lane::ALL {
-            link.state.lane(lane).pending.connection_lost();
+            link.state.lane(lane).pending_requests.fail_all();
         }
         report_disconnected(&self.shared, &link.state);
     }
@@ -246,7 +246,7 @@ impl Driver {
                             &self.signal_sender,
                         );
                     }
-                    None if self.guests.awaits(peer_id) => {
+                    None if self.guests.needs_introduction(peer_id) => {
                         let streams = &mut self.swarm.behaviour_mut().streams;
                         streams.open(peer_id, connection_id, Purpose::Introduction);
                     }
@@ -279,25 +279,27 @@ impl Driver {
         let Some(link) = self.links.get_mut(&peer) else {
             return match negotiated {
                 NegotiationResult::Outbound(Purpose::Introduction, stream) => {
-                    self.guests.read(peer, stream)
+                    self.guests.read_introduction(peer, stream)
                 }
                 NegotiationResult::Outbound(Purpose::KeepAlive, stream) => {
-                    self.guests.hold(peer, stream)
+                    self.guests.hold_keep_alive_stream(peer, stream)
                 }
                 _ => {}
             };
         };
         match negotiated {
             NegotiationResult::Inbound(Purpose::Introduction, stream) => {
-                link.introducing = Some(self.guests.introduce(stream))
+                link.introduction_task = Some(self.guests.send_introduction(stream))
             }
             // The guest has become a peer since its introduction was requested.
             NegotiationResult::Outbound(Purpose::Introduction, _)
             | NegotiationResult::Failed(Purpose::Introduction) => {}
             NegotiationResult::Outbound(Purpose::Lane(lane), stream) => {
-                link.opened(lane, connection, Some(stream));
+                link.on_stream_opened(lane, connection, Some(stream));
             }
-            NegotiationResult::Failed(Purpose::Lane(lane)) => link.opened(lane, connection, None),
+            NegotiationResult::Failed(Purpose::Lane(lane)) => {
+                link.on_stream_opened(lane, connection, None)
+            }
             NegotiationResult::Outbound(Purpose::KeepAlive, stream) => {
                 link.send_keep_alives(connection, stream)
             }
@@ -314,7 +316,7 @@ impl Driver {
                     connection,
                     driver: self.signal_sender.clone(),
                 };
-                link.read(reader, stream);
+                link.start_reader(reader, stream);
             }
         }
     }
@@ -325,7 +327,7 @@ impl Driver {
                 let Some(link) = self.links.get_mut(&peer) else {
                     return;
                 };
-                if let Some(connection) = link.newest() {
+                if let Some(connection) = link.newest_connection() {
                     link.add_stream_request(lane, connection, reply);
                     self.swarm.behaviour_mut().streams.open(peer, connection, Purpose::Lane(lane));
                 }
@@ -334,15 +336,15 @@ impl Driver {
                 let Some(link) = self.links.get_mut(&peer) else {
                     return;
                 };
-                if link.accepted(connection) && link.state.mark_connected() {
+                if link.on_hello_accepted(connection) && link.state.mark_connected() {
                     tracing::info!(node = link.state.node, "connected");
-                    self.shared.event(PeerEvent::Connected(link.state.node));
+                    self.shared.emit_event(PeerEvent::Connected(link.state.node));
                 }
             }
             Signal::Refused { peer, connection } => {
                 self.abandon_connection(peer, connection);
                 if let Some(link) = self.links.get_mut(&peer) {
-                    link.refused();
+                    link.on_hello_refused();
                 }
             }
             Signal::Silent { peer, connection } => self.abandon_connection(peer, connection),
@@ -470,7 +472,7 @@ fn error_chain_text(error: &(dyn Error + 'static)) -> String {
 fn report_disconnected(shared: &Shared, peer: &PeerState) {
     if peer.mark_disconnected() {
         tracing::info!(node = peer.node, "disconnected");
-        shared.event(PeerEvent::Disconnected(peer.node));
+        shared.emit_event(PeerEvent::Disconnected(peer.node));
     }
 }
 

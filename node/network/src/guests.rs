@@ -33,7 +33,7 @@ const MAX_INTRODUCTION_BYTES: usize = 1024 * 1024;
 pub struct Introductions {
     /// This node's introduction. It is sent to peers that are on this node's allow-list but do not
     /// know this node yet.
-    pub own: Bytes,
+    pub own_introduction: Bytes,
     /// The channel that receives the unverified introductions of unknown peers. With `None`,
     /// unknown peers get no connection.
     pub incoming: Option<mpsc::Sender<Bytes>>,
@@ -70,12 +70,12 @@ impl Guests {
     }
 
     /// Returns whether the peer is a guest whose introduction has not been requested yet.
-    pub(crate) fn awaits(&self, id: PeerId) -> bool {
+    pub(crate) fn needs_introduction(&self, id: PeerId) -> bool {
         self.guests.get(&id).is_some_and(|guest| guest.reader.is_none())
     }
 
     /// Reads a guest's introduction, at most once while the guest holds its slot.
-    pub(crate) fn read(&mut self, id: PeerId, stream: Stream) {
+    pub(crate) fn read_introduction(&mut self, id: PeerId, stream: Stream) {
         let (Some(guest), Some(sender)) =
             (self.guests.get_mut(&id), self.introductions.incoming.clone())
         else {
@@ -83,8 +83,8 @@ impl Guests {
         };
         let read = async move {
             let mut frames = FrameReader::new(stream);
-            if let Ok(length) = frames.length(MAX_INTRODUCTION_BYTES).await
-                && let Ok(body) = frames.body(length).await
+            if let Ok(length) = frames.read_length(MAX_INTRODUCTION_BYTES).await
+                && let Ok(body) = frames.read_body(length).await
             {
                 // Ignore a send error: the caller may have dropped the receiver.
                 let _ = sender.send(body).await;
@@ -94,15 +94,15 @@ impl Guests {
     }
 
     /// Holds open the stream on which a guest expects keep-alives.
-    pub(crate) fn hold(&mut self, id: PeerId, stream: Stream) {
+    pub(crate) fn hold_keep_alive_stream(&mut self, id: PeerId, stream: Stream) {
         if let Some(guest) = self.guests.get_mut(&id) {
             guest.keep_alive = Some(stream);
         }
     }
 
     /// Sends this node's introduction.
-    pub(crate) fn introduce(&self, mut stream: Stream) -> Task {
-        let frame = Outgoing { envelope: None, body: self.introductions.own.clone() };
+    pub(crate) fn send_introduction(&self, mut stream: Stream) -> Task {
+        let frame = Outgoing { envelope: None, body: self.introductions.own_introduction.clone() };
         Task(tokio::spawn(async move {
             // Do not retry after a failure, because the peer will repeat its request.
             if wire::write_frame(&mut stream, &frame).await.is_ok() {

@@ -102,7 +102,7 @@ impl NetworkHandle {
     ) -> Result<Bytes, RequestError> {
         let peer = self.shared.peer(node).ok_or(RequestError::NotConnected)?;
         let lane = Lane::from(lane);
-        let mut ticket = peer.lane(lane).pending.register()?;
+        let mut ticket = peer.lane(lane).pending_requests.register()?;
         let envelope = Some(Envelope { kind: Kind::Request, id: ticket.id });
         peer.send(lane, Outgoing { envelope, body: body.into() })?;
         let final_deadline = Instant::now() + deadline + MAX_EXTENSION;
@@ -122,16 +122,22 @@ impl NetworkHandle {
 
     /// Returns the peers from which bulk data arrived within the last `period`, counted as the
     /// bytes arrive. Heartbeats, keep-alives and ordinary gossip are too small to count.
-    pub fn bulk_received(&self, period: Duration) -> BTreeSet<NodeId> {
+    pub fn peers_sending_bulk_data(&self, period: Duration) -> BTreeSet<NodeId> {
         let peers = self.shared.peers().into_iter();
-        peers.filter(|peer| peer.meter.received.had_bulk(period)).map(|peer| peer.node).collect()
+        peers
+            .filter(|peer| peer.meter.received.had_bulk_data_within(period))
+            .map(|peer| peer.node)
+            .collect()
     }
 
     /// Returns the peers to which this node sent bulk data within the last `period`. Bytes count
     /// when they are written to the socket.
-    pub fn bulk_sent(&self, period: Duration) -> BTreeSet<NodeId> {
+    pub fn peers_receiving_bulk_data(&self, period: Duration) -> BTreeSet<NodeId> {
         let peers = self.shared.peers().into_iter();
-        peers.filter(|peer| peer.meter.sent.had_bulk(period)).map(|peer| peer.node).collect()
+        peers
+            .filter(|peer| peer.meter.sent.had_bulk_data_within(period))
+            .map(|peer| peer.node)
+            .collect()
     }
 
     /// Replaces the allow-list with `peers` after a membership change. Disconnects removed peers,

@@ -45,7 +45,9 @@ pub(crate) async fn listen(stream: oneshot::Receiver<Stream>, meter: &Meter) {
     while missed_periods < MAX_MISSED_PERIODS {
         match timeout(SILENCE_TIMEOUT, stream.read(&mut buffer)).await {
             Ok(Ok(1..)) => missed_periods = 0,
-            Err(_) if meter.received.had_bulk(SILENCE_TIMEOUT / 2) => missed_periods += 1,
+            Err(_) if meter.received.had_bulk_data_within(SILENCE_TIMEOUT / 2) => {
+                missed_periods += 1
+            }
             _ => return,
         }
     }

@@ -53,18 +53,18 @@ impl From<RequestLane> for Lane {
 /// The size limits of one lane of one peer.
 pub(crate) struct Limits {
     /// Maximum size of a frame's body, in bytes.
-    pub(crate) body: usize,
+    pub(crate) body_bytes: usize,
     /// Maximum number of frames in the send queue.
     pub(crate) queue_frames: usize,
     /// Maximum number of bytes in the send queue.
     pub(crate) queue_bytes: usize,
-    /// Maximum number of bytes received and not yet consumed. See [`FRAME_COST`].
+    /// Maximum number of bytes received and not yet consumed. See [`FRAME_OVERHEAD_BYTES`].
     pub(crate) inbound_bytes: usize,
 }
 
 /// Bytes added to each frame's size when it is counted against a byte limit, so that the number of
 /// empty frames is bounded too.
-pub(crate) const FRAME_COST: usize = 256;
+pub(crate) const FRAME_OVERHEAD_BYTES: usize = 256;
 
 const KIB: usize = 1024;
 const MIB: usize = 1024 * KIB;
@@ -87,8 +87,8 @@ impl Lane {
     }
 
     /// Largest body of one frame, in bytes.
-    pub fn max_body(self) -> usize {
-        self.limits().body
+    pub fn max_body_bytes(self) -> usize {
+        self.limits().body_bytes
     }
 
     /// The lane's position in per-lane tables.
@@ -101,20 +101,20 @@ impl Lane {
             // A Raft message carries several blocks of at most 1 MiB each. The queue holds all that
             // Raft's flow control allows in flight to one follower.
             Lane::Raft => Limits {
-                body: 8 * MIB,
+                body_bytes: 8 * MIB,
                 queue_frames: 1024,
                 queue_bytes: 32 * MIB,
                 inbound_bytes: 16 * MIB,
             },
             Lane::Gossip => Limits {
-                body: 64 * KIB,
+                body_bytes: 64 * KIB,
                 queue_frames: 1024,
                 queue_bytes: 4 * MIB,
                 inbound_bytes: MIB,
             },
             // The body limit fits one block (at most 1 MiB) and the message that wraps it.
             Lane::Request => Limits {
-                body: 2 * MIB,
+                body_bytes: 2 * MIB,
                 queue_frames: 1024,
                 queue_bytes: 16 * MIB,
                 inbound_bytes: 8 * MIB,
@@ -123,7 +123,7 @@ impl Lane {
             // limit. Few frames are queued at a time, because they share the connection with
             // heartbeats.
             Lane::Snapshot => Limits {
-                body: 4 * MIB + 64 * KIB,
+                body_bytes: 4 * MIB + 64 * KIB,
                 queue_frames: 64,
                 queue_bytes: 16 * MIB,
                 inbound_bytes: 10 * MIB,
@@ -140,8 +140,8 @@ mod tests {
     fn the_largest_frame_fits_every_budget_of_its_lane() {
         for lane in Lane::ALL {
             let limits = lane.limits();
-            assert!(limits.body + FRAME_COST <= limits.queue_bytes, "{lane:?}");
-            assert!(limits.body + FRAME_COST <= limits.inbound_bytes, "{lane:?}");
+            assert!(limits.body_bytes + FRAME_OVERHEAD_BYTES <= limits.queue_bytes, "{lane:?}");
+            assert!(limits.body_bytes + FRAME_OVERHEAD_BYTES <= limits.inbound_bytes, "{lane:?}");
             assert_eq!(Lane::ALL[lane.index()], lane);
         }
     }

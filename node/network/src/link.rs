@@ -58,7 +58,7 @@ pub(crate) struct Link {
     readers: [Option<Task>; Lane::COUNT],
     pub(crate) writers: Vec<Task>,
     /// Sends this node's introduction, if the peer asked for it.
-    pub(crate) introducing: Option<Task>,
+    pub(crate) introduction_task: Option<Task>,
     hello_accepted_at: Option<Instant>,
     backoff: Backoff,
     dial_at: Instant,
@@ -92,7 +92,7 @@ impl Link {
             stream_requests: Default::default(),
             readers: Default::default(),
             writers: writers.into(),
-            introducing: None,
+            introduction_task: None,
             hello_accepted_at: None,
             backoff: Backoff::default(),
             dial_at: Instant::now(),
@@ -101,7 +101,7 @@ impl Link {
     }
 
     /// Returns the newest connection, on which new streams are opened.
-    pub(crate) fn newest(&self) -> Option<ConnectionId> {
+    pub(crate) fn newest_connection(&self) -> Option<ConnectionId> {
         self.connections.borrow().last().copied()
     }
 
@@ -161,7 +161,7 @@ impl Link {
         for request in &mut self.stream_requests {
             request.take_if(|request| request.connection == connection);
         }
-        let was_last = was_live && self.newest().is_none();
+        let was_last = was_live && self.newest_connection().is_none();
         if was_last {
             // Reset the backoff only if the peer stayed connected for longer than the maximum
             // delay. Otherwise, a peer whose connections break immediately would be dialed ten
@@ -180,7 +180,7 @@ impl Link {
 
     /// Records that a hello was accepted on `connection`, and returns whether that connection is
     /// still live.
-    pub(crate) fn accepted(&mut self, connection: ConnectionId) -> bool {
+    pub(crate) fn on_hello_accepted(&mut self, connection: ConnectionId) -> bool {
         let is_live = self.connections.borrow().contains(&connection);
         if is_live && self.hello_accepted_at.is_none() {
             self.hello_accepted_at = Some(Instant::now());
@@ -189,7 +189,7 @@ impl Link {
     }
 
     /// Postpones dialing after the peer's hello was refused.
-    pub(crate) fn refused(&mut self) {
+    pub(crate) fn on_hello_refused(&mut self) {
         self.dial_at = Instant::now() + REDIAL_DELAY_AFTER_REFUSAL;
     }
 
@@ -205,7 +205,12 @@ impl Link {
 
     /// Passes the requested stream to the waiting writer. `stream` is `None` if it could not be
     /// opened.
-    pub(crate) fn opened(&mut self, lane: Lane, connection: ConnectionId, stream: Option<Stream>) {
+    pub(crate) fn on_stream_opened(
+        &mut self,
+        lane: Lane,
+        connection: ConnectionId,
+        stream: Option<Stream>,
+    ) {
         let request =
             self.stream_requests[lane.index()].take_if(|request| request.connection == connection);
         if let (Some(request), Some(stream)) = (request, stream) {
@@ -216,7 +221,7 @@ impl Link {
 
     /// Starts a reader for a stream that the peer opened. Aborts the lane's previous reader, so
     /// that frames stay in order.
-    pub(crate) fn read(&mut self, reader: LaneReader, stream: Stream) {
+    pub(crate) fn start_reader(&mut self, reader: LaneReader, stream: Stream) {
         let slot = &mut self.readers[reader.lane.index()];
         *slot = Some(Task(tokio::spawn(reader.run(stream))));
     }
@@ -224,7 +229,9 @@ impl Link {
     /// Returns the time of the next dial attempt, or `None` if the peer is connected, is being
     /// dialed, or has no address.
     pub(crate) fn dial_at(&self) -> Option<Instant> {
-        let idle = !self.is_dialing && self.newest().is_none() && !self.peer.addresses.is_empty();
+        let idle = !self.is_dialing
+            && self.newest_connection().is_none()
+            && !self.peer.addresses.is_empty();
         idle.then_some(self.dial_at)
     }
 

@@ -62,7 +62,7 @@ impl Flow {
     }
 
     /// Whether bulk data passed within the last `period`.
-    pub(crate) fn had_bulk(&self, period: Duration) -> bool {
+    pub(crate) fn had_bulk_data_within(&self, period: Duration) -> bool {
         self.0.lock().last_bulk.is_some_and(|instant| instant.elapsed() <= period)
     }
 
@@ -81,8 +81,9 @@ pub(crate) struct Meter {
 impl Meter {
     /// Whether the peer is alive and a request or its reply may be waiting behind bulk data.
     pub(crate) fn is_busy(&self) -> bool {
-        self.received.had_bulk(MAX_STALL)
-            || (self.sent.had_bulk(MAX_DRAIN_TIME) && self.received.had_bytes(MAX_STALL))
+        self.received.had_bulk_data_within(MAX_STALL)
+            || (self.sent.had_bulk_data_within(MAX_DRAIN_TIME)
+                && self.received.had_bytes(MAX_STALL))
     }
 }
 
@@ -216,10 +217,10 @@ mod tests {
         for step in 0..100_u32 {
             flow.add(500, start + step * WINDOW / 2);
         }
-        assert!(flow.had_bytes(ONE_HOUR) && !flow.had_bulk(ONE_HOUR));
+        assert!(flow.had_bytes(ONE_HOUR) && !flow.had_bulk_data_within(ONE_HOUR));
         for _ in 0..2 {
             flow.add(1_400, start + 100 * WINDOW);
         }
-        assert!(flow.had_bulk(ONE_HOUR));
+        assert!(flow.had_bulk_data_within(ONE_HOUR));
     }
 }

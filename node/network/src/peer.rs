@@ -39,15 +39,15 @@ impl Shared {
         self.peers.read().values().cloned().collect()
     }
 
-    pub(crate) fn add(&self, peer: Arc<PeerState>) {
+    pub(crate) fn add_peer(&self, peer: Arc<PeerState>) {
         self.peers.write().insert(peer.node, peer);
     }
 
-    pub(crate) fn remove(&self, node: NodeId) {
+    pub(crate) fn remove_peer(&self, node: NodeId) {
         self.peers.write().remove(&node);
     }
 
-    pub(crate) fn event(&self, event: PeerEvent) {
+    pub(crate) fn emit_event(&self, event: PeerEvent) {
         if self.inbox.events.try_send(event).is_err()
             && self.stats.dropped_events.increment_and_check_first()
         {
@@ -60,9 +60,9 @@ impl Shared {
 pub(crate) struct LaneState {
     pub(crate) queue: SendQueue,
     /// Outgoing requests that await a reply.
-    pub(crate) pending: PendingRequests,
+    pub(crate) pending_requests: PendingRequests,
     /// The budget for bytes that were received from the peer, but not yet consumed.
-    pub(crate) budget: Arc<Semaphore>,
+    pub(crate) inbound_budget: Arc<Semaphore>,
     pub(crate) stats: LaneStats,
 }
 
@@ -87,8 +87,8 @@ impl PeerState {
     pub(crate) fn new(node: NodeId, id: PeerId, storage_id: Option<StorageId>) -> PeerState {
         let lanes = Lane::ALL.map(|lane| LaneState {
             queue: SendQueue::new(lane.limits()),
-            pending: PendingRequests::default(),
-            budget: Arc::new(Semaphore::new(lane.limits().inbound_bytes)),
+            pending_requests: PendingRequests::default(),
+            inbound_budget: Arc::new(Semaphore::new(lane.limits().inbound_bytes)),
             stats: LaneStats::default(),
         });
         let connection = ConnectionState {

@@ -7,7 +7,7 @@ use parking_lot::Mutex;
 use tokio::sync::Notify;
 
 use crate::{
-    lane::{FRAME_COST, Limits},
+    lane::{FRAME_OVERHEAD_BYTES, Limits},
     wire::Envelope,
 };
 
@@ -61,10 +61,10 @@ impl SendQueue {
 
     /// Appends a frame.
     pub(crate) fn push(&self, frame: Outgoing) -> Result<(), SendError> {
-        if frame.body.len() > self.limits.body {
+        if frame.body.len() > self.limits.body_bytes {
             return Err(SendError::TooLarge);
         }
-        let cost = frame.body.len() + FRAME_COST;
+        let cost = frame.body.len() + FRAME_OVERHEAD_BYTES;
         let mut state = self.state.lock();
         if state.phase != Phase::Open {
             return Err(SendError::NotConnected);
@@ -99,7 +99,7 @@ impl SendQueue {
     pub(crate) fn try_pop(&self) -> Option<Outgoing> {
         let mut state = self.state.lock();
         let frame = state.frames.pop_front()?;
-        state.bytes -= frame.body.len() + FRAME_COST;
+        state.bytes -= frame.body.len() + FRAME_OVERHEAD_BYTES;
         Some(frame)
     }
 
@@ -141,8 +141,12 @@ mod tests {
     use futures::FutureExt;
 
     fn queue() -> SendQueue {
-        let limits =
-            Limits { body: 100, queue_frames: 3, queue_bytes: 3 * FRAME_COST, inbound_bytes: 0 };
+        let limits = Limits {
+            body_bytes: 100,
+            queue_frames: 3,
+            queue_bytes: 3 * FRAME_OVERHEAD_BYTES,
+            inbound_bytes: 0,
+        };
         SendQueue::new(limits)
     }
 

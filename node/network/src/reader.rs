@@ -12,7 +12,7 @@ use crate::{
     driver::Signal,
     hello::MAX_HELLO_BYTES,
     inbox::Frame,
-    lane::{FRAME_COST, Lane},
+    lane::{FRAME_OVERHEAD_BYTES, Lane},
     peer::{PeerState, Shared},
     requests,
     wire::{Envelope, FrameReader, ReadError},
@@ -58,8 +58,8 @@ impl LaneReader {
         &self,
         frames: &mut FrameReader<impl AsyncRead + Unpin>,
     ) -> Result<(), StreamEnd> {
-        let hello = match frames.length(MAX_HELLO_BYTES).await {
-            Ok(length) => cbor::decode(&frames.body(length).await?).ok(),
+        let hello = match frames.read_length(MAX_HELLO_BYTES).await {
+            Ok(length) => cbor::decode(&frames.read_body(length).await?).ok(),
             Err(ReadError::Oversized(_)) => None,
             Err(other) => return Err(other.into()),
         };
@@ -88,7 +88,8 @@ impl LaneReader {
             Lane::Raft => self.deliver(frames, &self.shared.inbox.raft).await,
             Lane::Gossip => self.deliver(frames, &self.shared.inbox.gossip).await,
             Lane::Request | Lane::Snapshot => {
-                let length = frames.length(self.lane.limits().body + Envelope::BYTES).await?;
+                let length =
+                    frames.read_length(self.lane.limits().body_bytes + Envelope::BYTES).await?;
                 let frame = self.read_body(frames, length).await?;
                 requests::receive(&self.shared.inbox, &self.peer, self.lane, frame)
                     .ok_or(StreamEnd::Malformed)
@@ -103,7 +104,7 @@ impl LaneReader {
         frames: &mut FrameReader<impl AsyncRead + Unpin>,
         queue: &mpsc::Sender<Frame>,
     ) -> Result<(), StreamEnd> {
-        let length = frames.length(self.lane.limits().body).await?;
+        let length = frames.read_length(self.lane.limits().body_bytes).await?;
         let _budget = self.reserve_budget(length).await;
         let bytes = self.read_body(frames, length).await?;
         let frame = Frame { from: self.peer.node, bytes, _budget };
@@ -113,9 +114,9 @@ impl LaneReader {
     /// Waits until a frame of `length` bytes fits the lane's budget: the limit on bytes that were
     /// received from this peer, but not yet consumed.
     async fn reserve_budget(&self, length: usize) -> OwnedSemaphorePermit {
-        let cost = u32::try_from(length + FRAME_COST)
+        let cost = u32::try_from(length + FRAME_OVERHEAD_BYTES)
             .expect("a frame within its lane's limit is far below 4 GiB");
-        let budget = Arc::clone(&self.peer.lane(self.lane).budget);
+        let budget = Arc::clone(&self.peer.lane(self.lane).inbound_budget);
         budget.acquire_many_owned(cost).await.expect("the budget's semaphore is never closed")
     }
 
@@ -124,7 +125,7 @@ impl LaneReader {
         frames: &mut FrameReader<impl AsyncRead + Unpin>,
         length: usize,
     ) -> Result<Bytes, StreamEnd> {
-        let body = frames.body(length).await?;
+        let body = frames.read_body(length).await?;
         let stats = &self.peer.lane(self.lane).stats;
         stats.frames_in.add(1);
         stats.bytes_in.add(length);
@@ -195,7 +196,7 @@ mod tests {
 
     #[tokio::test]
     async fn the_reader_waits_until_earlier_frames_are_consumed() {
-        let capacity = Lane::Raft.limits().inbound_bytes / (FRAME_BYTES + FRAME_COST);
+        let capacity = Lane::Raft.limits().inbound_bytes / (FRAME_BYTES + FRAME_OVERHEAD_BYTES);
         let (senders, mut inbox) = inbox();
         let (driver, mut signals) = mpsc::channel(1);
         let reader = LaneReader {

@@ -10,7 +10,7 @@ use tokio::sync::{OwnedSemaphorePermit, mpsc, oneshot};
 use crate::{
     backoff,
     inbox::InboxSenders,
-    lane::{FRAME_COST, Lane},
+    lane::{FRAME_OVERHEAD_BYTES, Lane},
     peer::{LaneState, PeerState},
     queue::{Outgoing, SendError},
     wire::{Envelope, Kind},
@@ -107,7 +107,7 @@ impl PendingRequests {
     }
 
     /// Fails all pending requests, because a request or its reply may have been lost.
-    pub(crate) fn connection_lost(&self) {
+    pub(crate) fn fail_all(&self) {
         for (_, requester) in std::mem::take(&mut self.0.lock().waiting) {
             // Ignore a send error: the requester may have stopped waiting.
             let _ = requester.send(Err(RequestError::ConnectionLost));
@@ -129,7 +129,7 @@ pub struct Request {
     /// The request body.
     pub body: Bytes,
     /// The handle for the reply. Dropping it without a reply refuses the request.
-    pub respond: Responder,
+    pub responder: Responder,
 }
 
 /// Replies to one request. Until then, the request counts against the requesting peer's budget.
@@ -195,7 +195,7 @@ pub(crate) fn receive(
         Kind::Response => Ok(body),
         Kind::Refused => Err(RequestError::Refused),
     };
-    if !state.pending.complete(id, reply) {
+    if !state.pending_requests.complete(id, reply) {
         state.stats.late_responses.add(1);
     }
     Some(())
@@ -214,7 +214,7 @@ fn accept_request(inbox: &InboxSenders, peer: &Arc<PeerState>, lane: Lane, frame
     };
     let respond =
         Responder { peer: Arc::clone(peer), lane, id: frame.id, replied: false, _budget: budget };
-    let request = Request { from: peer.node, body: frame.body, respond };
+    let request = Request { from: peer.node, body: frame.body, responder: respond };
     let queue = if lane == Lane::Snapshot { &inbox.snapshots } else { &inbox.requests };
     if let Err(mpsc::error::TrySendError::Full(_) | mpsc::error::TrySendError::Closed(_)) =
         queue.try_send(request)
@@ -225,8 +225,8 @@ fn accept_request(inbox: &InboxSenders, peer: &Arc<PeerState>, lane: Lane, frame
 }
 
 fn try_reserve_budget(state: &LaneState, body_len: usize) -> Option<OwnedSemaphorePermit> {
-    let cost = u32::try_from(body_len + FRAME_COST).ok()?;
-    Arc::clone(&state.budget).try_acquire_many_owned(cost).ok()
+    let cost = u32::try_from(body_len + FRAME_OVERHEAD_BYTES).ok()?;
+    Arc::clone(&state.inbound_budget).try_acquire_many_owned(cost).ok()
 }
 
 fn refuse(peer: &PeerState, lane: Lane, id: u64) {
@@ -267,7 +267,7 @@ mod tests {
         let mut tickets: Vec<_> =
             (0..MAX_PENDING).map(|_| pending.register().expect("the table has capacity")).collect();
         assert_eq!(pending.register().err(), Some(RequestError::QueueFull));
-        pending.connection_lost();
+        pending.fail_all();
         assert!(pending.register().is_ok());
         let reply = (&mut tickets[0].reply).await;
         assert_eq!(reply, Ok(Err(RequestError::ConnectionLost)));

@@ -84,7 +84,7 @@ impl<R: AsyncRead + Unpin> FrameReader<R> {
     }
 
     /// Reads the length of the next frame, and fails if it exceeds `max`.
-    pub(crate) async fn length(&mut self, max: usize) -> Result<usize, ReadError> {
+    pub(crate) async fn read_length(&mut self, max: usize) -> Result<usize, ReadError> {
         let mut bytes = [0; 4];
         self.0.read_exact(&mut bytes).await?;
         match u32::from_be_bytes(bytes) {
@@ -94,7 +94,7 @@ impl<R: AsyncRead + Unpin> FrameReader<R> {
     }
 
     /// Reads the `length` bytes of the frame.
-    pub(crate) async fn body(&mut self, length: usize) -> Result<Bytes, ReadError> {
+    pub(crate) async fn read_body(&mut self, length: usize) -> Result<Bytes, ReadError> {
         let mut body = BytesMut::zeroed(length);
         self.0.read_exact(&mut body).await?;
         Ok(body.freeze())
@@ -139,19 +139,22 @@ mod tests {
         ]);
         bytes.extend([0, 0]);
         let mut reader = FrameReader::new(Cursor::new(bytes));
-        let length = reader.length(3).await.expect("a frame");
-        assert_eq!(reader.body(length).await.expect("the frame's body is complete"), "abc");
-        assert_eq!(reader.length(3).await.expect("an empty frame"), 0);
-        let length = reader.length(10).await.expect("a frame");
-        let body = reader.body(length).await.expect("the frame's body is complete");
+        let length = reader.read_length(3).await.expect("a frame");
+        assert_eq!(reader.read_body(length).await.expect("the frame's body is complete"), "abc");
+        assert_eq!(reader.read_length(3).await.expect("an empty frame"), 0);
+        let length = reader.read_length(10).await.expect("a frame");
+        let body = reader.read_body(length).await.expect("the frame's body is complete");
         assert_eq!(Envelope::split(body), Some((envelope, Bytes::from_static(b"d"))));
-        assert!(matches!(reader.length(1).await, Err(ReadError::Closed)));
+        assert!(matches!(reader.read_length(1).await, Err(ReadError::Closed)));
     }
 
     #[tokio::test]
     async fn a_frame_above_the_limit_is_refused_before_it_is_read() {
         let mut reader = FrameReader::new(Cursor::new(vec![0, 1, 0, 1]));
-        assert!(matches!(reader.length(1 << 16).await, Err(ReadError::Oversized(0x0001_0001))));
+        assert!(matches!(
+            reader.read_length(1 << 16).await,
+            Err(ReadError::Oversized(0x0001_0001))
+        ));
     }
 
     #[test]

@@ -132,9 +132,9 @@ impl LaneWriter {
     fn on_broken_stream(&self) {
         let lane = self.peer.lane(self.lane);
         lane.stats.lost.add(lane.queue.clear());
-        lane.pending.connection_lost();
+        lane.pending_requests.fail_all();
         if self.lane == Lane::Raft {
-            self.shared.event(PeerEvent::Unreachable(self.peer.node));
+            self.shared.emit_event(PeerEvent::Unreachable(self.peer.node));
         }
     }
 }

@@ -11,7 +11,7 @@ use crate::{
     problem::Problems, rules, tables::TablesInForce, terms::EVENT_TIME_FIELDS, time, violation,
 };
 
-/// A record that satisfies its schema and the rules, or the [disclosed](Record::shown) part of such
+/// A record that satisfies its schema and the rules, or the [disclosed](Record::from_disclosure) part of such
 /// a record.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Record {
@@ -89,14 +89,14 @@ pub fn read_declaration(text: &[u8]) -> Result<Value, Vec<Problem>> {
     static DECLARATION: LazyLock<(CompiledSchema, Tables)> =
         LazyLock::new(|| (CompiledSchema::new(crate::DECLARATION_SCHEMA), Tables::default()));
     let mut problems = Problems::default();
-    let value = parsing::read(text, &mut problems);
+    let value = parsing::parse(text, &mut problems);
     if let Some(value) = &value {
         let (schema, default_tables) = &*DECLARATION;
-        let tables = default_tables.on(Date::LAST);
+        let tables = default_tables.in_force_on(Date::LAST);
         schema.check(value, &tables, &mut problems);
         rules::check_declaration(&JsonNode::root(value), &tables, &mut problems);
     }
-    problems.or(value.unwrap_or_default())
+    problems.into_result(value.unwrap_or_default())
 }
 
 impl Checker {
@@ -143,17 +143,18 @@ impl Checker {
         schema: &'static Schema,
         text: &[u8],
         now_ms: u64,
-        normalize: rules::Normalize,
+        normalize: rules::NormalizeIdentifier,
     ) -> Result<Record, Vec<Problem>> {
         let mut problems = Problems::default();
-        let value = parsing::read(text, &mut problems);
+        let value = parsing::parse(text, &mut problems);
         if let Some(value) = &value {
             let record = JsonNode::root(value);
-            let tables = self.tables.on(event_date(&record).unwrap_or(Date::of_ms(now_ms)));
+            let tables =
+                self.tables.in_force_on(event_date(&record).unwrap_or(Date::of_ms(now_ms)));
             CompiledSchema::of(schema).check(value, &tables, &mut problems);
             rules::check(schema.record_type, record, &tables, now_ms, normalize, &mut problems);
         }
-        problems.or(Record { schema, value: value.unwrap_or_default() })
+        problems.into_result(Record { schema, value: value.unwrap_or_default() })
     }
 }
 
@@ -187,6 +188,9 @@ mod tests {
         let problems = checker.check(schema, text.as_bytes(), 0).unwrap_err();
         assert!(problems[0].hint.contains("decimals"), "{problems:?}");
         let record = checker.check_notarized(schema, text.as_bytes(), 0).unwrap();
-        assert_eq!(record.operator()[1], (Scheme::Duns, "150483780".to_owned()));
+        assert_eq!(
+            record.operator_identifiers_for_tags()[1],
+            (Scheme::Duns, "150483780".to_owned())
+        );
     }
 }

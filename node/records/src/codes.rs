@@ -36,10 +36,10 @@ impl CodedFields {
         for CodeListField { segments, list_name } in &self.0 {
             visit(record, &JsonPath::Root, segments, &mut |value, path| {
                 let Some(code) = value.as_str() else { return };
-                if let Some(refusal) = tables.refusal(list_name, code) {
+                if let Some(refusal) = tables.unknown_code_hint(list_name, code) {
                     let hint = format!("{} {refusal}", quoted(code));
                     problems.add(path.pointer(), Fault::UnknownCode, hint);
-                } else if let Some(hint) = tables.missing(list_name) {
+                } else if let Some(hint) = tables.missing_list_hint(list_name) {
                     problems.add(path.pointer(), Fault::TableMissing, hint);
                 }
             });

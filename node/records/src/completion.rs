@@ -12,7 +12,7 @@ use serde_json::{Value, value::RawValue};
 
 use crate::{rules::HS_EDITIONS, time};
 
-/// A control result that has all the fields that [`complete`] would add. Deserializing into this
+/// A control result that has all the fields that [`complete_control_result`] would add. Deserializing into this
 /// type detects that case in a single pass.
 #[derive(Deserialize)]
 struct CompleteControlResult {
@@ -32,7 +32,7 @@ struct Author {
 
 /// Adds `/entered` and `/author/pseudonym` where a control result omits them, and `/hs_edition` if
 /// the result has no HS code. `entered` and `pseudonym` must not need escaping in JSON.
-pub fn complete(document: &str, entered: &str, pseudonym: &str) -> String {
+pub fn complete_control_result(document: &str, entered: &str, pseudonym: &str) -> String {
     if serde_json::from_str::<CompleteControlResult>(document).is_ok() {
         return document.to_owned();
     }
@@ -46,7 +46,7 @@ pub fn complete(document: &str, entered: &str, pseudonym: &str) -> String {
 }
 
 /// Rewrites the `/number` of an `aeo` record to the normal form that the ledger uses.
-pub fn with_normal_number(document: &str) -> String {
+pub fn with_normalized_number(document: &str) -> String {
     with_replaced_field(document, "number", |json| {
         let original_number: String = serde_json::from_str(json).ok()?;
         normalize_number(&original_number)
@@ -116,11 +116,11 @@ mod tests {
     #[test]
     fn only_the_number_is_rewritten() {
         assert_eq!(
-            with_normal_number(r#"{"a":1.0, "number": "de 1/2"}"#),
+            with_normalized_number(r#"{"a":1.0, "number": "de 1/2"}"#),
             r#"{"a":1.0, "number": "DE-1-2"}"#
         );
         for unchanged in [r#"{"number":"A_1"}"#, r#"{"number":1}"#, "{"] {
-            assert_eq!(with_normal_number(unchanged), unchanged);
+            assert_eq!(with_normalized_number(unchanged), unchanged);
         }
     }
 
@@ -166,7 +166,7 @@ mod tests {
                 r#"{"entered":"T","controlled":"2026","lines":[{"hs":"08"}]}"#,
             ),
         ] {
-            assert_eq!(complete(document, "T", "P"), expected);
+            assert_eq!(complete_control_result(document, "T", "P"), expected);
         }
     }
 }

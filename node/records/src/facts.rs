@@ -87,7 +87,7 @@ impl Record {
 
     /// Returns the SHA-256 of each file that the record refers to, without duplicates: images,
     /// spectra, photos, the described file and the manifest.
-    pub fn files(&self) -> Vec<Hash> {
+    pub fn file_digests(&self) -> Vec<Hash> {
         let record = self.root();
         let files = record.entries("images").chain(record.entries("spectra"));
         let files = files.chain(record.entries("photos"));
@@ -98,7 +98,7 @@ impl Record {
 
     /// Returns the operator's normalized identifiers from an `aeo` record, limited to the first
     /// [`precinto_protocol::records::MAX_TAGS`]. The list is empty for other record types.
-    pub fn operator(&self) -> Vec<(Scheme, String)> {
+    pub fn operator_identifiers_for_tags(&self) -> Vec<(Scheme, String)> {
         self.operator_identifiers().into_iter().take(MAX_TAGS).collect()
     }
 
@@ -109,7 +109,7 @@ impl Record {
 
     /// Returns the normalized identifiers of the operators in a control result. They never become
     /// lookup tags.
-    pub(crate) fn participants(&self) -> Vec<(Scheme, String)> {
+    pub(crate) fn controlled_operators(&self) -> Vec<(Scheme, String)> {
         self.operators_in(RecordType::ControlResult, "operators")
     }
 

@@ -3,14 +3,14 @@
 
 use precinto_protocol::aeo::{Scheme, establishment::head_office};
 
-use crate::terms::equivalent;
+use crate::terms::equivalent_identifier;
 
 /// Returns all identifiers of the same firm that can be derived from a normalized `identifier`.
 /// These are the identifier itself, the equivalent TIN or national tax number and, for a branch,
 /// the identifiers of its head office.
-pub fn spellings(scheme: Scheme, identifier: &str) -> Vec<(Scheme, String)> {
+pub fn equivalent_identifiers(scheme: Scheme, identifier: &str) -> Vec<(Scheme, String)> {
     let mut identifiers = vec![(scheme, identifier.to_owned())];
-    identifiers.extend(equivalent(scheme, identifier));
+    identifiers.extend(equivalent_identifier(scheme, identifier));
     let head_offices: Vec<_> = identifiers
         .iter()
         .filter_map(|(scheme, value)| Some((*scheme, head_office(*scheme, value)?)))
@@ -19,10 +19,11 @@ pub fn spellings(scheme: Scheme, identifier: &str) -> Vec<(Scheme, String)> {
     identifiers
 }
 
-/// Returns the one identifier that represents all [`spellings`]: the national number of the head
+/// Returns the one identifier that represents all [`equivalent_identifiers`]: the national number of the head
 /// office.
 pub fn canonical(scheme: Scheme, identifier: &str) -> (Scheme, String) {
-    let national =
-        spellings(scheme, identifier).into_iter().rfind(|(scheme, _)| *scheme != Scheme::Tin);
+    let national = equivalent_identifiers(scheme, identifier)
+        .into_iter()
+        .rfind(|(scheme, _)| *scheme != Scheme::Tin);
     national.unwrap_or_else(|| (scheme, identifier.to_owned()))
 }

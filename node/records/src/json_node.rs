@@ -24,11 +24,11 @@ impl<'r> JsonNode<'r> {
 
     /// Returns the entries of an array field. Yields nothing if there is no such array.
     pub(crate) fn entries(&self, name: &str) -> impl Iterator<Item = JsonNode<'r>> + use<'r> {
-        self.field(name).into_iter().flat_map(JsonNode::all)
+        self.field(name).into_iter().flat_map(JsonNode::into_entries)
     }
 
     /// Returns the entries of this array. Yields nothing if the value is not an array.
-    pub(crate) fn all(self) -> impl Iterator<Item = JsonNode<'r>> + use<'r> {
+    pub(crate) fn into_entries(self) -> impl Iterator<Item = JsonNode<'r>> + use<'r> {
         let JsonNode { value, pointer } = self;
         let entry =
             move |(index, value)| JsonNode { value, pointer: entry_pointer(&pointer, index) };
@@ -46,7 +46,7 @@ impl<'r> JsonNode<'r> {
     }
 
     /// Returns the JSON pointer to a field, whether or not the field exists.
-    pub(crate) fn at(&self, name: &str) -> String {
+    pub(crate) fn pointer_to(&self, name: &str) -> String {
         child_pointer(&self.pointer, name)
     }
 }

@@ -16,7 +16,7 @@
 //! its lookup tags ([`Record::identifiers`]), and the search [`Terms`] for the vault's index
 //! (`terms.rs` lists the steps to add one). `precinto-server` (`node/services/records`) then stores
 //! and notarizes it. A record's versions yield its [`Delay`] and its [`changes`]. A copy of a
-//! partner's record may have only some fields ([`Record::shown`]).
+//! partner's record may have only some fields ([`Record::from_disclosure`]).
 //!
 //! # Invariants
 //! * The same text, tables and time give the same result on every node.
@@ -52,23 +52,22 @@ mod time;
 mod violation;
 
 pub use checker::{Checker, Record, read_declaration};
-pub use completion::{complete, with_normal_number};
+pub use completion::{complete_control_result, with_normalized_number};
 pub use facts::prompted_by;
 pub use history::{Change, Delay, changes};
 pub use lists::{Code, CodeList};
 pub use nearest::nearest;
 pub use notarized::{
-    FILED, Facts, NOTARIZED, VersionHeader, contract, decode_version, encode_version,
+    FILEABLE_TYPES, Facts, NOTARIZED_TYPES, VersionHeader, contract, decode_version, encode_version,
 };
 pub use parsing::first_invisible;
 pub use precinto_protocol::commitment::RecordType;
 pub use problem::{Fault, Problem};
 pub use schema::Schema;
 pub use seized::{Amount, Seized};
-pub use tables::{ALWAYS, Tables};
+pub use tables::{ALWAYS_IN_FORCE, Tables};
 pub use terms::{
-    Coded as CodedField, MAX_TERMS, Terms, equivalent as equivalent_identifier,
-    plain as without_accent,
+    CodedField, MAX_TERMS, Terms, equivalent_identifier, strip_accent as without_accent,
 };
 pub use time::parse as parse_time;
 

@@ -31,7 +31,7 @@ pub enum Facts {
 }
 
 /// The record types that members can file and share under agreements.
-pub const FILED: [RecordType; 5] = [
+pub const FILEABLE_TYPES: [RecordType; 5] = [
     RecordType::Aeo,
     RecordType::ControlResult,
     RecordType::ReferenceData,
@@ -39,9 +39,9 @@ pub const FILED: [RecordType; 5] = [
     RecordType::Document,
 ];
 
-/// All types of notarized records: the types in [`FILED`], plus models, which stay with the member
+/// All types of notarized records: the types in [`FILEABLE_TYPES`], plus models, which stay with the member
 /// that owns them.
-pub const NOTARIZED: [RecordType; 6] = [
+pub const NOTARIZED_TYPES: [RecordType; 6] = [
     RecordType::Aeo,
     RecordType::ControlResult,
     RecordType::ReferenceData,
@@ -68,7 +68,7 @@ pub struct VersionHeader {
 }
 
 /// Returns the contract that tracks records of this type, or `None` if the type is not
-/// [`NOTARIZED`].
+/// [`NOTARIZED_TYPES`].
 pub fn contract(record_type: RecordType) -> Option<&'static str> {
     match record_type {
         RecordType::ControlResult => Some(control::CONTRACT),
@@ -142,7 +142,7 @@ impl Facts {
 
     /// Returns the contract method that records a version with these facts, and its encoded
     /// arguments.
-    pub fn call(self, header: VersionHeader) -> (&'static str, Vec<u8>) {
+    pub fn into_contract_call(self, header: VersionHeader) -> (&'static str, Vec<u8>) {
         match self {
             Facts::Control(facts) => call(header, facts),
             Facts::Reference(facts) => call(header, facts),

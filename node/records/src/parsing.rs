@@ -23,7 +23,7 @@ const MAX_VALUES: usize = MAX_RECORD_BYTES / 16;
 
 /// Parses a text and adds its errors to `problems`. After an error, the returned value is useful
 /// only for finding more errors. Returns `None` if the text is not JSON or is too large.
-pub(crate) fn read(text: &[u8], problems: &mut Problems) -> Option<Value> {
+pub(crate) fn parse(text: &[u8], problems: &mut Problems) -> Option<Value> {
     if text.len() > MAX_RECORD_BYTES {
         let hint =
             format!("a record can have at most {MAX_RECORD_BYTES} bytes; attach files separately");

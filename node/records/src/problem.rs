@@ -114,7 +114,7 @@ impl Problems {
     }
 
     /// Returns `value` if there are no errors, and the errors otherwise.
-    pub(crate) fn or<T>(self, value: T) -> Result<T, Vec<Problem>> {
+    pub(crate) fn into_result<T>(self, value: T) -> Result<T, Vec<Problem>> {
         if self.0.is_empty() { Ok(value) } else { Err(self.0.into_values().collect()) }
     }
 }
@@ -125,7 +125,7 @@ pub(crate) fn quoted(text: &str) -> String {
 }
 
 /// Formats any value for a hint.
-pub(crate) fn shown(value: &Value) -> String {
+pub(crate) fn format_for_hint(value: &Value) -> String {
     value.as_str().map_or_else(|| shortened(&value.to_string()), quoted)
 }
 

@@ -75,7 +75,7 @@ impl Schema {
 
     /// Returns whether the control result schema with this hash allows photos. Every version but
     /// the first does.
-    pub fn has_photos(hash: Hash) -> bool {
+    pub fn allows_photos(hash: Hash) -> bool {
         let first = Schema::ALL.iter().find(|it| it.record_type == RecordType::ControlResult);
         first.is_some_and(|it| it.hash() != hash)
     }
@@ -87,13 +87,13 @@ impl Schema {
 
     /// Looks up a schema by its hash, which is how the ledger refers to it. Returns `None` for an
     /// unknown schema, such as one from a newer release.
-    pub fn with_hash(hash: Hash) -> Option<&'static Schema> {
+    pub fn find_by_hash(hash: Hash) -> Option<&'static Schema> {
         Schema::ALL.iter().find(|schema| schema.hash() == hash)
     }
 
     /// Returns whether the schema has a field at `pointer`, a JSON pointer in which `*` matches the
     /// entries of an array.
-    pub fn has(&self, pointer: &str) -> bool {
+    pub fn has_field(&self, pointer: &str) -> bool {
         let root: Value = serde_json::from_str(self.text).expect("built-in schemas are valid JSON");
         let mut node = &root;
         for name in pointer.split('/').skip(1) {

@@ -45,7 +45,7 @@ pub struct Seized<'a> {
 impl<'a> Seized<'a> {
     /// Returns the seized quantities of a control result. Returns `None` if it has quantities, but
     /// does not say whether the goods were seized: its measures are absent or withheld.
-    pub fn all(document: &'a Value) -> Option<Vec<Seized<'a>>> {
+    pub fn from_control_result(document: &'a Value) -> Option<Vec<Seized<'a>>> {
         let irregularities = document["irregularities"].as_array().into_iter().flatten();
         let quantities: Vec<_> = irregularities.filter_map(Seized::from_irregularity).collect();
         let Some(measures) = document["measures"].as_array() else {
@@ -88,7 +88,7 @@ mod tests {
             [irregularity("1.5", "TNE"), irregularity("250", "GRM"), irregularity("200", "NAR")];
         let amounts = |measures: Value| {
             let document = json!({ "irregularities": irregularities, "measures": measures });
-            let all = Seized::all(&document)?;
+            let all = Seized::from_control_result(&document)?;
             Some(Vec::from_iter(all.iter().map(|it| format!("{} {}", it.amount, it.unit))))
         };
         assert_eq!(
@@ -97,6 +97,6 @@ mod tests {
         );
         assert_eq!(amounts(json!(["released"])), Some(Vec::new()));
         assert_eq!(amounts(Value::Null), None);
-        assert_eq!(Seized::all(&json!({})), Some(Vec::new()));
+        assert_eq!(Seized::from_control_result(&json!({})), Some(Vec::new()));
     }
 }

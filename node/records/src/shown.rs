@@ -10,15 +10,15 @@ use crate::{Record, Schema};
 
 impl Record {
     /// Reads a stored document, which may lack withheld fields, without validating it again.
-    pub fn stored(schema: Hash, text: &str) -> Option<Record> {
-        Some(Record::unchecked(Schema::with_hash(schema)?, serde_json::from_str(text).ok()?))
+    pub fn from_stored(schema: Hash, text: &str) -> Option<Record> {
+        Some(Record::unchecked(Schema::find_by_hash(schema)?, serde_json::from_str(text).ok()?))
     }
 
     /// Builds a partial record from the disclosed fields. Array entries without a disclosed field
     /// are omitted. The result is not validated and may violate its schema. Returns `None` if the
     /// schema is unknown.
-    pub fn shown(disclosure: &Disclosure) -> Option<Record> {
-        let schema = Schema::with_hash(disclosure.schema)?;
+    pub fn from_disclosure(disclosure: &Disclosure) -> Option<Record> {
+        let schema = Schema::find_by_hash(disclosure.schema)?;
         let mut root = Value::Object(Map::new());
         for disclosed in &disclosure.fields {
             let field = &disclosed.field;

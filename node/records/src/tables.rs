@@ -40,7 +40,7 @@ impl Default for Tables {
     fn default() -> Self {
         let add_list = |tables: Tables, name: &&str| {
             let codes = CodeList::named(name).codes;
-            tables.with(name, ALWAYS, codes.into_iter().map(|code| code.code))
+            tables.with_list(name, ALWAYS_IN_FORCE, codes.into_iter().map(|code| code.code))
         };
         let empty = Tables {
             lists: BTreeMap::new(),
@@ -52,7 +52,7 @@ impl Default for Tables {
 }
 
 /// The start date of a table version that has always been in force.
-pub const ALWAYS: Date = Date(0);
+pub const ALWAYS_IN_FORCE: Date = Date(0);
 
 impl Tables {
     /// Names by which records refer to reference tables. The versions of `hs` are editions of the
@@ -62,7 +62,12 @@ impl Tables {
 
     /// Adds a version of a table. It is in force from the day `from` until a later version starts.
     #[must_use]
-    pub fn with(mut self, name: &str, from: Date, codes: impl IntoIterator<Item = String>) -> Self {
+    pub fn with_list(
+        mut self,
+        name: &str,
+        from: Date,
+        codes: impl IntoIterator<Item = String>,
+    ) -> Self {
         let codes = Arc::new(codes.into_iter().collect());
         self.lists.entry(name.into()).or_default().insert(from, Some(codes));
         self
@@ -71,7 +76,7 @@ impl Tables {
     /// Adds a version of a table whose file is missing. Every code is refused while that version is
     /// in force.
     #[must_use]
-    pub fn with_missing(mut self, name: &str, from: Date) -> Self {
+    pub fn with_missing_list(mut self, name: &str, from: Date) -> Self {
         self.lists.entry(name.into()).or_default().insert(from, None);
         self
     }
@@ -102,7 +107,7 @@ impl Tables {
         self.taxonomies.get(name)?.get(version)?.as_deref()
     }
 
-    pub(crate) fn on(&self, day: Date) -> TablesInForce<'_> {
+    pub(crate) fn in_force_on(&self, day: Date) -> TablesInForce<'_> {
         TablesInForce { tables: self, day }
     }
 }
@@ -126,19 +131,19 @@ impl TablesInForce<'_> {
     }
 
     /// Returns a hint if the file of a list is missing.
-    pub(crate) fn missing(&self, list: &str) -> Option<String> {
+    pub(crate) fn missing_list_hint(&self, list: &str) -> Option<String> {
         self.version_in_force(list)?.is_none().then(|| missing_hint(list))
     }
 
     /// Returns a hint if the file of a taxonomy's version is missing.
-    pub(crate) fn missing_taxonomy(&self, name: &str, version: &str) -> Option<String> {
+    pub(crate) fn missing_taxonomy_hint(&self, name: &str, version: &str) -> Option<String> {
         let is_missing = self.tables.missing_taxonomies.contains(&(name.into(), version.into()));
         is_missing.then(|| missing_hint(name))
     }
 
     /// Returns a hint if a code is not in a list. Returns `None` if the code is in the list, or if
     /// the list is not available.
-    pub(crate) fn refusal(&self, list: &str, code: &str) -> Option<String> {
+    pub(crate) fn unknown_code_hint(&self, list: &str, code: &str) -> Option<String> {
         /// Maximum number of codes in a hint. A longer list would not help the reader.
         const MAX_SHOWN: usize = 20;
         let known_codes = self.version_in_force(list)?.as_ref()?;
@@ -181,16 +186,20 @@ mod tests {
     fn codes_are_checked_against_the_table_version_in_force_on_the_date() {
         let day = |text| Date::parse(text).unwrap();
         let codes = |code: &str| [code.to_owned()];
-        let tables = Tables::default().with("countries", day("2011-07-09"), codes("SS"));
-        let tables = tables.with("countries", day("2020-01-01"), codes("UY"));
-        let is_known = |date, code| tables.on(day(date)).refusal("countries", code).is_none();
+        let tables = Tables::default().with_list("countries", day("2011-07-09"), codes("SS"));
+        let tables = tables.with_list("countries", day("2020-01-01"), codes("UY"));
+        let is_known = |date, code| {
+            tables.in_force_on(day(date)).unknown_code_hint("countries", code).is_none()
+        };
         assert!(is_known("2019-12-31", "SS") && !is_known("2019-12-31", "UY"));
         assert!(is_known("2020-01-01", "UY") && !is_known("2020-01-01", "SS"));
         assert!(is_known("2011-07-08", "XX"), "there was no table yet");
-        let tables = tables.with("hs-2022", day("2026-01-01"), codes("080390"));
-        let tables = tables.with("hs-2022", day("2030-01-01"), codes("080399"));
+        let tables = tables.with_list("hs-2022", day("2026-01-01"), codes("080390"));
+        let tables = tables.with_list("hs-2022", day("2030-01-01"), codes("080399"));
         let is_known = |date| {
-            ["080390", "080399"].map(|code| tables.on(day(date)).refusal("hs-2022", code).is_none())
+            ["080390", "080399"].map(|code| {
+                tables.in_force_on(day(date)).unknown_code_hint("hs-2022", code).is_none()
+            })
         };
         let days = ["2025-12-31", "2029-12-31", "2030-01-01"];
         assert_eq!(days.map(is_known), [[true, false], [true, false], [false, true]]);

@@ -7,7 +7,7 @@
 //! 1. Add a method to [`Terms`], and call it from [`Record::terms`].
 //! 2. Add a vault format with a reindex pass for the stored records
 //!    (`node/exchange/src/vault/{format,reindex}.rs`).
-//! 3. Return that format from [`Terms::index_format`], so that a node refuses such queries until
+//! 3. Return that format from [`Terms::min_index_format`], so that a node refuses such queries until
 //!    the pass is complete. Name the term in that refusal
 //!    (`node/server/src/node/services/records/finding.rs`).
 //! 4. Add the parameter in `node/api/src/routes/records/filter.rs`, and regenerate the OpenAPI
@@ -69,7 +69,7 @@ const MAX_LOOKUPS: usize = 64;
 
 /// A field of a control result that a search matches by its code.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Coded {
+pub enum CodedField {
     /// A country of transit.
     Via,
     /// A declared country of origin.
@@ -86,7 +86,7 @@ pub enum Coded {
     PromptedBy,
 }
 
-impl Coded {
+impl CodedField {
     /// The term prefix of each variant, in declaration order.
     const KINDS: [&str; 7] = ["via", "origin", "place", "mode", "drug", "concealment", "prompt"];
 }
@@ -107,55 +107,55 @@ pub struct Terms {
 
 impl Terms {
     /// Adds the member that owns the record.
-    pub fn member(&mut self, member: &str) {
+    pub fn add_member(&mut self, member: &str) {
         self.add("member", member);
     }
 
     /// Adds the administration's own reference.
-    pub fn reference(&mut self, reference: &str) {
+    pub fn add_reference(&mut self, reference: &str) {
         self.add("reference", reference);
     }
 
     /// Adds a normalized identifier of the consignment.
-    pub fn identifier(&mut self, scheme: ConsignmentScheme, identifier: &str) {
+    pub fn add_identifier(&mut self, scheme: ConsignmentScheme, identifier: &str) {
         self.add(scheme.name(), identifier);
     }
 
     /// Adds a normalized identifier of an operator. Equivalent identifiers of a firm map to the
     /// same term. A query with several operators matches a record that contains any of them.
-    pub fn operator(&mut self, scheme: Scheme, identifier: &str) {
+    pub fn add_operator(&mut self, scheme: Scheme, identifier: &str) {
         let (scheme, identifier) = crate::firm::canonical(scheme, identifier);
         self.operators.insert([scheme.name(), ":", &identifier].concat());
     }
 
     /// Adds a commodity code of 2, 4 or 6 digits.
-    pub fn hs(&mut self, code: &str) {
+    pub fn add_hs(&mut self, code: &str) {
         self.add("hs", code);
     }
 
     /// Adds the finding of a control.
-    pub fn finding(&mut self, finding: Finding) {
+    pub fn add_finding(&mut self, finding: Finding) {
         self.add("finding", finding.name());
     }
 
     /// Adds an irregularity type.
-    pub fn irregularity(&mut self, code: &str) {
+    pub fn add_irregularity(&mut self, code: &str) {
         self.add("irregularity", code);
     }
 
     /// Adds an irregularity category.
-    pub fn category(&mut self, category: Category) {
+    pub fn add_category(&mut self, category: Category) {
         self.add("category", category.name());
     }
 
     /// Adds the value of a coded field of a control result.
-    pub fn coded(&mut self, field: Coded, code: &str) {
-        self.add(Coded::KINDS[field as usize], code);
+    pub fn add_coded_field(&mut self, field: CodedField, code: &str) {
+        self.add(CodedField::KINDS[field as usize], code);
     }
 
     /// Adds the country of dispatch, the country of destination, or both. A pair is one term, so
     /// that a search for a rare route between two busy countries reads only its matches.
-    pub fn route(&mut self, departure: Option<&str>, destination: Option<&str>) {
+    pub fn add_route(&mut self, departure: Option<&str>, destination: Option<&str>) {
         if departure.or(destination).is_some() {
             let ends = [departure, destination].map(Option::unwrap_or_default);
             self.add("route", &ends.join(">"));
@@ -164,16 +164,16 @@ impl Terms {
 
     /// Returns three queries: for `country` as the country of dispatch, of transit and of
     /// destination.
-    pub fn of_route_through(country: &str) -> Vec<Terms> {
+    pub fn queries_for_route_through(country: &str) -> Vec<Terms> {
         let mut queries = vec![Terms::default(); 3];
-        queries[0].route(Some(country), None);
-        queries[1].coded(Coded::Via, country);
-        queries[2].route(None, Some(country));
+        queries[0].add_route(Some(country), None);
+        queries[1].add_coded_field(CodedField::Via, country);
+        queries[2].add_route(None, Some(country));
         queries
     }
 
     /// Restricts this query to records that also match at least one of `queries`.
-    pub fn any_of(&mut self, queries: Vec<Terms>) {
+    pub fn require_any_of(&mut self, queries: Vec<Terms>) {
         self.alternatives.push(queries);
     }
 
@@ -187,9 +187,10 @@ impl Terms {
     }
 
     /// Adds the words of a text, ignoring case and the accents of Spanish and Portuguese.
-    pub fn words(&mut self, text: &str) {
+    pub fn add_words(&mut self, text: &str) {
         for word in text.split(|c: char| !c.is_alphanumeric()) {
-            let word: String = word.chars().flat_map(char::to_lowercase).map(plain).collect();
+            let word: String =
+                word.chars().flat_map(char::to_lowercase).map(strip_accent).collect();
             if WORD_CHARS.contains(&word.chars().count()) {
                 self.add("word", &word);
             } else if !word.is_empty() {
@@ -242,9 +243,9 @@ impl Terms {
     }
 
     /// Returns the oldest vault format whose index has all the terms that this query needs.
-    pub fn index_format(&self) -> u32 {
+    pub fn min_index_format(&self) -> u32 {
         let is_route_or_code =
-            |term: &String| kind(term) == "route" || Coded::KINDS.contains(&kind(term));
+            |term: &String| kind(term) == "route" || CodedField::KINDS.contains(&kind(term));
         // A query for a CNPJ (a Brazilian company number) needs format 3, because format 2 does not
         // index a branch under its head office's number.
         if self.indexed.iter().any(is_route_or_code) || !self.alternatives.is_empty() {
@@ -300,7 +301,7 @@ fn cross_product(first: &[Vec<String>], second: &[Vec<String>]) -> Vec<Vec<Strin
 
 /// Converts a trader identification number (TIN) to the national tax number that it contains, or
 /// the reverse.
-pub fn equivalent(scheme: Scheme, identifier: &str) -> Option<(Scheme, String)> {
+pub fn equivalent_identifier(scheme: Scheme, identifier: &str) -> Option<(Scheme, String)> {
     // The name of a national scheme begins with its country. Exclude the US manufacturer id (MID),
     // which is not a tax number.
     let country = |candidate: Scheme| {
@@ -319,7 +320,7 @@ pub fn equivalent(scheme: Scheme, identifier: &str) -> Option<(Scheme, String)> 
 }
 
 /// Removes a Spanish or Portuguese accent from a lowercase letter.
-pub fn plain(letter: char) -> char {
+pub fn strip_accent(letter: char) -> char {
     match letter {
         'á' | 'à' | 'â' | 'ã' => 'a',
         'é' | 'ê' => 'e',
@@ -365,18 +366,18 @@ impl Record {
             _ => None,
         };
         for reference in self.reference().into_iter().chain(number) {
-            terms.reference(reference);
+            terms.add_reference(reference);
         }
         for (scheme, identifier) in self.identifiers() {
-            terms.identifier(scheme, &identifier);
+            terms.add_identifier(scheme, &identifier);
         }
         for (scheme, identifier) in
-            self.operator_identifiers().into_iter().chain(self.participants())
+            self.operator_identifiers().into_iter().chain(self.controlled_operators())
         {
-            terms.operator(scheme, &identifier);
+            terms.add_operator(scheme, &identifier);
         }
         if let Some(finding) = record.text("result").and_then(finding) {
-            terms.finding(finding);
+            terms.add_finding(finding);
         }
         if self.schema().record_type == RecordType::ControlResult {
             add_codes(&record, &mut terms);
@@ -390,19 +391,20 @@ impl Record {
 fn add_codes(result: &JsonNode<'_>, terms: &mut Terms) {
     let route = &result.value["route"];
     let [departure, destination] = ["departure", "destination"].map(|it| route[it].as_str());
-    terms.route(departure, None);
-    terms.route(None, destination);
-    terms.route(departure, destination);
-    let mut add =
-        |field, code: &Value| code.as_str().into_iter().for_each(|code| terms.coded(field, code));
-    route["via"].as_array().into_iter().flatten().for_each(|it| add(Coded::Via, it));
-    add(Coded::Place, &result.value["place"]);
-    add(Coded::TransportMode, &result.value["transport_mode"]);
-    add(Coded::PromptedBy, &result.value["prompted_by"]["id"]);
-    result.entries("lines").for_each(|it| add(Coded::Origin, &it.value["origin"]));
+    terms.add_route(departure, None);
+    terms.add_route(None, destination);
+    terms.add_route(departure, destination);
+    let mut add = |field, code: &Value| {
+        code.as_str().into_iter().for_each(|code| terms.add_coded_field(field, code))
+    };
+    route["via"].as_array().into_iter().flatten().for_each(|it| add(CodedField::Via, it));
+    add(CodedField::Place, &result.value["place"]);
+    add(CodedField::TransportMode, &result.value["transport_mode"]);
+    add(CodedField::PromptedBy, &result.value["prompted_by"]["id"]);
+    result.entries("lines").for_each(|it| add(CodedField::Origin, &it.value["origin"]));
     for irregularity in result.entries("irregularities") {
-        add(Coded::Drug, &irregularity.value["drug"]["type"]);
-        add(Coded::Concealment, &irregularity.value["concealment"]);
+        add(CodedField::Drug, &irregularity.value["drug"]["type"]);
+        add(CodedField::Concealment, &irregularity.value["concealment"]);
     }
 }
 
@@ -413,19 +415,22 @@ fn add_nested_terms(node: JsonNode<'_>, terms: &mut Terms) {
         match (name.as_str(), value) {
             ("hs", Value::String(code)) => {
                 // Codes are ASCII digits, so every length is a character boundary.
-                [2, 4, 6].into_iter().filter_map(|end| code.get(..end)).for_each(|it| terms.hs(it));
+                [2, 4, 6]
+                    .into_iter()
+                    .filter_map(|end| code.get(..end))
+                    .for_each(|it| terms.add_hs(it));
             }
             ("irregularities", Value::Array(list)) => {
                 let code = |entry: &Value| {
                     entry.as_str().or_else(|| entry.get("type")?.as_str()).map(str::to_owned)
                 };
                 for code in list.iter().filter_map(code) {
-                    terms.irregularity(&code);
-                    CATEGORIES.get(&code).into_iter().for_each(|it| terms.category(*it));
+                    terms.add_irregularity(&code);
+                    CATEGORIES.get(&code).into_iter().for_each(|it| terms.add_category(*it));
                 }
             }
-            ("drug", drug) => drug["type"].as_str().into_iter().for_each(|it| terms.words(it)),
-            (name, Value::String(text)) if TEXT_FIELDS.contains(&name) => terms.words(text),
+            ("drug", drug) => drug["type"].as_str().into_iter().for_each(|it| terms.add_words(it)),
+            (name, Value::String(text)) if TEXT_FIELDS.contains(&name) => terms.add_words(text),
             _ => {}
         }
         let parts = value.as_array().map_or(std::slice::from_ref(value), Vec::as_slice);
@@ -439,7 +444,7 @@ mod tests {
 
     fn operator_terms(scheme: Scheme, identifier: &str) -> Terms {
         let mut terms = Terms::default();
-        terms.operator(scheme, identifier);
+        terms.add_operator(scheme, identifier);
         terms
     }
 
@@ -447,7 +452,7 @@ mod tests {
     fn a_route_query_respects_direction_and_a_country_query_matches_any_leg() {
         let text = r#"{"route": {"departure": "PY", "via": ["AR"], "destination": "BR"}}"#;
         let schema = crate::Schema::newest(RecordType::ControlResult).hash();
-        let record = Record::stored(schema, text).unwrap().terms();
+        let record = Record::from_stored(schema, text).unwrap().terms();
         let stored = record.clone().into_sorted();
         let finds = |query: &Terms| {
             let is_looked_up = query
@@ -455,7 +460,7 @@ mod tests {
                 .iter()
                 .any(|lookup| lookup.iter().all(|term| stored.contains(term)));
             assert_eq!([query.matches(&record), query.matches_stored(&stored)], [is_looked_up; 2]);
-            assert_eq!(query.index_format(), 4);
+            assert_eq!(query.min_index_format(), 4);
             is_looked_up
         };
         for (departure, destination, expected) in [
@@ -466,14 +471,16 @@ mod tests {
             (Some("AR"), None, false),
         ] {
             let mut query = Terms::default();
-            query.route(departure, destination);
+            query.add_route(departure, destination);
             assert_eq!(finds(&query), expected, "{departure:?} {destination:?}");
         }
         for (countries, expected) in
             [(&["AR"][..], true), (&["BR", "PY"], true), (&["PY", "CL"], false)]
         {
             let mut query = Terms::default();
-            countries.iter().for_each(|it| query.any_of(Terms::of_route_through(it)));
+            countries
+                .iter()
+                .for_each(|it| query.require_any_of(Terms::queries_for_route_through(it)));
             assert_eq!(finds(&query), expected, "{countries:?}");
         }
     }
@@ -484,10 +491,10 @@ mod tests {
         assert_eq!(operator_terms(Scheme::BrCnpj, "47318265000287"), head_office);
         assert_eq!(operator_terms(Scheme::Tin, "BR47318265000368"), head_office);
         assert!(!operator_terms(Scheme::BrCnpj, "12ABC34501DE35").matches(&head_office));
-        assert_eq!(head_office.index_format(), 3);
+        assert_eq!(head_office.min_index_format(), 3);
         // An operator without a CNPJ has the same term in vault formats 2 and 3.
         let other = operator_terms(Scheme::Tin, "UY214033020011");
-        assert_eq!((other.index_format(), Terms::default().index_format()), (2, 1));
+        assert_eq!((other.min_index_format(), Terms::default().min_index_format()), (2, 1));
         assert_eq!(other.into_sorted(), ["uy-rut:214033020011"]);
     }
 }

@@ -6,7 +6,7 @@ use serde_json::Value;
 
 use crate::{
     json_node::child_pointer,
-    problem::{Fault, Problems, shown},
+    problem::{Fault, Problems, format_for_hint},
 };
 
 /// Adds the validation errors that explain a violation of `schema`.
@@ -37,11 +37,12 @@ pub(crate) fn explain(schema: &Value, violation: &ValidationError<'_>, problems:
             let kind = if kind == "string" { "text in quotes" } else { kind };
             (Fault::WrongType, format!("must be {kind}: {}", expected()))
         }
-        Kind::Format { format } if format.starts_with("date") && is_before_1970(value) => {
-            (Fault::WrongForm, format!("{}: the year must be 1970 or later", shown(value)))
-        }
+        Kind::Format { format } if format.starts_with("date") && is_before_1970(value) => (
+            Fault::WrongForm,
+            format!("{}: the year must be 1970 or later", format_for_hint(value)),
+        ),
         Kind::Pattern { .. } | Kind::Format { .. } => {
-            (Fault::WrongForm, format!("{}: {}", shown(value), expected()))
+            (Fault::WrongForm, format!("{}: {}", format_for_hint(value), expected()))
         }
         Kind::Enum { options } => {
             let options: Vec<&str> =
@@ -50,7 +51,8 @@ pub(crate) fn explain(schema: &Value, violation: &ValidationError<'_>, problems:
                 .as_str()
                 .map(|reason| format!("; {reason}"))
                 .unwrap_or_default();
-            let hint = format!("{} is not one of {}{reason}", shown(value), options.join(", "));
+            let hint =
+                format!("{} is not one of {}{reason}", format_for_hint(value), options.join(", "));
             (Fault::UnknownValue, hint)
         }
         Kind::MaxLength { limit } | Kind::MaxItems { limit } | Kind::MaxProperties { limit } => (

@@ -32,11 +32,11 @@ impl<'a> View<'a> {
     /// Returns the past losses caused by the changes recorded at `changed_ms`. Losses that a later
     /// change reversed are left out.
     fn losses_caused_at(&self, entry: &Entry, changed_ms: u64) -> Vec<PastLoss> {
-        let operator = entry.present.authorization.operator;
+        let operator = entry.current.authorization.operator;
         let withholdings = self.removals.withholdings();
         let logs =
             withholdings.implied_for(&operator).chain([withholdings.log(&operator, self.party)]);
-        let mut change_times = self.shared_points();
+        let mut change_times = self.shared_change_times();
         change_times.extend(entry.change_points());
         change_times.extend(logs.flatten().map(|it| it.decision.effective_ms));
         let change_times = Vec::from_iter(change_times.range(..=changed_ms).copied());
@@ -57,13 +57,13 @@ impl<'a> View<'a> {
 
     /// Returns the authorizations with a past loss that was recorded after both `after_ms` and
     /// their last change of status.
-    pub fn backdated(&self, after_ms: u64) -> Vec<Change<'a>> {
+    pub fn backdated_changes(&self, after_ms: u64) -> Vec<Change<'a>> {
         let change = |entry: &'a Entry| {
             let times = backdating_times(entry, after_ms.max(entry.changed_ms.unwrap_or(0)));
             let changed_ms =
                 times.into_iter().rfind(|it| !self.losses_caused_at(entry, *it).is_empty())?;
-            let authorization = &entry.present;
-            Some(Change { authorization, lost: true, changed_ms, cause: Cause::Backdated })
+            let authorization = &entry.current;
+            Some(Change { authorization, is_loss: true, changed_ms, cause: Cause::Backdated })
         };
         self.register.entries.iter().filter_map(change).collect()
     }

@@ -46,7 +46,7 @@ pub struct Change<'a> {
     /// The authorization with its current status, ignoring whether its issuer has left the network.
     pub authorization: &'a StandingAuthorization,
     /// Whether the change is a loss.
-    pub lost: bool,
+    pub is_loss: bool,
     /// The ledger time from which queries returned the new result. For a backdated change, this is
     /// the time of recording.
     pub changed_ms: u64,
@@ -57,7 +57,7 @@ pub struct Change<'a> {
 impl Entry {
     /// Returns the status at `time_ms`, as it was known at that time.
     fn status_at(&self, time_ms: u64) -> Option<Standing> {
-        Some(self.at(AsOf { effective_ms: time_ms, recorded_ms: time_ms })?.standing)
+        Some(self.authorization_at(AsOf { effective_ms: time_ms, recorded_ms: time_ms })?.standing)
     }
 
     /// If the authorization had lost its validity at `time_ms`, returns when that uninterrupted
@@ -65,7 +65,8 @@ impl Entry {
     /// `change_times` comes from [`Entry::change_points`].
     fn lost_since_ms(&self, change_times: &[u64], time_ms: u64) -> Option<u64> {
         let is_lost = |effective_ms: &u64| {
-            let state = self.at(AsOf { effective_ms: *effective_ms, recorded_ms: time_ms });
+            let state =
+                self.authorization_at(AsOf { effective_ms: *effective_ms, recorded_ms: time_ms });
             state.is_some_and(|it| !matches!(it.standing, Standing::Valid | Standing::NotYetValid))
         };
         change_times.iter().copied().filter(|it| *it <= time_ms).rev().take_while(is_lost).last()
@@ -83,7 +84,7 @@ impl Entry {
 
     /// Returns the last of `change_times` at which validity was lost or regained, or a loss was
     /// backdated further. Reaching the first day of validity does not count.
-    pub(crate) fn last_change(&self, change_times: &[u64]) -> Option<u64> {
+    pub(crate) fn last_change_ms(&self, change_times: &[u64]) -> Option<u64> {
         let is_valid = self.status_at(*change_times.last()?)? == Standing::Valid;
         for pair in change_times.windows(2).rev() {
             match self.status_at(pair[0])? {
@@ -107,7 +108,7 @@ impl Register {
     ) -> impl Iterator<Item = Change<'a>> {
         let now_ms = self.state().time_ms;
         self.entries.iter().filter_map(move |entry| {
-            let authorization = &entry.present;
+            let authorization = &entry.current;
             let (lost, changed_ms) =
                 match removals.removed_ms(&authorization.authorization.member, now_ms) {
                     None => (authorization.standing != Standing::Valid, entry.changed_ms?),
@@ -117,12 +118,12 @@ impl Register {
                     Some(removed_ms) => {
                         let mut change_times = entry.change_points();
                         change_times.retain(|it| *it <= removed_ms);
-                        (true, entry.last_change(&change_times)?)
+                        (true, entry.last_change_ms(&change_times)?)
                     }
                 };
             (changed_ms > after_ms).then_some(Change {
                 authorization,
-                lost,
+                is_loss: lost,
                 changed_ms,
                 cause: Cause::Status,
             })
@@ -142,14 +143,15 @@ impl Register {
 
     /// Returns each authorization's next suspension or ending, if it was recorded after `after_ms`
     /// and is not yet in effect.
-    pub fn scheduled<'a>(
+    pub fn scheduled_changes<'a>(
         &'a self,
         after_ms: u64,
         now: AsOf,
         removals: &'a Removals,
     ) -> impl Iterator<Item = Change<'a>> {
         self.entries.iter().filter_map(move |entry| {
-            let status_at = |effective_ms| Some(entry.at(AsOf { effective_ms, ..now })?.standing);
+            let status_at =
+                |effective_ms| Some(entry.authorization_at(AsOf { effective_ms, ..now })?.standing);
             let future_moments =
                 entry.moments.iter().filter(|it| it.effective_ms > now.effective_ms);
             let losses =
@@ -162,8 +164,8 @@ impl Register {
                 })?;
             let issuer_has_left = removals.removed_ms(entry.key().0, now.recorded_ms).is_some();
             (next.recorded_ms > after_ms && !issuer_has_left).then_some(Change {
-                authorization: &entry.present,
-                lost: true,
+                authorization: &entry.current,
+                is_loss: true,
                 changed_ms: next.recorded_ms,
                 cause: Cause::Scheduled(standing, next.effective_ms),
             })

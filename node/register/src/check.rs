@@ -5,6 +5,8 @@
 //! authorization number, then the legal name. Every other part must match that operator, and can
 //! select among several candidates.
 
+mod lookup;
+
 use std::collections::BTreeSet;
 
 use precinto_protocol::{
@@ -21,10 +23,10 @@ use precinto_protocol::{
 use crate::{
     CheckedEntry, Entry, Flaw, Grade, Match, NameIndex, NameQuery, OperatorDetails, Part, Readings,
     Register,
-    checked::MAX_OTHERS,
+    checked::MAX_OTHER_AUTHORIZATIONS,
     entry::{Country, has_digit, split_last, take_codes},
-    names::is_longer,
-    register::succeeds,
+    names::is_longer_than,
+    register::is_successor_of,
 };
 
 /// Maximum number of characters in a cell: enough for the longest name of an `aeo` record and an
@@ -43,7 +45,7 @@ pub(crate) struct Hit {
     /// Whether a check digit was added to find this hit. The original digits may be a complete
     /// identifier in another scheme.
     has_added_check_digit: bool,
-    /// See [`CheckedEntry::revealing`].
+    /// See [`CheckedEntry::linking_identifiers`].
     revealing: Vec<(Scheme, String)>,
 }
 
@@ -112,7 +114,7 @@ impl Checker<'_> {
             ..CheckedEntry::without_verdict(Match::Invalid, Vec::new())
         };
         let cells = [entry.identifier, entry.number, entry.name, entry.country];
-        if cells.iter().any(|it| is_longer(it, MAX_ENTRY_CHARS)) {
+        if cells.iter().any(|it| is_longer_than(it, MAX_ENTRY_CHARS)) {
             return invalid(
                 "too-long",
                 format!("the entry has more than {MAX_ENTRY_CHARS} characters"),
@@ -126,12 +128,15 @@ impl Checker<'_> {
         let is_only_name = parts.name.is_some()
             && parts.codes.is_empty()
             && parts.unmatched_part.is_none()
-            && parts.unmatched_cell.as_ref().is_none_or(|(_, readings)| readings.root.is_none());
+            && parts
+                .unmatched_cell
+                .as_ref()
+                .is_none_or(|(_, readings)| readings.head_office_cnpj.is_none());
         let mut checked = self.resolve(parts, scheme, inquiry);
         checked.unreadable_country = country == Country::Unrecognized;
         let is_unresolved = matches!(checked.matched, Match::Similar | Match::Ambiguous);
-        if is_only_name && is_unresolved && checked.differs.is_none() {
-            checked.open_name = self.open_name(entry.text(), country);
+        if is_only_name && is_unresolved && checked.conflicting_part.is_none() {
+            checked.confirmable_name = self.confirmable_name(entry.text(), country);
         }
         checked
     }
@@ -188,7 +193,7 @@ impl Checker<'_> {
                     .chain(parts.name_hits);
                 let candidates = all_hits.flat_map(|it| it.authorizations).collect();
                 CheckedEntry {
-                    differs,
+                    conflicting_part: differs,
                     ..CheckedEntry::without_verdict(Match::Similar, candidates)
                 }
             }
@@ -274,10 +279,11 @@ impl Checker<'_> {
             .names
             .zip(parts.name.as_ref())
             .into_iter()
-            .flat_map(|(names, it)| names.with_core(it));
+            .flat_map(|(names, it)| names.with_same_core_name(it));
         let same_name_records =
             records.filter(|(_, grade)| *grade == Grade::Same).map(|(record, _)| record);
-        parts.name_hits = self.of_records((Match::Name, Part::Name), same_name_records, inquiry);
+        parts.name_hits =
+            self.hits_for_records((Match::Name, Part::Name), same_name_records, inquiry);
         !parts.name_hits.is_empty()
     }
 
@@ -318,7 +324,7 @@ impl Checker<'_> {
         }
         match parts.country {
             Country::Code(country) => {
-                retain_fitting(hits, Part::Country, &|it| self.is_in(it, country))?
+                retain_fitting(hits, Part::Country, &|it| self.is_in_country(it, country))?
             }
             Country::Unrecognized if is_matched_by_name => return Err(Some(Part::Country)),
             _ => {}
@@ -336,7 +342,7 @@ impl Checker<'_> {
 
     /// Whether the operator's registered address is in `country`. If no address is known, the
     /// issuer's country is used.
-    pub(crate) fn is_in(&self, hit: &Hit, country: &str) -> bool {
+    pub(crate) fn is_in_country(&self, hit: &Hit, country: &str) -> bool {
         hit.authorizations.iter().map(|it| &it.authorization).any(|authorization| {
             let registered = self.names.and_then(|names| {
                 names.details(&authorization.member, &authorization.number)?.country.as_ref()
@@ -357,16 +363,18 @@ impl Checker<'_> {
         inquiry: &Inquiry,
     ) -> CheckedEntry {
         let (text, readings) = parts.unmatched_cell.unwrap_or_default();
-        let root = readings.root.iter().map(|it| (self.tag)(Scheme::BrCnpj, it));
-        let mut candidates: Vec<_> =
-            root.flat_map(|it| self.register.reach(it, &inquiry.party, inquiry.as_of)).collect();
+        let root = readings.head_office_cnpj.iter().map(|it| (self.tag)(Scheme::BrCnpj, it));
+        let mut candidates: Vec<_> = root
+            .flat_map(|it| self.register.resolve_authorizations(it, &inquiry.party, inquiry.as_of))
+            .collect();
         // Skip the name search for a single word that contains a digit, because it is a code.
         let is_code = has_digit(text) && !text.trim().contains(char::is_whitespace);
         // Skip initials such as `N/A`, which are prefixes of words in too many names.
         let is_initials = text.split(|it: char| !it.is_alphanumeric()).all(|it| it.len() < 2)
             && text.len() < 5
             && !text.is_empty();
-        if parts.unmatched_part.is_some() || !(is_code || is_initials || readings.likely.is_some())
+        if parts.unmatched_part.is_some()
+            || !(is_code || is_initials || readings.likely_identifier.is_some())
         {
             let similar = self
                 .names
@@ -376,7 +384,7 @@ impl Checker<'_> {
             let authorization_for = |(it, _): (&OperatorDetails, _)| {
                 self.register.authorization(&it.member, &it.number, inquiry.as_of)
             };
-            candidates.extend(similar.take(MAX_OTHERS).filter_map(authorization_for));
+            candidates.extend(similar.take(MAX_OTHER_AUTHORIZATIONS).filter_map(authorization_for));
         }
         if !candidates.is_empty() {
             return CheckedEntry::without_verdict(Match::Similar, candidates);
@@ -387,11 +395,11 @@ impl Checker<'_> {
             if readings.flaw.is_some() && !may_be_valid { Match::Invalid } else { Match::None };
         // To show that a branch has no authorization, the result must also cover its head office.
         let head = readings
-            .likely
+            .likely_identifier
             .as_ref()
             .and_then(|(scheme, value)| Some((*scheme, head_office(*scheme, value)?)));
         let subjects = readings
-            .likely
+            .likely_identifier
             .into_iter()
             .chain(head)
             .map(|it| ((self.tag)(it.0, &it.1), Some(it)))
@@ -401,134 +409,6 @@ impl Checker<'_> {
             flaw: readings.flaw,
             ..CheckedEntry::without_verdict(matched, Vec::new())
         }
-    }
-
-    /// Like [`Checker::lookup`], and also finds a Colombian tax number (NIT) that lacks its check
-    /// digit.
-    fn lookup_completed(&self, readings: &Readings, inquiry: &Inquiry) -> Vec<Hit> {
-        let mut hits = self.lookup(readings, inquiry);
-        if let Some(nit) = &readings.completed {
-            let completed = self.lookup(&Readings::in_scheme(nit, Scheme::CoNit), inquiry);
-            hits.extend(completed.into_iter().map(|it| Hit { has_added_check_digit: true, ..it }));
-        }
-        hits
-    }
-
-    /// Looks up the identifiers and the authorization number on the ledger. If nothing matches,
-    /// looks up the identifiers in the private records.
-    pub(crate) fn lookup(&self, readings: &Readings, inquiry: &Inquiry) -> Vec<Hit> {
-        let mut hits = Vec::new();
-        for group in &readings.identifiers {
-            let (direct_hit, mut revealing) =
-                self.lookup_identifiers(Part::Identifier, group.iter().cloned(), inquiry);
-            let head_offices = group
-                .iter()
-                .filter_map(|(scheme, value)| Some((*scheme, head_office(*scheme, value)?)));
-            if revealing.len() == 1 && head_offices.clone().next().is_none() {
-                revealing.clear();
-            }
-            let skips_head_office = direct_hit.as_ref().is_some_and(|it| {
-                decides_alone(&it.authorizations) || self.is_withheld(it, inquiry)
-            });
-            let hit = if skips_head_office {
-                direct_hit
-            } else {
-                self.lookup_identifiers(Part::Branch, head_offices, inquiry).0.or(direct_hit)
-            };
-            hits.extend(hit.map(|it| Hit { revealing, ..it }));
-        }
-        let with_number =
-            readings.number.iter().flat_map(|it| self.register.find_by_number(it, inquiry.as_of));
-        hits.extend(with_number.map(|it| Hit {
-            matched: Match::Number,
-            part: Part::Number,
-            subjects: vec![(it.authorization.operator, None)],
-            authorizations: vec![it],
-            has_added_check_digit: false,
-            revealing: Vec::new(),
-        }));
-        if !hits.is_empty() {
-            return hits;
-        }
-        let identifiers = || readings.identifiers.iter().flatten();
-        let records = identifiers().flat_map(|it| self.listing(it.0, &it.1));
-        hits = self.of_records((Match::OtherIdentifier, Part::Identifier), records, inquiry);
-        if hits.is_empty() {
-            let records =
-                identifiers().filter_map(|it| Some(self.listing(it.0, &head_office(it.0, &it.1)?)));
-            hits =
-                self.of_records((Match::OtherIdentifier, Part::Branch), records.flatten(), inquiry);
-        }
-        hits
-    }
-
-    /// Whether the inquiring party withholds benefits from an operator of the hit. A withheld
-    /// branch never falls back to its head office.
-    fn is_withheld(&self, hit: &Hit, inquiry: &Inquiry) -> bool {
-        let withholdings = self.removals.withholdings();
-        let operators = hit.authorizations.iter().map(|it| &it.authorization.operator);
-        let mut decisions =
-            operators.filter_map(|it| withholdings.deciding(it, &inquiry.party, inquiry.as_of));
-        decisions.any(|it| it.decision.is_withheld)
-    }
-
-    /// Looks up the identifiers of one company. Returns their combined hit, if any has an
-    /// authorization, and the identifiers that the ledger knows.
-    fn lookup_identifiers(
-        &self,
-        part: Part,
-        identifiers: impl Iterator<Item = (Scheme, String)>,
-        Inquiry { party, as_of, .. }: &Inquiry,
-    ) -> (Option<Hit>, Vec<(Scheme, String)>) {
-        let mut known_identifiers = Vec::new();
-        let mut hit = Hit {
-            matched: Match::Identifier,
-            part,
-            subjects: Vec::new(),
-            authorizations: Vec::new(),
-            has_added_check_digit: false,
-            revealing: Vec::new(),
-        };
-        for identifier in identifiers {
-            let tag = (self.tag)(identifier.0, &identifier.1);
-            if !self.register.knows(&tag) {
-                continue;
-            }
-            known_identifiers.push(identifier.clone());
-            let authorizations = self.register.reach(tag, party, *as_of);
-            if !authorizations.is_empty() {
-                hit.subjects.push((tag, Some(identifier)));
-                hit.authorizations.extend(authorizations);
-            }
-        }
-        (Some(hit).filter(|it| !it.subjects.is_empty()), known_identifiers)
-    }
-
-    /// Returns a hit for each operator that has one of the records.
-    pub(crate) fn of_records<'r>(
-        &self,
-        (matched, part): (Match, Part),
-        records: impl Iterator<Item = &'r OperatorDetails>,
-        Inquiry { party, as_of, .. }: &Inquiry,
-    ) -> Vec<Hit> {
-        let authorization_for =
-            |it: &OperatorDetails| self.register.authorization(&it.member, &it.number, *as_of);
-        let authorizations: Vec<_> = records.filter_map(authorization_for).collect();
-        // Drop annulled authorizations that have a successor. After a mistyped identifier is
-        // corrected, both records have the same name.
-        let current = authorizations.iter().filter(|it| !has_successor(it, &authorizations));
-        let operators: BTreeSet<Hash> = current.map(|it| it.authorization.operator).collect();
-        let hit = |tag| Hit {
-            matched,
-            part,
-            subjects: vec![(tag, None)],
-            authorizations: self.register.reach(tag, party, *as_of),
-            has_added_check_digit: false,
-            revealing: Vec::new(),
-        };
-        // Return all operators without a limit, because another part of the entry may select any of
-        // them.
-        operators.into_iter().map(hit).collect()
     }
 
     /// Returns the verdict for the first hit, or an ambiguous result if another hit has a different
@@ -554,7 +434,9 @@ impl Checker<'_> {
         let verdict =
             inquiry.verdict_for(&tags, &authorizations, self.register.mras(), self.removals);
         let mut other_authorizations = match matched {
-            Match::Number => self.register.reach(subjects[0].0, &inquiry.party, inquiry.as_of),
+            Match::Number => {
+                self.register.resolve_authorizations(subjects[0].0, &inquiry.party, inquiry.as_of)
+            }
             _ => authorizations,
         };
         other_authorizations
@@ -565,7 +447,7 @@ impl Checker<'_> {
             (self.names.zip(name), verdict.as_ref().map(|it| &it.authorization))
             && let Some(details) =
                 names.details(&deciding.authorization.member, &deciding.authorization.number)
-            && !names.with_core(query).any(|it| it == (details, Grade::Same))
+            && !names.with_same_core_name(query).any(|it| it == (details, Grade::Same))
         {
             other_authorizations.insert(0, deciding.clone());
             return CheckedEntry::without_verdict(Match::Similar, other_authorizations);
@@ -577,7 +459,7 @@ impl Checker<'_> {
             verdict,
             subjects,
             evidence,
-            revealing,
+            linking_identifiers: revealing,
             ..CheckedEntry::without_verdict(matched, other_authorizations)
         }
     }
@@ -587,7 +469,7 @@ impl Checker<'_> {
 fn has_successor(old: &StandingAuthorization, authorizations: &[StandingAuthorization]) -> bool {
     let mut current = authorizations.iter().filter(|it| it.standing != Standing::Annulled);
     old.standing == Standing::Annulled
-        && current.any(|it| succeeds(&it.authorization, &old.authorization))
+        && current.any(|it| is_successor_of(&it.authorization, &old.authorization))
 }
 
 fn is_filled(cell: &str) -> bool {

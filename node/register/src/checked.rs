@@ -7,10 +7,10 @@ use precinto_protocol::{
     hash::Hash,
 };
 
-use crate::{Flaw, OpenName};
+use crate::{ConfirmableName, Flaw};
 
-/// Maximum length of [`CheckedEntry::others`].
-pub(crate) const MAX_OTHERS: usize = 10;
+/// Maximum length of [`CheckedEntry::other_authorizations`].
+pub(crate) const MAX_OTHER_AUTHORIZATIONS: usize = 10;
 
 /// A part of an entry.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
@@ -86,26 +86,26 @@ pub struct CheckedEntry {
     pub verdict: Option<Verdict>,
     /// The operator's other authorizations or, without a verdict, the candidates. Valid ones come
     /// first.
-    pub others: Vec<StandingAuthorization>,
+    pub other_authorizations: Vec<StandingAuthorization>,
     /// The lookup tags that the result is based on. Each has its identifier if the entry supplied
     /// it.
     pub subjects: Vec<(Hash, Option<(Scheme, String)>)>,
     /// The forms of the entry's identifier whose lookup tags are on the ledger. They are listed
     /// only if they reveal a link to another tag, namely the tag of the equivalent TIN or of the
     /// head office.
-    pub(crate) revealing: Vec<(Scheme, String)>,
+    pub(crate) linking_identifiers: Vec<(Scheme, String)>,
     /// The reason why the entry is invalid. With [`Match::None`], the entry is only possibly
     /// invalid.
     pub flaw: Option<Flaw>,
     /// With a verdict, the parts of the entry that fit the operator.
     pub evidence: Vec<Part>,
     /// With [`Match::Similar`], the part that contradicts the others.
-    pub differs: Option<Part>,
+    pub conflicting_part: Option<Part>,
     /// Whether the entry has a country that is not a known name or code.
     pub unreadable_country: bool,
     /// Present if the entry consists only of a name that needs an officer's confirmation, or has
     /// received one.
-    pub open_name: Option<OpenName>,
+    pub confirmable_name: Option<ConfirmableName>,
 }
 
 impl CheckedEntry {
@@ -116,14 +116,14 @@ impl CheckedEntry {
         CheckedEntry {
             matched,
             verdict: None,
-            others: valid_first(others),
+            other_authorizations: valid_first(others),
             subjects: Vec::new(),
-            revealing: Vec::new(),
+            linking_identifiers: Vec::new(),
             flaw: None,
             evidence: Vec::new(),
-            differs: None,
+            conflicting_part: None,
             unreadable_country: false,
-            open_name: None,
+            confirmable_name: None,
         }
     }
 
@@ -132,7 +132,7 @@ impl CheckedEntry {
         match (&self.verdict, &self.flaw, self.matched) {
             (Some(verdict), ..) => verdict.reason(),
             (_, Some(flaw), Match::Invalid) => flaw.code,
-            (.., Match::Similar) => match self.differs {
+            (.., Match::Similar) => match self.conflicting_part {
                 Some(Part::Identifier | Part::Branch) => "identifier-differs",
                 Some(Part::Number) => "number-differs",
                 Some(Part::Name) => "name-differs",
@@ -146,7 +146,7 @@ impl CheckedEntry {
     }
 }
 
-/// Removes duplicates, moves valid authorizations to the front, and keeps at most [`MAX_OTHERS`].
+/// Removes duplicates, moves valid authorizations to the front, and keeps at most [`MAX_OTHER_AUTHORIZATIONS`].
 pub(crate) fn valid_first(
     mut authorizations: Vec<StandingAuthorization>,
 ) -> Vec<StandingAuthorization> {
@@ -155,6 +155,6 @@ pub(crate) fn valid_first(
         seen.insert((it.authorization.member.clone(), it.authorization.number.clone()))
     });
     authorizations.sort_by_key(|it| it.standing != Standing::Valid);
-    authorizations.truncate(MAX_OTHERS);
+    authorizations.truncate(MAX_OTHER_AUTHORIZATIONS);
     authorizations
 }

@@ -13,14 +13,14 @@ use crate::{CheckedEntry, Checker, Match, NameQuery, Part, entry::Country};
 /// A name that an officer can resolve. It resembles an operator's name or matches several
 /// operators, and nothing else in its entry contradicts it.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub struct OpenName {
+pub struct ConfirmableName {
     /// The keyed hash of the name and the country. Letter case and punctuation do not change it.
     pub spelling: Hash,
     country: Option<&'static str>,
 }
 
 impl Checker<'_> {
-    pub(crate) fn open_name(&self, text: &str, country: Country) -> Option<OpenName> {
+    pub(crate) fn confirmable_name(&self, text: &str, country: Country) -> Option<ConfirmableName> {
         let country = match country {
             Country::Absent => None,
             Country::Unrecognized => return None,
@@ -31,7 +31,7 @@ impl Checker<'_> {
         let words = Vec::from_iter(words.filter(|it| !it.is_empty())).join(" ");
         let spelling =
             self.keyed_hash(&format!("spelling\n{}\n{words}", country.unwrap_or_default()));
-        Some(OpenName { spelling, country })
+        Some(ConfirmableName { spelling, country })
     }
 
     /// Returns the keyed hash of the current legal name in an authorization's record, if the node
@@ -44,20 +44,24 @@ impl Checker<'_> {
     /// Resolves an undecided name to the holder of the given authorization. Returns `None` if that
     /// holder is not a candidate, is in another country, or has another name in the authorization
     /// that decides the verdict.
-    pub fn confirmed(
+    pub fn apply_confirmation(
         &self,
         unresolved: &CheckedEntry,
         member: &str,
         number: &str,
         inquiry: &Inquiry,
     ) -> Option<CheckedEntry> {
-        let country = unresolved.open_name?.country;
+        let country = unresolved.confirmable_name?.country;
         let details = self.names?.details(member, number)?;
-        let hit =
-            self.of_records((Match::Name, Part::Name), [details].into_iter(), inquiry).pop()?;
+        let hit = self
+            .hits_for_records((Match::Name, Part::Name), [details].into_iter(), inquiry)
+            .pop()?;
         let operators = hit.operators();
-        if !unresolved.others.iter().any(|it| operators.contains(&it.authorization.operator))
-            || country.is_some_and(|it| !self.is_in(&hit, it))
+        if !unresolved
+            .other_authorizations
+            .iter()
+            .any(|it| operators.contains(&it.authorization.operator))
+            || country.is_some_and(|it| !self.is_in_country(&hit, it))
         {
             return None;
         }
@@ -67,7 +71,7 @@ impl Checker<'_> {
         checked
             .verdict
             .is_some()
-            .then_some(CheckedEntry { open_name: unresolved.open_name, ..checked })
+            .then_some(CheckedEntry { confirmable_name: unresolved.confirmable_name, ..checked })
     }
 
     /// Hashes a text with the lookup key. The text must contain a line break. No identifier has

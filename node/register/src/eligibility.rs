@@ -41,12 +41,12 @@ pub struct ArrangementChange {
     /// The partner.
     pub partner: String,
     /// Whether the arrangement ended.
-    pub lost: bool,
+    pub has_ended: bool,
     /// Time of the change.
     pub changed_ms: u64,
     /// Number of the partner's valid authorizations that the arrangement covers, among those
     /// recorded by then.
-    pub authorizations: usize,
+    pub authorization_count: usize,
 }
 
 /// The rows of the eligibility feed, one for each authorization, in the order of their last change.
@@ -64,13 +64,13 @@ impl Rows {
     /// Updates the rows from the register, and returns those that changed after `sequence`. Each
     /// item has the change's sequence number, the verdict, and the length of the authorization's
     /// history.
-    pub fn after<'a>(
+    pub fn refresh_and_list_after<'a>(
         &'a mut self,
         view: &'a View<'_>,
         sequence: u64,
     ) -> impl Iterator<Item = (u64, Verdict, usize)> + 'a {
-        let elapsed_points = view.shared_points().range(..=view.now.effective_ms).count();
-        let aliases = view.register.aliases_set;
+        let elapsed_points = view.shared_change_times().range(..=view.now.effective_ms).count();
+        let aliases = view.register.alias_update_count;
         let decisions = view.removals.withholdings().recorded();
         let decision_count = decisions.partition_point(|it| *it <= view.now.recorded_ms);
         let former_members = view.removals.former();
@@ -101,9 +101,9 @@ impl Rows {
                 self.journal.set(index, row);
             }
         }
-        self.journal.after(sequence).filter_map(move |(sequence, index)| {
+        self.journal.changes_after(sequence).filter_map(move |(sequence, index)| {
             let entry = entries.get(*index)?;
-            Some((sequence, view.verdict(entry, view.now)?, entry.transitions()))
+            Some((sequence, view.verdict(entry, view.now)?, entry.transition_count()))
         })
     }
 }
@@ -124,7 +124,7 @@ fn known_at(time_ms: u64) -> AsOf {
 
 impl<'a> View<'a> {
     fn verdict(&self, entry: &Entry, as_of: AsOf) -> Option<Verdict> {
-        let standing = entry.at(as_of)?;
+        let standing = entry.authorization_at(as_of)?;
         let inquiry = Inquiry::new(self.party.into(), as_of);
         inquiry.verdict(std::slice::from_ref(&standing), self.register.mras(), self.removals)
     }
@@ -156,12 +156,13 @@ impl<'a> View<'a> {
     /// Returns the last time at which a status or an eligibility may have changed without a
     /// transaction.
     pub fn last_status_change_ms(&self) -> u64 {
-        let shared = self.shared_points().range(..=self.now.effective_ms).next_back().copied();
+        let shared =
+            self.shared_change_times().range(..=self.now.effective_ms).next_back().copied();
         self.register.last_status_change_ms.max(shared.unwrap_or(0))
     }
 
     /// Returns the times at which many authorizations can change together.
-    pub(crate) fn shared_points(&self) -> BTreeSet<u64> {
+    pub(crate) fn shared_change_times(&self) -> BTreeSet<u64> {
         let removed = self.removals.former().iter().map(|it| it.removed_ms);
         self.register.mras().iter().flat_map(change_points).chain(removed).collect()
     }
@@ -199,12 +200,12 @@ impl<'a> View<'a> {
     /// authorizations that stayed valid. A change that an arrangement caused is listed only if it
     /// is a loss for a `watched` operator.
     pub fn eligibility_changes(&self, after_ms: u64, watched: &BTreeSet<Hash>) -> Vec<Change<'a>> {
-        let shared_points = self.shared_points();
+        let shared_points = self.shared_change_times();
         let mut changes = Vec::new();
         for entry in &self.register.entries {
-            let is_watched = watched.contains(&entry.present.authorization.operator);
+            let is_watched = watched.contains(&entry.current.authorization.operator);
             if !is_watched
-                && (entry.transitions() == 1 || entry.stamp().stable_since_ms <= after_ms)
+                && (entry.transition_count() == 1 || entry.stamp().stable_since_ms <= after_ms)
             {
                 continue;
             }
@@ -240,7 +241,12 @@ impl<'a> View<'a> {
                 };
                 let benefits = matching.map(|(benefit, _)| *benefit).collect();
                 let cause = Cause::Eligibility(benefits, self.refusal_reason(entry, changed_ms));
-                changes.push(Change { authorization: &entry.present, lost, changed_ms, cause });
+                changes.push(Change {
+                    authorization: &entry.current,
+                    is_loss: lost,
+                    changed_ms,
+                    cause,
+                });
             }
         }
         changes
@@ -249,7 +255,7 @@ impl<'a> View<'a> {
     /// Returns the arrangements that began or ended after `after_ms`, for each partner whose
     /// authorizations they cover.
     pub fn arrangement_changes(&self, after_ms: u64) -> Vec<ArrangementChange> {
-        let mut change_times = self.shared_points();
+        let mut change_times = self.shared_change_times();
         change_times.retain(|it| after_ms < *it && *it <= self.now.effective_ms);
         let change = |mra: &Mra, partner: &String| {
             // Test the arrangement with an operator that does not exist. The result is
@@ -263,9 +269,9 @@ impl<'a> View<'a> {
             let changed_ms = *change_times.iter().rfind(|it| applies(**it - 1) != applies(**it))?;
             let is_covered = |entry: &&Entry| {
                 entry.key().0 == partner
-                    && entry.present.standing == Standing::Valid
+                    && entry.current.standing == Standing::Valid
                     && entry.first_recorded_ms() <= changed_ms
-                    && mra.terms.covers(&entry.present.authorization)
+                    && mra.terms.covers(&entry.current.authorization)
             };
             let authorizations = self.register.entries.iter().filter(is_covered).count();
             let mra = mra.id.clone();
@@ -274,9 +280,9 @@ impl<'a> View<'a> {
             (authorizations > 0).then_some(ArrangementChange {
                 mra,
                 partner,
-                lost,
+                has_ended: lost,
                 changed_ms,
-                authorizations,
+                authorization_count: authorizations,
             })
         };
         let pairs = self.register.mras().iter().flat_map(|mra| {

@@ -28,21 +28,21 @@ use precinto_protocol::{
 pub use self::periods::without_repetitions;
 use self::{
     keys::{Keys, Spellings},
-    periods::{Period, is_decided, withholding_at},
-    search::{Reached, Search},
+    periods::{Period, is_direct_withholding, withholding_at},
+    search::{ReachedOperator, Search},
 };
 use crate::{CheckedEntry, Checker, NameIndex, Register};
 
 /// The recorded decisions, with the extensions that they imply for one party.
 #[derive(Default)]
-pub struct Extended {
+pub struct ExtendedWithholdings {
     /// All recorded decisions, and the party's implied periods.
     pub withholdings: Arc<Withholdings>,
     /// The extensions that the party's node must still record.
     pub missing: Vec<ExtendWithholding>,
     /// Maps each released operator to the operators that must be released too. Those operators are
     /// linked to the originally withheld one only through the released operator.
-    pub dependent: BTreeMap<Hash, BTreeSet<Hash>>,
+    pub dependent_releases: BTreeMap<Hash, BTreeSet<Hash>>,
 }
 
 /// The revisions of the register, of its arrangements and of the names.
@@ -55,17 +55,17 @@ struct Revisions {
 
 fn revisions(register: &Register, names: Option<&NameIndex>) -> Revisions {
     Revisions {
-        identities: register.identities(),
+        identities: register.identity_revision(),
         acceptances: register.mras().iter().map(|mra| mra.acceptances.len()).sum(),
         names: names.map(NameIndex::revision),
     }
 }
 
-/// A result of [`Extensions::follow`], with the inputs from which it was computed.
+/// A result of [`Extensions::recompute`], with the inputs from which it was computed.
 struct CachedResult {
     revisions: Revisions,
     recorded: Arc<Withholdings>,
-    extended: Arc<Extended>,
+    extended: Arc<ExtendedWithholdings>,
 }
 
 /// Computes the extensions, and caches them until the register, the names or the decisions change.
@@ -76,13 +76,13 @@ pub struct Extensions {
 }
 
 impl Extensions {
-    /// Returns the last result of [`Extensions::follow`], if its inputs are unchanged.
-    pub fn current(
+    /// Returns the last result of [`Extensions::recompute`], if its inputs are unchanged.
+    pub fn cached_if_current(
         &self,
         register: &Register,
         names: Option<&NameIndex>,
         recorded: &Arc<Withholdings>,
-    ) -> Option<Arc<Extended>> {
+    ) -> Option<Arc<ExtendedWithholdings>> {
         let cached = self.cached.as_ref()?;
         let is_current = cached.revisions == revisions(register, names)
             && Arc::ptr_eq(&cached.recorded, recorded);
@@ -98,7 +98,7 @@ impl Extensions {
         results: impl Iterator<Item = &'a CheckedEntry>,
     ) -> bool {
         let mut has_new_link = false;
-        for identifier in results.flat_map(|it| &it.revealing) {
+        for identifier in results.flat_map(|it| &it.linking_identifiers) {
             has_new_link |= self.spellings.learn(checker, identifier);
         }
         self.cached.take_if(|_| has_new_link);
@@ -107,15 +107,16 @@ impl Extensions {
 
     /// Computes the extensions of the recorded withholdings of `party`. The checker must have the
     /// node's whole name index.
-    pub fn follow(&mut self, checker: &Checker<'_>, party: &str) -> Arc<Extended> {
-        self.spellings.follow(checker);
+    pub fn recompute(&mut self, checker: &Checker<'_>, party: &str) -> Arc<ExtendedWithholdings> {
+        self.spellings.update_index(checker);
         let register = checker.register;
         let recorded = checker.removals.withholdings();
         let party_logs = recorded.logs().filter(|log| log[0].decision.party == party);
-        let mut periods = Vec::from_iter(party_logs.flat_map(|log| Period::of_log(log, recorded)));
+        let mut periods =
+            Vec::from_iter(party_logs.flat_map(|log| Period::all_in_log(log, recorded)));
         // Process direct decisions first. An extension then needs its own search only if the search
         // from its source did not reach it.
-        periods.sort_by_key(|it| !is_decided(it.start));
+        periods.sort_by_key(|it| !is_direct_withholding(it.start));
         let keys = Keys::new(checker, party, &self.spellings);
         let mut search = Search::new(register, keys, &periods, recorded);
         let mut withholdings = Withholdings::clone(recorded);
@@ -127,9 +128,11 @@ impl Extensions {
             {
                 continue;
             }
-            for Reached { operator, known_ms, releases } in search.reached(period) {
-                if arrangement(register, party, &operator).is_some() {
-                    withholdings.imply(period.implied(operator, known_ms, &releases));
+            for ReachedOperator { operator, known_ms, releases } in
+                search.reachable_operators(period)
+            {
+                if accepted_arrangement_id(register, party, &operator).is_some() {
+                    withholdings.imply(period.implied_for(operator, known_ms, &releases));
                 }
                 if let Some(release) = releases.last()
                     && awaits_release(recorded.log(&operator, party), period, release)
@@ -139,8 +142,11 @@ impl Extensions {
             }
         }
         let missing = missing::calls(&withholdings, register, party);
-        let extended =
-            Arc::new(Extended { withholdings: Arc::new(withholdings), missing, dependent });
+        let extended = Arc::new(ExtendedWithholdings {
+            withholdings: Arc::new(withholdings),
+            missing,
+            dependent_releases: dependent,
+        });
         self.cached = Some(CachedResult {
             revisions: revisions(register, checker.names),
             recorded: recorded.clone(),
@@ -151,8 +157,12 @@ impl Extensions {
 }
 
 /// Returns the id of an arrangement that `party` has accepted with an issuer of an operator.
-fn arrangement<'a>(register: &'a Register, party: &str, operator: &Hash) -> Option<&'a str> {
-    let mut authorizations = register.held_by(operator);
+fn accepted_arrangement_id<'a>(
+    register: &'a Register,
+    party: &str,
+    operator: &Hash,
+) -> Option<&'a str> {
+    let mut authorizations = register.authorizations_of(operator);
     authorizations.find_map(|it| register.arrangement_with(party, &it.member)).map(|it| &*it.id)
 }
 
@@ -165,7 +175,7 @@ fn awaits_release(
 ) -> bool {
     let is_extension = |entry: &RecordedWithholding| entry.decision.source() == Some(period.source);
     let released_ms = release.decision.effective_ms.max(period.start.decision.effective_ms);
-    is_decided(period.start)
+    is_direct_withholding(period.start)
         && match withholding_at(log, u64::MAX) {
             Some(open) => period.end_ms() == u64::MAX && is_extension(open),
             None => withholding_at(log, released_ms).is_some_and(is_extension),

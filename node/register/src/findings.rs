@@ -28,7 +28,7 @@ use crate::{Journal, fingerprint};
 
 /// Officers are notified of a finding, a correction or a withdrawal for this many milliseconds
 /// after it is recorded.
-pub const ANNOUNCED_MS: u64 = 90 * DAY_MS;
+pub const NOTIFICATION_PERIOD_MS: u64 = 90 * DAY_MS;
 
 /// The owner and the id of a control result.
 pub type FindingKey = (MemberId, RecordId);
@@ -148,10 +148,10 @@ pub struct Revision {
     /// finding's document may have been erased since.
     pub was_shared: bool,
     /// Ledger time of the result's first version.
-    pub first_ms: u64,
-    /// The findings that were replaced in the last [`ANNOUNCED_MS`], the oldest first, each with
+    pub first_recorded_ms: u64,
+    /// The findings that were replaced in the last [`NOTIFICATION_PERIOD_MS`], the oldest first, each with
     /// the time of its replacement.
-    pub earlier: Vec<(Arc<Finding>, u64)>,
+    pub replaced_findings: Vec<(Arc<Finding>, u64)>,
 }
 
 /// The findings that the member may use now, and the recent revisions.
@@ -177,7 +177,7 @@ impl Findings {
     }
 
     /// Sets or removes the revision of a result.
-    pub fn revise(&mut self, key: FindingKey, revision: Option<Revision>) {
+    pub fn set_revision(&mut self, key: FindingKey, revision: Option<Revision>) {
         match revision {
             Some(revision) => self.revisions.insert(key.clone(), Arc::new(revision)),
             None => self.revisions.remove(&key),

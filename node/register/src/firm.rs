@@ -18,9 +18,9 @@ use precinto_protocol::{
     aeo::{Authorization, Scheme},
     hash::Hash,
 };
-use precinto_records::firm::{canonical, spellings};
+use precinto_records::firm::{canonical, equivalent_identifiers};
 
-use crate::{Checker, Links, Mention, OperatorDetails, links::read};
+use crate::{Checker, Links, Mention, OperatorDetails, links::parse_identifier};
 
 /// A normalized identifier.
 type Identifier = (Scheme, String);
@@ -43,26 +43,28 @@ impl Firm {
         !self.tags.is_subset(&self.identified_tags)
     }
 
-    /// Adds an identifier for which [`Firm::has`] is true.
-    pub(crate) fn add(
+    /// Adds an identifier for which [`Firm::has_identifier`] is true.
+    pub(crate) fn add_identifier(
         &mut self,
         (scheme, identifier): &Identifier,
         tag: &dyn Fn(Scheme, &str) -> Hash,
     ) {
         self.identified_tags.extend(
-            spellings(*scheme, identifier).iter().map(|(scheme, value)| tag(*scheme, value)),
+            equivalent_identifiers(*scheme, identifier)
+                .iter()
+                .map(|(scheme, value)| tag(*scheme, value)),
         );
         self.identifiers.insert(canonical(*scheme, identifier));
     }
 
     /// Whether a normalized identifier belongs to this firm.
-    pub fn has(
+    pub fn has_identifier(
         &self,
         scheme: Scheme,
         identifier: &str,
         tag: &dyn Fn(Scheme, &str) -> Hash,
     ) -> bool {
-        spellings(scheme, identifier)
+        equivalent_identifiers(scheme, identifier)
             .iter()
             .any(|(scheme, value)| self.tags.contains(&tag(*scheme, value)))
     }
@@ -81,13 +83,13 @@ impl Checker<'_> {
 
     /// Returns the firms of `operators`, and the firms whose name matches `mention`. The result may
     /// have duplicates.
-    pub fn mentioned<'s>(
+    pub fn mentioned_firms<'s>(
         &'s self,
         operators: &'s [Identifier],
         mention: &'s Mention,
         party: &'s str,
     ) -> impl Iterator<Item = Firm> {
-        let records = self.names.into_iter().flat_map(|it| it.mentioned(mention));
+        let records = self.names.into_iter().flat_map(|it| it.mentioned_records(mention));
         let holders = records.filter_map(|it| self.register.holder(&it.member, &it.number));
         let firms_with_name =
             holders.map(move |holder| self.follow_links(Vec::new(), vec![holder], party));
@@ -105,7 +107,11 @@ impl Checker<'_> {
         let mut other_tags = self.firm(identifier.0, &identifier.1, party).tags;
         other_tags.extend(self.claimants(identifier));
         other_tags.remove(&searched_tag);
-        [searched_tag].iter().chain(&other_tags).flat_map(|it| self.register.held_by(it)).collect()
+        [searched_tag]
+            .iter()
+            .chain(&other_tags)
+            .flat_map(|it| self.register.authorizations_of(it))
+            .collect()
     }
 
     /// Builds a firm by following all links, starting from `identifiers` and `tags`.
@@ -120,7 +126,7 @@ impl Checker<'_> {
         let mut seen = BTreeSet::new();
         loop {
             for identifier in identifiers.drain(..).filter(|it| seen.insert(it.clone())) {
-                let spelling_tags = self.tags_of(&identifier);
+                let spelling_tags = self.spelling_tags(&identifier);
                 tags.extend(self.sole_claimant(&identifier, &spelling_tags, &links));
                 tags.extend(&spelling_tags);
                 firm.identified_tags.extend(spelling_tags);
@@ -128,8 +134,8 @@ impl Checker<'_> {
             }
             let Some(tag) = tags.pop() else { return firm };
             if firm.tags.insert(tag) {
-                tags.extend(links.around(tag).filter(|it| !firm.tags.contains(it)));
-                identifiers.extend(self.register.published(tag));
+                tags.extend(links.linked_tags(tag).filter(|it| !firm.tags.contains(it)));
+                identifiers.extend(self.register.published_identifier(tag));
                 identifiers.extend(
                     self.claimed_by(tag).filter(|it| self.resolves_to_firm(it, tag, &links)),
                 );
@@ -138,8 +144,8 @@ impl Checker<'_> {
     }
 
     /// Returns the tags of all spellings of an identifier.
-    pub(crate) fn tags_of(&self, (scheme, identifier): &Identifier) -> Vec<Hash> {
-        spellings(*scheme, identifier)
+    pub(crate) fn spelling_tags(&self, (scheme, identifier): &Identifier) -> Vec<Hash> {
+        equivalent_identifiers(*scheme, identifier)
             .iter()
             .map(|(scheme, value)| (self.tag)(*scheme, value))
             .collect()
@@ -147,7 +153,7 @@ impl Checker<'_> {
 
     /// Returns the identifiers in an operator's records, and the numbers of its authorizations.
     fn claimed_by(&self, operator: Hash) -> impl Iterator<Item = Identifier> {
-        let authorizations = self.register.held_by(&operator);
+        let authorizations = self.register.authorizations_of(&operator);
         // Skip annulled authorizations, which have no holder.
         authorizations.filter(|it| self.register.holder(&it.member, &it.number).is_some()).flat_map(
             |authorization| {
@@ -155,7 +161,7 @@ impl Checker<'_> {
                     .names
                     .and_then(|names| names.details(&authorization.member, &authorization.number));
                 let record_identifiers =
-                    record.into_iter().flat_map(|it| &it.identifiers).filter_map(read);
+                    record.into_iter().flat_map(|it| &it.identifiers).filter_map(parse_identifier);
                 record_identifiers
                     .chain(self.register.bare_numbers(authorization).map(|it| (Scheme::Aeo, it)))
             },
@@ -164,7 +170,11 @@ impl Checker<'_> {
 
     /// Returns the records that list an identifier. A record is skipped if its issuer has retired
     /// that identifier as an alias of the record's operator.
-    pub(crate) fn listing(&self, scheme: Scheme, identifier: &str) -> Vec<&OperatorDetails> {
+    pub(crate) fn records_with_identifier(
+        &self,
+        scheme: Scheme,
+        identifier: &str,
+    ) -> Vec<&OperatorDetails> {
         let mut records =
             self.names.map(|it| it.with_identifier(scheme, identifier)).unwrap_or_default();
         records.retain(|record| {
@@ -180,13 +190,13 @@ impl Checker<'_> {
     /// Returns the operators that claim an identifier. This is the reverse of [`Self::claimed_by`].
     fn claimants(&self, (scheme, identifier): &Identifier) -> Vec<Hash> {
         let mut claimants = Vec::new();
-        for (scheme, identifier) in spellings(*scheme, identifier) {
-            let records = self.listing(scheme, &identifier).into_iter();
+        for (scheme, identifier) in equivalent_identifiers(*scheme, identifier) {
+            let records = self.records_with_identifier(scheme, &identifier).into_iter();
             claimants.extend(records.filter_map(|it| self.register.holder(&it.member, &it.number)));
         }
         // If an operator is certified under exactly this identifier, do not link it with the
         // holders of similar authorization numbers.
-        if *scheme == Scheme::Aeo && !self.register.knows(&(self.tag)(*scheme, identifier)) {
+        if *scheme == Scheme::Aeo && !self.register.is_known_tag(&(self.tag)(*scheme, identifier)) {
             claimants.extend(self.register.holders_of(identifier));
         }
         claimants
@@ -202,8 +212,8 @@ impl Checker<'_> {
         links: &Links,
     ) -> Option<Hash> {
         let mut firms: BTreeSet<_> =
-            self.claimants(identifier).into_iter().map(|it| links.id(it)).collect();
-        firms.retain(|firm| spelling_tags.iter().all(|it| links.id(*it) != *firm));
+            self.claimants(identifier).into_iter().map(|it| links.firm_id(it)).collect();
+        firms.retain(|firm| spelling_tags.iter().all(|it| links.firm_id(*it) != *firm));
         firms.pop_first().filter(|_| firms.is_empty())
     }
 
@@ -214,8 +224,11 @@ impl Checker<'_> {
         operator: Hash,
         links: &Links,
     ) -> bool {
-        let spelling_tags = self.tags_of(identifier);
+        let spelling_tags = self.spelling_tags(identifier);
         let claimant = self.sole_claimant(identifier, &spelling_tags, links);
-        spelling_tags.into_iter().chain(claimant).any(|it| links.id(it) == links.id(operator))
+        spelling_tags
+            .into_iter()
+            .chain(claimant)
+            .any(|it| links.firm_id(it) == links.firm_id(operator))
     }
 }

@@ -42,7 +42,7 @@ impl<K: Ord + Clone> Journal<K> {
     /// content is unchanged.
     pub fn set(&mut self, key: K, content: Option<Fingerprint>) {
         let previous = self.by_key.get(&key).copied();
-        let sequence = self.newest() + 1;
+        let sequence = self.last_sequence() + 1;
         if previous.and_then(|change| change.content) == content {
             return;
         }
@@ -60,13 +60,13 @@ impl<K: Ord + Clone> Journal<K> {
     }
 
     /// Returns the sequence number of the last change, or 0 if there is none.
-    pub fn newest(&self) -> u64 {
+    pub fn last_sequence(&self) -> u64 {
         self.by_sequence.last_key_value().map_or(0, |it| *it.0)
     }
 
     /// Returns the keys that changed after `sequence`, in order, each with the sequence number of
     /// its last change.
-    pub fn after(&self, sequence: u64) -> impl Iterator<Item = (u64, &K)> {
+    pub fn changes_after(&self, sequence: u64) -> impl Iterator<Item = (u64, &K)> {
         self.by_sequence.range(sequence.saturating_add(1)..).map(|(sequence, key)| (*sequence, key))
     }
 }
@@ -82,8 +82,8 @@ mod tests {
         for (key, content) in changes.into_iter().chain([('a', None), ('a', None)]) {
             journal.set(key, content.map(|it| fingerprint(&it)));
         }
-        assert_eq!(Vec::from_iter(journal.after(0)), [(2, &'b'), (4, &'a')]);
-        assert_eq!(journal.after(journal.newest()).count(), 0);
+        assert_eq!(Vec::from_iter(journal.changes_after(0)), [(2, &'b'), (4, &'a')]);
+        assert_eq!(journal.changes_after(journal.last_sequence()).count(), 0);
         assert_eq!(['a', 'b', 'c'].map(|it| journal.is_new(&it)), [false, true, false]);
     }
 }

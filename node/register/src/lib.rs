@@ -19,7 +19,7 @@
 //! * Statuses and eligibility come from the functions of `precinto_protocol`, which verifiers use
 //!   too.
 //! * An entry gets no verdict if it only resembles a name, fits several operators, or has
-//!   contradictory parts. Only an officer's decision ([`Checker::confirmed`]) settles a name that
+//!   contradictory parts. Only an officer's decision ([`Checker::apply_confirmation`]) settles a name that
 //!   is similar or ambiguous.
 //!
 //! # What this crate must never depend on
@@ -47,13 +47,14 @@ pub use backdated::PastLoss;
 pub use changes::{Cause, Change};
 pub use check::Checker;
 pub use checked::{CheckedEntry, Match, Part};
-pub use confirmed::OpenName;
+pub use confirmed::ConfirmableName;
 pub use eligibility::{ArrangementChange, Benefits, Rows, View};
 pub use entry::Entry;
-pub use extensions::{Extended, Extensions, without_repetitions};
+pub use extensions::{ExtendedWithholdings, Extensions, without_repetitions};
 pub use findings::{
-    ANNOUNCED_MS, Audience, Concern, Finding, FindingKey, FindingLinks, FindingMatch, Findings,
-    Holder, LinkedFinding, Measure, NamedAuthorization, Notice, ResultChange, Revision, Shipment,
+    Audience, Concern, Finding, FindingKey, FindingLinks, FindingMatch, Findings, Holder,
+    LinkedFinding, Measure, NOTIFICATION_PERIOD_MS, NamedAuthorization, Notice, ResultChange,
+    Revision, Shipment,
 };
 pub use firm::Firm;
 pub use journal::{Fingerprint, Journal, fingerprint};

@@ -10,7 +10,7 @@ use precinto_protocol::{
     aeo::{AsOf, PublicIdentifier, Scheme},
     hash::Hash,
 };
-use precinto_records::firm::{canonical, spellings};
+use precinto_records::firm::{canonical, equivalent_identifiers};
 
 use crate::Register;
 
@@ -35,18 +35,19 @@ impl Links {
             return None;
         }
         let (scheme, identifier) = canonical(scheme, identifier);
-        let tags =
-            spellings(scheme, &identifier).into_iter().map(|(scheme, value)| tag(scheme, &value));
+        let tags = equivalent_identifiers(scheme, &identifier)
+            .into_iter()
+            .map(|(scheme, value)| tag(scheme, &value));
         tags.filter_map(|it| self.firm_id_by_tag.get(&it).copied()).min()
     }
 
     /// Returns the id of a tag's firm, or the tag itself if no alias links it.
-    pub(crate) fn id(&self, tag: Hash) -> Hash {
+    pub(crate) fn firm_id(&self, tag: Hash) -> Hash {
         self.firm_id_by_tag.get(&tag).copied().unwrap_or(tag)
     }
 
     /// Returns a tag and all tags that are linked with it.
-    pub(crate) fn around(&self, tag: Hash) -> impl Iterator<Item = Hash> {
+    pub(crate) fn linked_tags(&self, tag: Hash) -> impl Iterator<Item = Hash> {
         let linked = self.firm_id_by_tag.get(&tag).map(|firm| &self.tags[firm]);
         linked.into_iter().flatten().copied().chain([tag])
     }
@@ -64,8 +65,11 @@ impl Register {
     fn compute_links(&self, viewer: &str, tag: Tagger<'_>) -> Links {
         let mut pairs = Vec::new();
         for alias in self.aliases.keys() {
-            let authorizations =
-                self.reach(*alias, viewer, AsOf { effective_ms: u64::MAX, recorded_ms: u64::MAX });
+            let authorizations = self.resolve_authorizations(
+                *alias,
+                viewer,
+                AsOf { effective_ms: u64::MAX, recorded_ms: u64::MAX },
+            );
             let operators = authorizations.iter().map(|it| it.authorization.operator);
             pairs.extend(operators.filter(|it| it != alias).map(|it| (*alias, it)));
         }
@@ -74,9 +78,9 @@ impl Register {
         // identifier.
         for linked_tag in BTreeSet::from_iter(pairs.iter().flat_map(|it| [it.0, it.1])) {
             let equivalents = self
-                .published(linked_tag)
+                .published_identifier(linked_tag)
                 .into_iter()
-                .flat_map(|(scheme, value)| spellings(scheme, &value));
+                .flat_map(|(scheme, value)| equivalent_identifiers(scheme, &value));
             pairs.extend(equivalents.map(|(scheme, value)| (linked_tag, tag(scheme, &value))));
         }
         let mut neighbours: HashMap<Hash, Vec<Hash>> = HashMap::new();
@@ -98,13 +102,14 @@ impl Register {
     }
 
     /// Returns the identifier behind a tag, if an authorization or a declaration publishes it.
-    pub(crate) fn published(&self, tag: Hash) -> Option<(Scheme, String)> {
+    pub(crate) fn published_identifier(&self, tag: Hash) -> Option<(Scheme, String)> {
         let from_aliases = self.declarations(&tag).filter_map(|it| it.identifier.as_ref());
-        let from_authorizations = self.held_by(&tag).filter_map(|it| it.terms.identifier.as_ref());
-        from_aliases.chain(from_authorizations).find_map(read)
+        let from_authorizations =
+            self.authorizations_of(&tag).filter_map(|it| it.terms.identifier.as_ref());
+        from_aliases.chain(from_authorizations).find_map(parse_identifier)
     }
 }
 
-pub(crate) fn read(identifier: &PublicIdentifier) -> Option<(Scheme, String)> {
+pub(crate) fn parse_identifier(identifier: &PublicIdentifier) -> Option<(Scheme, String)> {
     Some((identifier.scheme.parse().ok()?, identifier.value.clone()))
 }

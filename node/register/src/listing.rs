@@ -24,7 +24,7 @@ pub struct Filter<'a> {
     /// An arrangement that recognizes the authorization's kind.
     pub mra: Option<&'a MraTerms>,
     /// The inclusive range in which the last day of validity must fall.
-    pub ends: Option<(Date, Date)>,
+    pub last_day_range: Option<(Date, Date)>,
     /// The operators' lookup tags.
     pub operators: Option<&'a BTreeSet<Hash>>,
 }
@@ -66,7 +66,7 @@ pub struct Page {
     /// Number of rows in all pages.
     pub total: usize,
     /// Whether another page follows.
-    pub more: bool,
+    pub has_more: bool,
 }
 
 /// An authorization with the value by which it is sorted.
@@ -86,7 +86,7 @@ impl Filter<'_> {
             && self.aeo_type.is_none_or(|wanted| authorization.terms.types.contains(&wanted))
             && self.role.is_none_or(|wanted| authorization.terms.roles.contains(&wanted))
             && self.mra.is_none_or(|terms| terms.covers(authorization))
-            && self.ends.is_none_or(|(from, to)| {
+            && self.last_day_range.is_none_or(|(from, to)| {
                 authorization.terms.valid_until.is_some_and(|day| from <= day && day <= to)
             })
             && self.operators.is_none_or(|wanted| wanted.contains(&authorization.operator))
@@ -144,7 +144,7 @@ impl Register {
         let after = match order.after {
             Some((member, number)) => {
                 let entry = &self.entries[self.position(member, number)?];
-                let standing = entry.at(as_of)?;
+                let standing = entry.authorization_at(as_of)?;
                 Some(order.row((entry, &standing), removals.authorization(&standing, as_of), names))
             }
             None => None,
@@ -156,14 +156,14 @@ impl Register {
         let mut upper_bound = None::<Row<'_>>;
         let mut total = 0;
         for entry in &self.entries {
-            let Some(standing) = entry.at(as_of) else { continue };
+            let Some(standing) = entry.authorization_at(as_of) else { continue };
             let (status, since_ms) = removals.authorization(&standing, as_of);
             if !filter.admits(&standing, status) {
                 continue;
             }
             total += 1;
             // Rule out rows by their prefix first, because looking up every full name is slow.
-            if let Some(prefix) = sorting_names.and_then(|it| it.known_prefix(entry.name_key))
+            if let Some(prefix) = sorting_names.and_then(|it| it.cached_sort_prefix(entry.name_key))
                 && (after.is_some_and(|cursor| order.compare_prefix(prefix, &cursor).is_lt())
                     || upper_bound
                         .is_some_and(|bound| order.compare_prefix(prefix, &bound).is_gt()))
@@ -183,11 +183,11 @@ impl Register {
             }
         }
         rows.sort_unstable_by(|a, b| order.compare(a, b));
-        let page_rows = rows.iter().take(limit).filter_map(|it| it.entry.at(as_of));
+        let page_rows = rows.iter().take(limit).filter_map(|it| it.entry.authorization_at(as_of));
         Some(Page {
             authorizations: page_rows.map(Cow::into_owned).collect(),
             total,
-            more: upper_bound.is_some() || rows.len() > limit,
+            has_more: upper_bound.is_some() || rows.len() > limit,
         })
     }
 }

@@ -39,15 +39,15 @@ pub struct Readings {
     /// The normalized authorization number.
     pub number: Option<String>,
     /// The one identifier that the text is most likely to be, by its label or its check digit.
-    pub likely: Option<(Scheme, String)>,
+    pub likely_identifier: Option<(Scheme, String)>,
     /// Present if the text seems to be a mistyped identifier.
     pub flaw: Option<Flaw>,
     /// The head office's complete CNPJ, if the text may be the start of a CNPJ without its check
     /// digits.
-    pub root: Option<String>,
+    pub head_office_cnpj: Option<String>,
     /// The complete NIT, if a text without a label may be a Colombian company's NIT that lacks its
     /// check digit.
-    pub completed: Option<String>,
+    pub completed_nit: Option<String>,
 }
 
 impl Readings {
@@ -68,12 +68,12 @@ impl Readings {
             Some((schemes, rest)) => {
                 schemes.iter().for_each(|it| readings.add(*it, rest, true));
                 readings.classify(&schemes, rest, true);
-                readings.root =
+                readings.head_office_cnpj =
                     head_office_cnpj(rest).filter(|_| schemes.contains(&Scheme::BrCnpj));
             }
             None => {
-                readings.root = head_office_cnpj(text);
-                readings.completed = completed_nit(text);
+                readings.head_office_cnpj = head_office_cnpj(text);
+                readings.completed_nit = completed_nit(text);
                 // Try no national scheme if the text begins with a plus sign: it is probably a
                 // telephone number.
                 let is_local = |it: &Scheme| {
@@ -106,7 +106,7 @@ impl Readings {
         let text = unlabelled.filter(|_| normalize(scheme, text).is_err()).unwrap_or(text);
         readings.add(scheme, text, true);
         readings.classify(&[scheme], text, true);
-        readings.root = head_office_cnpj(text).filter(|_| scheme == Scheme::BrCnpj);
+        readings.head_office_cnpj = head_office_cnpj(text).filter(|_| scheme == Scheme::BrCnpj);
         readings
     }
 
@@ -154,7 +154,7 @@ impl Readings {
             damaged = Some((Vec::new(), format!("{text:?} lacks its check digit")));
         }
         if !valid.is_empty() {
-            self.likely = valid.pop().filter(|_| valid.is_empty());
+            self.likely_identifier = valid.pop().filter(|_| valid.is_empty());
         } else if !mistyped.is_empty() {
             let names: Vec<_> = mistyped.iter().map(|it| it.name()).collect();
             let explanation =

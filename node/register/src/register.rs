@@ -26,12 +26,12 @@ pub(crate) struct Entry {
     /// The authorization as each transition recorded it.
     versions: Box<[Authorization]>,
     /// The status at the register's time.
-    pub(crate) present: StandingAuthorization,
+    pub(crate) current: StandingAuthorization,
     /// `present` is valid if both the effective time and the recorded time are in this range.
     stable_ms: Range<u64>,
     /// The key of the operator's name in the [`NameIndex`], from [`authorization_key`].
     pub(crate) name_key: u64,
-    /// See [`Entry::last_change`].
+    /// See [`Entry::last_change_ms`].
     pub(crate) changed_ms: Option<u64>,
 }
 
@@ -48,7 +48,7 @@ pub(crate) struct Stamp {
 impl Entry {
     /// Returns the issuer and the number.
     pub(crate) fn key(&self) -> (&str, &str) {
-        (&self.present.authorization.member, &self.present.authorization.number)
+        (&self.current.authorization.member, &self.current.authorization.number)
     }
 
     /// Returns the last recorded version.
@@ -61,12 +61,12 @@ impl Entry {
     }
 
     /// Returns the identifier of each version that publishes one, with the version's recorded time.
-    pub(crate) fn published(&self) -> impl Iterator<Item = (&PublicIdentifier, u64)> {
+    pub(crate) fn published_identifiers(&self) -> impl Iterator<Item = (&PublicIdentifier, u64)> {
         self.versions.iter().filter_map(|it| Some((it.terms.identifier.as_ref()?, it.recorded_ms)))
     }
 
     /// Returns the length of the history.
-    pub(crate) fn transitions(&self) -> usize {
+    pub(crate) fn transition_count(&self) -> usize {
         self.moments.len()
     }
 
@@ -86,11 +86,11 @@ impl Entry {
 
     /// Returns the status at an effective time, as known at a recorded time; `None` if the
     /// authorization was not recorded yet.
-    pub(crate) fn at(&self, as_of: AsOf) -> Option<Cow<'_, StandingAuthorization>> {
+    pub(crate) fn authorization_at(&self, as_of: AsOf) -> Option<Cow<'_, StandingAuthorization>> {
         match self.stable_ms.contains(&as_of.effective_ms)
             && self.stable_ms.contains(&as_of.recorded_ms)
         {
-            true => Some(Cow::Borrowed(&self.present)),
+            true => Some(Cow::Borrowed(&self.current)),
             false => compute_status(&self.moments, &self.versions, as_of).map(Cow::Owned),
         }
     }
@@ -109,10 +109,10 @@ impl Entry {
         let passed_count = points.partition_point(|it| *it <= now_ms);
         let now = AsOf { effective_ms: now_ms, recorded_ms: now_ms };
         let Some(present) = compute_status(&self.moments, &self.versions, now) else { return };
-        self.present = present;
+        self.current = present;
         self.stable_ms =
             points[passed_count - 1]..points.get(passed_count).copied().unwrap_or(u64::MAX);
-        self.changed_ms = self.last_change(&points[..passed_count]);
+        self.changed_ms = self.last_change_ms(&points[..passed_count]);
     }
 }
 
@@ -136,7 +136,7 @@ fn predecessor(number: &str) -> Option<&str> {
 }
 
 /// Whether `new` is a successor from the same issuer with the same original number as `old`.
-pub(crate) fn succeeds(new: &Authorization, old: &Authorization) -> bool {
+pub(crate) fn is_successor_of(new: &Authorization, old: &Authorization) -> bool {
     let original_number = predecessor(&old.number).unwrap_or(&old.number);
     new.member == old.member && predecessor(&new.number) == Some(original_number)
 }
@@ -166,7 +166,7 @@ pub struct Register {
     /// The declarations of each alias, by member and operator.
     pub(crate) aliases: HashMap<Hash, BTreeMap<(MemberId, Hash), Alias>>,
     /// Number of calls of [`Register::set_alias`].
-    pub(crate) aliases_set: u64,
+    pub(crate) alias_update_count: u64,
     /// The cached result of [`Register::links`].
     pub(crate) links: Mutex<Option<Arc<crate::Links>>>,
     /// Sorted by id.
@@ -203,8 +203,14 @@ impl Register {
             }
         }
         let name_key = authorization_key(&grant.member, &grant.number);
-        let entry =
-            Entry { moments, versions, present, name_key, stable_ms: 0..0, changed_ms: None };
+        let entry = Entry {
+            moments,
+            versions,
+            current: present,
+            name_key,
+            stable_ms: 0..0,
+            changed_ms: None,
+        };
         let identity = |it: &Entry| (it.is_annulled(), it.newest().terms.identifier.clone());
         self.identity_changes +=
             u64::from(index.is_none_or(|index| identity(&self.entries[index]) != identity(&entry)));
@@ -219,7 +225,7 @@ impl Register {
     /// Adds or replaces a declaration.
     pub fn set_alias(&mut self, alias: Alias) {
         self.links = Mutex::default();
-        self.aliases_set += 1;
+        self.alias_update_count += 1;
         self.aliases_of.entry(alias.operator).or_default().insert(alias.alias);
         self.aliases
             .entry(alias.alias)
@@ -277,7 +283,8 @@ impl Register {
         let Some(names) = names else { return self.entries.len() };
         let has_name = |entry: &Entry| {
             let (member, number) = entry.key();
-            names.known_prefix(entry.name_key).is_some() || names.details(member, number).is_some()
+            names.cached_sort_prefix(entry.name_key).is_some()
+                || names.details(member, number).is_some()
         };
         self.entries.iter().filter(|it| !has_name(it)).count()
     }
@@ -288,7 +295,7 @@ impl Register {
         self.entries
             .iter()
             .filter(move |it| it.key().0 == member)
-            .map(|it| (&it.present, it.moments.len()))
+            .map(|it| (&it.current, it.moments.len()))
     }
 
     /// Returns all arrangements, sorted by id.
@@ -312,12 +319,12 @@ impl Register {
 
     /// Returns a revision that changes whenever an identifier may resolve to different
     /// authorizations. It also changes when a snapshot replaces the register.
-    pub(crate) fn identities(&self) -> (u64, u64) {
-        (self.loaded_height.unwrap_or(0), self.identity_changes + self.aliases_set)
+    pub(crate) fn identity_revision(&self) -> (u64, u64) {
+        (self.loaded_height.unwrap_or(0), self.identity_changes + self.alias_update_count)
     }
 
     /// Whether a tag has ever belonged to an operator or an alias.
-    pub(crate) fn knows(&self, tag: &Hash) -> bool {
+    pub(crate) fn is_known_tag(&self, tag: &Hash) -> bool {
         self.has_operator(tag) || self.aliases.contains_key(tag)
     }
 
@@ -357,7 +364,8 @@ impl Register {
             let candidates = self.by_bare_number.get(&original_number).into_iter().flatten();
             for new in candidates.map(|index| &self.entries[*index]) {
                 let granted_ms = new.first_recorded_ms();
-                if succeeds(new.newest(), annulled) && granted_ms >= old.first_recorded_ms() {
+                if is_successor_of(new.newest(), annulled) && granted_ms >= old.first_recorded_ms()
+                {
                     successors.push((new.newest().operator, granted_ms.max(annulled.recorded_ms)));
                 }
             }
@@ -377,7 +385,7 @@ impl Register {
     }
 
     /// Returns the tags under which `viewer` can look up an authorization: the operator's tag, then
-    /// the tags of its aliases. See [`Register::reach`].
+    /// the tags of its aliases. See [`Register::resolve_authorizations`].
     pub fn tags_of(
         &self,
         authorization: &Authorization,
@@ -395,11 +403,11 @@ impl Register {
     }
 
     /// Returns the authorizations of an operator.
-    pub(crate) fn held_by(
+    pub(crate) fn authorizations_of(
         &self,
         operator: &Hash,
     ) -> impl Iterator<Item = &Authorization> + use<'_> {
-        self.entries_of(operator).map(|it| &it.present.authorization)
+        self.entries_of(operator).map(|it| &it.current.authorization)
     }
 
     pub(crate) fn entries_of(&self, operator: &Hash) -> impl Iterator<Item = &Entry> + use<'_> {
@@ -407,18 +415,23 @@ impl Register {
     }
 
     /// Returns all alias declarations that were ever made for an operator.
-    pub(crate) fn declared_for(&self, operator: Hash) -> impl Iterator<Item = &Alias> {
+    pub(crate) fn aliases_declared_for(&self, operator: Hash) -> impl Iterator<Item = &Alias> {
         let aliases = self.aliases_of.get(&operator).into_iter().flatten();
         aliases.flat_map(|tag| self.declarations(tag)).filter(move |it| it.operator == operator)
     }
 
     /// Returns the operators for which any member has ever declared `tag` as an alias.
-    pub fn meanings(&self, tag: &Hash) -> impl Iterator<Item = Hash> {
+    pub fn alias_targets(&self, tag: &Hash) -> impl Iterator<Item = Hash> {
         self.declarations(tag).map(|it| it.operator)
     }
 
     /// Returns the authorizations that `tag` resolves to for `viewer`, directly or through aliases.
-    pub fn reach(&self, tag: Hash, viewer: &str, as_of: AsOf) -> Vec<StandingAuthorization> {
+    pub fn resolve_authorizations(
+        &self,
+        tag: Hash,
+        viewer: &str,
+        as_of: AsOf,
+    ) -> Vec<StandingAuthorization> {
         let is_match = |standing: &StandingAuthorization| {
             let Authorization { operator, member: issuer, .. } = &standing.authorization;
             *operator == tag
@@ -426,13 +439,17 @@ impl Register {
                     .declarations(&tag)
                     .any(|it| it.reaches(*operator, issuer, Some(viewer), as_of.recorded_ms))
         };
-        let operators: BTreeSet<Hash> = self.meanings(&tag).chain([tag]).collect();
+        let operators: BTreeSet<Hash> = self.alias_targets(&tag).chain([tag]).collect();
         let entries = operators.iter().filter_map(|it| self.by_operator.get(it)).flatten();
         entries.filter_map(|index| self.standing(*index, as_of)).filter(is_match).collect()
     }
 
     /// Returns the authorizations under an operator's own tag that were recorded by `as_of`.
-    pub fn of_operator(&self, operator: &Hash, as_of: AsOf) -> Vec<StandingAuthorization> {
+    pub fn operator_authorizations_at(
+        &self,
+        operator: &Hash,
+        as_of: AsOf,
+    ) -> Vec<StandingAuthorization> {
         let entries = self.by_operator.get(operator).into_iter().flatten();
         entries.filter_map(|index| self.standing(*index, as_of)).collect()
     }
@@ -458,11 +475,11 @@ impl Register {
     }
 
     fn standing(&self, index: usize, as_of: AsOf) -> Option<StandingAuthorization> {
-        self.entries[index].at(as_of).map(Cow::into_owned)
+        self.entries[index].authorization_at(as_of).map(Cow::into_owned)
     }
 
     pub(crate) fn position(&self, member: &str, number: &str) -> Option<usize> {
         let mut entries = self.by_number.get(number)?.iter().copied();
-        entries.find(|index| self.entries[*index].present.authorization.member == member)
+        entries.find(|index| self.entries[*index].current.authorization.member == member)
     }
 }

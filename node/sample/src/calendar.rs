@@ -23,7 +23,7 @@ impl Calendar {
     /// Returns the time of the event with index `number`, out of `count` events. The events are
     /// spread evenly over the days, in index order. Each gets a random time during local working
     /// hours.
-    pub(crate) fn event(&self, number: u64, count: u64, rng: &mut Rng) -> u64 {
+    pub(crate) fn draw_event_time(&self, number: u64, count: u64, rng: &mut Rng) -> u64 {
         let days = u128::from(self.until.0 - self.from.0);
         let elapsed_days = (days * u128::from(number) / u128::from(count)) as u32;
         let day_start = Date(self.from.0 + elapsed_days).start_ms() / 1_000;
@@ -32,8 +32,8 @@ impl Calendar {
     }
 
     /// Draws the time at which goods are controlled: a few hours or days after `declared_at`.
-    pub(crate) fn controlled(&self, declared_at: u64, rng: &mut Rng) -> u64 {
-        let delay = if rng.chance(700) {
+    pub(crate) fn draw_control_time(&self, declared_at: u64, rng: &mut Rng) -> u64 {
+        let delay = if rng.chance_per_mille(700) {
             rng.between(20 * MINUTE_SECS, 5 * HOUR_SECS)
         } else {
             DAY_SECS * rng.between(1, 4) + rng.below(3 * HOUR_SECS)
@@ -43,7 +43,7 @@ impl Calendar {
 
     /// Returns the time at which an event is entered: mostly within an hour, sometimes within 10
     /// hours, and rarely after up to 30 days.
-    pub(crate) fn entered(&self, moment: u64, rng: &mut Rng) -> u64 {
+    pub(crate) fn draw_entry_time(&self, moment: u64, rng: &mut Rng) -> u64 {
         let delay = match rng.below(100) {
             0..75 => rng.between(2 * MINUTE_SECS, HOUR_SECS),
             75..95 => rng.between(HOUR_SECS, 10 * HOUR_SECS),
@@ -53,7 +53,7 @@ impl Calendar {
     }
 
     /// Returns a time 3 to 60 days after `moment`, but within the period.
-    pub(crate) fn weeks_after(&self, moment: u64, rng: &mut Rng) -> u64 {
+    pub(crate) fn draw_time_weeks_after(&self, moment: u64, rng: &mut Rng) -> u64 {
         self.clamp_to_period(moment + rng.between(3 * DAY_SECS, 60 * DAY_SECS))
     }
 
@@ -63,12 +63,12 @@ impl Calendar {
     }
 
     /// Returns whether a moment is in the second half of the period.
-    pub(crate) fn is_late(&self, moment: u64) -> bool {
+    pub(crate) fn is_in_second_half(&self, moment: u64) -> bool {
         moment * 1_000 >= self.middle().start_ms()
     }
 
     /// Formats a moment as RFC 3339, in the administration's time zone.
-    pub(crate) fn text(&self, moment: u64) -> String {
+    pub(crate) fn format_time(&self, moment: u64) -> String {
         let local = moment.saturating_add_signed(self.utc_offset_hours * HOUR_SECS as i64);
         let date = Date::of_ms(local * 1_000);
         let hour = local / HOUR_SECS % 24;

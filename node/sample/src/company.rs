@@ -104,7 +104,7 @@ const BENEFITS: [&str; 4] =
 pub(crate) fn companies(sample: &Sample, additional: usize) -> Vec<Company> {
     let (scheme, template) = sample.country.register;
     let operators = sample.world.operators(sample.country);
-    let authorized_operators = operators.iter().filter(|it| it.aeo.is_some()).enumerate();
+    let authorized_operators = operators.iter().filter(|it| it.aeo_number.is_some()).enumerate();
     let mut companies: Vec<Company> = authorized_operators
         .map(|(index, operator)| {
             company(sample, index, operator.identifier.clone(), None, operator.is_broker)
@@ -151,7 +151,7 @@ fn company(
     let number = format!("{country}-OEA-{:04}", index + 1);
 
     let mut names = vec![json!({ "kind": "legal", "name": name })];
-    if rng.chance(300) {
+    if rng.chance_per_mille(300) {
         names.push(json!({ "kind": "trading", "name": brand }));
     }
     let kinds = &["registered", "site"][..rng.between(1, 2) as usize];

@@ -3,7 +3,7 @@
 use crate::{
     irregularity::{Field, Irregularity},
     offender,
-    pattern::{self, ORDINARY_RATE},
+    pattern::{self, ORDINARY_IRREGULAR_PER_MILLE},
     rng::Rng,
     world::{
         Operator, World,
@@ -32,9 +32,9 @@ pub(crate) struct Consignment<'w> {
     /// The actual irregularity, whether or not a control detects it.
     pub(crate) irregularity: Option<&'static Irregularity>,
     /// The irregularity that the risk system suspects.
-    pub(crate) suspected: &'static Irregularity,
+    pub(crate) suspected_irregularity: &'static Irregularity,
     /// The risk system's score for the consignment, in thousandths.
-    pub(crate) suspicion: u64,
+    pub(crate) risk_score: u64,
 }
 
 impl<'w> Consignment<'w> {
@@ -46,34 +46,41 @@ impl<'w> Consignment<'w> {
         is_second_half: bool,
         rng: &mut Rng,
     ) -> Consignment<'w> {
-        let pattern = pattern::drawn(rng.below(1_000), member, is_second_half);
-        let from = pattern.and_then(|it| Country::of(it.from)).unwrap_or_else(|| {
-            let is_export = rng.chance(300);
+        let pattern = pattern::select(rng.below(1_000), member, is_second_half);
+        let from = pattern.and_then(|it| Country::by_code(it.from)).unwrap_or_else(|| {
+            let is_export = rng.chance_per_mille(300);
             if is_export { member } else { draw_other_country(&[member], rng) }
         });
-        let leaves_country = from.code == member.code || pattern.is_none() && rng.chance(70);
+        let leaves_country =
+            from.code == member.code || pattern.is_none() && rng.chance_per_mille(70);
         let to = if leaves_country { draw_other_country(&[member, from], rng) } else { member };
-        let goods = Goods::of(pattern.map_or_else(|| *rng.pick(from.exports), |it| it.hs));
-        let exporter = match pattern.and_then(|it| it.exporter) {
+        let goods = Goods::by_hs_code(pattern.map_or_else(|| *rng.pick(from.exports), |it| it.hs));
+        let exporter = match pattern.and_then(|it| it.exporter_index) {
             Some(number) => world.operator(from, number),
-            None => world.any_operator(from, rng),
+            None => world.draw_trader(from, rng),
         };
-        let importer = world.any_operator(to, rng);
-        let declarant = world.any_broker(member, rng);
-        let involves_aeo = exporter.aeo.is_some() || importer.aeo.is_some();
-        let ordinary_rate = if involves_aeo { ORDINARY_RATE / 3 } else { ORDINARY_RATE };
-        let rate = offender::rate(world, member, importer, declarant).unwrap_or(ordinary_rate);
-        let is_irregular = rng.chance(pattern.map_or(rate, |it| it.rate));
+        let importer = world.draw_trader(to, rng);
+        let declarant = world.draw_broker(member, rng);
+        let involves_aeo = exporter.aeo_number.is_some() || importer.aeo_number.is_some();
+        let ordinary_rate = if involves_aeo {
+            ORDINARY_IRREGULAR_PER_MILLE / 3
+        } else {
+            ORDINARY_IRREGULAR_PER_MILLE
+        };
+        let rate = offender::irregularity_rate(world, member, importer, declarant)
+            .unwrap_or(ordinary_rate);
+        let is_irregular = rng.chance_per_mille(pattern.map_or(rate, |it| it.irregular_per_mille));
         let pattern_irregularity = pattern.map(|it| it.irregularity);
         let mut draw_irregularity =
-            || pattern_irregularity.unwrap_or_else(|| Irregularity::any(goods.class, rng));
+            || pattern_irregularity.unwrap_or_else(|| Irregularity::draw(goods.class, rng));
         let potential_irregularity = draw_irregularity();
         let guessed_irregularity = draw_irregularity();
         let irregularity = is_irregular.then_some(potential_irregularity);
-        let price_percent = match (pattern, irregularity.and_then(Irregularity::field)) {
+        let price_percent = match (pattern, irregularity.and_then(Irregularity::misdeclared_field))
+        {
             (None, Some(Field::Value)) => 65,
             (None, _) => 100,
-            (Some(pattern), _) => pattern.price,
+            (Some(pattern), _) => pattern.price_percent,
         };
         let kilograms = goods.kilograms * rng.between(40, 120) / 100;
         // Raise the risk score of an irregular consignment: officers notice signs that the declared
@@ -88,17 +95,20 @@ impl<'w> Consignment<'w> {
             exporter,
             importer,
             declarant,
-            container: world.any_container(rng),
+            container: world.draw_container(rng),
             goods,
             kilograms,
-            cents: kilograms * goods.cents * price_percent * rng.between(70, 130) / 10_000,
+            cents: kilograms * goods.cents_per_kilogram * price_percent * rng.between(70, 130)
+                / 10_000,
             irregularity,
-            suspected: if is_irregular && rng.chance(600) {
+            suspected_irregularity: if is_irregular && rng.chance_per_mille(600) {
                 potential_irregularity
             } else {
                 guessed_irregularity
             },
-            suspicion: pattern.map_or(0, |it| it.suspicion) + visible_signs_score + rng.below(250),
+            risk_score: pattern.map_or(0, |it| it.added_risk_score)
+                + visible_signs_score
+                + rng.below(250),
         }
     }
 }
@@ -126,7 +136,7 @@ fn direction(member: &Country, from: &Country, to: &Country) -> &'static str {
 fn draw_transit_country(from: &Country, to: &Country, rng: &mut Rng) -> Option<&'static str> {
     // Only Latin American countries have offices in the table. All others count as overseas.
     let crosses_ocean = from.offices.is_empty() != to.offices.is_empty();
-    rng.chance(if crosses_ocean { 300 } else { 60 }).then_some("PA")
+    rng.chance_per_mille(if crosses_ocean { 300 } else { 60 }).then_some("PA")
 }
 
 fn draw_office(member: &'static Country, goods: &Goods, rng: &mut Rng) -> &'static Office {

@@ -16,18 +16,18 @@ pub(crate) struct Control<'w> {
     /// Index of the control, starting at 0.
     pub(crate) number: u64,
     /// The end of the control, as Unix time in seconds.
-    pub(crate) ended: u64,
+    pub(crate) ended_at: u64,
     /// The time at which the officer entered the result, as Unix time in seconds.
-    pub(crate) entered: u64,
+    pub(crate) entered_at: u64,
     pub(crate) declaration: Declaration<'w>,
     pub(crate) reason: Reason,
     pub(crate) check: Check,
     /// The irregularity that the control detected, if any.
-    pub(crate) found: Option<&'static Irregularity>,
+    pub(crate) detected_irregularity: Option<&'static Irregularity>,
     /// Whether the outcome is final: the laboratory, the prosecutor and the trader have responded.
-    pub(crate) settled: bool,
+    pub(crate) is_settled: bool,
     /// RNG for the remaining details, so that they are the same in all versions of the result.
-    pub(crate) details: Rng,
+    pub(crate) details_rng: Rng,
 }
 
 /// The reason for selecting a declaration.
@@ -51,7 +51,7 @@ pub(crate) enum Check {
     /// An audit of documents and accounts after release.
     Audit,
     /// An officer dismissed the suspicion.
-    Nothing,
+    Dismissal,
 }
 
 /// Selection reasons, each with its percentage of all controls.
@@ -71,7 +71,7 @@ const CHECKS: [(Check, u64); 5] = [
     (Check::Images, 12),
     (Check::Documents, 20),
     (Check::Audit, 3),
-    (Check::Nothing, 3),
+    (Check::Dismissal, 3),
 ];
 
 /// Number of candidate declarations from which a targeted control selects the most suspicious.
@@ -88,23 +88,28 @@ impl<'w> Control<'w> {
         let declaration = select_declaration(sample, number, reason, &mut rng);
         let check = match rng.pick_weighted(&CHECKS, |(_, weight)| *weight).0 {
             // Check the documents instead: without a suspicion, there is nothing to dismiss.
-            Check::Nothing if !reason.suspects() => Check::Documents,
-            check => sample.check(&declaration, check),
+            Check::Dismissal if !reason.implies_suspicion() => Check::Documents,
+            check => sample.effective_check(&declaration, check),
         };
         let ended = match check {
-            Check::Audit => sample.calendar.weeks_after(declaration.accepted, &mut rng),
-            _ => sample.calendar.controlled(declaration.accepted, &mut rng),
+            Check::Audit => {
+                sample.calendar.draw_time_weeks_after(declaration.accepted_at, &mut rng)
+            }
+            _ => sample.calendar.draw_control_time(declaration.accepted_at, &mut rng),
         };
         Control {
             number,
-            ended,
-            entered: sample.calendar.entered(ended, &mut rng),
-            found: declaration.consignment.irregularity.filter(|it| check.detects(it)),
+            ended_at: ended,
+            entered_at: sample.calendar.draw_entry_time(ended, &mut rng),
+            detected_irregularity: declaration
+                .consignment
+                .irregularity
+                .filter(|it| check.detects(it)),
             declaration,
             reason,
             check,
-            settled: false,
-            details: rng,
+            is_settled: false,
+            details_rng: rng,
         }
     }
 
@@ -118,13 +123,13 @@ impl<'w> Control<'w> {
     ) -> Control<'w> {
         let Options { declarations, control_results, .. } = sample.options;
         let mut rng = sample.rng("confirmation", scan_index);
-        let ended = sample.calendar.controlled(captured_at, &mut rng);
+        let ended = sample.calendar.draw_control_time(captured_at, &mut rng);
         Control {
             number: control_results + scan_index,
-            ended,
-            entered: sample.calendar.entered(ended, &mut rng),
-            found: consignment.irregularity,
-            declaration: Declaration::of(
+            ended_at: ended,
+            entered_at: sample.calendar.draw_entry_time(ended, &mut rng),
+            detected_irregularity: consignment.irregularity,
+            declaration: Declaration::for_consignment(
                 sample,
                 declarations + scan_index,
                 captured_at,
@@ -132,28 +137,29 @@ impl<'w> Control<'w> {
             ),
             reason: Reason::Officer,
             check: Check::Goods,
-            settled: false,
-            details: rng,
+            is_settled: false,
+            details_rng: rng,
         }
     }
 
     /// Returns a later correction, for 40 % of the findings that are not minor. A fifth of the
     /// corrections withdraw the finding, and the others confirm it.
-    pub(crate) fn corrected(mut self, sample: &Sample) -> Option<Control<'w>> {
+    pub(crate) fn into_correction(mut self, sample: &Sample) -> Option<Control<'w>> {
         let mut rng = sample.rng("correction", self.number);
-        self.found.filter(|finding| finding.severity != Severity::Minor && rng.chance(400))?;
-        if rng.chance(200) {
-            self.found = None;
+        self.detected_irregularity
+            .filter(|finding| finding.severity != Severity::Minor && rng.chance_per_mille(400))?;
+        if rng.chance_per_mille(200) {
+            self.detected_irregularity = None;
         }
-        self.entered = sample.calendar.weeks_after(self.entered, &mut rng);
-        self.settled = true;
+        self.entered_at = sample.calendar.draw_time_weeks_after(self.entered_at, &mut rng);
+        self.is_settled = true;
         Some(self)
     }
 }
 
 impl Reason {
     /// Returns whether the reason implies a specific suspicion.
-    pub(crate) fn suspects(self) -> bool {
+    pub(crate) fn implies_suspicion(self) -> bool {
         !matches!(self, Reason::Random | Reason::Campaign)
     }
 }
@@ -163,20 +169,20 @@ impl Check {
     pub(crate) fn detects(self, irregularity: &Irregularity) -> bool {
         match self {
             Check::Goods => true,
-            Check::Images => irregularity.hidden().is_some(),
-            Check::Documents | Check::Audit => irregularity.field().is_some(),
-            Check::Nothing => false,
+            Check::Images => irregularity.hidden_goods().is_some(),
+            Check::Documents | Check::Audit => irregularity.misdeclared_field().is_some(),
+            Check::Dismissal => false,
         }
     }
 
     /// Returns the declared fields that this kind of check verifies.
-    pub(crate) fn fields(self) -> &'static [Field] {
+    pub(crate) fn verified_fields(self) -> &'static [Field] {
         match self {
             Check::Goods => &[Field::Description, Field::Hs, Field::NetMass],
             Check::Images => &[Field::Description],
             Check::Documents => &[Field::Documents, Field::Value],
             Check::Audit => &[Field::Documents, Field::Origin, Field::Value],
-            Check::Nothing => &[],
+            Check::Dismissal => &[],
         }
     }
 }
@@ -196,10 +202,11 @@ fn select_declaration<'w>(
     };
     let range_end = range_start(number + 1) - 1;
     let mut draw = || Declaration::draw(sample, rng.between(range_start(number), range_end));
-    let targeting = if reason.suspects() { sample.targeting(number) } else { Targeting::Blind };
+    let targeting =
+        if reason.implies_suspicion() { sample.targeting(number) } else { Targeting::Blind };
     let candidate_count = if targeting == Targeting::Blind { 1 } else { CANDIDATES };
     let more_suspicious = |most_suspicious: Declaration<'w>, next: Declaration<'w>| {
-        if next.consignment.suspicion > most_suspicious.consignment.suspicion {
+        if next.consignment.risk_score > most_suspicious.consignment.risk_score {
             next
         } else {
             most_suspicious

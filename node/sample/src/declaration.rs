@@ -16,7 +16,7 @@ pub(crate) struct Declaration<'w> {
     /// Index of the declaration, starting at 0.
     pub(crate) number: u64,
     /// The time at which customs accepted the declaration, as Unix time in seconds.
-    pub(crate) accepted: u64,
+    pub(crate) accepted_at: u64,
     pub(crate) consignment: Consignment<'w>,
     /// The declared lines, numbered from 1.
     pub(crate) items: Vec<Item>,
@@ -38,27 +38,28 @@ impl<'w> Declaration<'w> {
     /// it.
     pub(crate) fn draw(sample: &'w Sample, number: u64) -> Declaration<'w> {
         let mut rng = sample.rng("declaration", number);
-        let accepted = sample.calendar.event(number, sample.options.declarations, &mut rng);
-        let is_second_half = sample.calendar.is_late(accepted);
+        let accepted =
+            sample.calendar.draw_event_time(number, sample.options.declarations, &mut rng);
+        let is_second_half = sample.calendar.is_in_second_half(accepted);
         let consignment =
             Consignment::draw(&sample.world, sample.country, is_second_half, &mut rng);
-        Declaration::of(sample, number, accepted, consignment)
+        Declaration::for_consignment(sample, number, accepted, consignment)
     }
 
     /// Returns the declaration of a given consignment.
-    pub(crate) fn of(
+    pub(crate) fn for_consignment(
         sample: &Sample,
         number: u64,
         accepted: u64,
         consignment: Consignment<'w>,
     ) -> Declaration<'w> {
         let (items, main_line) = draw_items(&consignment, &mut sample.rng("lines", number));
-        Declaration { number, accepted, consignment, items, main_line }
+        Declaration { number, accepted_at: accepted, consignment, items, main_line }
     }
 
     /// Returns the number of the misdeclared line. Hidden goods belong to no line.
     pub(crate) fn irregular_line(&self) -> Option<u32> {
-        self.consignment.irregularity?.field().map(|_| self.main_line)
+        self.consignment.irregularity?.misdeclared_field().map(|_| self.main_line)
     }
 
     /// Returns the line that holds the goods of the consignment.
@@ -74,8 +75,9 @@ impl<'w> Declaration<'w> {
 /// of a line reveals the main line.
 fn draw_items(consignment: &Consignment<'_>, rng: &mut Rng) -> (Vec<Item>, u32) {
     let Consignment { goods, kilograms, cents, from, office, .. } = *consignment;
-    let extra_line_count = if rng.chance(MULTI_LINE_PER_MILLE) { rng.between(1, 3) } else { 0 };
-    let exports = from.exports.iter().map(|hs| Goods::of(hs));
+    let extra_line_count =
+        if rng.chance_per_mille(MULTI_LINE_PER_MILLE) { rng.between(1, 3) } else { 0 };
+    let exports = from.exports.iter().map(|hs| Goods::by_hs_code(hs));
     let mut other_goods: Vec<_> = exports
         .filter(|export| {
             *export != goods && (office.transport_mode() != AIR || export.is_air_freight())
@@ -85,7 +87,11 @@ fn draw_items(consignment: &Consignment<'_>, rng: &mut Rng) -> (Vec<Item>, u32) 
     let draw_extra_line = |_| {
         let goods = other_goods.swap_remove(rng.below(other_goods.len() as u64) as usize);
         let kilograms = goods.kilograms * rng.between(40, 120) / 100;
-        Item { goods, kilograms, cents: kilograms * goods.cents * rng.between(70, 130) / 100 }
+        Item {
+            goods,
+            kilograms,
+            cents: kilograms * goods.cents_per_kilogram * rng.between(70, 130) / 100,
+        }
     };
     let mut items: Vec<Item> = (1..line_count).map(draw_extra_line).collect();
     let position = rng.below(line_count) as usize;

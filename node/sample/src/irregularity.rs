@@ -45,10 +45,10 @@ pub(crate) enum Field {
 /// Goods that are not declared.
 #[derive(Debug, PartialEq)]
 pub(crate) struct HiddenGoods {
-    pub(crate) goods: &'static str,
+    pub(crate) description: &'static str,
     pub(crate) hs: &'static str,
     /// Minimum and maximum mass, in kilograms.
-    pub(crate) kilograms: (u64, u64),
+    pub(crate) kilogram_range: (u64, u64),
     /// Code of the concealment method.
     pub(crate) concealment: &'static str,
     /// For a drug: the code of its type, the code of its form, and its packaging.
@@ -90,9 +90,9 @@ pub(crate) const COCAINE_IN_REEFER: &Irregularity = &smuggling(
     3,
     &[Fresh],
     HiddenGoods {
-        goods: "Bricks behind the evaporator",
+        description: "Bricks behind the evaporator",
         hs: "293972",
-        kilograms: (15, 90),
+        kilogram_range: (15, 90),
         concealment: "reefer-unit",
         drug: Some(("cocaine", "powder", "1 kg bricks in vacuum foil")),
     },
@@ -102,9 +102,9 @@ pub(crate) const COCAINE_AMONG_CARTONS: &Irregularity = &smuggling(
     3,
     ALL_CLASSES,
     HiddenGoods {
-        goods: "Bricks in a carton among the others",
+        description: "Bricks in a carton among the others",
         hs: "293972",
-        kilograms: (100, 800),
+        kilogram_range: (100, 800),
         concealment: "mixed-cargo",
         drug: Some(("cocaine", "powder", "1 kg bricks with an embossed star")),
     },
@@ -114,9 +114,9 @@ pub(crate) const CIGARETTES: &Irregularity = &smuggling(
     6,
     ALL_CLASSES,
     HiddenGoods {
-        goods: "Cigarettes without tax stamps",
+        description: "Cigarettes without tax stamps",
         hs: "240220",
-        kilograms: (200, 6_000),
+        kilogram_range: (200, 6_000),
         concealment: "mixed-cargo",
         drug: None,
     },
@@ -126,9 +126,9 @@ pub(crate) const FIREARMS: &Irregularity = &smuggling(
     1,
     &[Consumer, Industrial],
     HiddenGoods {
-        goods: "Pistols in parts",
+        description: "Pistols in parts",
         hs: "930200",
-        kilograms: (2, 40),
+        kilogram_range: (2, 40),
         concealment: "in-goods",
         drug: None,
     },
@@ -138,9 +138,9 @@ pub(crate) const COUNTERFEITS: &Irregularity = &smuggling(
     12,
     &[Consumer],
     HiddenGoods {
-        goods: "Sports shoes with a forged trademark",
+        description: "Sports shoes with a forged trademark",
         hs: "640411",
-        kilograms: (300, 4_000),
+        kilogram_range: (300, 4_000),
         concealment: "mixed-cargo",
         drug: None,
     },
@@ -150,9 +150,9 @@ const SMARTPHONES: &Irregularity = &smuggling(
     5,
     &[Consumer, Industrial],
     HiddenGoods {
-        goods: "Smartphones in unmarked cartons",
+        description: "Smartphones in unmarked cartons",
         hs: "851713",
-        kilograms: (20, 400),
+        kilogram_range: (20, 400),
         concealment: "mixed-cargo",
         drug: None,
     },
@@ -162,9 +162,9 @@ const CANNABIS: &Irregularity = &smuggling(
     2,
     &[Food, Consumer, Industrial],
     HiddenGoods {
-        goods: "Pressed blocks in the pallets",
+        description: "Pressed blocks in the pallets",
         hs: "121190",
-        kilograms: (50, 900),
+        kilogram_range: (50, 900),
         concealment: "in-packaging",
         drug: Some(("cannabis-herb", "plants", "Blocks of 5 kg in brown tape")),
     },
@@ -189,7 +189,7 @@ pub(crate) const IRREGULARITIES: &[&Irregularity] = &[
 
 impl Irregularity {
     /// Draws, by weight, an irregularity that occurs with this class of goods.
-    pub(crate) fn any(class: Class, rng: &mut Rng) -> &'static Irregularity {
+    pub(crate) fn draw(class: Class, rng: &mut Rng) -> &'static Irregularity {
         let weight = |candidate: &&Irregularity| {
             if candidate.classes.contains(&class) { candidate.weight } else { 0 }
         };
@@ -197,7 +197,7 @@ impl Irregularity {
     }
 
     /// Returns the misdeclared field, if any.
-    pub(crate) fn field(&self) -> Option<Field> {
+    pub(crate) fn misdeclared_field(&self) -> Option<Field> {
         match self.trace {
             Trace::Declared(field) => Some(field),
             Trace::Hidden(_) => None,
@@ -205,7 +205,7 @@ impl Irregularity {
     }
 
     /// Returns the undeclared goods, if any.
-    pub(crate) fn hidden(&self) -> Option<&HiddenGoods> {
+    pub(crate) fn hidden_goods(&self) -> Option<&HiddenGoods> {
         match &self.trace {
             Trace::Hidden(hidden) => Some(hidden),
             Trace::Declared(_) => None,

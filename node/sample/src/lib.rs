@@ -17,7 +17,7 @@
 //!
 //! # Planted patterns
 //! Of 1,000 ordinary consignments, 12 are irregular, or 4 if an AEO is involved. A sample also
-//! contains the patterns below. [`Sample::planted`] returns their details, such as the identifiers
+//! contains the patterns below. [`Sample::planted_patterns`] returns their details, such as the identifiers
 //! of the exporters.
 //!
 //! * `cocaine-with-bananas`: one exporter in Ecuador, by way of Panama. Every member sees it, but

@@ -44,7 +44,7 @@ fn offenders<'w>(
 
 /// If the importer or the declarant is a repeat offender, returns that offender's irregularity
 /// rate, per thousand.
-pub(crate) fn rate(
+pub(crate) fn irregularity_rate(
     world: &World,
     member: &Country,
     importer: &Operator,
@@ -57,7 +57,7 @@ pub(crate) fn rate(
 }
 
 /// Lists the repeat offenders of a member.
-pub(crate) fn listed(world: &World, member: &Country) -> Vec<RepeatOffender> {
+pub(crate) fn list(world: &World, member: &Country) -> Vec<RepeatOffender> {
     let entries = offenders(world, member).map(|(role, operator, irregular_per_mille)| {
         RepeatOffender { role, identifier: operator.identifier.clone(), irregular_per_mille }
     });

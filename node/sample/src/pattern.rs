@@ -23,16 +23,16 @@ pub(crate) struct Pattern {
     pub(crate) via: Option<&'static str>,
     pub(crate) hs: &'static str,
     /// Index of the exporter among its country's operators, if the pattern has a fixed exporter.
-    pub(crate) exporter: Option<u64>,
+    pub(crate) exporter_index: Option<u64>,
     /// Declared price as a percentage of the usual price.
-    pub(crate) price: u64,
+    pub(crate) price_percent: u64,
     pub(crate) irregularity: &'static Irregularity,
     /// Consignments per thousand that belong to the pattern.
     share_per_mille: u64,
     /// Out of 1,000 consignments that match the pattern, this many are irregular.
-    pub(crate) rate: u64,
+    pub(crate) irregular_per_mille: u64,
     /// Amount that the pattern adds to a consignment's risk score, in thousandths.
-    pub(crate) suspicion: u64,
+    pub(crate) added_risk_score: u64,
 }
 
 /// Default values for patterns. Every pattern overrides the empty strings.
@@ -43,12 +43,12 @@ const DEFAULTS: Pattern = Pattern {
     from: "",
     via: None,
     hs: "",
-    exporter: None,
-    price: 100,
+    exporter_index: None,
+    price_percent: 100,
     irregularity: UNDERVALUATION,
     share_per_mille: 8,
-    rate: 350,
-    suspicion: 100,
+    irregular_per_mille: 350,
+    added_risk_score: 100,
 };
 
 /// All patterns. The crate's overview explains them.
@@ -58,7 +58,7 @@ const PATTERNS: &[Pattern] = &[
         from: "EC",
         via: Some("PA"),
         hs: "080390",
-        exporter: Some(3),
+        exporter_index: Some(3),
         irregularity: COCAINE_IN_REEFER,
         ..DEFAULTS
     },
@@ -66,9 +66,9 @@ const PATTERNS: &[Pattern] = &[
         name: "cheap-smartphones",
         from: "CN",
         hs: "851713",
-        price: 45,
-        rate: 500,
-        suspicion: 200,
+        price_percent: 45,
+        irregular_per_mille: 500,
+        added_risk_score: 200,
         ..DEFAULTS
     },
     Pattern {
@@ -77,7 +77,7 @@ const PATTERNS: &[Pattern] = &[
         from: "VN",
         hs: "854143",
         irregularity: WRONG_ORIGIN,
-        suspicion: 0,
+        added_risk_score: 0,
         ..DEFAULTS
     },
     Pattern {
@@ -85,8 +85,8 @@ const PATTERNS: &[Pattern] = &[
         from: "CO",
         hs: "090111",
         irregularity: COCAINE_AMONG_CARTONS,
-        rate: ORDINARY_RATE,
-        suspicion: 300,
+        irregular_per_mille: ORDINARY_IRREGULAR_PER_MILLE,
+        added_risk_score: 300,
         ..DEFAULTS
     },
     Pattern {
@@ -94,7 +94,7 @@ const PATTERNS: &[Pattern] = &[
         only_country: Some("BR"),
         from: "CN",
         hs: "640411",
-        exporter: Some(5),
+        exporter_index: Some(5),
         irregularity: COUNTERFEITS,
         ..DEFAULTS
     },
@@ -103,7 +103,7 @@ const PATTERNS: &[Pattern] = &[
         only_country: Some("CL"),
         from: "US",
         hs: "870899",
-        exporter: Some(9),
+        exporter_index: Some(9),
         irregularity: FIREARMS,
         ..DEFAULTS
     },
@@ -120,18 +120,18 @@ const PATTERNS: &[Pattern] = &[
         only_country: Some("UY"),
         from: "PY",
         hs: "440711",
-        exporter: Some(2),
+        exporter_index: Some(2),
         irregularity: CIGARETTES,
         ..DEFAULTS
     },
 ];
 
 /// Out of 1,000 consignments that match no pattern, this many are irregular.
-pub(crate) const ORDINARY_RATE: u64 = 12;
+pub(crate) const ORDINARY_IRREGULAR_PER_MILLE: u64 = 12;
 
 /// Returns the pattern that `ticket`, a random number from 0 to 999, selects for `member`. Most
 /// numbers select no pattern. `is_second_half` refers to the sample's period.
-pub(crate) fn drawn(
+pub(crate) fn select(
     mut ticket: u64,
     member: &Country,
     is_second_half: bool,
@@ -177,7 +177,11 @@ pub struct PlantedPattern {
 }
 
 /// Lists the patterns that are planted in a member's sample.
-pub(crate) fn planted(world: &World, member: &Country, calendar: &Calendar) -> Vec<PlantedPattern> {
+pub(crate) fn planted_patterns(
+    world: &World,
+    member: &Country,
+    calendar: &Calendar,
+) -> Vec<PlantedPattern> {
     let patterns = PATTERNS.iter().filter(|pattern| pattern.is_seen_by(member));
     let describe = |pattern: &Pattern| PlantedPattern {
         name: pattern.name,
@@ -186,15 +190,18 @@ pub(crate) fn planted(world: &World, member: &Country, calendar: &Calendar) -> V
         departure: pattern.from,
         via: pattern.via,
         hs: pattern.hs,
-        exporter: pattern.exporter.map(|number| exporter_identifier(world, pattern.from, number)),
-        price_percent: pattern.price,
+        exporter: pattern
+            .exporter_index
+            .map(|number| exporter_identifier(world, pattern.from, number)),
+        price_percent: pattern.price_percent,
         irregularity: pattern.irregularity.code,
-        irregular_per_mille: pattern.rate,
+        irregular_per_mille: pattern.irregular_per_mille,
     };
     patterns.map(describe).collect()
 }
 
 fn exporter_identifier(world: &World, country: &str, number: u64) -> String {
-    let country = Country::of(country).expect("every pattern's country is listed in COUNTRIES");
+    let country =
+        Country::by_code(country).expect("every pattern's country is listed in COUNTRIES");
     world.operator(country, number).identifier.clone()
 }

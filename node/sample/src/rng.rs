@@ -8,7 +8,7 @@ pub(crate) struct Rng(u64);
 impl Rng {
     /// Creates the generator for one item of a sample. Each item has its own generator, so an item
     /// can be generated without generating the earlier items.
-    pub(crate) fn of(seed: u64, item_kind: &str, index: u64) -> Rng {
+    pub(crate) fn for_item(seed: u64, item_kind: &str, index: u64) -> Rng {
         let parts = item_kind.bytes().map(u64::from).chain([index]);
         Rng(parts.fold(seed, |state, part| mix(state ^ part)))
     }
@@ -30,7 +30,7 @@ impl Rng {
     }
 
     /// Returns true with a probability of `per_mille` in 1,000.
-    pub(crate) fn chance(&mut self, per_mille: u64) -> bool {
+    pub(crate) fn chance_per_mille(&mut self, per_mille: u64) -> bool {
         self.below(1_000) < per_mille
     }
 

@@ -10,7 +10,7 @@ use crate::{
     declaration::Declaration,
     document,
     offender::{self, RepeatOffender},
-    pattern::{PlantedPattern, planted},
+    pattern::{PlantedPattern, planted_patterns},
     rng::Rng,
     shape::Shape,
     trade_document::{self, TradeDocument},
@@ -50,7 +50,8 @@ pub struct Sample {
     pub(crate) world: World,
     pub(crate) country: &'static Country,
     pub(crate) calendar: Calendar,
-    /// The active shapes, in the order of [`Shape::ALL`], without duplicates.
+    /// The distortions with which the sample imitates real data; the CLI calls them shapes. They
+    /// are in the order of [`Shape::ALL`], without duplicates.
     pub(crate) shapes: Vec<Shape>,
 }
 
@@ -62,7 +63,7 @@ impl Sample {
     /// declarations than control results.
     pub fn new(options: Options) -> Result<Sample, SampleError> {
         let code = options.member.get(..2).unwrap_or_default().to_ascii_uppercase();
-        let country = Country::of(&code).filter(|country| !country.offices.is_empty());
+        let country = Country::by_code(&code).filter(|country| !country.offices.is_empty());
         let country = country.ok_or_else(|| SampleError::UnknownMember(options.member.clone()))?;
         let from = options.from;
         let until = options.until;
@@ -92,7 +93,8 @@ impl Sample {
     /// Returns the authorizations of the member's AEOs, as rows of a JSON Lines import file.
     pub fn authorizations(&self) -> impl Iterator<Item = String> + '_ {
         let operators = self.world.operators(self.country).iter();
-        let aeos = operators.filter_map(|operator| Some((operator, operator.aeo.as_deref()?)));
+        let aeos =
+            operators.filter_map(|operator| Some((operator, operator.aeo_number.as_deref()?)));
         (0..).zip(aeos).map(|(index, aeo)| document::authorization(self, index, aeo))
     }
 
@@ -129,7 +131,7 @@ impl Sample {
     /// Returns corrected versions of some control results, with the same references. Submit them
     /// after the originals from [`Sample::control_results`].
     pub fn corrections(&self) -> impl Iterator<Item = String> + '_ {
-        let corrected = self.draw_controls().filter_map(|control| control.corrected(self));
+        let corrected = self.draw_controls().filter_map(|control| control.into_correction(self));
         corrected.map(|control| document::control_result(self, &control))
     }
 
@@ -147,14 +149,14 @@ impl Sample {
     }
 
     /// Lists the patterns that a model could find in the control results.
-    pub fn planted(&self) -> Vec<PlantedPattern> {
-        planted(&self.world, self.country, &self.calendar)
+    pub fn planted_patterns(&self) -> Vec<PlantedPattern> {
+        planted_patterns(&self.world, self.country, &self.calendar)
     }
 
     /// Lists the importers and declarants whose consignments are irregular more often, whatever the
     /// goods.
     pub fn repeat_offenders(&self) -> Vec<RepeatOffender> {
-        offender::listed(&self.world, self.country)
+        offender::list(&self.world, self.country)
     }
 
     fn draw_declarations(&self) -> impl Iterator<Item = Declaration<'_>> {
@@ -167,7 +169,7 @@ impl Sample {
 
     /// Returns the seeded RNG for one item of this member's sample.
     pub(crate) fn rng(&self, item_kind: &str, number: u64) -> Rng {
-        Rng::of(self.options.seed, &format!("{}/{item_kind}", self.options.member), number)
+        Rng::for_item(self.options.seed, &format!("{}/{item_kind}", self.options.member), number)
     }
 
     /// Returns the administration's own reference for a record. It marks the record as synthetic
@@ -177,7 +179,7 @@ impl Sample {
     }
 
     /// Draws the pseudonym of one of the member's officers.
-    pub(crate) fn officer(&self, rng: &mut Rng) -> String {
+    pub(crate) fn draw_officer(&self, rng: &mut Rng) -> String {
         self.pseudonym("officer", rng.below(OFFICERS))
     }
 

@@ -5,7 +5,7 @@
 //! truth.
 
 use crate::{
-    control::Check, declaration::Declaration, document::hundredths, sample::Sample,
+    control::Check, declaration::Declaration, document::format_hundredths, sample::Sample,
     world::goods::GOODS,
 };
 
@@ -111,62 +111,68 @@ pub(crate) enum OptionalField {
 }
 
 impl Sample {
-    pub(crate) fn has(&self, shape: Shape) -> bool {
+    pub(crate) fn has_shape(&self, shape: Shape) -> bool {
         self.shapes.contains(&shape)
     }
 
     /// Returns the table of exchange rates as CSV, if the sample has [`Shape::NationalCurrencies`].
     /// The table is the same for all members.
     pub fn exchange_rates(&self) -> Option<String> {
-        let row = |Currency(code, rate)| format!("{code},{}\n", hundredths(rate));
+        let row = |Currency(code, rate)| format!("{code},{}\n", format_hundredths(rate));
         let table = || format!("currency,per USD\n{}", CURRENCIES.map(row).concat());
-        self.has(Shape::NationalCurrencies).then(table)
+        self.has_shape(Shape::NationalCurrencies).then(table)
     }
 
     /// Returns the currency of the member's amounts.
     pub(crate) fn currency(&self) -> Currency {
         let national =
             CURRENCIES.into_iter().find(|Currency(code, _)| code.starts_with(self.country.code));
-        national.filter(|_| self.has(Shape::NationalCurrencies)).unwrap_or(DOLLAR)
+        national.filter(|_| self.has_shape(Shape::NationalCurrencies)).unwrap_or(DOLLAR)
     }
 
     /// Returns how the targeted control with this number is selected.
     pub(crate) fn targeting(&self, control: u64) -> Targeting {
         match self.country.code {
-            _ if !self.has(Shape::UnequalHitRates) => Targeting::Suspicion,
+            _ if !self.has_shape(Shape::UnequalHitRates) => Targeting::Suspicion,
             "BO" | "CL" | "GT" | "PY" | "UY" => Targeting::Blind,
-            "BR" | "CO" | "MX" if self.rng("tip", control).chance(TIPS_PER_MILLE) => Targeting::Tip,
+            "BR" | "CO" | "MX" if self.rng("tip", control).chance_per_mille(TIPS_PER_MILLE) => {
+                Targeting::Tip
+            }
             _ => Targeting::Suspicion,
         }
     }
 
     /// Returns the kind of check for a declaration. `plain` is the check that it would get without
     /// shapes.
-    pub(crate) fn check(&self, declaration: &Declaration<'_>, plain: Check) -> Check {
+    pub(crate) fn effective_check(&self, declaration: &Declaration<'_>, plain: Check) -> Check {
         let mut affected_goods = GOODS.iter().skip((self.options.seed % 3) as usize).step_by(3);
-        let is_replaced = self.has(Shape::DocumentaryChecks)
+        let is_replaced = self.has_shape(Shape::DocumentaryChecks)
             && matches!(plain, Check::Goods | Check::Images)
             && affected_goods.any(|it| it == declaration.consignment.goods)
-            && self.rng("documentary", declaration.number).chance(DOCUMENTARY_PER_MILLE);
+            && self.rng("documentary", declaration.number).chance_per_mille(DOCUMENTARY_PER_MILLE);
         if is_replaced { Check::Documents } else { plain }
     }
 
     /// Returns whether a declaration states an optional field, on all its lines and in its control
     /// result.
-    pub(crate) fn states(&self, declaration: &Declaration<'_>, field: OptionalField) -> bool {
+    pub(crate) fn includes_field(
+        &self,
+        declaration: &Declaration<'_>,
+        field: OptionalField,
+    ) -> bool {
         let rng = || self.rng("absent", (declaration.number << 4) | field as u64);
-        !(self.has(Shape::AbsentFields) && rng().chance(ABSENT_PER_MILLE))
+        !(self.has_shape(Shape::AbsentFields) && rng().chance_per_mille(ABSENT_PER_MILLE))
     }
 
     /// Returns a result's time of entry. `plain` is the time that it would have without shapes.
     /// Both are Unix times in seconds.
-    pub(crate) fn entered(&self, plain: u64) -> u64 {
-        if self.has(Shape::LateEntry) { self.options.until.start_ms() / 1_000 } else { plain }
+    pub(crate) fn effective_entry_time(&self, plain: u64) -> u64 {
+        if self.has_shape(Shape::LateEntry) { self.options.until.start_ms() / 1_000 } else { plain }
     }
 
     /// Returns whether this member includes goods lines even in control results that have no
     /// finding.
-    pub(crate) fn details_clean_results(&self) -> bool {
-        !(self.has(Shape::DetailsWithFindings) && self.country.code == "UY")
+    pub(crate) fn includes_lines_without_finding(&self) -> bool {
+        !(self.has_shape(Shape::DetailsWithFindings) && self.country.code == "UY")
     }
 }

@@ -156,7 +156,7 @@ fn fields_of_kind(sample: &Sample, kind: DocumentKind, index: usize) -> Value {
             "items": goods("Fresh blueberries"),
         }),
         DocumentKind::BillOfLading => json!({
-            "identifiers": [{ "scheme": "container", "value": sample.world.any_container(&mut rng) }],
+            "identifiers": [{ "scheme": "container", "value": sample.world.draw_container(&mut rng) }],
             "loading": sample.country.offices[0].locode(),
             "discharge": port,
         }),

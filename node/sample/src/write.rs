@@ -124,7 +124,7 @@ fn write_files(
         )?,
         corrections: write_json_lines(folder, "corrections", sample.corrections().map(Ok))?,
         images: write_json_lines(folder, "reference-data", scans)?,
-        planted: sample.planted(),
+        planted: sample.planted_patterns(),
         repeat_offenders: sample.repeat_offenders(),
     };
     let text = serde_json::to_string_pretty(&manifest)? + "\n";

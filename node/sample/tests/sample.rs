@@ -220,7 +220,7 @@ fn findings_are_rare_and_rarer_among_random_controls() {
 #[test]
 fn planted_patterns_can_be_found() {
     for (sample, records) in MEMBER_SAMPLES.iter() {
-        for planted in sample.planted() {
+        for planted in sample.planted_patterns() {
             let rate = rate(records.iter().filter(|record| fits(&planted, record)));
             let innocent = planted.irregular_per_mille < 20;
             assert!(if innocent { rate < 60 } else { rate > 150 }, "{}: {rate}", planted.name);
@@ -334,8 +334,9 @@ fn repeat_offenders_have_more_findings_across_goods() {
 #[test]
 fn members_of_one_world_meet_the_same_exporters_and_containers() {
     let [chile, uruguay] = ["cl-sna", "uy-dna"].map(|member| sample(member, 2_000, 0));
-    let shared =
-        |sample: &Sample| sample.planted().into_iter().filter(|it| it.shared).collect::<Vec<_>>();
+    let shared = |sample: &Sample| {
+        sample.planted_patterns().into_iter().filter(|it| it.shared).collect::<Vec<_>>()
+    };
     assert_eq!(shared(&chile), shared(&uruguay));
     let containers = |sample: &Sample| -> BTreeSet<String> {
         let records = parsed(sample.control_results());

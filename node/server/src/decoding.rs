@@ -17,20 +17,20 @@ use crate::{
 };
 
 /// If this is the first command-line argument, the binary must call [`serve`].
-pub const ARGUMENT: &str = "internal-decoder";
+pub const DECODER_ARGUMENT: &str = "internal-decoder";
 
 /// Reads the tables that users upload.
-pub(crate) static UPLOADS: Decoder = Decoder::new(&[ARGUMENT], 2);
+pub(crate) static UPLOAD_DECODER: Decoder = Decoder::new(&[DECODER_ARGUMENT], 2);
 
-static IMAGE_DECODER: Decoder = Decoder::new(&[ARGUMENT], 2);
+static IMAGE_DECODER: Decoder = Decoder::new(&[DECODER_ARGUMENT], 2);
 
 /// Ensures that only one published table is read at a time. These reads bypass the queue of
-/// [`UPLOADS`], because new records cannot be validated until the table is read.
+/// [`UPLOAD_DECODER`], because new records cannot be validated until the table is read.
 static PUBLISHED_TABLE_LOCK: Mutex<()> = Mutex::new(());
 
 /// Limits for reading a table. The codes of UN/LOCODE, the largest public list, take less than 1
 /// MiB.
-const TABLE_LIMITS: Limits = Limits { memory_mib: 512, seconds: 30, message_mib: 4 };
+const TABLE_LIMITS: Limits = Limits { memory_mib: 512, cpu_seconds: 30, message_mib: 4 };
 
 /// Runs one job as a decoder process, and exits.
 pub fn serve() -> ! {
@@ -57,23 +57,28 @@ struct Render {
 
 impl Job for Render {
     // Encoding 64 megapixels of colour noise reserves more than 1 GiB.
-    const LIMITS: Limits = Limits { memory_mib: 1536, seconds: 30, message_mib: 256 };
+    const LIMITS: Limits = Limits { memory_mib: 1536, cpu_seconds: 30, message_mib: 256 };
 
     fn run(self, file: &[u8], output: &mut Output) {
-        let png = preview(file, PreviewSize { width: self.width, deep: self.deep }, self.bit_depth);
-        output.message(&png.as_ref().err().map(ToString::to_string));
-        output.bytes(&png.unwrap_or_default());
+        let png = preview(
+            file,
+            PreviewSize { width: self.width, keeps_16_bits: self.deep },
+            self.bit_depth,
+        );
+        output.send_message(&png.as_ref().err().map(ToString::to_string));
+        output.send_bytes(&png.unwrap_or_default());
     }
 }
 
 /// Returns the PNG preview of an image.
-pub(crate) async fn render(
+pub(crate) async fn render_preview(
     file: Vec<u8>,
     size: PreviewSize,
     bit_depth: Option<u8>,
 ) -> Result<Vec<u8>, NodeError> {
-    let job = Render { width: size.width, deep: size.deep, bit_depth };
-    let read = |child: &mut Child| Ok((child.message::<Option<String>>()?, child.bytes()?));
+    let job = Render { width: size.width, deep: size.keeps_16_bits, bit_depth };
+    let read =
+        |child: &mut Child| Ok((child.read_message::<Option<String>>()?, child.read_bytes()?));
     match IMAGE_DECODER.run(job, file, read).await {
         Ok((None, png)) => Ok(png),
         Ok((Some(refusal), _)) => Err(NodeError::new(codes::NO_PREVIEW, refusal)),
@@ -91,16 +96,16 @@ impl Job for Describe {
 
     fn run(self, file: &[u8], output: &mut Output) {
         let publish = minicbor::decode(&self.0).expect("the node encoded the publication");
-        output.message(&tables::describe(&publish, file.len() as u64, Some(file)).to_string());
+        output.send_message(&tables::describe(&publish, file.len() as u64, Some(file)).to_string());
     }
 }
 
 /// Returns the document that describes a published table. If the file exceeds the decoder's limits,
 /// the document omits the columns.
-pub(crate) async fn describe(publish: &Publish, file: Vec<u8>) -> Result<String, NodeError> {
+pub(crate) async fn describe_table(publish: &Publish, file: Vec<u8>) -> Result<String, NodeError> {
     let job = Describe(minicbor::to_vec(publish).expect("writing to memory cannot fail"));
     let bytes = file.len() as u64;
-    UPLOADS.run(job, file, Child::message).await.or_else(|failure| match failure {
+    UPLOAD_DECODER.run(job, file, Child::read_message).await.or_else(|failure| match failure {
         Failure::Unavailable(_) => Err(unavailable(&failure)),
         _ => {
             tracing::warn!(table = %publish.name, %failure, "describing a table without its columns");
@@ -140,7 +145,7 @@ impl Job for LoadCodes {
             edition: loaded.edition,
             warning: loaded.warning.map(|warning| warning.to_string()),
         });
-        output.message(&codes.map_err(|it| it.to_string()));
+        output.send_message(&codes.map_err(|it| it.to_string()));
     }
 }
 
@@ -153,7 +158,7 @@ pub(crate) fn load_codes(
     layout: Option<Layout>,
 ) -> Result<Result<Codes, String>, Failure> {
     let _guard = PUBLISHED_TABLE_LOCK.lock();
-    Child::start(&[ARGUMENT], &LoadCodes(list, label.into(), layout), file)?.message()
+    Child::start(&[DECODER_ARGUMENT], &LoadCodes(list, label.into(), layout), file)?.read_message()
 }
 
 pub(crate) fn unavailable(failure: &Failure) -> NodeError {

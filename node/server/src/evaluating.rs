@@ -14,10 +14,10 @@ use precinto_analytics::{Assignment, Review};
 use precinto_decoder::{Child, Decoder, Failure, Job, Limits, Output};
 use serde::{Deserialize, Serialize};
 
-use crate::decoding::ARGUMENT;
+use crate::decoding::DECODER_ARGUMENT;
 
 /// Runs one evaluation at a time, across all channels.
-static EVALUATIONS: Decoder = Decoder::new(&[ARGUMENT], 1);
+static EVALUATIONS: Decoder = Decoder::new(&[DECODER_ARGUMENT], 1);
 
 /// The increase of the child's nice value, which lowers its priority. Training uses the same value.
 const NICENESS: i32 = 10;
@@ -30,7 +30,7 @@ const KEEP_ALIVE_INTERVAL: Duration = Duration::from_secs(20);
 pub(crate) struct Evaluate;
 
 impl Job for Evaluate {
-    const LIMITS: Limits = Limits { memory_mib: 16 << 10, seconds: 3600, message_mib: 16 };
+    const LIMITS: Limits = Limits { memory_mib: 16 << 10, cpu_seconds: 3600, message_mib: 16 };
 
     fn run(self, file: &[u8], output: &mut Output) {
         // Ignore a failure: the priority does not affect the result.
@@ -46,8 +46,8 @@ impl Job for Evaluate {
             scope.spawn(move || result_sender.send(run()).is_ok());
             loop {
                 match result_receiver.recv_timeout(KEEP_ALIVE_INTERVAL) {
-                    Ok(review) => return output.message(&Some(review)),
-                    Err(RecvTimeoutError::Timeout) => output.message(&None::<()>),
+                    Ok(review) => return output.send_message(&Some(review)),
+                    Err(RecvTimeoutError::Timeout) => output.send_message(&None::<()>),
                     Err(RecvTimeoutError::Disconnected) => return,
                 }
                 output.flush();
@@ -59,7 +59,7 @@ impl Job for Evaluate {
 /// Runs an encoded [`Assignment`]. The error is a human-readable cause.
 pub(crate) async fn evaluate(assignment: Vec<Arc<[u8]>>) -> Result<Review, String> {
     let read = |child: &mut Child| loop {
-        if let Some(review) = child.message()? {
+        if let Some(review) = child.read_message()? {
             return Ok(review);
         }
     };

@@ -13,7 +13,7 @@ pub struct Problems {
 
 impl Problems {
     /// Creates a single error that concerns `file` as a whole.
-    pub fn one(file: impl Into<PathBuf>, problem: impl Into<String>) -> Problems {
+    pub fn single(file: impl Into<PathBuf>, problem: impl Into<String>) -> Problems {
         Problems { file: file.into(), problems: vec![problem.into()] }
     }
 
@@ -56,7 +56,7 @@ impl<'a> Fields<'a> {
     }
 
     /// Records a validation error for `field`.
-    pub fn problem(&mut self, field: &str, problem: impl fmt::Display) {
+    pub fn add_problem(&mut self, field: &str, problem: impl fmt::Display) {
         let dot = if self.location.is_empty() { "" } else { "." };
         self.problems.push(format!("{}{dot}{field}: {problem}", self.location));
     }
@@ -65,7 +65,7 @@ impl<'a> Fields<'a> {
         self.known_names.push(field.to_owned());
         let value = self.table.remove(field);
         if value.is_none() {
-            self.problem(field, "missing");
+            self.add_problem(field, "missing");
         }
         value
     }
@@ -80,7 +80,10 @@ impl<'a> Fields<'a> {
         match self.take(field)? {
             Value::String(text) => Some(text),
             other => {
-                self.problem(field, format_args!("expected a string, found {}", other.type_str()));
+                self.add_problem(
+                    field,
+                    format_args!("expected a string, found {}", other.type_str()),
+                );
                 None
             }
         }
@@ -92,7 +95,7 @@ impl<'a> Fields<'a> {
         match text.parse() {
             Ok(value) => Some(value),
             Err(error) => {
-                self.problem(field, format_args!("{text:?}: {error}"));
+                self.add_problem(field, format_args!("{text:?}: {error}"));
                 None
             }
         }
@@ -104,7 +107,7 @@ impl<'a> Fields<'a> {
         match value.as_integer().and_then(|n| u64::try_from(n).ok()) {
             Some(number) if number >= min => Some(number),
             _ => {
-                self.problem(
+                self.add_problem(
                     field,
                     format_args!("expected a number of at least {min}, found {value}"),
                 );
@@ -118,7 +121,7 @@ impl<'a> Fields<'a> {
         let value = self.take(field)?;
         let flag = value.as_bool();
         if flag.is_none() {
-            self.problem(field, format_args!("expected true or false, found {value}"));
+            self.add_problem(field, format_args!("expected true or false, found {value}"));
         }
         flag
     }
@@ -127,7 +130,7 @@ impl<'a> Fields<'a> {
     pub fn parsed_list<T: FromStr<Err: fmt::Display>>(&mut self, field: &str) -> Vec<T> {
         let Some(value) = self.table.remove(field) else { return Vec::new() };
         let Value::Array(items) = value else {
-            self.problem(field, "expected a list of strings");
+            self.add_problem(field, "expected a list of strings");
             return Vec::new();
         };
         let mut parsed = Vec::new();
@@ -135,8 +138,8 @@ impl<'a> Fields<'a> {
             let location = format!("{field}[{index}]");
             match item.as_str().map(str::parse) {
                 Some(Ok(value)) => parsed.push(value),
-                Some(Err(error)) => self.problem(&location, format_args!("{item}: {error}")),
-                None => self.problem(&location, "expected a string"),
+                Some(Err(error)) => self.add_problem(&location, format_args!("{item}: {error}")),
+                None => self.add_problem(&location, "expected a string"),
             }
         }
         parsed
@@ -147,7 +150,10 @@ impl<'a> Fields<'a> {
         match self.take(field)? {
             Value::Table(table) => Some(table),
             other => {
-                self.problem(field, format_args!("expected a table, found {}", other.type_str()));
+                self.add_problem(
+                    field,
+                    format_args!("expected a table, found {}", other.type_str()),
+                );
                 None
             }
         }
@@ -164,24 +170,25 @@ impl<'a> Fields<'a> {
             _ => None,
         };
         tables.unwrap_or_else(|| {
-            self.problem(field, "expected [[tables]]");
+            self.add_problem(field, "expected [[tables]]");
             Vec::new()
         })
     }
 
     /// Returns the names of the fields that have not been read, in order.
-    pub fn names(&self) -> Vec<String> {
+    pub fn unread_names(&self) -> Vec<String> {
         self.table.keys().cloned().collect()
     }
 
     /// Reports every unread field as unknown, and suggests a similar known name if there is one.
     pub fn finish(mut self) {
-        for name in self.names() {
+        for name in self.unread_names() {
             match closest(&name, &self.known_names).map(str::to_owned) {
-                Some(suggestion) => {
-                    self.problem(&name, format_args!("unknown field; did you mean `{suggestion}`?"))
-                }
-                None => self.problem(&name, "unknown field"),
+                Some(suggestion) => self.add_problem(
+                    &name,
+                    format_args!("unknown field; did you mean `{suggestion}`?"),
+                ),
+                None => self.add_problem(&name, "unknown field"),
             }
         }
     }

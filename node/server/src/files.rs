@@ -40,14 +40,14 @@ pub fn read_small_text(path: &Path) -> io::Result<String> {
 }
 
 /// Returns the free space of the file system that contains `directory`, in bytes.
-pub fn free_in(directory: &Path) -> io::Result<u64> {
+pub fn free_bytes_in(directory: &Path) -> io::Result<u64> {
     let stats = rustix::fs::statvfs(directory)?;
     Ok(stats.f_bavail.saturating_mul(stats.f_frsize))
 }
 
 /// Syncs `temporary` to disk, recursively if it is a directory. Then renames it to `destination`
 /// and syncs the parent directory.
-pub fn publish(temporary: &Path, destination: &Path) -> io::Result<()> {
+pub fn sync_and_rename(temporary: &Path, destination: &Path) -> io::Result<()> {
     sync(temporary)?;
     fs::rename(temporary, destination)?;
     sync_parent(destination)

@@ -19,20 +19,20 @@ pub(crate) fn record(node: &NodeConfig, name: &str) -> io::Result<()> {
 }
 
 /// Removes a channel's marker file. Returns `true` if the file existed.
-pub fn forget(node: &NodeConfig, name: &str) -> io::Result<bool> {
+pub fn remove_marker(node: &NodeConfig, name: &str) -> io::Result<bool> {
     let file = marker_directory(node).join(name);
     file.try_exists()?.then(|| fs::remove_file(&file)).transpose().map(|it| it.is_some())
 }
 
 /// Returns the recorded channels whose directories are missing.
-pub fn missing(node: &NodeConfig) -> Vec<String> {
+pub fn missing_channels(node: &NodeConfig) -> Vec<String> {
     let entries = marker_directory(node).read_dir().into_iter().flatten().flatten();
     let names = entries.filter_map(|it| it.file_name().into_string().ok());
     names.filter(|it| !node.channels.join(it).exists()).collect()
 }
 
 /// Returns the error message for a missing channel directory.
-pub fn loss(location: &Path) -> String {
+pub fn missing_directory_message(location: &Path) -> String {
     format!(
         "{} is missing: bring that directory back, or give the channel up with `precinto channel leave`",
         location.display()

@@ -19,7 +19,7 @@ pub fn record(data_dir: &Path, time_ms: u64) -> io::Result<()> {
     // Make the file world-readable: the backup command may run as root, and the node as another
     // user.
     fs::set_permissions(&temporary, fs::Permissions::from_mode(0o644))?;
-    files::publish(&temporary, &data_dir.join(FILE))
+    files::sync_and_rename(&temporary, &data_dir.join(FILE))
 }
 
 /// Returns the time of the last successful backup, if one is recorded.

@@ -98,7 +98,7 @@ pub fn init_for_node(labels: NodeLabels, format: LogFormat, level: &LogLevel) {
 
 /// Initializes logging for a short-lived command. The command prints its own output, so by default
 /// only warnings and errors are logged.
-pub fn of_command() {
+pub fn init_for_command() {
     tracing_subscriber::fmt()
         .with_env_filter(filter(COMMAND_FILTER))
         .with_writer(std::io::stderr)

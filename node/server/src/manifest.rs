@@ -65,7 +65,7 @@ impl Manifest {
         let mut fields = Fields::new(table, "", problems);
         let id = fields.number("id", u64::from(GOVERNANCE_CONTRACT));
         if let Some(id) = id.filter(|id| u32::try_from(*id).is_err()) {
-            fields.problem("id", format_args!("expected at most {}, found {id}", u32::MAX));
+            fields.add_problem("id", format_args!("expected at most {}, found {id}", u32::MAX));
         }
         let methods = fields.table("methods").unwrap_or_default();
         fields.parsed_list::<KnownSchema>("schemas");
@@ -80,7 +80,7 @@ impl Manifest {
             let policy = fields.parsed("policy");
             let description = fields.text("does");
             if description.is_some_and(|line| line.trim().is_empty()) {
-                fields.problem("does", "expected a one-line description of the method");
+                fields.add_problem("does", "expected a one-line description of the method");
             }
             fields.finish();
             policies.extend(policy.map(|policy| (name, policy)));

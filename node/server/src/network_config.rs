@@ -79,10 +79,10 @@ impl NetworkConfig {
     /// # Errors
     /// All validation errors of the file, reported together.
     pub fn read(file: &Path, modules: &Path) -> Result<NetworkConfig, Problems> {
-        let text =
-            crate::files::read_small_text(file).map_err(|e| Problems::one(file, e.to_string()))?;
+        let text = crate::files::read_small_text(file)
+            .map_err(|e| Problems::single(file, e.to_string()))?;
         let table: Table =
-            text.parse().map_err(|e: toml::de::Error| Problems::one(file, e.to_string()))?;
+            text.parse().map_err(|e: toml::de::Error| Problems::single(file, e.to_string()))?;
         let mut problems = Vec::new();
         let config = Self::parse(table, modules, &mut problems);
         Problems::check(file, problems)?;
@@ -105,7 +105,7 @@ impl NetworkConfig {
             .collect();
         let mut fields = Fields::new(parameters?, "parameters", problems);
         let parameters = fields
-            .names()
+            .unread_names()
             .into_iter()
             .filter_map(|name| fields.number(&name, 0).map(|value| (name, value)))
             .collect();
@@ -143,15 +143,15 @@ fn parse_node(fields: &mut Fields<'_>) -> Option<NodeEntry> {
         "voter" => Some(NodeRole::Voter),
         "learner" => Some(NodeRole::Learner),
         other => {
-            fields.problem("role", format_args!("{other:?}: expected voter or learner"));
+            fields.add_problem("role", format_args!("{other:?}: expected voter or learner"));
             None
         }
     });
     let address = fields.text("p2p");
     let default = address.as_deref().and_then(|address| {
-        let default = default_listen(address);
+        let default = default_listen_address(address);
         if default.is_none() {
-            fields.problem("p2p", format_args!("{address:?}: expected host:port"));
+            fields.add_problem("p2p", format_args!("{address:?}: expected host:port"));
         }
         default
     });
@@ -164,7 +164,7 @@ fn parse_node(fields: &mut Fields<'_>) -> Option<NodeEntry> {
 /// Derives a node's default listen address from the `address` that its peers dial. An IP address is
 /// used as it is, `localhost` becomes the loopback address, and any other host name becomes
 /// `0.0.0.0`. Returns `None` unless `address` is `host:port`.
-pub fn default_listen(address: &str) -> Option<SocketAddr> {
+pub fn default_listen_address(address: &str) -> Option<SocketAddr> {
     if let Ok(socket) = address.parse() {
         return Some(socket);
     }
@@ -195,13 +195,16 @@ fn parse_contract(
     let mut policies = manifest.policies;
     let methods = policies.keys().cloned().collect::<Vec<_>>().join(", ");
     let mut fields = Fields::new(table, format!("contracts.{name}"), problems);
-    for method in fields.names() {
+    for method in fields.unread_names() {
         let policy: Option<Policy> = fields.parsed(&method);
         match (policies.get_mut(&method), policy) {
             (Some(default), Some(policy)) => *default = policy,
             (Some(_), None) => {}
             (None, _) => {
-                fields.problem(&method, format_args!("unknown method; expected one of {methods}"));
+                fields.add_problem(
+                    &method,
+                    format_args!("unknown method; expected one of {methods}"),
+                );
             }
         }
     }

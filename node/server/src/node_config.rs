@@ -13,7 +13,7 @@ use std::{
 use precinto_api::{SessionLimits, SsoSettings, TlsFiles};
 use precinto_consensus::Timing;
 use precinto_protocol::{genesis::is_member_id, identity::NodeId, keys::SigningKey};
-use precinto_records::{FILED, RecordType};
+use precinto_records::{FILEABLE_TYPES, RecordType};
 use toml::Table;
 use zeroize::Zeroizing;
 
@@ -122,7 +122,7 @@ pub struct NodeConfig {
     /// File with the webhooks that the node notifies.
     pub webhooks: PathBuf,
     /// Watch lists and saved import mappings.
-    pub saved: PathBuf,
+    pub saved_dir: PathBuf,
     /// Directory of the private records.
     pub vault: PathBuf,
     /// The key that encrypts the private records (table `vault`).
@@ -147,7 +147,7 @@ pub struct NodeConfig {
     /// The age at which a backup is overdue.
     pub backup_max_age: Option<Duration>,
     /// Free space to reserve on each disk, in bytes.
-    pub disk_reserve: u64,
+    pub disk_reserve_bytes: u64,
     /// Whether clients on this machine may read `/metrics` without a token.
     pub metrics_open_on_loopback: bool,
     /// Whether anybody may read the transparency log (`/tlog/`) without an account.
@@ -155,13 +155,13 @@ pub struct NodeConfig {
     /// Outside witnesses that cosign checkpoints.
     pub witnesses: Vec<WitnessAddress>,
     /// File with the newest signed note that the witnesses cosigned; need not exist.
-    pub witnessed: PathBuf,
+    pub witnessed_note_file: PathBuf,
     /// Rules for the calls that the node refuses to endorse.
     pub endorsement: Rules,
     /// Record types whose changes need four-eyes approval within the member.
     pub approval: BTreeSet<RecordType>,
     /// Names of the settings in which an additional channel is less strict than the main channel.
-    pub weaker: Vec<&'static str>,
+    pub weaker_settings: Vec<&'static str>,
 }
 
 /// The files that the directory `keys` can contain.
@@ -244,7 +244,7 @@ impl NodeConfig {
 
     /// Returns the secrets in the node's directory that are not encrypted, although `key_source` is
     /// set.
-    pub fn exposed_files(&self) -> Vec<PathBuf> {
+    pub fn unencrypted_secret_files(&self) -> Vec<PathBuf> {
         self.secrets
             .unencrypted_files(self.users.parent().unwrap_or(Path::new(".")), &self.secret_files())
     }
@@ -345,7 +345,7 @@ impl NodeConfig {
                 timing: timing?,
                 users: base.join(USERS_FILE),
                 webhooks: base.join(WEBHOOKS_FILE),
-                saved: base.join(SAVED_DIRECTORY),
+                saved_dir: base.join(SAVED_DIRECTORY),
                 vault: base.join(VAULT_DIRECTORY),
                 channels: base.join(CHANNELS_DIRECTORY),
                 audit: base.join(AUDIT_DIRECTORY),
@@ -356,14 +356,14 @@ impl NodeConfig {
                 cut_off_max_age: cut_off_max_age?,
                 backup_max_age: Some(Duration::from_secs(backup_hours?.saturating_mul(3600)))
                     .filter(|it| !it.is_zero()),
-                disk_reserve: reserve_mib?.saturating_mul(MIB),
+                disk_reserve_bytes: reserve_mib?.saturating_mul(MIB),
                 metrics_open_on_loopback: open_on_loopback?,
                 tlog_open: tlog_open?,
                 witnesses,
-                witnessed: base.join(WITNESSED_FILE),
+                witnessed_note_file: base.join(WITNESSED_FILE),
                 endorsement,
                 approval,
-                weaker: Vec::new(),
+                weaker_settings: Vec::new(),
             })
         })();
         config.filter(|_| problems.is_empty()).ok_or(problems)
@@ -395,17 +395,17 @@ fn timing(mut fields: Fields<'_>) -> Option<Timing> {
             true => "election_timeout_ms",
             false => "heartbeat_ms",
         };
-        timing.map_err(|error| fields.problem(invalid_field, error)).ok()
+        timing.map_err(|error| fields.add_problem(invalid_field, error)).ok()
     });
     fields.finish();
     timing
 }
 
-/// Reads the record types that need four-eyes approval. Each type must be listed in `FILED`.
+/// Reads the record types that need four-eyes approval. Each type must be listed in `FILEABLE_TYPES`.
 fn approval(mut fields: Fields<'_>) -> BTreeSet<RecordType> {
     let types: Vec<RecordType> = fields.parsed_list("approval");
-    for unsupported_type in types.iter().filter(|it| !FILED.contains(it)) {
-        fields.problem(
+    for unsupported_type in types.iter().filter(|it| !FILEABLE_TYPES.contains(it)) {
+        fields.add_problem(
             "approval",
             format_args!("records of type {unsupported_type} are not filed at a node"),
         );
@@ -423,13 +423,18 @@ fn vault_key(mut fields: Fields<'_>) -> Option<VaultKey> {
         Some(text) => match text.parse::<KeySource>() {
             Ok(before) => Some(before),
             Err(error) => {
-                fields.problem("key_before", format_args!("{text:?}: {error}"));
+                fields.add_problem("key_before", format_args!("{text:?}: {error}"));
                 None
             }
         },
     };
     fields.finish();
-    Some(VaultKey { source: source?, before, keys: PathBuf::new(), secrets: Secrets::default() })
+    Some(VaultKey {
+        source: source?,
+        previous_source: before,
+        keys: PathBuf::new(),
+        secrets: Secrets::default(),
+    })
 }
 
 fn quota(mut fields: Fields<'_>) -> Option<Quota> {
@@ -449,7 +454,7 @@ fn trusted_proxy(fields: &mut Fields<'_>) -> Option<Option<IpAddr>> {
     match text.parse() {
         Ok(address) => Some(Some(address)),
         Err(error) => {
-            fields.problem("trusted_proxy", format_args!("{text:?}: {error}"));
+            fields.add_problem("trusted_proxy", format_args!("{text:?}: {error}"));
             None
         }
     }
@@ -516,10 +521,10 @@ mod tests {
     #[test]
     fn omitted_settings_get_their_defaults() {
         let config = NodeConfig::parse(GOOD, Path::new("")).unwrap();
-        assert_eq!((config.log_format, config.disk_reserve), (LogFormat::Text, 256 * MIB));
+        assert_eq!((config.log_format, config.disk_reserve_bytes), (LogFormat::Text, 256 * MIB));
         let text = GOOD.to_owned() + "[disk]\nreserve_mib = 64\n[log]\nformat = \"json\"\n";
         let config = NodeConfig::parse(&text, Path::new("")).unwrap();
-        assert_eq!((config.log_format, config.disk_reserve), (LogFormat::Json, 64 * MIB));
+        assert_eq!((config.log_format, config.disk_reserve_bytes), (LogFormat::Json, 64 * MIB));
     }
 
     #[test]

@@ -55,7 +55,7 @@ impl Secrets {
     /// Like [`Secrets::new`], but validates the source before any file is encrypted with it. The
     /// source must supply the same key each time. If the source is a program, its arguments must
     /// contain neither the key nor a relative file path.
-    pub fn checked(source: &KeySource) -> anyhow::Result<Secrets> {
+    pub fn new_validated(source: &KeySource) -> anyhow::Result<Secrets> {
         let key = source.fetch()?;
         ensure!(
             key == source.fetch()?,
@@ -102,7 +102,7 @@ impl Secrets {
     /// Returns the plaintext of a secret file's content, decrypting it if necessary.
     pub fn decode(&self, stored: &str) -> anyhow::Result<Zeroizing<String>> {
         let key = if FileKey::is_encrypted(stored) { self.key()? } else { None };
-        FileKey::read(key, stored).map_err(anyhow::Error::msg)
+        FileKey::decrypt_if_encrypted(key, stored).map_err(anyhow::Error::msg)
     }
 
     /// Reads the key in `file`, decrypting the file if necessary.
@@ -182,7 +182,7 @@ mod tests {
                 "absolute path",
             ),
         ] {
-            let error = Secrets::checked(&source.parse().unwrap()).unwrap_err();
+            let error = Secrets::new_validated(&source.parse().unwrap()).unwrap_err();
             assert!(error.to_string().contains(cause), "{error:#}");
         }
     }

@@ -136,7 +136,7 @@ impl Layered {
     }
 
     /// Resets a setting to its default, if its value was inherited from the node.
-    pub fn disinherit(&mut self, name: &'static str) {
+    pub fn reset_if_inherited(&mut self, name: &'static str) {
         let default = SETTINGS.iter().find(|it| it.name == name).and_then(|it| it.default);
         if let Some(default) = default.filter(|_| self.origins.get(name) == Some(&Origin::Node)) {
             self.put(name, parse(default), Origin::Default);

@@ -19,7 +19,7 @@ use precinto_import::{
 use precinto_protocol::hash::Hash;
 use serde::{Deserialize, Serialize, de::DeserializeOwned};
 
-use crate::decoding::{ARGUMENT, unavailable};
+use crate::decoding::{DECODER_ARGUMENT, unavailable};
 
 /// Time after which a table is evicted, so that the content of an erased file does not stay in
 /// memory.
@@ -27,7 +27,7 @@ const RETENTION: Duration = Duration::from_secs(300);
 
 const MAX_ENTRIES: usize = 32;
 
-static DECODER: Decoder = Decoder::new(&[ARGUMENT], 1);
+static DECODER: Decoder = Decoder::new(&[DECODER_ARGUMENT], 1);
 
 pub(crate) static CONTENTS: Cache<ReadContents, Contents> = Cache::new();
 
@@ -43,10 +43,10 @@ pub(crate) struct ReadContents {
 }
 
 impl Job for ReadContents {
-    const LIMITS: Limits = Limits { memory_mib: 512, seconds: 30, message_mib: 128 };
+    const LIMITS: Limits = Limits { memory_mib: 512, cpu_seconds: 30, message_mib: 128 };
 
     fn run(self, file: &[u8], output: &mut Output) {
-        output.message(&Contents::read(file, &self.name, &self.source).map_err(Refusal::from));
+        output.send_message(&Contents::read(file, &self.name, &self.source).map_err(Refusal::from));
     }
 }
 
@@ -63,7 +63,8 @@ impl Job for ReadCorrelation {
 
     fn run(self, file: &[u8], output: &mut Output) {
         let [from, to] = self.editions;
-        output.message(&Correlation::read(file, &self.source, from, to).map_err(Refusal::from));
+        output
+            .send_message(&Correlation::read(file, &self.source, from, to).map_err(Refusal::from));
     }
 }
 
@@ -77,7 +78,7 @@ impl Job for ReadExchangeRates {
     const LIMITS: Limits = Limits { message_mib: 1, ..ReadContents::LIMITS };
 
     fn run(self, file: &[u8], output: &mut Output) {
-        output.message(&ExchangeRates::read(file, &self.source).map_err(Refusal::from));
+        output.send_message(&ExchangeRates::read(file, &self.source).map_err(Refusal::from));
     }
 }
 
@@ -119,7 +120,7 @@ impl<J: Job + Clone + PartialEq + Sync, T: DeserializeOwned + Send + Sync + 'sta
 
     /// Returns the result for `key`, which holds a file's digest and the job to run on that file.
     /// Awaits `file` only if the result is not cached.
-    pub(crate) async fn get(
+    pub(crate) async fn get_or_decode(
         &'static self,
         key: (Hash, J),
         file: impl Future<Output = Result<Vec<u8>, NodeError>>,
@@ -133,8 +134,9 @@ impl<J: Job + Clone + PartialEq + Sync, T: DeserializeOwned + Send + Sync + 'sta
         if let Some(result) = cached() {
             return result;
         }
-        let read =
-            |child: &mut Child| Ok((child.message::<Result<T, Refusal>>()?, child.received()));
+        let read = |child: &mut Child| {
+            Ok((child.read_message::<Result<T, Refusal>>()?, child.received_bytes()))
+        };
         let (_, job) = &key;
         let (result, bytes) = match DECODER.run(job.clone(), file.await?, read).await {
             Ok((decoded, bytes)) => {

@@ -49,7 +49,7 @@ impl Temporary {
         for _ in 0..MAX_ATTEMPTS {
             let name = format!("precinto-{}.unfinished", hex::encode(keyfile::random::<8>()));
             let mut directory = Temporary::adopt(parent.join(name));
-            uninterrupted(|| DirBuilder::new().mode(0o700).create(&directory.path))?;
+            with_cleanup_lock(|| DirBuilder::new().mode(0o700).create(&directory.path))?;
             // Until the lock is held, another command may remove the directory as abandoned. On a
             // file system without locks, no command removes it.
             directory._lock = File::open(&directory.path).ok().filter(|it| it.lock().is_ok());
@@ -75,7 +75,7 @@ impl Temporary {
     /// Syncs the file or directory and gives it its final name.
     pub fn publish(self, destination: &Path) -> io::Result<()> {
         files::sync(&self.path)?;
-        uninterrupted(|| fs::rename(&self.path, destination))?;
+        with_cleanup_lock(|| fs::rename(&self.path, destination))?;
         files::sync_parent(destination)
     }
 }
@@ -96,7 +96,7 @@ pub fn is_temporary(name: &str) -> bool {
 
 /// Runs a short step under the lock that [`remove_all`] holds until the process exits. This
 /// prevents the step from publishing or recreating a directory after the cleanup.
-pub fn uninterrupted<T>(step: impl FnOnce() -> T) -> T {
+pub fn with_cleanup_lock<T>(step: impl FnOnce() -> T) -> T {
     let _guard = PATHS.lock();
     step()
 }

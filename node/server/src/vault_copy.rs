@@ -72,7 +72,7 @@ pub(crate) fn serve_ledger(
     ledger: &Ledger,
     has_space: impl Fn() -> bool,
 ) -> io::Result<()> {
-    serve_in(&directory.snapshots(), |to| {
+    serve_in(&directory.snapshots_path(), |to| {
         // Check for disk space first: copying flushes the ledger, and a failed flush stops the
         // node.
         ensure!(has_space(), "the disk is full");
@@ -184,7 +184,7 @@ impl BackupLock {
     ///
     /// # Errors
     /// If the node does not deliver a copy.
-    pub fn vault(&self, vault: &Path) -> anyhow::Result<StableCopy> {
+    pub fn stable_vault(&self, vault: &Path) -> anyhow::Result<StableCopy> {
         let name = vault.display();
         let is_empty = match fs::read_dir(vault) {
             Err(error) if error.kind() == io::ErrorKind::NotFound => true,
@@ -200,13 +200,15 @@ impl BackupLock {
     ///
     /// # Errors
     /// If there is no ledger, or the node does not deliver a copy.
-    pub fn ledger(&self, data: &Path) -> anyhow::Result<StableCopy> {
+    pub fn stable_ledger(&self, data: &Path) -> anyhow::Result<StableCopy> {
         let directory = ChannelDirectory::new(data);
         // If the Raft log is lost, lock the ledger instead, so that the ledger can still be backed
         // up.
         let database =
             if directory.exists() { directory.raft_path() } else { directory.ledger_path()? };
-        StableCopy::wait(&database, &directory.snapshots(), LEDGER, || Ok(directory.ledger_path()?))
+        StableCopy::wait(&database, &directory.snapshots_path(), LEDGER, || {
+            Ok(directory.ledger_path()?)
+        })
     }
 }
 

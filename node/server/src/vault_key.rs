@@ -30,7 +30,7 @@ pub struct VaultKey {
     /// The source of the current key.
     pub source: KeySource,
     /// The source of the previous key, for a vault that is still encrypted with it.
-    pub before: Option<KeySource>,
+    pub previous_source: Option<KeySource>,
     /// Directory of the node's keys.
     pub keys: PathBuf,
     /// The encryption of the files in that directory.
@@ -52,7 +52,7 @@ impl VaultKey {
                     previous_key.with_context(|| format!("the key comes from {}", self.source))?;
                 let vault = Vault::open(directory, &previous_key)?;
                 vault.rewrap()?;
-                vault.rotate(&key)?;
+                vault.rotate_key(&key)?;
                 vault
             }
             opened => opened?,
@@ -83,7 +83,7 @@ impl VaultKey {
     ///
     /// # Errors
     /// If that source supplies none.
-    pub fn external(&self) -> anyhow::Result<Option<Zeroizing<[u8; 32]>>> {
+    pub fn fetch_external_key(&self) -> anyhow::Result<Option<Zeroizing<[u8; 32]>>> {
         self.source.fetch().context("the vault key is not available")
     }
 
@@ -122,7 +122,7 @@ impl VaultKey {
     /// key, except that after a storage error it may use either key.
     pub fn rotate(&self, vault: &Vault) -> anyhow::Result<()> {
         if self.source != KeySource::File {
-            return Ok(vault.rotate(&*self.read(&self.source, FILE)?)?);
+            return Ok(vault.rotate_key(&*self.read(&self.source, FILE)?)?);
         }
         let [file, previous_file, next_file] =
             [FILE, PREVIOUS_KEY_FILE, NEXT_KEY_FILE].map(|name| self.keys.join(name));
@@ -138,7 +138,7 @@ impl VaultKey {
         fs::rename(&file, &previous_file)?;
         fs::rename(&next_file, &file)?;
         self.sync()?;
-        self.finish_rotation(vault.rotate(&key))
+        self.finish_rotation(vault.rotate_key(&key))
     }
 
     /// Cleans up after a rotation attempt by removing whichever key the vault does not use.
@@ -184,7 +184,7 @@ impl VaultKey {
     /// `key_before`.
     fn find_previous_key(&self, vault: &Path) -> anyhow::Result<Option<Zeroizing<[u8; 32]>>> {
         let leftover_file = self.keys.join(PREVIOUS_KEY_FILE).exists().then_some(&KeySource::File);
-        for source in leftover_file.into_iter().chain(&self.before) {
+        for source in leftover_file.into_iter().chain(&self.previous_source) {
             let key = self.read(source, PREVIOUS_KEY_FILE)?;
             if !matches!(Vault::open_read_only(vault, &key), Err(VaultError::WrongKey)) {
                 return Ok(Some(key));
@@ -230,7 +230,7 @@ mod tests {
         fs::create_dir(&keys).unwrap();
         let key = VaultKey {
             source: source.parse().unwrap(),
-            before: None,
+            previous_source: None,
             keys,
             secrets: Secrets::default(),
         };
@@ -310,9 +310,9 @@ mod tests {
         // in an environment variable needs this, because it cannot change while the node runs.
         let old = node.path().join("old");
         fs::write(&old, "02".repeat(32)).unwrap();
-        key.before = Some(format!("program cat {}", old.display()).parse().unwrap());
+        key.previous_source = Some(format!("program cat {}", old.display()).parse().unwrap());
         drop(key.open(&directory).unwrap());
-        key.before = None;
+        key.previous_source = None;
         drop(key.open(&directory).unwrap());
     }
 

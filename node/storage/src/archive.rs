@@ -9,7 +9,7 @@ use precinto_protocol::hash::Hash;
 
 use crate::{
     ChannelDirectory, Ledger, LedgerView, RaftLog, SnapshotMark, StorageError, StorageIdentity,
-    channel::{CURRENT, ledger_name},
+    channel::{CURRENT_LEDGER_FILE, ledger_name},
     engine::{Store, Table, options::LEDGER_TABLES, rocks::RocksEngine},
 };
 
@@ -19,7 +19,7 @@ pub const DIRECTORY: &str = "archive";
 /// Returns two names within an archive: the file that identifies the current ledger, and the
 /// directory of that ledger.
 pub fn layout() -> (&'static str, String) {
-    (CURRENT, ledger_name(0))
+    (CURRENT_LEDGER_FILE, ledger_name(0))
 }
 
 /// Opens the ledger database at `path` read-only. No process may be writing to it.
@@ -68,7 +68,7 @@ impl ChannelDirectory {
         &self,
         identity: StorageIdentity,
     ) -> Result<(RaftLog, Ledger), StorageError> {
-        if self.exists() || self.current()?.is_some() {
+        if self.exists() || self.current_ledger_name()?.is_some() {
             return Err(StorageError::Exists { path: self.path().into() });
         }
         let head = self.open_archive(&identity.genesis)?.head()?;

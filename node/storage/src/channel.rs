@@ -34,13 +34,13 @@ use crate::{
     ledger::{Ledger, LedgerView},
     memory::MemoryVolume,
     raft_log::{LogBatch, RaftLog, SnapshotMark},
-    snapshot::{LoadedSnapshot, Manifest, SnapshotLoader, UNFINISHED},
+    snapshot::{LoadedSnapshot, Manifest, SnapshotLoader, UNFINISHED_SNAPSHOT_DIRECTORY},
     volume::{DiskVolume, Volume},
 };
 
 const RAFT_DIRECTORY: &str = "raft";
 const RAFT_TEMPORARY_DIRECTORY: &str = "raft.tmp";
-pub(crate) const CURRENT: &str = "ledger.current";
+pub(crate) const CURRENT_LEDGER_FILE: &str = "ledger.current";
 const SNAPSHOTS_DIRECTORY: &str = "snapshots";
 pub(crate) const LEDGER_PREFIX: &str = "ledger-";
 
@@ -77,7 +77,7 @@ impl ChannelDirectory {
     }
 
     /// Returns the directory of the snapshots that are served to peers.
-    pub fn snapshots(&self) -> PathBuf {
+    pub fn snapshots_path(&self) -> PathBuf {
         self.volume.path().join(SNAPSHOTS_DIRECTORY)
     }
 
@@ -91,8 +91,8 @@ impl ChannelDirectory {
     /// # Errors
     /// [`StorageError::Missing`], [`StorageError::Corrupt`] and I/O errors.
     pub fn ledger_path(&self) -> Result<PathBuf, StorageError> {
-        let missing = || StorageError::Missing { path: self.path().join(CURRENT) };
-        Ok(self.path().join(self.current()?.ok_or_else(missing)?))
+        let missing = || StorageError::Missing { path: self.path().join(CURRENT_LEDGER_FILE) };
+        Ok(self.path().join(self.current_ledger_name()?.ok_or_else(missing)?))
     }
 
     /// Whether the directory holds a node's storage. Checks for the Raft log, which is created
@@ -112,7 +112,7 @@ impl ChannelDirectory {
             return Err(StorageError::Exists { path: volume.path().into() });
         }
         volume.create()?;
-        if let Some(name) = self.current()? {
+        if let Some(name) = self.current_ledger_name()? {
             let leftover = volume.open_store(&name, LEDGER_TABLES)?;
             if LedgerView::new(leftover.view()).head()?.is_some() {
                 return Err(StorageError::LogLost { path: volume.path().into() });
@@ -120,7 +120,7 @@ impl ChannelDirectory {
         }
         // Remove `ledger.current` first: if it pointed to a partly removed ledger, the next attempt
         // would fail.
-        volume.remove_file(CURRENT)?;
+        volume.remove_file(CURRENT_LEDGER_FILE)?;
         let name = ledger_name(0);
         let temporary = temporary_name(0);
         volume.remove_directory(&name)?;
@@ -158,7 +158,7 @@ impl ChannelDirectory {
     /// [`StorageError::Missing`], [`StorageError::LogLost`], [`StorageError::Foreign`],
     /// [`StorageError::Corrupt`] and I/O errors.
     pub fn open(&self, node: NodeId, genesis: &Hash) -> Result<(RaftLog, Ledger), StorageError> {
-        let current = self.current()?;
+        let current = self.current_ledger_name()?;
         if !self.exists() {
             let path = self.volume.path().into();
             return Err(match current {
@@ -166,13 +166,15 @@ impl ChannelDirectory {
                 None => StorageError::Missing { path },
             });
         }
-        let name = current
-            .ok_or_else(|| StorageError::Missing { path: self.volume.path().join(CURRENT) })?;
+        let name = current.ok_or_else(|| StorageError::Missing {
+            path: self.volume.path().join(CURRENT_LEDGER_FILE),
+        })?;
         let raft_log = self.open_raft_log(node, genesis)?;
         // Opening the Raft log took its lock, so no other process uses the leftover ledgers. Remove
         // them first, to free the disk space that is needed to open the current ledger.
         self.remove_leftovers()?;
-        self.volume.remove_directory(&format!("{SNAPSHOTS_DIRECTORY}/{UNFINISHED}"))?;
+        self.volume
+            .remove_directory(&format!("{SNAPSHOTS_DIRECTORY}/{UNFINISHED_SNAPSHOT_DIRECTORY}"))?;
         let ledger = self.open_ledger(&name, raft_log.identity())?;
         if let Some(mark) = raft_log.announced_install()? {
             if name == ledger_name(mark.index) && !log_covers(&raft_log, mark)? {
@@ -208,7 +210,7 @@ impl ChannelDirectory {
     /// # Errors
     /// I/O errors.
     pub fn remove_leftovers(&self) -> Result<(), StorageError> {
-        let current = self.current()?;
+        let current = self.current_ledger_name()?;
         for name in self.volume.directories()? {
             if name.starts_with(LEDGER_PREFIX)
                 && current.as_deref() != Some(&*name)
@@ -231,12 +233,12 @@ impl ChannelDirectory {
 
     /// Opens both stores independently of each other, without recovery or identity checks.
     pub(crate) fn open_stores(&self) -> Result<Stores, StorageError> {
-        let current = self.current();
+        let current = self.current_ledger_name();
         if !self.exists() && matches!(current, Ok(None)) {
             return Err(StorageError::Missing { path: self.path().into() });
         }
         let raft = self.volume.open_store(RAFT_DIRECTORY, RAFT_TABLES);
-        let missing = || StorageError::Missing { path: self.path().join(CURRENT) };
+        let missing = || StorageError::Missing { path: self.path().join(CURRENT_LEDGER_FILE) };
         let ledger = current
             .and_then(|name| self.volume.open_store(&name.ok_or_else(missing)?, LEDGER_TABLES));
         Ok(Stores { raft, ledger })
@@ -254,18 +256,18 @@ impl ChannelDirectory {
 
     /// Atomically makes the ledger `name` the ledger in use.
     pub(crate) fn use_ledger(&self, name: &str) -> Result<(), StorageError> {
-        Ok(self.volume.replace(CURRENT, name.as_bytes())?)
+        Ok(self.volume.replace(CURRENT_LEDGER_FILE, name.as_bytes())?)
     }
 
     /// The name of the ledger in use.
-    pub(crate) fn current(&self) -> Result<Option<String>, StorageError> {
-        let name = match self.volume.read(CURRENT) {
+    pub(crate) fn current_ledger_name(&self) -> Result<Option<String>, StorageError> {
+        let name = match self.volume.read(CURRENT_LEDGER_FILE) {
             Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(None),
             name => name?,
         };
         let parsed_index = name.strip_prefix(LEDGER_PREFIX).and_then(|index| index.parse().ok());
         if parsed_index.is_none_or(|index| ledger_name(index) != name) {
-            return Err(StorageError::corrupt(CURRENT, b"", "does not name a ledger"));
+            return Err(StorageError::corrupt(CURRENT_LEDGER_FILE, b"", "does not name a ledger"));
         }
         Ok(Some(name))
     }
@@ -338,14 +340,18 @@ impl StagedLedger {
     /// [`StorageError::BadSnapshot`] if the node is past the snapshot; I/O errors, after which the
     /// process must restart.
     pub fn activate(self, raft_log: &RaftLog, old: &Ledger) -> Result<Ledger, StorageError> {
-        let swap = self.complete(raft_log, old)?;
+        let swap = self.prepare_swap(raft_log, old)?;
         swap.run(SWAP_STEPS.len())?;
         swap.directory.open_ledger(&ledger_name(swap.mark.index), raft_log.identity())
     }
 
     /// Copies the node's local data from `old` to the new ledger, and closes the new ledger.
     /// Returns the remaining steps, which put the new ledger into use.
-    pub(crate) fn complete(self, raft_log: &RaftLog, old: &Ledger) -> Result<Swap, StorageError> {
+    pub(crate) fn prepare_swap(
+        self,
+        raft_log: &RaftLog,
+        old: &Ledger,
+    ) -> Result<Swap, StorageError> {
         let StagedLedger { directory, loaded, store } = self;
         let mark = loaded.mark();
         let applied = old.head().map_or(0, |head| head.applied.index);

@@ -23,7 +23,7 @@
 //!   has an unrecoverable bug, so assertions enforce both.
 //! * A node never stores a checkpoint of its own that is smaller than one it has signed, or that
 //!   conflicts with it.
-//! * The caller compacts the Raft log only as far as the ledger is synced ([`Ledger::synced`],
+//! * The caller compacts the Raft log only as far as the ledger is synced ([`Ledger::last_synced`],
 //!   [`RaftLog::compact_to`]).
 //! * After a failed write, no write succeeds until a restart. Corrupt data is reported as an error,
 //!   and never returned.

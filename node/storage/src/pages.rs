@@ -75,7 +75,7 @@ pub(crate) fn get(
 
 /// Returns up to `count` consecutive items of the run `prefix`, starting at `index`. Uses a single
 /// seek, and is meant for a few items.
-pub(crate) fn adjacent(
+pub(crate) fn read_adjacent(
     view: &View,
     table: Table,
     prefix: &[u8],
@@ -209,7 +209,7 @@ mod tests {
                 let scanned = read(&view, Table::Leaves, from, Some(vec![8]), limit).unwrap();
                 let expected = all.iter().skip(index).take(limit);
                 prop_assert!(scanned.iter().map(|item| &item.bytes).eq(expected.clone()));
-                let nearby = adjacent(&view, Table::Leaves, &[7], (index as u64, limit as u64)).unwrap();
+                let nearby = read_adjacent(&view, Table::Leaves, &[7], (index as u64, limit as u64)).unwrap();
                 prop_assert!(nearby.iter().eq(expected));
                 prop_assert!(scanned.iter().map(|item| item.index).eq((index as u64..).take(scanned.len())));
             }

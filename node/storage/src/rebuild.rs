@@ -71,7 +71,7 @@ impl Rebuild {
             return Err(StorageError::Compacted { first: raft_log.first_index() });
         }
         let missing_error = || StorageError::Missing { path: volume.path().to_owned() };
-        let current = directory.current()?.ok_or_else(missing_error)?;
+        let current = directory.current_ledger_name()?.ok_or_else(missing_error)?;
         let damaged_store = volume.open_store(&current, LEDGER_TABLES)?;
         ledger.copy_local_data_from(&damaged_store.view())?;
         drop((damaged_store, ledger));

@@ -27,7 +27,7 @@ impl ChannelDirectory {
     /// [`StorageError::Corrupt`] if a leaf, an outcome or other source data is damaged; I/O errors.
     pub fn reindex(&self, identity: &StorageIdentity) -> Result<(), StorageError> {
         let missing_error = || StorageError::Missing { path: self.path().to_owned() };
-        let name = self.current()?.ok_or_else(missing_error)?;
+        let name = self.current_ledger_name()?.ok_or_else(missing_error)?;
         let store = self.volume().open_store(&name, LEDGER_TABLES)?;
         identity.check_same(&StorageIdentity::read(&store, Table::Meta)?, self.path())?;
         let view = LedgerView::new(store.view());
@@ -42,7 +42,7 @@ impl ChannelDirectory {
                 .ok_or_else(|| corruption_error(height, "the block summary is missing"))?;
             let mut batch = Batch::default();
             put_log_nodes(&mut batch, append_leaves(&view, &mut frontier, &summary)?);
-            put_positions(&mut batch, height, outcomes(&view, &summary)?);
+            put_positions(&mut batch, height, transaction_ids(&view, &summary)?);
             store.write(batch, Durability::Buffered)?;
         }
         delete_dangling_index_entries(&store)?;
@@ -102,12 +102,12 @@ fn append_leaves(
 }
 
 /// Returns the transaction id of each outcome of a block, in order.
-pub(crate) fn outcomes(
+pub(crate) fn transaction_ids(
     view: &LedgerView,
     summary: &BlockSummary,
 ) -> Result<Vec<Hash>, StorageError> {
-    let outcomes = view.outcomes(summary.height, 0, summary.outcomes as usize)?;
-    if outcomes.len() != summary.outcomes as usize {
+    let outcomes = view.outcomes(summary.height, 0, summary.outcome_count as usize)?;
+    if outcomes.len() != summary.outcome_count as usize {
         return Err(corruption_error(summary.height, "an outcome is missing"));
     }
     Ok(outcomes.into_iter().map(|outcome| outcome.id).collect())

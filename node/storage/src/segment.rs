@@ -19,15 +19,15 @@ const COPY_BATCH_ROWS: usize = 1024;
 pub struct Segment {
     name: String,
     /// The segment's blocks start after this height.
-    pub base: u64,
+    pub base_height: u64,
     /// The last height of a replaced ledger; `None` for a replay.
-    pub end: Option<u64>,
+    pub end_height: Option<u64>,
 }
 
 impl Segment {
     /// Returns the segment for the replay of the blocks after `base`.
-    pub fn replay(base: u64) -> Segment {
-        Segment { name: format!("{REPLAY_PREFIX}{base}"), base, end: None }
+    pub fn for_replay(base: u64) -> Segment {
+        Segment { name: format!("{REPLAY_PREFIX}{base}"), base_height: base, end_height: None }
     }
 }
 
@@ -45,9 +45,9 @@ impl ChannelDirectory {
     /// Marks the ledger in use, so that it is retained after its replacement. It may hold the only
     /// copy of its blocks.
     pub(crate) fn retain_current(&self, ledger: &Ledger) -> Result<(), StorageError> {
-        let base = ledger.view().base()?;
+        let base = ledger.view().base_height()?;
         let end = ledger.head().map_or(0, |head| head.block.height);
-        if let Some(name) = self.current()?.filter(|_| base < end) {
+        if let Some(name) = self.current_ledger_name()?.filter(|_| base < end) {
             self.volume().replace(&keep_marker_name(&name), format!("{base} {end}").as_bytes())?;
         }
         Ok(())
@@ -58,12 +58,12 @@ impl ChannelDirectory {
     /// # Errors
     /// I/O errors.
     pub fn segments(&self) -> Result<Vec<Segment>, StorageError> {
-        let current = self.current()?;
+        let current = self.current_ledger_name()?;
         let mut segments = Vec::new();
         for name in self.volume().directories()? {
             if let Some(base) = name.strip_prefix(REPLAY_PREFIX).and_then(|base| base.parse().ok())
             {
-                segments.push(Segment::replay(base));
+                segments.push(Segment::for_replay(base));
             } else if current.as_ref() != Some(&name) && self.has_keep_marker(&name) {
                 let text = self.volume().read(&keep_marker_name(&name))?;
                 let range = text
@@ -72,7 +72,7 @@ impl ChannelDirectory {
                 // Treat a damaged marker as an empty range. The segment is then not used, but stays
                 // on disk until the history is complete.
                 let (base, end) = range.unwrap_or((0, 0));
-                segments.push(Segment { name, base, end: Some(end) });
+                segments.push(Segment { name, base_height: base, end_height: Some(end) });
             }
         }
         Ok(segments)

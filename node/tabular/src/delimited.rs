@@ -23,14 +23,14 @@ pub(crate) fn read<S, E: From<Error>>(
 ) -> Result<S, E> {
     let (separator, headings) = detect_layout(source, options, is_known)?;
     let encoding = Some(source.encoding.name());
-    let mut state = start(Head { encoding, ..headings.head(Format::Delimited(separator)) })?;
+    let mut state = start(Head { encoding, ..headings.to_head(Format::Delimited(separator)) })?;
     let mut parser = Parser::new(source, separator, headings.line)?;
     let allows_short_rows = false;
     let mut body = Body::new(headings, allows_short_rows, options.as_stored);
     while let Some(line) = parser.next()? {
         body.add(line, |row| visit_row(&mut state, row))?;
     }
-    body.notes().try_for_each(|row| visit_row(&mut state, row))?;
+    body.into_trailing_notes().try_for_each(|row| visit_row(&mut state, row))?;
     Ok(state)
 }
 
@@ -57,7 +57,7 @@ fn check_separator(options: &Options) -> Result<(), Error> {
     let message =
         "the separator must be an ASCII character other than a letter, digit, quote or line end";
     Err(Error::new("bad-option", message, "name another separator")
-        .with(crate::Remedy::new("separator", &[";", ",", "tab"])))
+        .with_remedy(crate::Remedy::new("separator", &[";", ",", "tab"])))
 }
 
 /// Detects the separator and the headings. Prefers the separator under which the most headings are
@@ -90,7 +90,7 @@ fn detect_layout(
         // Ignore parse errors there, because it may also be arbitrary text.
         if let Some(heading_row @ 2..) = options.heading_row
             && let Ok(Some(above)) = Parser::new(source, separator, heading_row - 1)?.next()
-            && above.number + above.breaks < heading_row
+            && above.number + above.line_breaks < heading_row
         {
             sample.add(above);
         }
@@ -103,7 +103,7 @@ fn detect_layout(
                 other => break other.err(),
             }
         };
-        match sample.headings(is_known) {
+        match sample.find_headings(is_known) {
             Ok(headings)
                 if best.as_ref().is_none_or(|(_, best)| score(&headings) > score(best)) =>
             {
@@ -133,7 +133,7 @@ fn is_separator(byte: u8) -> bool {
 /// Returns the separator declared by a first line such as `sep=;`, which is an Excel convention.
 fn declared_separator(source: &mut Source<'_>) -> Result<Option<u8>, Error> {
     let mut line = Vec::new();
-    source.text()?.until(&mut line, MAX_ROW_BYTES, is_line_end)?;
+    source.read_from_start()?.read_until(&mut line, MAX_ROW_BYTES, is_line_end)?;
     line.retain(|it| *it != b'"');
     line.make_ascii_lowercase();
     Ok(match line.strip_prefix(b"sep=") {
@@ -159,7 +159,7 @@ impl<'a> Parser<'a> {
         separator: u8,
         first_line: u64,
     ) -> Result<Parser<'a>, Error> {
-        let mut text = source.text()?;
+        let mut text = source.read_from_start()?;
         while text.line() < first_line && text.peek()?.is_some() {
             text.consume(1);
         }
@@ -187,11 +187,12 @@ impl<'a> Parser<'a> {
                 } else if !cell.is_empty() {
                     return Err(Error::wide_row(number));
                 }
-                if !self.text.eat(self.separator)? {
+                if !self.text.consume_if(self.separator)? {
                     break;
                 }
             }
-            let line = Line { number, cells, breaks: self.text.line() - number, ..Line::default() };
+            let line =
+                Line { number, cells, line_breaks: self.text.line() - number, ..Line::default() };
             if line.width() > 0 {
                 return Ok(Some(line));
             }
@@ -204,11 +205,11 @@ impl<'a> Parser<'a> {
         let Parser { text, field, separator } = self;
         let is_field_end = |byte: u8| byte == *separator || is_line_end(byte);
         field.clear();
-        let first_byte = text.until(field, MAX_ROW_BYTES, |byte| {
+        let first_byte = text.read_until(field, MAX_ROW_BYTES, |byte| {
             is_field_end(byte) || !matches!(byte, b' ' | b'\t')
         })?;
         if first_byte != Some(b'"') {
-            return text.until(field, MAX_ROW_BYTES, is_field_end).map(drop);
+            return text.read_until(field, MAX_ROW_BYTES, is_field_end).map(drop);
         }
         let opening_line = text.line();
         let unclosed_quote_error = |detail: &str| {
@@ -218,12 +219,12 @@ impl<'a> Parser<'a> {
                 format!("the quote that opens on this line {detail}"),
                 hint,
             )
-            .at(opening_line)
+            .at_line(opening_line)
         };
         field.clear();
         text.consume(1);
         loop {
-            if text.until(field, MAX_ROW_BYTES, |it| it == b'"')?.is_none() {
+            if text.read_until(field, MAX_ROW_BYTES, |it| it == b'"')?.is_none() {
                 return Err(if field.len() > MAX_ROW_BYTES {
                     unclosed_quote_error(&format!(
                         "is not closed within {MAX_ROW_BYTES} bytes, the limit of a row"
@@ -233,14 +234,14 @@ impl<'a> Parser<'a> {
                 });
             }
             text.consume(1);
-            if !text.eat(b'"')? {
+            if !text.consume_if(b'"')? {
                 break;
             }
             field.push(b'"');
         }
         let quoted_len = field.len();
         let closing_line = text.line();
-        text.until(field, MAX_ROW_BYTES, is_field_end)?;
+        text.read_until(field, MAX_ROW_BYTES, is_field_end)?;
         if trim(&String::from_utf8_lossy(&field[quoted_len..])).is_empty() {
             return Ok(());
         }
@@ -260,7 +261,7 @@ fn parse_cell(field: &str) -> Cell {
     let field = trim(field);
     // Unwrap `="0123"`, which exporters write to make Excel keep a leading zero.
     match field.strip_prefix("=\"").and_then(|it| it.strip_suffix('"')) {
-        Some(text) if !text.contains('"') => Cell::of_text(text),
-        _ => Cell::of_text(&formula::restored(field)),
+        Some(text) if !text.contains('"') => Cell::from_text(text),
+        _ => Cell::from_text(&formula::unescape_formulas(field)),
     }
 }

@@ -27,13 +27,13 @@ impl Error {
 
     /// Sets the remedy.
     #[must_use]
-    pub fn with(self, remedy: Box<Remedy>) -> Error {
+    pub fn with_remedy(self, remedy: Box<Remedy>) -> Error {
         Error { remedy: Some(remedy), ..self }
     }
 
     /// Sets the line.
     #[must_use]
-    pub fn at(self, line: u64) -> Error {
+    pub fn at_line(self, line: u64) -> Error {
         Error { line: Some(line), ..self }
     }
 
@@ -55,12 +55,13 @@ impl Error {
 
     pub(crate) fn long_row(line: u64, limit: usize) -> Error {
         let message = format!("the row has more than {limit} bytes");
-        Error::new("too-large", message, "shorten the row, and check the file's line ends").at(line)
+        Error::new("too-large", message, "shorten the row, and check the file's line ends")
+            .at_line(line)
     }
 
     pub(crate) fn wide_row(line: u64) -> Error {
         let message = format!("the table has more than {MAX_COLUMNS} columns");
-        Error::new("too-large", message, "remove the columns that are not needed").at(line)
+        Error::new("too-large", message, "remove the columns that are not needed").at_line(line)
     }
 }
 

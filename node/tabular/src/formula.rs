@@ -23,7 +23,7 @@ pub fn escape_formulas(text: &str) -> Cow<'_, str> {
 }
 
 /// Reverses the escaping of [`escape_formulas`].
-pub(crate) fn restored(text: &str) -> Cow<'_, str> {
+pub(crate) fn unescape_formulas(text: &str) -> Cow<'_, str> {
     if !text.contains('\'') {
         return text.into();
     }

@@ -37,12 +37,12 @@ pub(crate) enum Kind {
     Xml(Option<&'static Encoding>),
     Workbook(Format),
     /// A table in an unsupported format. Holds the error to report.
-    OtherTable(Error),
+    UnsupportedTable(Error),
 }
 
 impl Kind {
     /// Recognizes the file, and refuses a file that is neither text nor a table.
-    pub(crate) fn of(input: &mut (impl Read + Seek)) -> Result<Kind, Error> {
+    pub(crate) fn detect(input: &mut (impl Read + Seek)) -> Result<Kind, Error> {
         let mut start = Vec::new();
         input.rewind().map_err(Error::io)?;
         input.by_ref().take(SAMPLE_BYTES).read_to_end(&mut start).map_err(Error::io)?;
@@ -53,7 +53,7 @@ impl Kind {
         if start.starts_with(b"PAR1") && !start.get(4).is_some_and(u8::is_ascii_graphic) {
             let hint =
                 "save the table as CSV, or file records with `python -m precinto.records import`";
-            return Ok(Kind::OtherTable(unsupported("a Parquet file", hint)));
+            return Ok(Kind::UnsupportedTable(unsupported("a Parquet file", hint)));
         }
         // An OLE compound file, which is the container of XLS workbooks.
         if start.starts_with(b"\xd0\xcf\x11\xe0") {

@@ -50,8 +50,8 @@ pub use remedy::Remedy;
 pub use table::{Cell, Format, FormattedNumber, Head, Options, OtherSheet, Row, RowKind};
 use text::Source;
 pub use values::{
-    ConversionEvidence, DayOrder, DecimalSign, Evidence, Finding, Misread, Spelling, TypedDates,
-    TypedNumbers, ascii, fold, normalize_nfc, typed_number,
+    ConventionNotice, ConversionEvidence, DayOrder, DecimalSign, Evidence, Misread, Spelling,
+    TypedDates, TypedNumbers, fold, normalize_nfc, normalize_to_ascii, typed_number,
 };
 pub use xml::{Element, xml_elements};
 
@@ -161,13 +161,13 @@ fn visit_table(
             workbook::read(input, format, options, is_known, start, visit_row)
         }
         Kind::Xml(_) => Err(unsupported_xml().into()),
-        Kind::OtherTable(error) => Err(error.into()),
+        Kind::UnsupportedTable(error) => Err(error.into()),
         Kind::Text(marked_encoding) => {
             let (encoding, encoding_guessed) =
                 encoding::choose(&mut input, marked_encoding, options)?;
             let start = |head| start(Head { encoding_guessed, ..head });
             let mut source = Source { input: &mut input, encoding };
-            if json::begins(&mut source)? {
+            if json::starts_like_json(&mut source)? {
                 json::read(&mut source, is_known, start, visit_row)
             } else {
                 delimited::read(&mut source, options, is_known, start, visit_row)
@@ -207,12 +207,12 @@ fn visit_lines(
             workbook::read_lines(input, format, options, is_known, visit_line)
         }
         Kind::Xml(_) => Err(unsupported_xml()),
-        Kind::OtherTable(error) => Err(error),
+        Kind::UnsupportedTable(error) => Err(error),
         Kind::Text(marked_encoding) => {
             let (encoding, encoding_guessed) =
                 encoding::choose(&mut input, marked_encoding, options)?;
             let mut source = Source { input: &mut input, encoding };
-            if json::begins(&mut source)? {
+            if json::starts_like_json(&mut source)? {
                 let hint = "save the list as text, CSV or XLSX, or check declarations with \
                               `precinto aeo check --declarations FILE`";
                 return Err(unsupported("a JSON document", hint));
@@ -233,7 +233,7 @@ fn kind_of(input: &mut (impl Read + Seek)) -> Result<Kind, Error> {
     if input.seek(SeekFrom::End(0)).map_err(Error::io)? > MAX_FILE_BYTES {
         return Err(Error::too_large(format!("the file has more than {MAX_FILE_BYTES} bytes")));
     }
-    Kind::of(input)
+    Kind::detect(input)
 }
 
 /// Splits a file into JSON documents, each with the line on which it starts.
@@ -249,20 +249,20 @@ pub fn json_documents(bytes: &[u8]) -> Result<Vec<(u64, String)>, Error> {
     let table_error = |hint: &str| Error::new("is-a-table", "the file is a table, not JSON", hint);
     let import_hint = "file the rows of a table with `precinto record import`";
     let mut input = Cursor::new(bytes);
-    let marked_encoding = match Kind::of(&mut input)? {
+    let marked_encoding = match Kind::detect(&mut input)? {
         Kind::Text(marked_encoding) => marked_encoding,
         Kind::Xml(_) => return Err(unsupported_xml()),
         Kind::Workbook(_) => return Err(table_error(import_hint)),
-        Kind::OtherTable(error) => return Err(table_error(&error.hint)),
+        Kind::UnsupportedTable(error) => return Err(table_error(&error.hint)),
     };
     // Replace the usual hint, because the commands that read documents have no `--encoding` option.
     let (encoding, _) = encoding::choose(&mut input, marked_encoding, &Options::default())
         .map_err(|error| Error { hint: "save the file as UTF-8".into(), remedy: None, ..error })?;
     let mut source = Source { input: &mut input, encoding };
-    if source.text()?.next_visible()?.is_none() {
+    if source.read_from_start()?.peek_after_whitespace()?.is_none() {
         return Ok(Vec::new());
     }
-    if !json::begins(&mut source)? {
+    if !json::starts_like_json(&mut source)? {
         return Err(table_error(import_hint));
     }
     json::documents(&mut source)

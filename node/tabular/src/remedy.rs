@@ -23,7 +23,7 @@ impl Remedy {
     }
 
     /// Creates a remedy whose value the user supplies.
-    pub fn open(option: &'static str) -> Box<Remedy> {
+    pub fn without_choices(option: &'static str) -> Box<Remedy> {
         Box::new(Remedy { option: option.into(), values: Vec::new() })
     }
 

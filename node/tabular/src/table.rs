@@ -20,7 +20,7 @@ pub struct Options {
     /// detect notes, a second heading row, or Mac and DOS encodings.
     pub as_stored: bool,
     /// Whether to skip reading the other sheets, and leave [`Head::other_sheets`] empty.
-    pub ignores_sheets: bool,
+    pub ignores_other_sheets: bool,
     /// The number of headings, if an earlier pass over the same sheet found it. This avoids another
     /// search for the last column.
     pub width: Option<usize>,
@@ -85,7 +85,7 @@ pub enum Cell {
     /// A typed number: plain decimal with a point and no exponent. A whole number has no point.
     Number(String),
     /// A typed number whose display format pads it with zeros, adds text or scales it.
-    Shown(Box<FormattedNumber>),
+    Formatted(Box<FormattedNumber>),
     /// A typed boolean.
     Bool(bool),
     /// A typed date or time without a zone: `2026-03-14` or `2026-03-14T09:30:00`.
@@ -123,7 +123,7 @@ impl Cell {
     pub fn text(&self) -> &str {
         match self {
             Cell::Empty => "",
-            Cell::Shown(shown) => &shown.text,
+            Cell::Formatted(shown) => &shown.text,
             Cell::Bool(true) => "true",
             Cell::Bool(false) => "false",
             Cell::Text(text) | Cell::Number(text) | Cell::Time(text) | Cell::Error(text) => text,
@@ -136,7 +136,7 @@ impl Cell {
     }
 
     /// Creates a cell from trimmed text. Blank text gives [`Cell::Empty`].
-    pub(crate) fn of_text(text: &str) -> Cell {
+    pub(crate) fn from_text(text: &str) -> Cell {
         match trim(text) {
             "" => Cell::Empty,
             text => Cell::Text(text.to_owned()),
@@ -224,9 +224,9 @@ pub struct Row {
     /// Whether the sheet hides the row, by hand or with a filter.
     pub hidden: bool,
     /// Columns whose value is struck through, wholly or in part.
-    pub struck: Vec<usize>,
+    pub struck_columns: Vec<usize>,
     /// Columns whose value is a copy from a merged cell that starts in an earlier row.
-    pub copies: Vec<usize>,
+    pub copied_columns: Vec<usize>,
 }
 
 impl Row {

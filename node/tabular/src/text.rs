@@ -11,7 +11,7 @@ pub(crate) const CHUNK_BYTES: u64 = 64 << 10;
 /// Returns an error that suggests choosing another encoding.
 pub(crate) fn encoding_error(code: &'static str, message: impl Into<String>) -> Error {
     let hint = "save the file as UTF-8, or name its encoding, such as windows-1252, macroman, cp850 or euc-kr";
-    Error::new(code, message, hint).with(crate::Remedy::open("encoding"))
+    Error::new(code, message, hint).with_remedy(crate::Remedy::without_choices("encoding"))
 }
 
 pub(crate) trait Input: Read + Seek {}
@@ -25,7 +25,7 @@ pub(crate) struct Source<'a> {
 
 impl Source<'_> {
     /// Starts a pass at the first character.
-    pub(crate) fn text(&mut self) -> Result<Text<'_>, Error> {
+    pub(crate) fn read_from_start(&mut self) -> Result<Text<'_>, Error> {
         self.input.rewind().map_err(Error::io)?;
         Ok(Text {
             input: &mut *self.input,
@@ -52,7 +52,7 @@ pub(crate) struct Lines {
 }
 
 impl Lines {
-    pub(crate) fn pass(&mut self, bytes: &[u8]) {
+    pub(crate) fn feed(&mut self, bytes: &[u8]) {
         for &byte in bytes {
             if byte == b'\r' || (byte == b'\n' && !self.after_cr) {
                 self.line_end_count += 1;
@@ -105,7 +105,7 @@ impl Text<'_> {
                 RemainingInput::Ended => break,
                 RemainingInput::Malformed => {
                     let message = format!("the text is not valid {}", self.encoding.name());
-                    return Err(encoding_error("bad-encoding", message).at(self.line()));
+                    return Err(encoding_error("bad-encoding", message).at_line(self.line()));
                 }
             }
         }
@@ -155,7 +155,7 @@ impl Text<'_> {
 
     /// Consumes bytes that `chunk` or `peek` returned.
     pub(crate) fn consume(&mut self, count: usize) {
-        self.lines.pass(&self.decoded.as_bytes()[self.position..self.position + count]);
+        self.lines.feed(&self.decoded.as_bytes()[self.position..self.position + count]);
         self.position += count;
         self.offset += count as u64;
     }
@@ -165,14 +165,14 @@ impl Text<'_> {
     }
 
     /// Consumes the next byte if it is `byte`.
-    pub(crate) fn eat(&mut self, byte: u8) -> Result<bool, Error> {
+    pub(crate) fn consume_if(&mut self, byte: u8) -> Result<bool, Error> {
         let is_match = self.peek()? == Some(byte);
         self.consume(usize::from(is_match));
         Ok(is_match)
     }
 
     /// Skips white space, and returns the next byte without consuming it.
-    pub(crate) fn next_visible(&mut self) -> Result<Option<u8>, Error> {
+    pub(crate) fn peek_after_whitespace(&mut self) -> Result<Option<u8>, Error> {
         while self.peek()?.is_some_and(|it| it.is_ascii_whitespace()) {
             self.consume(1);
         }
@@ -181,7 +181,7 @@ impl Text<'_> {
 
     /// Appends bytes to `out` until `stop` returns true for a byte, and returns that byte without
     /// consuming it. Returns `None` at the end of the file, or if `out` has grown beyond `limit`.
-    pub(crate) fn until(
+    pub(crate) fn read_until(
         &mut self,
         out: &mut Vec<u8>,
         limit: usize,

@@ -62,7 +62,7 @@ pub fn xml_elements(
     let Kind::Xml(detected_encoding) = crate::kind_of(&mut input)? else { return Ok(None) };
     let encoding = choose_encoding(&mut input, detected_encoding, options)?;
     let mut source = Source { input: &mut input, encoding };
-    let mut reader = Reader::from_reader(BoundedText { text: source.text()?, start: 0 });
+    let mut reader = Reader::from_reader(BoundedText { text: source.read_from_start()?, start: 0 });
     reader.config_mut().expand_empty_elements = true;
     // The open elements, from the root down.
     let mut open_elements: Vec<Element> = Vec::new();
@@ -74,7 +74,7 @@ pub fn xml_elements(
         let line = reader.get_ref().text.line();
         if reader.get_ref().exceeds_limit() {
             let message = format!("an element has more than {MAX_ROW_BYTES} bytes");
-            return Err(Error::new("too-large", message, "shorten the element").at(line));
+            return Err(Error::new("too-large", message, "shorten the element").at_line(line));
         }
         match event.map_err(|error| malformed(error, line))? {
             Event::Start(tag) => {
@@ -108,7 +108,7 @@ pub fn xml_elements(
             }
             Event::DocType(_) => {
                 let message = "the XML document has a document type declaration (DTD)";
-                return Err(Error::new("bad-xml", message, "remove the declaration").at(line));
+                return Err(Error::new("bad-xml", message, "remove the declaration").at_line(line));
             }
             Event::Eof if has_root && open_elements.is_empty() => return Ok(Some(encoding.name())),
             Event::Eof => return Err(malformed("the file ends before the document does", line)),
@@ -125,7 +125,8 @@ fn malformed(cause: impl ToString, line: u64) -> Error {
     // The parser's message may quote the file, so sanitize and shorten it.
     let cause: String = cause.to_string().chars().filter(|it| !it.is_control()).take(200).collect();
     let hint = "correct the file, or have its source write it again";
-    Error::new("bad-xml", format!("the XML document is not well formed: {cause}"), hint).at(line)
+    Error::new("bad-xml", format!("the XML document is not well formed: {cause}"), hint)
+        .at_line(line)
 }
 
 fn parse_start_tag(tag: &BytesStart<'_>, line: u64) -> Result<Element, Error> {
@@ -194,7 +195,7 @@ fn declared_encoding(start: &str) -> Option<&str> {
 /// Whether the file is valid UTF-8 and contains at least one non-ASCII character.
 fn is_non_ascii_utf8(input: &mut dyn Input) -> Result<bool, Error> {
     let mut source = Source { input, encoding: Charset::Web(UTF_8) };
-    let mut text = source.text()?;
+    let mut text = source.read_from_start()?;
     let mut is_ascii = true;
     loop {
         let Ok(chunk) = text.chunk() else { return Ok(false) };

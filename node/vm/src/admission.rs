@@ -25,7 +25,7 @@ use crate::{
         MAX_GLOBALS, MAX_MEMORY_BYTES, MAX_MERGES, MAX_NESTING, MAX_PARAMS, MAX_SEGMENTS,
         MAX_TABLE_ELEMENTS, MAX_TYPES, PAGE_BYTES,
     },
-    stack::{Frame, STACK_EXPORT, frame_bytes, meter},
+    stack::{Frame, STACK_EXPORT, add_stack_metering, frame_bytes},
 };
 
 /// The features that a module may use: WebAssembly 1.0 without floats, plus sign extension. Other
@@ -421,8 +421,9 @@ impl<'a> Admission<'a> {
             [] => BlockType::Empty,
             [result, ..] => BlockType::Result(encode_type(*result)?),
         };
-        let frame = Frame { global: self.global_count, bytes: frame_bytes(slots), result };
-        self.code.raw(&meter(self.wasm, body, &frame)?);
+        let frame =
+            Frame { stack_global_index: self.global_count, bytes: frame_bytes(slots), result };
+        self.code.raw(&add_stack_metering(self.wasm, body, &frame)?);
         Ok(())
     }
 

@@ -18,18 +18,18 @@ use crate::{
     Admitted, Failure, Host, TrapCode,
     admission::{FEATURES, export},
     fuel,
-    imports::{CallState, Stop, charge, link, rejected},
+    imports::{CallState, Stop, build_rejection, charge_fuel, link},
     limits::{
         MAX_INSTANCES, MAX_MEMORY_BYTES, MAX_TABLE_ELEMENTS, NATIVE_STACK_BYTES, STACK_BYTES,
     },
     semaphore::Semaphore,
     stack::STACK_EXPORT,
-    trap::{Class, classify},
+    trap::{TrapClass, classify},
 };
 
 /// The entry points of a contract.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Entry {
+pub enum EntryPoint {
     /// A method that may write.
     Call,
     /// A read-only method. The host refuses writes and events.
@@ -171,7 +171,7 @@ impl Engine {
     pub fn call(
         &self,
         module: &Module,
-        entry: Entry,
+        entry: EntryPoint,
         input: &ContractInput,
         fuel: u64,
         host: &mut dyn Host,
@@ -221,13 +221,13 @@ impl RunningCall<'_> {
     /// Passes the input, runs the entry point and reads its output.
     fn run_entry_point(
         &mut self,
-        entry: Entry,
+        entry: EntryPoint,
         input: &ContractInput,
     ) -> wasmtime::Result<Vec<u8>> {
         let (entry_export, max_output_bytes) = match entry {
-            Entry::Call => (self.exports.call, MAX_CALL_OUTPUT_BYTES),
-            Entry::Query => (self.exports.query, MAX_QUERY_OUTPUT_BYTES),
-            Entry::Migrate => {
+            EntryPoint::Call => (self.exports.call, MAX_CALL_OUTPUT_BYTES),
+            EntryPoint::Query => (self.exports.query, MAX_QUERY_OUTPUT_BYTES),
+            EntryPoint::Migrate => {
                 let migrate = self.exports.migrate.ok_or(Stop::Failed(Failure::NoMigration))?;
                 (migrate, MAX_CALL_OUTPUT_BYTES)
             }
@@ -240,7 +240,7 @@ impl RunningCall<'_> {
         let input = cbor::encode(input);
         let len = u32::try_from(input.len())
             .expect("the size limit of a statement keeps the input below 4 GiB");
-        charge(&mut self.store, fuel::COPY_PER_BYTE * u64::from(len))?;
+        charge_fuel(&mut self.store, fuel::COPY_PER_BYTE * u64::from(len))?;
         let alloc = self.function(&self.exports.alloc).typed::<u32, u32>(&self.store)?;
         let start = alloc.call(&mut self.store, len)?;
         memory
@@ -265,12 +265,12 @@ impl RunningCall<'_> {
             Err(error) => error,
         };
         match error.downcast_ref::<Trap>().map(|trap| classify(*trap)) {
-            Some(Class::Outcome(TrapCode::Unreachable)) if self.is_stack_limit_exceeded() => {
+            Some(TrapClass::Outcome(TrapCode::Unreachable)) if self.is_stack_limit_exceeded() => {
                 Ok(Failure::DepthExceeded)
             }
-            Some(Class::Outcome(trap)) => Ok(trap.into()),
-            Some(Class::OutOfFuel) => Ok(Failure::OutOfFuel),
-            Some(Class::Fatal) | None => Err(fatal(error)),
+            Some(TrapClass::Outcome(trap)) => Ok(trap.into()),
+            Some(TrapClass::OutOfFuel) => Ok(Failure::OutOfFuel),
+            Some(TrapClass::Fatal) | None => Err(fatal(error)),
         }
     }
 
@@ -288,7 +288,7 @@ fn decode_output(output: Option<&[u8]>) -> Result<Vec<u8>, Failure> {
     match output.map(cbor::decode::<ContractOutput>) {
         Some(Ok(ContractOutput::Ok(result))) => Ok(result),
         Some(Ok(ContractOutput::Rejected { code, message })) => {
-            Err(rejected(code.as_bytes(), message))
+            Err(build_rejection(code.as_bytes(), message))
         }
         Some(Err(_)) | None => Err(Failure::BadOutput),
     }
@@ -354,7 +354,7 @@ fn config(native_stack_bytes: usize) -> Config {
         .wasm_features(WasmFeatures::all(), false)
         .wasm_features(FEATURES, true)
         .consume_fuel(true)
-        .operator_cost(fuel::operators())
+        .operator_cost(fuel::operator_costs())
         // Disable copy-on-write: it makes data segments cost fuel on some platforms and none on
         // others.
         .memory_init_cow(false)

@@ -43,7 +43,7 @@ pub const VERIFY: u64 = 120_000;
 
 /// Returns the cost of each operator. Operators that are not listed here have the engine's default
 /// cost.
-pub(crate) fn operators() -> OperatorCost {
+pub(crate) fn operator_costs() -> OperatorCost {
     OperatorCost {
         Call: 4,
         CallIndirect: 6,

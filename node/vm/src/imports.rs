@@ -15,7 +15,7 @@ use precinto_protocol::{
 use wasmparser::ValType;
 use wasmtime::{AsContextMut, Caller, Linker, Memory};
 
-use crate::{Entry, Failure, Host, HostError, TrapCode, engine::MemoryLimit, fuel};
+use crate::{EntryPoint, Failure, Host, HostError, TrapCode, engine::MemoryLimit, fuel};
 
 /// The module name of every import.
 pub(crate) const MODULE_NAME: &str = "precinto";
@@ -73,7 +73,7 @@ impl From<Refusal> for Stop {
 /// The host's state during one call.
 pub(crate) struct CallState {
     host: NonNull<dyn Host>,
-    entry: Entry,
+    entry: EntryPoint,
     /// The instance's memory, or `None` before instantiation.
     pub(crate) memory: Option<Memory>,
     pub(crate) memory_limit: MemoryLimit,
@@ -85,7 +85,7 @@ pub(crate) struct CallState {
 impl CallState {
     /// # Safety
     /// The state must not outlive `host`, which nothing else may use while it exists.
-    pub(crate) unsafe fn new(entry: Entry, host: &mut (dyn Host + '_)) -> CallState {
+    pub(crate) unsafe fn new(entry: EntryPoint, host: &mut (dyn Host + '_)) -> CallState {
         // SAFETY: only the lifetime changes, because the engine's store cannot hold a borrow. The
         // caller guarantees that `host` outlives the state.
         let host =
@@ -109,8 +109,8 @@ impl CallState {
     /// Refuses a write or an event in a query.
     fn check_write(&self) -> Result<(), Refusal> {
         match self.entry {
-            Entry::Call | Entry::Migrate => Ok(()),
-            Entry::Query => Err(Refusal::ReadOnly),
+            EntryPoint::Call | EntryPoint::Migrate => Ok(()),
+            EntryPoint::Query => Err(Refusal::ReadOnly),
         }
     }
 }
@@ -118,7 +118,7 @@ impl CallState {
 type Guest<'c> = Caller<'c, CallState>;
 
 /// Charges fuel for work that is about to be done.
-pub(crate) fn charge(
+pub(crate) fn charge_fuel(
     mut store: impl AsContextMut<Data = CallState>,
     amount: u64,
 ) -> wasmtime::Result<()> {
@@ -164,7 +164,7 @@ fn write_region(memory: &mut [u8], start: u32, bytes: &[u8]) -> Result<(), Stop>
 /// Buffers the result of a host call, charges for it, and returns its length or `ABSENT`.
 fn buffer_result(caller: &mut Guest<'_>, bytes: Option<Vec<u8>>) -> wasmtime::Result<i32> {
     let len = bytes.as_ref().map_or(0, Vec::len);
-    charge(&mut *caller, fuel::COPY_PER_BYTE * len as u64)?;
+    charge_fuel(&mut *caller, fuel::COPY_PER_BYTE * len as u64)?;
     let len = match bytes {
         Some(_) => i32::try_from(len).expect("the size limits keep a host result below 2 GiB"),
         None => ABSENT,
@@ -192,7 +192,7 @@ pub(crate) fn link(linker: &mut Linker<CallState>) -> wasmtime::Result<()> {
 }
 
 fn state_get(mut caller: Guest<'_>, key: u32, key_len: u32) -> wasmtime::Result<i32> {
-    charge(&mut caller, fuel::READ + fuel_for_bytes(fuel::COPY_PER_BYTE, &[key_len]))?;
+    charge_fuel(&mut caller, fuel::READ + fuel_for_bytes(fuel::COPY_PER_BYTE, &[key_len]))?;
     let (memory, state) = memory_and_state(&mut caller);
     let value = state.host().state_get(read_region(memory, key, key_len)?).map_err(Stop::from)?;
     buffer_result(&mut caller, value)
@@ -205,14 +205,17 @@ fn state_set(
     value: u32,
     value_len: u32,
 ) -> wasmtime::Result<()> {
-    charge(&mut caller, fuel::WRITE + fuel_for_bytes(fuel::WRITE_PER_BYTE, &[key_len, value_len]))?;
+    charge_fuel(
+        &mut caller,
+        fuel::WRITE + fuel_for_bytes(fuel::WRITE_PER_BYTE, &[key_len, value_len]),
+    )?;
     let (memory, state) = memory_and_state(&mut caller);
     let (key, value) = checked_write_args(memory, state, [key, key_len], [value, value_len])?;
     Ok(state.host().state_set(key, value).map_err(Stop::from)?)
 }
 
 fn state_remove(mut caller: Guest<'_>, key: u32, key_len: u32) -> wasmtime::Result<()> {
-    charge(&mut caller, fuel::WRITE + fuel_for_bytes(fuel::WRITE_PER_BYTE, &[key_len]))?;
+    charge_fuel(&mut caller, fuel::WRITE + fuel_for_bytes(fuel::WRITE_PER_BYTE, &[key_len]))?;
     let (memory, state) = memory_and_state(&mut caller);
     let (key, _) = checked_write_args(memory, state, [key, key_len], [0, 0])?;
     Ok(state.host().state_remove(key).map_err(Stop::from)?)
@@ -225,7 +228,7 @@ fn log_append(
     payload: u32,
     payload_len: u32,
 ) -> wasmtime::Result<u64> {
-    charge(
+    charge_fuel(
         &mut caller,
         fuel::WRITE + fuel_for_bytes(fuel::WRITE_PER_BYTE, &[key_len, payload_len]),
     )?;
@@ -259,7 +262,7 @@ fn state_scan(
 ) -> wasmtime::Result<i32> {
     let limit = limit.min(MAX_SCAN_ITEMS);
     let copy_fuel = fuel_for_bytes(fuel::COPY_PER_BYTE, &[prefix_len, after_len]);
-    charge(&mut caller, fuel::READ + fuel::SCAN_ITEM * u64::from(limit) + copy_fuel)?;
+    charge_fuel(&mut caller, fuel::READ + fuel::SCAN_ITEM * u64::from(limit) + copy_fuel)?;
     let (memory, state) = memory_and_state(&mut caller);
     let prefix = read_region(memory, prefix, prefix_len)?;
     let after = read_region(memory, after, after_len)?;
@@ -268,7 +271,7 @@ fn state_scan(
 }
 
 fn log_read(mut caller: Guest<'_>, key: u32, key_len: u32, index: u64) -> wasmtime::Result<i32> {
-    charge(&mut caller, fuel::READ + fuel_for_bytes(fuel::COPY_PER_BYTE, &[key_len]))?;
+    charge_fuel(&mut caller, fuel::READ + fuel_for_bytes(fuel::COPY_PER_BYTE, &[key_len]))?;
     let (memory, state) = memory_and_state(&mut caller);
     let entry =
         state.host().log_read(read_region(memory, key, key_len)?, index).map_err(Stop::from)?;
@@ -276,7 +279,7 @@ fn log_read(mut caller: Guest<'_>, key: u32, key_len: u32, index: u64) -> wasmti
 }
 
 fn log_len(mut caller: Guest<'_>, key: u32, key_len: u32) -> wasmtime::Result<u64> {
-    charge(&mut caller, fuel::READ + fuel_for_bytes(fuel::COPY_PER_BYTE, &[key_len]))?;
+    charge_fuel(&mut caller, fuel::READ + fuel_for_bytes(fuel::COPY_PER_BYTE, &[key_len]))?;
     let (memory, state) = memory_and_state(&mut caller);
     Ok(state.host().log_len(read_region(memory, key, key_len)?).map_err(Stop::from)?)
 }
@@ -288,7 +291,7 @@ fn emit(
     payload: u32,
     payload_len: u32,
 ) -> wasmtime::Result<()> {
-    charge(
+    charge_fuel(
         &mut caller,
         fuel::EVENT + fuel_for_bytes(fuel::WRITE_PER_BYTE, &[topic_len, payload_len]),
     )?;
@@ -309,13 +312,13 @@ fn emit(
 }
 
 fn context(mut caller: Guest<'_>) -> wasmtime::Result<i32> {
-    charge(&mut caller, fuel::HOST_CALL)?;
+    charge_fuel(&mut caller, fuel::HOST_CALL)?;
     let encoded = cbor::encode(caller.data_mut().host().context());
     buffer_result(&mut caller, Some(encoded))
 }
 
 fn hash(mut caller: Guest<'_>, data: u32, data_len: u32, digest: u32) -> wasmtime::Result<()> {
-    charge(&mut caller, fuel::HOST_CALL + fuel_for_bytes(fuel::HASH_PER_BYTE, &[data_len]))?;
+    charge_fuel(&mut caller, fuel::HOST_CALL + fuel_for_bytes(fuel::HASH_PER_BYTE, &[data_len]))?;
     let (memory, _) = memory_and_state(&mut caller);
     let hash = sha256(&[read_region(memory, data, data_len)?]);
     Ok(write_region(memory, digest, hash.as_bytes())?)
@@ -330,7 +333,7 @@ fn verify_signature(
     message_len: u32,
     signature: u32,
 ) -> wasmtime::Result<i32> {
-    charge(&mut caller, fuel::VERIFY + fuel_for_bytes(fuel::HASH_PER_BYTE, &[message_len]))?;
+    charge_fuel(&mut caller, fuel::VERIFY + fuel_for_bytes(fuel::HASH_PER_BYTE, &[message_len]))?;
     let (memory, _) = memory_and_state(&mut caller);
     let key = to_array(read_region(memory, key, 32)?);
     let signature = to_array(read_region(memory, signature, 64)?);
@@ -351,17 +354,17 @@ fn abort(
     message: u32,
     message_len: u32,
 ) -> wasmtime::Result<()> {
-    charge(&mut caller, fuel::HOST_CALL)?;
+    charge_fuel(&mut caller, fuel::HOST_CALL)?;
     let (memory, _) = memory_and_state(&mut caller);
     let message_len = message_len.min(MAX_REJECTION_MESSAGE_BYTES as u32);
     let message = String::from_utf8_lossy(read_region(memory, message, message_len)?);
     let code = read_region(memory, code, code_len)?;
-    Err(Stop::Failed(rejected(code, message.into_owned())).into())
+    Err(Stop::Failed(build_rejection(code, message.into_owned())).into())
 }
 
 /// Builds the contract's rejection, with its message truncated to the limit. Returns `BadOutput` if
 /// `code` is not a valid rejection code.
-pub(crate) fn rejected(code: &[u8], mut message: String) -> Failure {
+pub(crate) fn build_rejection(code: &[u8], mut message: String) -> Failure {
     if !is_code(code) {
         return Failure::BadOutput;
     }
@@ -372,7 +375,7 @@ pub(crate) fn rejected(code: &[u8], mut message: String) -> Failure {
 /// Copies the buffered result of the last host call into the module's memory at `destination`, and
 /// clears the buffer.
 fn take(mut caller: Guest<'_>, destination: u32) -> wasmtime::Result<()> {
-    charge(&mut caller, fuel::HOST_CALL)?;
+    charge_fuel(&mut caller, fuel::HOST_CALL)?;
     let (memory, state) = memory_and_state(&mut caller);
     let buffered_result =
         state.buffered_result.take().ok_or(Stop::Failed(Failure::NothingToTake))?;

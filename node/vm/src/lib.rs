@@ -43,7 +43,7 @@ mod trap;
 
 pub use admission::{AdmissionError, Admitted, admit};
 pub use cache::{LoadError, ModuleCache};
-pub use engine::{CallResult, CompileError, Engine, Entry, Fatal, Module};
+pub use engine::{CallResult, CompileError, Engine, EntryPoint, Fatal, Module};
 pub use failure::Failure;
 pub use host::{Host, HostError};
 pub use trap::TrapCode;

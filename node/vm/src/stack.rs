@@ -31,7 +31,7 @@ pub(crate) fn frame_bytes(slots: u32) -> u32 {
 /// The parameters for metering one function body.
 pub(crate) struct Frame {
     /// Index of the global that holds the stack's height.
-    pub(crate) global: u32,
+    pub(crate) stack_global_index: u32,
     /// Metered bytes of the function's frame.
     pub(crate) bytes: u32,
     /// Type of the function's result.
@@ -40,7 +40,7 @@ pub(crate) struct Frame {
 
 /// Returns the metered body: its locals and instructions, without the length prefix. `wasm` is the
 /// whole module that contains `body`, and `body` must be valid.
-pub(crate) fn meter(
+pub(crate) fn add_stack_metering(
     wasm: &[u8],
     body: &FunctionBody<'_>,
     frame: &Frame,
@@ -74,11 +74,11 @@ pub(crate) fn meter(
 
 fn emit_prologue(code: &mut Vec<u8>, frame: &Frame) {
     InstructionSink::new(code)
-        .global_get(frame.global)
+        .global_get(frame.stack_global_index)
         .i32_const(frame.bytes.cast_signed())
         .i32_add()
-        .global_set(frame.global)
-        .global_get(frame.global)
+        .global_set(frame.stack_global_index)
+        .global_get(frame.stack_global_index)
         .i32_const(STACK_BYTES.cast_signed())
         .i32_gt_u()
         .if_(BlockType::Empty)
@@ -89,10 +89,10 @@ fn emit_prologue(code: &mut Vec<u8>, frame: &Frame) {
 
 fn emit_epilogue(code: &mut Vec<u8>, frame: &Frame) {
     InstructionSink::new(code)
-        .global_get(frame.global)
+        .global_get(frame.stack_global_index)
         .i32_const(frame.bytes.cast_signed())
         .i32_sub()
-        .global_set(frame.global)
+        .global_set(frame.stack_global_index)
         .end();
 }
 

@@ -31,7 +31,7 @@ pub enum TrapCode {
 
 /// The classification of an engine trap.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Class {
+pub(crate) enum TrapClass {
     /// A deterministic trap, which is the call's outcome.
     Outcome(TrapCode),
     /// The call ran out of fuel, which is also an outcome.
@@ -41,17 +41,17 @@ pub(crate) enum Class {
 }
 
 /// Classifies a trap. Any trap that is not listed here is fatal.
-pub(crate) fn classify(trap: Trap) -> Class {
+pub(crate) fn classify(trap: Trap) -> TrapClass {
     match trap {
-        Trap::MemoryOutOfBounds => Class::Outcome(TrapCode::MemoryOutOfBounds),
-        Trap::TableOutOfBounds => Class::Outcome(TrapCode::TableOutOfBounds),
-        Trap::IndirectCallToNull => Class::Outcome(TrapCode::IndirectCallToNull),
-        Trap::BadSignature => Class::Outcome(TrapCode::BadSignature),
-        Trap::IntegerOverflow => Class::Outcome(TrapCode::IntegerOverflow),
-        Trap::IntegerDivisionByZero => Class::Outcome(TrapCode::IntegerDivisionByZero),
-        Trap::UnreachableCodeReached => Class::Outcome(TrapCode::Unreachable),
-        Trap::OutOfFuel => Class::OutOfFuel,
-        _ => Class::Fatal,
+        Trap::MemoryOutOfBounds => TrapClass::Outcome(TrapCode::MemoryOutOfBounds),
+        Trap::TableOutOfBounds => TrapClass::Outcome(TrapCode::TableOutOfBounds),
+        Trap::IndirectCallToNull => TrapClass::Outcome(TrapCode::IndirectCallToNull),
+        Trap::BadSignature => TrapClass::Outcome(TrapCode::BadSignature),
+        Trap::IntegerOverflow => TrapClass::Outcome(TrapCode::IntegerOverflow),
+        Trap::IntegerDivisionByZero => TrapClass::Outcome(TrapCode::IntegerDivisionByZero),
+        Trap::UnreachableCodeReached => TrapClass::Outcome(TrapCode::Unreachable),
+        Trap::OutOfFuel => TrapClass::OutOfFuel,
+        _ => TrapClass::Fatal,
     }
 }
 
@@ -62,65 +62,65 @@ mod tests {
     /// Every trap of the engine with its class, in discriminant order. If an engine upgrade changes
     /// the list, the test fails, so that the new traps are reviewed.
     #[rustfmt::skip]
-    const EXPECTED_CLASSES: &[(&str, Class)] = &[
-        ("StackOverflow", Class::Fatal),
-        ("MemoryOutOfBounds", Class::Outcome(TrapCode::MemoryOutOfBounds)),
-        ("HeapMisaligned", Class::Fatal),
-        ("TableOutOfBounds", Class::Outcome(TrapCode::TableOutOfBounds)),
-        ("IndirectCallToNull", Class::Outcome(TrapCode::IndirectCallToNull)),
-        ("BadSignature", Class::Outcome(TrapCode::BadSignature)),
-        ("IntegerOverflow", Class::Outcome(TrapCode::IntegerOverflow)),
-        ("IntegerDivisionByZero", Class::Outcome(TrapCode::IntegerDivisionByZero)),
-        ("BadConversionToInteger", Class::Fatal),
-        ("UnreachableCodeReached", Class::Outcome(TrapCode::Unreachable)),
-        ("Interrupt", Class::Fatal),
-        ("OutOfFuel", Class::OutOfFuel),
-        ("AtomicWaitNonSharedMemory", Class::Fatal),
-        ("NullReference", Class::Fatal),
-        ("ArrayOutOfBounds", Class::Fatal),
-        ("AllocationTooLarge", Class::Fatal),
-        ("CastFailure", Class::Fatal),
-        ("CannotEnterComponent", Class::Fatal),
-        ("NoAsyncResult", Class::Fatal),
-        ("UnhandledTag", Class::Fatal),
-        ("ContinuationAlreadyConsumed", Class::Fatal),
-        ("DisabledOpcode", Class::Fatal),
-        ("AsyncDeadlock", Class::Fatal),
-        ("CannotLeaveComponent", Class::Fatal),
-        ("CannotBlockSyncTask", Class::Fatal),
-        ("InvalidChar", Class::Fatal),
-        ("DebugAssertStringEncodingFinished", Class::Fatal),
-        ("DebugAssertEqualCodeUnits", Class::Fatal),
-        ("DebugAssertPointerAligned", Class::Fatal),
-        ("DebugAssertUpperBitsUnset", Class::Fatal),
-        ("StringOutOfBounds", Class::Fatal),
-        ("ListOutOfBounds", Class::Fatal),
-        ("InvalidDiscriminant", Class::Fatal),
-        ("UnalignedPointer", Class::Fatal),
-        ("TaskCancelNotCancelled", Class::Fatal),
-        ("TaskCancelOrReturnTwice", Class::Fatal),
-        ("SubtaskCancelAfterTerminal", Class::Fatal),
-        ("TaskReturnInvalid", Class::Fatal),
-        ("WaitableSetDropHasWaiters", Class::Fatal),
-        ("SubtaskDropNotResolved", Class::Fatal),
-        ("ThreadNewIndirectInvalidType", Class::Fatal),
-        ("ThreadNewIndirectUninitialized", Class::Fatal),
-        ("BackpressureOverflow", Class::Fatal),
-        ("UnsupportedCallbackCode", Class::Fatal),
-        ("CannotResumeThread", Class::Fatal),
-        ("ConcurrentFutureStreamOp", Class::Fatal),
-        ("ReferenceCountOverflow", Class::Fatal),
-        ("StreamOpTooBig", Class::Fatal),
-        ("WaitableSyncAndAsync", Class::Fatal),
-        ("UncaughtException", Class::Fatal),
+    const EXPECTED_CLASSES: &[(&str, TrapClass)] = &[
+        ("StackOverflow", TrapClass::Fatal),
+        ("MemoryOutOfBounds", TrapClass::Outcome(TrapCode::MemoryOutOfBounds)),
+        ("HeapMisaligned", TrapClass::Fatal),
+        ("TableOutOfBounds", TrapClass::Outcome(TrapCode::TableOutOfBounds)),
+        ("IndirectCallToNull", TrapClass::Outcome(TrapCode::IndirectCallToNull)),
+        ("BadSignature", TrapClass::Outcome(TrapCode::BadSignature)),
+        ("IntegerOverflow", TrapClass::Outcome(TrapCode::IntegerOverflow)),
+        ("IntegerDivisionByZero", TrapClass::Outcome(TrapCode::IntegerDivisionByZero)),
+        ("BadConversionToInteger", TrapClass::Fatal),
+        ("UnreachableCodeReached", TrapClass::Outcome(TrapCode::Unreachable)),
+        ("Interrupt", TrapClass::Fatal),
+        ("OutOfFuel", TrapClass::OutOfFuel),
+        ("AtomicWaitNonSharedMemory", TrapClass::Fatal),
+        ("NullReference", TrapClass::Fatal),
+        ("ArrayOutOfBounds", TrapClass::Fatal),
+        ("AllocationTooLarge", TrapClass::Fatal),
+        ("CastFailure", TrapClass::Fatal),
+        ("CannotEnterComponent", TrapClass::Fatal),
+        ("NoAsyncResult", TrapClass::Fatal),
+        ("UnhandledTag", TrapClass::Fatal),
+        ("ContinuationAlreadyConsumed", TrapClass::Fatal),
+        ("DisabledOpcode", TrapClass::Fatal),
+        ("AsyncDeadlock", TrapClass::Fatal),
+        ("CannotLeaveComponent", TrapClass::Fatal),
+        ("CannotBlockSyncTask", TrapClass::Fatal),
+        ("InvalidChar", TrapClass::Fatal),
+        ("DebugAssertStringEncodingFinished", TrapClass::Fatal),
+        ("DebugAssertEqualCodeUnits", TrapClass::Fatal),
+        ("DebugAssertPointerAligned", TrapClass::Fatal),
+        ("DebugAssertUpperBitsUnset", TrapClass::Fatal),
+        ("StringOutOfBounds", TrapClass::Fatal),
+        ("ListOutOfBounds", TrapClass::Fatal),
+        ("InvalidDiscriminant", TrapClass::Fatal),
+        ("UnalignedPointer", TrapClass::Fatal),
+        ("TaskCancelNotCancelled", TrapClass::Fatal),
+        ("TaskCancelOrReturnTwice", TrapClass::Fatal),
+        ("SubtaskCancelAfterTerminal", TrapClass::Fatal),
+        ("TaskReturnInvalid", TrapClass::Fatal),
+        ("WaitableSetDropHasWaiters", TrapClass::Fatal),
+        ("SubtaskDropNotResolved", TrapClass::Fatal),
+        ("ThreadNewIndirectInvalidType", TrapClass::Fatal),
+        ("ThreadNewIndirectUninitialized", TrapClass::Fatal),
+        ("BackpressureOverflow", TrapClass::Fatal),
+        ("UnsupportedCallbackCode", TrapClass::Fatal),
+        ("CannotResumeThread", TrapClass::Fatal),
+        ("ConcurrentFutureStreamOp", TrapClass::Fatal),
+        ("ReferenceCountOverflow", TrapClass::Fatal),
+        ("StreamOpTooBig", TrapClass::Fatal),
+        ("WaitableSyncAndAsync", TrapClass::Fatal),
+        ("UncaughtException", TrapClass::Fatal),
     ];
 
     #[test]
     fn every_trap_of_the_engine_is_classified() {
         let traps = (0..=u8::MAX).map_while(Trap::from_u8);
-        let actual: Vec<(String, Class)> =
+        let actual: Vec<(String, TrapClass)> =
             traps.map(|trap| (format!("{trap:?}"), classify(trap))).collect();
-        let expected: Vec<(String, Class)> =
+        let expected: Vec<(String, TrapClass)> =
             EXPECTED_CLASSES.iter().map(|(name, class)| ((*name).to_owned(), *class)).collect();
         assert_eq!(actual, expected);
     }

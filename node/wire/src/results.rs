@@ -68,7 +68,7 @@ fn text(value: &Value) -> Option<String> {
 
 impl ResultOutline {
     /// Summarizes a control result. `document` must contain only fields that the reader may see.
-    pub fn of(document: &Value) -> ResultOutline {
+    pub fn from_document(document: &Value) -> ResultOutline {
         let route = &document["route"];
         let mut irregularities =
             Vec::from_iter(document["irregularities"].as_array().into_iter().flatten());
@@ -136,7 +136,7 @@ pub struct ControlledOperator {
 
 impl ControlSubject {
     /// Summarizes a control result. `document` must contain only fields that the reader may see.
-    pub fn of(document: &Value) -> ControlSubject {
+    pub fn from_document(document: &Value) -> ControlSubject {
         let entries = |list: &str| document[list].as_array().into_iter().flatten();
         let distinct = |field: &str| {
             let mut seen = std::collections::BTreeSet::new();
@@ -151,7 +151,7 @@ impl ControlSubject {
             hs: distinct("hs"),
             origins: distinct("origin"),
             description,
-            outline: ResultOutline::of(document),
+            outline: ResultOutline::from_document(document),
         }
     }
 }

@@ -332,7 +332,7 @@ impl Client {
     /// # Errors
     /// `no-checkpoint` until the node has signed its first checkpoint.
     pub async fn checkpoint(&self) -> Result<String, ClientError> {
-        self.text(&["v1", "checkpoint"]).await
+        self.get_text(&["v1", "checkpoint"]).await
     }
 
     pub(crate) async fn get<T: DeserializeOwned>(
@@ -385,7 +385,7 @@ fn http_client(base: &Url, ca: Option<&[u8]>) -> reqwest::Result<reqwest::Client
             .pool_idle_timeout(IDLE_TIMEOUT);
         if proxy::is_local(base) { http.no_proxy() } else { http }
     };
-    tls::build(builder, ca)
+    tls::build_http_client(builder, ca)
 }
 
 /// The query parameter that makes the node collect endorsements before it submits a transaction.
@@ -443,14 +443,14 @@ pub(crate) async fn check_status(response: Response) -> Result<Response, ClientE
     // responses too: an error such as `unknown-document` depends on the ledger, and may be
     // outdated.
     if !status.is_server_error() {
-        crate::condition::observe(response.headers());
+        crate::condition::report_if_cut_off(response.headers());
     }
     if status.is_success() {
         return Ok(response);
     }
     let retry_after = response.headers().get(RETRY_AFTER).and_then(|value| value.to_str().ok());
     let retry_after = retry_after.and_then(|seconds| seconds.parse().ok()).map(Duration::from_secs);
-    let proxy_note = proxy::through(Some(response.url()));
+    let proxy_note = proxy::note_for_errors(Some(response.url()));
     let body = response.bytes().await?;
     match serde_json::from_slice::<Problem>(&body) {
         Ok(problem) => Err(Box::new(Problem { retry_after, ..problem }).into()),
@@ -465,10 +465,11 @@ pub(crate) async fn decode<T: DeserializeOwned>(response: Response) -> Result<T,
     let status = response.status().as_u16();
     let url = response.url().clone();
     let body = response.bytes().await?;
-    json::observe(&body);
+    json::capture_body(&body);
     // A 204 response has no body. Parse `null` instead, which deserializes to `()`.
     serde_json::from_slice(if status == 204 { b"null" } else { &body }).map_err(|error| {
-        let reason = format!("the response{} cannot be read: {error}", proxy::through(Some(&url)));
+        let reason =
+            format!("the response{} cannot be read: {error}", proxy::note_for_errors(Some(&url)));
         ClientError::Unexpected { status, reason }
     })
 }

@@ -55,7 +55,7 @@ pub async fn on_cut_off<F: Future>(
 }
 
 /// Reports the cut-off marker of a response, if the caller is within [`on_cut_off`].
-pub(crate) fn observe(headers: &HeaderMap) {
+pub(crate) fn report_if_cut_off(headers: &HeaderMap) {
     let Some(marker) = headers.get("precinto-cut-off") else { return };
     let mut parts = marker.to_str().unwrap_or_default().split(';').map(str::trim);
     let since_ms = parts.next().and_then(|part| part.parse().ok());

@@ -66,12 +66,14 @@ pub enum ClientError {
 }
 
 fn describe(error: &reqwest::Error) -> String {
-    match tls::failure(error) {
+    match tls::describe_failure(error) {
         Some(failure) if error.is_builder() => failure,
         Some(failure) => {
             format!("{failure} (check the address; Client::with_ca sets a private CA)")
         }
-        None => format!("no response from the node{}: {error}", proxy::through(error.url())),
+        None => {
+            format!("no response from the node{}: {error}", proxy::note_for_errors(error.url()))
+        }
     }
 }
 
@@ -93,7 +95,7 @@ pub enum Retry {
 
 impl ClientError {
     /// Turns `unknown-path` into `node-outdated`, for a route that an earlier release lacks.
-    pub(crate) fn or_outdated(mut self) -> ClientError {
+    pub(crate) fn map_unknown_path_to_outdated(mut self) -> ClientError {
         if let ClientError::Problem(problem) = &mut self
             && problem.code == "unknown-path"
         {
@@ -139,21 +141,21 @@ impl ClientError {
     /// does not use TLS, or the CA certificates are invalid. The request was not sent, and a retry
     /// cannot help.
     pub fn is_tls(&self) -> bool {
-        matches!(self, ClientError::Transport(error) if tls::failure(error).is_some())
+        matches!(self, ClientError::Transport(error) if tls::describe_failure(error).is_some())
     }
 
     /// Describes a transport error by its root cause, such as "connection refused", and names the
     /// proxy if one was used. Other errors are described as by `Display`.
     pub fn summary(&self) -> String {
         let ClientError::Transport(error) = self else { return self.to_string() };
-        if let Some(failure) = tls::failure(error) {
+        if let Some(failure) = tls::describe_failure(error) {
             return failure;
         }
         let mut cause: &dyn std::error::Error = error;
         while let Some(source) = cause.source() {
             cause = source;
         }
-        format!("no response from the node{}: {cause}", proxy::through(error.url()))
+        format!("no response from the node{}: {cause}", proxy::note_for_errors(error.url()))
     }
 
     /// Returns the node's error code, if the error is a problem document.

@@ -154,7 +154,7 @@ impl EventReader {
 }
 
 fn parse<'a, T: Deserialize<'a>>(data: &'a str) -> Result<T, ClientError> {
-    json::observe(data.as_bytes());
+    json::capture_body(data.as_bytes());
     serde_json::from_str(data).map_err(|error| ClientError::Unexpected {
         status: 200,
         reason: format!("invalid message in the event stream: {error}"),

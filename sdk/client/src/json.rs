@@ -27,6 +27,6 @@ pub async fn with_json<T>(
 }
 
 /// Retains a response body, if the caller is within [`with_json`].
-pub(crate) fn observe(body: &[u8]) {
+pub(crate) fn capture_body(body: &[u8]) {
     let _ = LAST_BODY.try_with(|last_body| last_body.replace(body.to_vec()));
 }

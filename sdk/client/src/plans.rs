@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize};
 use crate::{
     client::Client,
     error::ClientError,
-    register::json_when_indexed,
+    register::fetch_json_when_indexed,
     types::{
         ImportOptions, ListedNumbers, MissingAuthorizations, PlannedRefusal, PlannedRow,
         TransactionAnswer,
@@ -72,7 +72,7 @@ impl Client {
         &self,
         list: &ListedNumbers,
     ) -> Result<MissingAuthorizations, ClientError> {
-        json_when_indexed(
+        fetch_json_when_indexed(
             self.request(Method::POST, &["v1", "aeo", "authorizations", "missing"]).json(list),
         )
         .await

@@ -128,6 +128,11 @@ impl Client {
             ("names", (options.names && supports_names).then_some("true")),
         ];
         let response = request.query(&query).send().await?;
-        Ok(check_status(response).await.map_err(ClientError::or_outdated)?.bytes().await?.into())
+        Ok(check_status(response)
+            .await
+            .map_err(ClientError::map_unknown_path_to_outdated)?
+            .bytes()
+            .await?
+            .into())
     }
 }

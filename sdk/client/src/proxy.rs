@@ -18,7 +18,7 @@ pub(crate) fn is_local(url: &Url) -> bool {
 
 /// Returns " through the proxy HOST:PORT" if requests for this URL use a proxy, and otherwise an
 /// empty text.
-pub(crate) fn through(url: Option<&Url>) -> String {
+pub(crate) fn note_for_errors(url: Option<&Url>) -> String {
     let remote = url.filter(|url| !is_local(url)).and_then(|url| url.as_str().parse().ok());
     let proxy = remote.and_then(|uri| Matcher::from_env().intercept(&uri));
     // The address is safe to display, because the matcher has removed the user name and password.

@@ -42,7 +42,8 @@ impl Client {
     /// error.
     pub async fn aeo_check(&self, list: &ListCheck) -> Result<CheckedList, ClientError> {
         let findings = [("findings", list.findings.then_some(true))];
-        json_when_indexed(self.aeo_request(Method::POST, "check").query(&findings).json(list)).await
+        fetch_json_when_indexed(self.aeo_request(Method::POST, "check").query(&findings).json(list))
+            .await
     }
 
     /// Returns a proof file for the results of [`Client::aeo_check`]. Read and verify it with
@@ -77,7 +78,7 @@ impl Client {
     ) -> Result<Vec<u8>, ClientError> {
         let request = self.request(Method::POST, &["v1", "aeo", "check", "proof"]);
         let response = send_when_indexed(request.query(&[option]).json(list)).await;
-        Ok(response.map_err(ClientError::or_outdated)?.bytes().await?.into())
+        Ok(response.map_err(ClientError::map_unknown_path_to_outdated)?.bytes().await?.into())
     }
 
     /// Deprecated: use [`Client::aeo_check_declarations_with`].
@@ -109,7 +110,7 @@ impl Client {
             declarations: &'a [Box<RawValue>],
         }
         let request = self.aeo_request(Method::POST, "eligibility").json(&Body { declarations });
-        json_when_indexed(request.query(&[("findings", findings.then_some(true))])).await
+        fetch_json_when_indexed(request.query(&[("findings", findings.then_some(true))])).await
     }
 
     /// Returns a sorted page of authorizations, with their eligibility and their total.
@@ -117,7 +118,7 @@ impl Client {
     /// # Errors
     /// See [`ClientError`].
     pub async fn aeo_register(&self, query: &RegisterQuery) -> Result<RegisterPage, ClientError> {
-        json_when_indexed(self.aeo_request(Method::GET, "register").query(query)).await
+        fetch_json_when_indexed(self.aeo_request(Method::GET, "register").query(query)).await
     }
 
     /// Returns the findings and the changes of status or eligibility that the account has not
@@ -126,7 +127,8 @@ impl Client {
     /// # Errors
     /// See [`ClientError`].
     pub async fn aeo_changes(&self, limit: u32) -> Result<StatusChanges, ClientError> {
-        json_when_indexed(self.aeo_request(Method::GET, "changes").query(&[("limit", limit)])).await
+        fetch_json_when_indexed(self.aeo_request(Method::GET, "changes").query(&[("limit", limit)]))
+            .await
     }
 
     /// Dismisses `changes` for the account. If `until_ms` is set, also dismisses every change up to
@@ -185,7 +187,7 @@ impl Client {
     /// # Errors
     /// See [`ClientError`].
     pub async fn aeo_watch_list(&self) -> Result<WatchList, ClientError> {
-        json_when_indexed(self.aeo_request(Method::GET, "watch")).await
+        fetch_json_when_indexed(self.aeo_request(Method::GET, "watch")).await
     }
 
     /// Adds operators to the account's watch list and removes others, by their lookup tags.
@@ -197,7 +199,7 @@ impl Client {
         add: &[String],
         remove: &[String],
     ) -> Result<WatchList, ClientError> {
-        json_when_indexed(
+        fetch_json_when_indexed(
             self.aeo_request(Method::POST, "watch").json(&json!({ "add": add, "remove": remove })),
         )
         .await
@@ -208,7 +210,7 @@ impl Client {
     }
 }
 
-pub(crate) async fn json_when_indexed<T: DeserializeOwned>(
+pub(crate) async fn fetch_json_when_indexed<T: DeserializeOwned>(
     request: RequestBuilder,
 ) -> Result<T, ClientError> {
     decode(send_when_indexed(request).await?).await

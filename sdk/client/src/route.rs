@@ -44,6 +44,6 @@ impl Client {
             }
             Request::Signed(body) => self.send_write(build_request(Method::POST).json(body)).await,
         };
-        response.map_err(ClientError::or_outdated)
+        response.map_err(ClientError::map_unknown_path_to_outdated)
     }
 }

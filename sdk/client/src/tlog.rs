@@ -72,7 +72,7 @@ impl Client {
     /// # Errors
     /// As [`Client::receipt`].
     pub async fn tlog_proof(&self, id: TransactionId) -> Result<String, ClientError> {
-        self.text(&["v1", "transactions", &id.to_string(), "tlog-proof"]).await
+        self.get_text(&["v1", "transactions", &id.to_string(), "tlog-proof"]).await
     }
 
     /// Returns the C2SP tlog-policy, which lists the signatures that a checkpoint of the log must
@@ -81,7 +81,7 @@ impl Client {
     /// # Errors
     /// See [`ClientError`].
     pub async fn tlog_policy(&self) -> Result<String, ClientError> {
-        self.text(&["tlog", "policy"]).await
+        self.get_text(&["tlog", "policy"]).await
     }
 
     /// Returns the node's consistency receipt, which proves that the log extends its first `from`
@@ -110,7 +110,7 @@ impl Client {
         self.get_bytes(&["v1", "evidence", &number.to_string()], &[]).await
     }
 
-    pub(crate) async fn text(&self, path: &[&str]) -> Result<String, ClientError> {
+    pub(crate) async fn get_text(&self, path: &[&str]) -> Result<String, ClientError> {
         Ok(check_status(self.request(Method::GET, path).send().await?).await?.text().await?)
     }
 

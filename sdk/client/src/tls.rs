@@ -13,7 +13,7 @@ use rustls::{CertificateError, InvalidMessage};
 static NO_SYSTEM_CA: AtomicBool = AtomicBool::new(false);
 
 /// Builds an HTTP client that trusts only the certificates in `ca`, or else those of the system.
-pub(crate) fn build(
+pub(crate) fn build_http_client(
     builder: impl Fn() -> ClientBuilder,
     ca: Option<&[u8]>,
 ) -> reqwest::Result<reqwest::Client> {
@@ -37,7 +37,7 @@ pub(crate) fn build(
 }
 
 /// Describes a TLS failure that a retry cannot fix. Returns `None` for every other error.
-pub(crate) fn failure(error: &reqwest::Error) -> Option<String> {
+pub(crate) fn describe_failure(error: &reqwest::Error) -> Option<String> {
     let cause = match rustls_cause(error)? {
         _ if error.is_builder() => {
             return Some("the CA file is not a valid list of PEM certificates".into());

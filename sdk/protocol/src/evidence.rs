@@ -28,7 +28,7 @@ use crate::{
     hash::Hash,
     identity::{KeyId, NodeId},
     limits::{NEWEST_VERSION, PROTOCOL_VERSION},
-    proof::{CheckSignature, Cosignature, FileFormat, ProofError, count_members},
+    proof::{CheckSignature, Cosignature, FileFormat, ProofError, verify_and_count_members},
     registry::{Node, SignerSet},
     transaction::Transaction,
 };
@@ -297,7 +297,7 @@ impl EvidenceChecker<'_> {
         cosignatures: &[Cosignature],
         signers: &SignerSet,
     ) -> Result<(), ProofError> {
-        let found = count_members(checkpoint, cosignatures, signers, self.check)?;
+        let found = verify_and_count_members(checkpoint, cosignatures, signers, self.check)?;
         let needed = signers.majority();
         if found < needed { Err(ProofError::TooFewMembers { found, needed }) } else { Ok(()) }
     }

@@ -42,7 +42,7 @@ struct Term {
     scope: MemberScope,
     role: Option<Role>,
     /// Whether the signers must belong to different members.
-    distinct: bool,
+    needs_distinct_members: bool,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -92,7 +92,7 @@ impl Policy {
     pub fn fewest_members(&self) -> Option<usize> {
         let members_needed = |term: &Term| match term.scope {
             MemberScope::Other => term.count + 1,
-            _ if term.distinct => term.count,
+            _ if term.needs_distinct_members => term.count,
             _ => 1,
         };
         let satisfiable = self
@@ -279,7 +279,7 @@ impl<'a> Parser<'a> {
             _ => return Err(self.error("expected owner, others, members or anyone")),
         };
         self.position += 1;
-        Ok(Expression::Term(Term { count, scope, role, distinct }))
+        Ok(Expression::Term(Term { count, scope, role, needs_distinct_members: distinct }))
     }
 
     fn parse_count(&mut self) -> Result<usize, PolicyError> {
@@ -432,7 +432,7 @@ mod tests {
             return signature_count(terms) == signers.len();
         };
         (0..terms.len()).any(|term| {
-            let Term { count, scope, role, distinct } = terms[term];
+            let Term { count, scope, role, needs_distinct_members: distinct } = terms[term];
             let term_signers: Vec<usize> = assignments
                 .iter()
                 .filter(|(assigned_term, _)| *assigned_term == term)

@@ -39,7 +39,12 @@ fn rows(file: &[u8]) {
         |head| Ok((head.headings.len(), head.line)),
         |(width, line), row| {
             assert!(row.cells.len() == *width && *width <= MAX_COLUMNS && row.line >= *line);
-            assert!(row.struck.iter().chain(&row.copies).all(|at| !row.cells[*at].is_empty()));
+            assert!(
+                row.struck_columns
+                    .iter()
+                    .chain(&row.copied_columns)
+                    .all(|at| !row.cells[*at].is_empty())
+            );
             *line = row.line;
             Ok(())
         },

@@ -9,7 +9,7 @@ use precinto_protocol::{
     call::{CallContext, ContractInput},
     hash::Hash,
 };
-use precinto_vm::{CallResult, Engine, Entry, Module, ModuleCache, admit};
+use precinto_vm::{CallResult, Engine, EntryPoint, Module, ModuleCache, admit};
 
 /// Fuel of a call: an endless loop of generated code ends in a millisecond.
 const FUEL: u64 = 500_000;
@@ -28,7 +28,7 @@ pub(crate) fn module(wasm: &[u8]) {
     };
     let compiled = load();
     let read = load();
-    for entry in [Entry::Call, Entry::Query, Entry::Migrate] {
+    for entry in [EntryPoint::Call, EntryPoint::Query, EntryPoint::Migrate] {
         let first = run(&compiled, entry);
         for module in [&read, &compiled] {
             let (result, host) = run(module, entry);
@@ -38,7 +38,7 @@ pub(crate) fn module(wasm: &[u8]) {
     }
 }
 
-fn run(module: &Module, entry: Entry) -> (CallResult, MockHost) {
+fn run(module: &Module, entry: EntryPoint) -> (CallResult, MockHost) {
     let context = CallContext {
         channel: Hash([7; 32]),
         height: 1,
@@ -49,7 +49,7 @@ fn run(module: &Module, entry: Entry) -> (CallResult, MockHost) {
         contract: 7,
     };
     let empty = MockHost::new(context.clone());
-    let mut host = empty.next_call(context, entry == Entry::Query);
+    let mut host = empty.next_call(context, entry == EntryPoint::Query);
     let input = ContractInput { method: "method".into(), args: b"arguments".to_vec() };
     let result = ENGINE.call(module, entry, &input, FUEL, &mut Adapter(&mut host));
     (result.expect("no call is fatal"), host)

@@ -14,7 +14,7 @@ use precinto_protocol::{
     receipt::TransparentStatement,
     registry::RegistryKey,
 };
-use precinto_server::node::messages::{EndorseAnswer, Gossip, PeerRequest, SnapshotRequest};
+use precinto_server::node::messages::{EndorseReply, Gossip, PeerRequest, SnapshotRequest};
 
 use crate::{bundles::TRUST, formats::decoded, snapshot::ledger_with};
 
@@ -43,7 +43,7 @@ pub(crate) fn peer_messages(bytes: &[u8]) {
     decoded::<SnapshotRequest>(bytes);
     decoded::<Gossip>(bytes);
     decoded::<ForwardReply>(bytes);
-    decoded::<Vec<EndorseAnswer>>(bytes);
+    decoded::<Vec<EndorseReply>>(bytes);
     decoded::<Vec<ReclaimReply>>(bytes);
     decoded::<Option<ToldList>>(bytes);
     for executed in decoded::<Vec<ExecutedBlock>>(bytes).unwrap_or_default() {

@@ -142,13 +142,13 @@ fn manifest(chunks: &[Vec<u8>]) -> Manifest {
         height: 1,
         raft_index: 1,
         raft_term: 1,
-        content: Hash::ZERO,
+        content_hash: Hash::ZERO,
         time_ms: 1,
         state_root: Hash::ZERO,
         log_size: log.size(),
         log_root: log.root(),
-        outcomes: 0,
-        events: 0,
+        outcome_count: 0,
+        event_count: 0,
     };
     let applied = SnapshotMark { index: 1, term: 1 };
     let membership = ByteVec::from(Vec::new());

@@ -324,7 +324,7 @@ impl Code {
         Tools {
             runtime: self.runtime.clone(),
             keys: Arc::new(KeyCache::new()),
-            build: precinto_execution::one_by_one,
+            build_parts: precinto_execution::build_sequentially,
         }
     }
 }

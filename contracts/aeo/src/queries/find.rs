@@ -15,7 +15,7 @@ use precinto_protocol::{
     hash::Hash,
 };
 
-use super::resolved;
+use super::resolve_as_of;
 use crate::{keys, mra, record, withholding};
 
 /// `find`: returns the authorizations that match an identifier, directly or through aliases.
@@ -24,7 +24,7 @@ pub(crate) fn find(host: &dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     if let Some(viewer) = &viewer {
         check_member("viewer", viewer)?;
     }
-    let lookup = Lookup { tag, viewer, issuer: None, as_of: resolved(host, as_of) };
+    let lookup = Lookup { tag, viewer, issuer: None, as_of: resolve_as_of(host, as_of) };
     encode_result(&FindAnswer { as_of: lookup.as_of, operators: lookup.operators(host)? })
 }
 
@@ -39,7 +39,7 @@ pub(crate) fn benefit(host: &dyn Host, args: &[u8]) -> Result<Vec<u8>> {
         tag: query.tag,
         viewer: Some(query.member.clone()),
         issuer: Some(query.partner.clone()),
-        as_of: resolved(host, query.as_of),
+        as_of: resolve_as_of(host, query.as_of),
     };
     let mra: Option<Mra> = host.read(&keys::mra(&query.mra))?;
     let operators = lookup.operators(host)?;
@@ -85,7 +85,7 @@ impl Lookup {
     /// operator.
     fn declarations(&self, host: &dyn Host) -> Result<BTreeMap<Hash, Vec<(Alias, AliasMode)>>> {
         let mut by_operator: BTreeMap<_, Vec<_>> = BTreeMap::new();
-        for (_, value) in scan::all(host, &keys::meanings(&self.tag)) {
+        for (_, value) in scan::all(host, &keys::alias_declarations(&self.tag)) {
             let alias: Alias = decode_stored(&value)?;
             if let Some(mode) = alias.mode_at(self.as_of.recorded_ms) {
                 by_operator.entry(alias.operator).or_default().push((alias, mode));
@@ -144,7 +144,7 @@ impl Lookup {
         operator: &Hash,
         issuer: Option<&str>,
     ) -> Result<Vec<StandingAuthorization>> {
-        let operator = keys::of_operator(operator);
+        let operator = keys::authorizations_of(operator);
         let prefix: Key = issuer.map_or_else(|| operator.clone(), |member| operator.with(member));
         let mut authorizations = Vec::new();
         for (_, value) in scan::all(host, &prefix) {

@@ -15,7 +15,7 @@ use precinto_protocol::{
     hash::Hash,
 };
 
-use super::resolved;
+use super::resolve_as_of;
 use crate::{keys, mra, record};
 
 /// Maximum number of keys that one call of `list` scans. A call's fuel suffices even if each
@@ -32,7 +32,7 @@ pub(crate) fn number(host: &dyn Host, args: &[u8]) -> Result<Vec<u8>> {
         Some(operator) => host.read(&keys::authorization(&operator, &member, &number))?,
         None => None,
     };
-    let as_of = resolved(host, as_of);
+    let as_of = resolve_as_of(host, as_of);
     let entry = authorization
         .map(|authorization| record::status_at(host, authorization, as_of))
         .transpose()?;
@@ -44,8 +44,8 @@ pub(crate) fn number(host: &dyn Host, args: &[u8]) -> Result<Vec<u8>> {
 pub(crate) fn list(host: &dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     let ListQuery { filter, as_of, after, limit } = decode_args(args)?;
     let limit = page_size(limit)?;
-    let as_of = resolved(host, as_of);
-    let mra = filter.mra.as_deref().map(|id| mra::existing(host, id)).transpose()?;
+    let as_of = resolve_as_of(host, as_of);
+    let mra = filter.mra.as_deref().map(|id| mra::load(host, id)).transpose()?;
     let mra = mra.map(|mra| mra.terms);
     let (scanned, mut next) = candidates(host, &filter, &after)?;
     let mut items = Vec::new();
@@ -72,7 +72,7 @@ fn candidates(host: &dyn Host, filter: &ListFilter, after: &[u8]) -> Result<(Fou
     for (key, operator) in numbers {
         let number = key.components().last().unwrap_or_default();
         let operator: Hash = decode_stored(&operator)?;
-        let authorization_key = keys::of_operator(&operator).with(member).with(number);
+        let authorization_key = keys::authorizations_of(&operator).with(member).with(number);
         if let Some(value) = host.get(&authorization_key) {
             authorizations.push((key, value));
         }

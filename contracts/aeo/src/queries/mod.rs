@@ -15,7 +15,7 @@ use precinto_protocol::aeo::AsOf;
 /// Returns the effective time and the recorded time of a query. Both default to now. The recorded
 /// time is capped at ledger time, so that pages requested with the returned value are consistent
 /// with each other.
-fn resolved(host: &dyn Host, as_of: Option<AsOf>) -> AsOf {
+fn resolve_as_of(host: &dyn Host, as_of: Option<AsOf>) -> AsOf {
     let now_ms = host.context().time_ms;
     match as_of {
         None => AsOf { effective_ms: now_ms, recorded_ms: now_ms },

@@ -70,9 +70,7 @@ export function Description({ name, checked, trust }: { name: string; checked: C
             {content.problem}
           </small>
         )}
-        {(content.asks.effectiveMs !== undefined || content.asksScope) && (
-          <QueryForm description={content} query={query} onChange={setQuery} />
-        )}
+        {hasAdjustableQuery(content) && <QueryForm description={content} query={query} onChange={setQuery} />}
       </Stack>
       {content.sections.map((section, index) => (
         <DescriptionSection key={index} section={section} />
@@ -222,4 +220,9 @@ function PagedTable({
       />
     </>
   );
+}
+
+/** Whether the user can ask the file about another time, or about another type and role. */
+function hasAdjustableQuery({ asks: defaultTimes, asksScope: hasTypeAndRole }: FileDescription): boolean {
+  return defaultTimes.effectiveMs !== undefined || hasTypeAndRole;
 }

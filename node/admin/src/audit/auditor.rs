@@ -42,9 +42,9 @@ use super::{
     findings::{Evidence, Finding, Findings},
     pipeline::{self, FetchedBlock, FetchingCodeSource},
     source::{NodeCheckpoint, Source},
-    summary::{Recovered, SignerProgress, Summary, Verdict},
+    summary::{AuditedRecovery, SignerProgress, Summary, Verdict},
 };
-use crate::root::replace;
+use crate::root::write_atomically;
 
 /// The node id under which the auditor creates its own storage. No real node has this id.
 pub(crate) const AUDITOR_NODE_ID: NodeId = 0;
@@ -79,7 +79,7 @@ pub struct Auditor {
     /// log.
     matched_heights: BTreeMap<NodeId, u64>,
     /// The recoveries found so far. `recoveries_file` stores them for a resumed audit.
-    recoveries: Vec<Recovered>,
+    recoveries: Vec<AuditedRecovery>,
     recoveries_file: PathBuf,
 }
 
@@ -100,16 +100,16 @@ impl Auditor {
         let ledger = open_ledger(&data, genesis.hash())?;
         // Store the genesis, which `root sign --against` needs to open the ledger.
         if !directory.join(GENESIS_FILE).exists() {
-            replace(&directory.join(GENESIS_FILE), &cbor::encode(genesis))?;
+            write_atomically(&directory.join(GENESIS_FILE), &cbor::encode(genesis))?;
         }
         let recoveries_file = directory.join("recoveries.json");
-        let mut recoveries: Vec<Recovered> = Vec::new();
+        let mut recoveries: Vec<AuditedRecovery> = Vec::new();
         if recoveries_file.exists() {
             recoveries = serde_json::from_slice(&files::read_small(&recoveries_file)?)
                 .with_context(|| format!("{} is damaged", recoveries_file.display()))?;
         }
         let code = FetchingCodeSource { cache: code, source: source.clone() };
-        let (tools, _) = boot::tools(Runtime::on_demand, Box::new(code), &data)?;
+        let (tools, _) = boot::create_execution_tools(Runtime::on_demand, Box::new(code), &data)?;
         let audit = Audit::open(ledger, genesis, &tools)?;
         let findings = Findings::open(directory.join("findings"))?;
         let network = genesis.name.clone();
@@ -205,7 +205,7 @@ impl Auditor {
         let keys = self.tools.keys.clone();
         let report = DryRun { from: start + 1, to, ..DryRun::default() };
         thread::scope(|scope| {
-            let blocks = pipeline::start(scope, source, start + 1, keys)?;
+            let blocks = pipeline::start_fetching(scope, source, start + 1, keys)?;
             let thread = thread::Builder::new().name("execute".into()).stack_size(STACK_BYTES);
             let executor = thread.spawn_scoped(scope, move || {
                 self.execute_dry_run(blocks, modules, report, on_progress)
@@ -235,11 +235,11 @@ impl Auditor {
                 real_execution.effects.state_root == raw.state_root,
                 "block {height} gives another state root than the node reports: run `precinto audit`"
             );
-            let calls = Calls::of(block.block(), |name| modules.contains_key(name));
+            let calls = Calls::from_block(block.block(), |name| modules.contains_key(name));
             if !calls.replaced.is_empty() {
                 let dry_effects =
                     self.audit.replay().dry_run(&block, modules).with_context(error_context)?;
-                report.compare(&calls, &real_execution.effects, &dry_effects);
+                report.add_differences(&calls, &real_execution.effects, &dry_effects);
             }
             let writes = &real_execution.effects.writes;
             buffered_bytes += writes.plain.values().flatten().map(Vec::len).sum::<usize>();
@@ -263,7 +263,7 @@ impl Auditor {
 
     /// Whether the ledger ends with a recovery whose root signatures are not recorded.
     fn ends_with_unsigned_recovery(&self) -> anyhow::Result<bool> {
-        Ok(Registry::new(&StatePort(self.audit.ledger().view())).recovery()?.is_some())
+        Ok(Registry::new(&StatePort(self.audit.ledger().view())).pending_recovery()?.is_some())
     }
 
     fn head(&self) -> BlockSummary {
@@ -281,7 +281,7 @@ impl Auditor {
         let range = self.source.blocks(audited_head.height)?;
         let Some(ExecutedBlock { block, .. }) = range.blocks.first() else { return Ok(true) };
         let header = Block::decode(block).ok().map(|block| block.header);
-        if header.is_some_and(|it| it.content == audited_head.content) {
+        if header.is_some_and(|it| it.content == audited_head.content_hash) {
             return Ok(true);
         }
         let detail = if header
@@ -309,8 +309,9 @@ impl Auditor {
         let keys = self.tools.keys.clone();
         let from = self.head().height + 1;
         thread::scope(|scope| {
-            let blocks = pipeline::start(scope, source, from, keys)?;
-            let (batch_sender, writer) = pipeline::write(scope, self.audit.ledger().clone())?;
+            let blocks = pipeline::start_fetching(scope, source, from, keys)?;
+            let (batch_sender, writer) =
+                pipeline::start_writer(scope, self.audit.ledger().clone())?;
             // Contracts run on this thread, and need a large native stack.
             let thread = thread::Builder::new().name("execute".into()).stack_size(STACK_BYTES);
             let executor = thread.spawn_scoped(scope, move || {
@@ -340,7 +341,7 @@ impl Auditor {
                 }
                 Err(error) => return Err(error),
             };
-            let newest = fetched_block.newest;
+            let newest = fetched_block.newest_height;
             let Some(batch) = self.execute(height, fetched_block)? else { return Ok(false) };
             if batch_sender.send(batch).is_err() {
                 // The writer thread has failed, and returns its error when it is joined.
@@ -379,8 +380,11 @@ impl Auditor {
                 let batch = self.audit.advance(executed)?;
                 let epoch = self.audit.replay().origin().epoch;
                 if epoch != previous_epoch {
-                    self.recoveries.push(Recovered { epoch, height });
-                    replace(&self.recoveries_file, &serde_json::to_vec(&self.recoveries)?)?;
+                    self.recoveries.push(AuditedRecovery { epoch, height });
+                    write_atomically(
+                        &self.recoveries_file,
+                        &serde_json::to_vec(&self.recoveries)?,
+                    )?;
                 }
                 Ok(Some(batch))
             }
@@ -573,7 +577,7 @@ fn count_transactions(ledger: &Ledger) -> Result<u64, StorageError> {
         let page = view.summaries(from, MAX_READ_ITEMS)?;
         let Some(last) = page.last() else { return Ok(count) };
         from = last.height + 1;
-        count += page.iter().map(|block| u64::from(block.outcomes)).sum::<u64>();
+        count += page.iter().map(|block| u64::from(block.outcome_count)).sum::<u64>();
     }
 }
 

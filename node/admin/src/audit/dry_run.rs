@@ -67,7 +67,7 @@ pub(super) struct Calls {
 }
 
 impl Calls {
-    pub(super) fn of(block: &Block, is_replaced: impl Fn(&str) -> bool) -> Calls {
+    pub(super) fn from_block(block: &Block, is_replaced: impl Fn(&str) -> bool) -> Calls {
         let mut calls = Calls { methods: BTreeMap::new(), replaced: BTreeSet::new() };
         for transaction in
             block.content().items.iter().filter_map(|it| Transaction::decode(it).ok())
@@ -88,7 +88,12 @@ impl Calls {
 impl DryRun {
     /// Adds the differences of one block. Calls of other contracts are compared too, because they
     /// may read state that a proposed module wrote differently.
-    pub(super) fn compare(&mut self, calls: &Calls, real: &BlockEffects, dry: &BlockEffects) {
+    pub(super) fn add_differences(
+        &mut self,
+        calls: &Calls,
+        real: &BlockEffects,
+        dry: &BlockEffects,
+    ) {
         let difference = |id: Option<&TransactionId>,
                           kind: &'static str,
                           [before, after]: [String; 2]| Difference {

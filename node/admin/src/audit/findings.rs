@@ -122,7 +122,7 @@ fn write(directory: &Path, name: &str, text: &[u8]) -> io::Result<()> {
     fs::create_dir_all(directory)?;
     let temp_path = directory.join(name).with_extension("tmp");
     fs::write(&temp_path, text)?;
-    files::publish(&temp_path, &temp_path.with_extension("json"))
+    files::sync_and_rename(&temp_path, &temp_path.with_extension("json"))
 }
 
 #[cfg(test)]

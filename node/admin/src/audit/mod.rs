@@ -30,4 +30,4 @@ pub use auditor::{Auditor, OnProgress};
 pub use dry_run::{Difference, DryRun};
 pub use findings::Finding;
 pub use source::{RunningNode, Source, StoppedNode, UnusableSource};
-pub use summary::{Recovered, SignerProgress, Summary, Verdict};
+pub use summary::{AuditedRecovery, SignerProgress, Summary, Verdict};

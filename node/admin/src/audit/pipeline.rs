@@ -38,7 +38,7 @@ pub(super) struct FetchedBlock {
     /// The block's bytes and state root, as the source supplied them.
     pub(super) raw: ExecutedBlock,
     /// Height of the source's newest block.
-    pub(super) newest: u64,
+    pub(super) newest_height: u64,
 }
 
 /// Handle of the writer thread, which returns its first storage error.
@@ -46,7 +46,7 @@ pub(super) type WriterHandle<'scope> = ScopedJoinHandle<'scope, Result<(), Stora
 
 /// Starts the threads that fetch and prepare the blocks from height `from` to the source's newest
 /// block. The threads also stop when the returned receiver is dropped.
-pub(super) fn start<'scope>(
+pub(super) fn start_fetching<'scope>(
     scope: &'scope Scope<'scope, '_>,
     source: Arc<dyn Source>,
     from: u64,
@@ -62,7 +62,7 @@ pub(super) fn start<'scope>(
 
 /// Starts the thread that writes executed blocks to `ledger`. The thread stops when the returned
 /// sender is dropped, or at the first error.
-pub(super) fn write<'scope>(
+pub(super) fn start_writer<'scope>(
     scope: &'scope Scope<'scope, '_>,
     ledger: Ledger,
 ) -> io::Result<(SyncSender<Arc<BlockBatch>>, WriterHandle<'scope>)> {
@@ -98,8 +98,8 @@ fn prepare(
             }
         };
         for raw in raw_blocks {
-            let block = verify::prepare_again(&raw.block, keys);
-            if blocks.send(Ok(FetchedBlock { block, raw, newest })).is_err() {
+            let block = verify::prepare_for_replay(&raw.block, keys);
+            if blocks.send(Ok(FetchedBlock { block, raw, newest_height: newest })).is_err() {
                 return;
             }
         }

@@ -49,7 +49,7 @@ pub enum UnusableSource {
     },
     /// The node started from a snapshot, and lacks the earlier blocks.
     #[error("this node only has the blocks from height {first} onward")]
-    BlocksElsewhere {
+    MissingEarlyBlocks {
         /// Height of its first block.
         first: u64,
     },
@@ -178,7 +178,7 @@ impl Source for StoppedNode {
         match read_block_range(&self.view, from, MAX_RANGE_BYTES)? {
             BlockRead::Available(range) => Ok(range),
             BlockRead::BeforeSnapshot { first } => {
-                Err(UnusableSource::BlocksElsewhere { first }.into())
+                Err(UnusableSource::MissingEarlyBlocks { first }.into())
             }
         }
     }

@@ -78,12 +78,12 @@ pub struct Summary {
     /// The recoveries in the audited blocks. The signed note omits them, because earlier releases
     /// refuse unknown fields.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub recoveries: Vec<Recovered>,
+    pub recoveries: Vec<AuditedRecovery>,
 }
 
 /// A recovery from the loss of a majority of the voters.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
-pub struct Recovered {
+pub struct AuditedRecovery {
     /// The epoch that the recovery started.
     pub epoch: u32,
     /// Height of the recovery block.
@@ -138,14 +138,15 @@ impl Summary {
         let name = file.display();
         let note = precinto_server::files::read_small_text(file)
             .with_context(|| format!("cannot read {name}"))?;
-        Summary::check(&note).with_context(|| format!("{name} is not a valid signed audit summary"))
+        Summary::parse_and_verify(&note)
+            .with_context(|| format!("{name} is not a valid signed audit summary"))
     }
 
     /// Parses a signed summary and verifies its signature.
     ///
     /// # Errors
     /// If the text is malformed, has another format, or has no valid signature.
-    pub fn check(note: &str) -> anyhow::Result<Summary> {
+    pub fn parse_and_verify(note: &str) -> anyhow::Result<Summary> {
         let note = Note::parse(note)?;
         let summary: Summary = serde_json::from_str(&note.text)?;
         if summary.format != FORMAT {
@@ -211,7 +212,7 @@ mod tests {
     fn a_recovery_adds_no_field_to_the_signed_note() {
         let key = SigningKey::from_seed(&[1; 32]);
         let recovered =
-            Summary { recoveries: vec![Recovered { epoch: 1, height: 7 }], ..summary() };
+            Summary { recoveries: vec![AuditedRecovery { epoch: 1, height: 7 }], ..summary() };
         assert!(serde_json::to_string(&recovered).unwrap().contains("recoveries"));
         assert!(!recovered.sign(&key).contains("recoveries"));
     }
@@ -221,7 +222,7 @@ mod tests {
         let key = SigningKey::from_seed(&[1; 32]);
         let note = summary().sign(&key);
         let auditor = Some(hex::encode(key.public().to_bytes()));
-        assert_eq!(Summary::check(&note).unwrap(), Summary { auditor, ..summary() });
+        assert_eq!(Summary::parse_and_verify(&note).unwrap(), Summary { auditor, ..summary() });
 
         let other_key = SigningKey::from_seed(&[2; 32]).public().to_bytes();
         let forgeries = [
@@ -234,7 +235,7 @@ mod tests {
             summary().sign(&key).replace("}\n\n", "}\n"),
         ];
         for forged in forgeries {
-            assert!(forged != note && Summary::check(&forged).is_err(), "{forged}");
+            assert!(forged != note && Summary::parse_and_verify(&forged).is_err(), "{forged}");
         }
     }
 }

@@ -102,11 +102,11 @@ pub fn export(from: &Path, to: &Path, options: &Options<'_>) -> anyhow::Result<R
         "{} is inside the node's directory, so backups would include the plaintext: specify another directory",
         to.display()
     );
-    successor::build(to, |staging_dir| {
+    successor::create_dir_atomically(to, |staging_dir| {
         let source = Source::open(from, staging_dir, options)?;
         let mut channels = Vec::new();
         let mut failed = BTreeMap::new();
-        for (name, channel) in source.channels(options)? {
+        for (name, channel) in source.open_channels(options)? {
             match channel {
                 Ok(channel) => {
                     let report = Output::create(staging_dir, &name)

@@ -94,7 +94,7 @@ impl Output {
 
     /// Writes a document and its attached files. A document that is neither current nor unverified
     /// is only embedded in `index.jsonl`, so that `precinto record file` cannot import it.
-    pub(super) fn document(
+    pub(super) fn write_document(
         &mut self,
         vault: &Vault,
         record_type: RecordType,
@@ -151,7 +151,7 @@ impl Output {
     }
 
     /// Lists a record whose document is not exported.
-    pub(super) fn without_document(
+    pub(super) fn list_without_document(
         &mut self,
         record_type: RecordType,
         version: &Version<()>,
@@ -163,7 +163,7 @@ impl Output {
 
     /// Writes the file of a published table version. Also adds a line to `tables.jsonl` with the
     /// arguments that `precinto table publish` needs to publish it again.
-    pub(super) fn table(
+    pub(super) fn write_table(
         &mut self,
         vault: Option<&Vault>,
         kind: TableKind,
@@ -188,7 +188,7 @@ impl Output {
     }
 
     /// Records something that makes the export incomplete.
-    pub(super) fn problem(&mut self, text: String) -> anyhow::Result<()> {
+    pub(super) fn report_problem(&mut self, text: String) -> anyhow::Result<()> {
         self.append(PROBLEMS, &text)?;
         self.report.problem_count += 1;
         if self.report.problems.len() < MAX_REPORTED_PROBLEMS {
@@ -248,9 +248,9 @@ impl Output {
                 return Ok(Some(candidate));
             }
         }
-        let Some(vault) = vault.filter(|it| !matches!(it.file(digest), Ok(None))) else {
+        let Some(vault) = vault.filter(|it| !matches!(it.file_state(digest), Ok(None))) else {
             if is_required {
-                self.problem(format!(
+                self.report_problem(format!(
                     "{label}: the file {digest} is not among the member's files in the vault"
                 ))?;
             }
@@ -275,7 +275,7 @@ impl Output {
             }
         };
         fs::remove_file(self.directory.join(path))?;
-        self.problem(format!("{label}: {error}"))?;
+        self.report_problem(format!("{label}: {error}"))?;
         Ok(None)
     }
 }

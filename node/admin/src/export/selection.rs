@@ -36,7 +36,7 @@ pub(super) fn export(channel: &Channel, mut output: Output) -> anyhow::Result<Ch
     if let Some(ledger) = ledger {
         for (kind, version) in ledger.published_by(member)? {
             let vault = vault.filter(|it| is_table_file(it, ledger, &version));
-            output.table(vault, kind, &version)?;
+            output.write_table(vault, kind, &version)?;
         }
     }
     let report = output.finish()?;
@@ -67,7 +67,7 @@ fn export_current(
     output: &mut Output,
 ) -> anyhow::Result<()> {
     if is_erased(newest) {
-        return output.without_document(record_type, newest, Status::Erased);
+        return output.list_without_document(record_type, newest, Status::Erased);
     }
     if newest.withdrawn.is_some() {
         return Ok(());
@@ -82,27 +82,29 @@ fn export_current(
         {
             let name = format!("{record_type} {}", entry.id);
             let mut status = Status::Current;
-            match duplicates.of(record_type, &entry) {
+            match duplicates.describe_duplicate(record_type, &entry) {
                 Ok(None) => {}
                 // Keep a duplicate out of the importable files. Importing it would turn one record
                 // into a correction of the other, or undo an erasure.
                 Ok(Some(duplicate_message)) => {
                     status = Status::Duplicate;
-                    output.problem(format!(
+                    output.report_problem(format!(
                         "{name} {duplicate_message}, and is only in index.jsonl"
                     ))?;
                 }
-                Err(error) => {
-                    output.problem(format!("{name}: cannot search for duplicates: {error}"))?
-                }
+                Err(error) => output
+                    .report_problem(format!("{name}: cannot search for duplicates: {error}"))?,
             }
-            return output.document(vault, record_type, &entry, Some(newest), status);
+            return output.write_document(vault, record_type, &entry, Some(newest), status);
         }
         Some((_, Err(error))) => error.to_string(),
         _ => "the document is not in the vault".into(),
     };
-    output.problem(format!("{record_type} {}, version {}: {cause}", newest.id, newest.number))?;
-    output.without_document(record_type, newest, Status::Missing)
+    output.report_problem(format!(
+        "{record_type} {}, version {}: {cause}",
+        newest.id, newest.number
+    ))?;
+    output.list_without_document(record_type, newest, Status::Missing)
 }
 
 /// Writes the member's documents that are not known to be current or erased.
@@ -119,7 +121,9 @@ fn export_other_documents(
             Ok(entry) if entry.member == member => entry,
             Ok(_) => continue,
             Err(error) => {
-                output.problem(format!("documents of unknown owner cannot be read: {error}"))?;
+                output.report_problem(format!(
+                    "documents of unknown owner cannot be read: {error}"
+                ))?;
                 continue;
             }
         };
@@ -130,7 +134,7 @@ fn export_other_documents(
             && let Some(newest) = ledger.newest(&record)?
         {
             let withdrawn = newest.withdrawn;
-            let ledger_version = ledger.version_with(&record, &entry.commitment)?;
+            let ledger_version = ledger.version_with_commitment(&record, &entry.commitment)?;
             // A usable version is current, so `export_current` has already written it. A version
             // that is not readable must be erased, so it is never exported.
             let is_exported_or_erased =
@@ -147,7 +151,7 @@ fn export_other_documents(
             .map_or_else(|| status_from_vault(vault, &record, &entry, ledger.is_some()), Ok)
         {
             Ok(Status::Ambiguous) => {
-                output.problem(format!(
+                output.report_problem(format!(
                     "{name}: only a ledger shows whether the document {} is current",
                     entry.commitment
                 ))?;
@@ -155,11 +159,11 @@ fn export_other_documents(
             }
             Ok(status) => status,
             Err(error) => {
-                output.problem(format!("{name}: {error}"))?;
+                output.report_problem(format!("{name}: {error}"))?;
                 Status::Ambiguous
             }
         };
-        output.document(vault, record.record_type, &entry, version.as_ref(), status)?;
+        output.write_document(vault, record.record_type, &entry, version.as_ref(), status)?;
     }
     Ok(())
 }
@@ -174,7 +178,7 @@ fn status_from_vault(
     Ok(match vault.proposal(record.record_type, &record.id)? {
         Some(proposal)
             if proposal.record.commitment == entry.commitment
-                && proposal.files()
+                && proposal.is_filing()
                 && proposal.approved_ms.is_none() =>
         {
             Status::Unapproved

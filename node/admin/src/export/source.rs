@@ -25,8 +25,8 @@ use precinto_storage::{ChannelDirectory, LedgerView, StorageError, archive};
 use super::{AsOf, Options};
 use crate::setup::backup::{
     channel_name,
-    contents::list,
-    vaults::{ExtractedBackup, open_extracted, open_with},
+    contents::list_directory,
+    vaults::{ExtractedBackup, open_extracted, open_with_any_key},
 };
 
 /// One channel, ready for its export.
@@ -51,7 +51,7 @@ struct StoppedNode {
 impl StoppedNode {
     fn open(dir: &Path) -> anyhow::Result<StoppedNode> {
         let mut channels = vec![(channel_name(dir), Ok(ChannelFiles::read(dir)?))];
-        for (name, location) in list(&dir.join(CHANNELS_DIRECTORY))? {
+        for (name, location) in list_directory(&dir.join(CHANNELS_DIRECTORY))? {
             // Include channels that the node has left, because the member still owns its records
             // there.
             if is_channel_name(name.strip_suffix(".left").unwrap_or(&name)) && location.is_dir() {
@@ -127,7 +127,10 @@ impl Source {
     }
 
     /// Opens every channel.
-    pub(super) fn channels(&self, options: &Options<'_>) -> anyhow::Result<ByChannel<Channel>> {
+    pub(super) fn open_channels(
+        &self,
+        options: &Options<'_>,
+    ) -> anyhow::Result<ByChannel<Channel>> {
         let mut channels: ByChannel<ChannelData> = Vec::new();
         match &self.origin {
             Origin::Node(stopped) => {
@@ -228,8 +231,8 @@ fn open_node_channel(files: &ChannelFiles, options: &Options<'_>) -> anyhow::Res
     let config = &files.config;
     // Fail early if the directory cannot be listed: `open_read_only` would treat that as a missing
     // vault.
-    list(&config.vault)?;
-    let vault = match open_with(&config.vault, options.keys)? {
+    list_directory(&config.vault)?;
+    let vault = match open_with_any_key(&config.vault, options.keys)? {
         None => config.vault_key.open_read_only(&config.vault)?,
         opened => opened,
     };

@@ -9,7 +9,7 @@ use precinto_exchange::{Defect, DefectKind, Vault, VaultError};
 use precinto_execution::Registry;
 use precinto_protocol::{agreements::RecordRef, identity::NodeId};
 use precinto_server::{
-    node::{Duplicates, each_expected},
+    node::{Duplicates, each_expected_record},
     node_config::NodeConfig,
 };
 use precinto_storage::{
@@ -48,24 +48,24 @@ pub(super) fn check(
                     detail,
                 });
             } else {
-                vault_result.unchecked = Some(detail);
+                vault_result.skip_reason = Some(detail);
             }
-            records_result.unchecked = Some("cannot open the vault".into());
-            let unchecked = vault_result.unchecked.clone();
+            records_result.skip_reason = Some("cannot open the vault".into());
+            let unchecked = vault_result.skip_reason.clone();
             return ([vault_result, records_result], unchecked);
         }
     };
     if let Some(vault) = &vault {
         vault_result.rows = vault.check(|defect| vault_result.add(finding(defect)));
     }
-    vault_result.took = started.elapsed();
+    vault_result.duration = started.elapsed();
     let comparison = ledger.context("cannot open the ledger");
     let comparison = comparison.and_then(|view| {
         compare_with_ledger(vault.as_ref(), view, config.node, &mut records_result)
     });
-    records_result.unchecked =
-        comparison.err().map(|error| format!("{error:#}")).or(records_result.unchecked);
-    records_result.took = started.elapsed() - vault_result.took;
+    records_result.skip_reason =
+        comparison.err().map(|error| format!("{error:#}")).or(records_result.skip_reason);
+    records_result.duration = started.elapsed() - vault_result.duration;
     ([vault_result, records_result], None)
 }
 
@@ -94,13 +94,13 @@ fn compare_with_ledger(
     // A sibling is another active node of the same member. It can supply a missing record.
     let sibling = nodes.iter().find(|it| it.member == *member && it.id != node && it.is_active());
     let duplicates = vault.map(|it| Duplicates::new(view.clone(), it)).transpose()?;
-    Ok(each_expected(view, member, |expected| {
+    Ok(each_expected_record(view, member, |expected| {
         result.rows += 1;
         let RecordRef { record_type, id, .. } = expected.record;
         let (severity, description) = match (vault.map(|it| it.get(&expected.commitment)), sibling)
         {
             (Some(Ok(Some(entry))), _) if (&entry.member, entry.id) == (member, id) => {
-                match duplicates.as_ref().map(|it| it.of(record_type, &entry)) {
+                match duplicates.as_ref().map(|it| it.describe_duplicate(record_type, &entry)) {
                     Some(Ok(Some(description))) => {
                         let key = id.to_string();
                         let detail = format!("own {record_type} {id} {description}");
@@ -110,7 +110,7 @@ fn compare_with_ledger(
                     }
                     // Record the error and continue, so that missing records are reported even if
                     // the index is damaged.
-                    Some(Err(error)) => result.unchecked = Some(format!("references: {error}")),
+                    Some(Err(error)) => result.skip_reason = Some(format!("references: {error}")),
                     _ => {}
                 }
                 return Ok(());
@@ -133,7 +133,7 @@ impl CheckResult {
     /// Counts a finding. Also lists it if the list is not full, or if it is more severe than all
     /// listed findings.
     fn add(&mut self, finding: Finding) {
-        self.count += 1;
+        self.finding_count += 1;
         let is_most_severe = || self.findings.iter().all(|it| it.severity < finding.severity);
         if self.findings.len() < MAX_FINDINGS || is_most_severe() {
             self.findings.push(finding);

@@ -22,8 +22,8 @@ use serde::{Deserialize, Serialize};
 
 use super::{
     archive::AuditedArchive,
-    decision::effect,
-    document::{invalid_statement, read_statement, replace},
+    decision::resulting_configuration,
+    document::{invalid_statement, read_statement, write_atomically},
     storage::Storage,
 };
 
@@ -68,7 +68,7 @@ pub fn apply(file: &Path, dir: &Path, archive: Option<&Path>) -> anyhow::Result<
             "the statement is not a recovery: run `precinto root submit`",
         ));
     };
-    let storage = Storage::of_node(dir)?;
+    let storage = Storage::open_node(dir)?;
     if statement.checkpoint.genesis != storage.genesis.hash() {
         return Err(invalid_statement(format!(
             "the statement is for another channel than {}",
@@ -115,11 +115,14 @@ pub fn apply(file: &Path, dir: &Path, archive: Option<&Path>) -> anyhow::Result<
                 "node {node} starts the new epoch, so it needs the ledger: pass --archive"
             ))
         })?;
-        AuditedArchive::of(archive, dir)?.import(&statement.checkpoint, &storage)?;
+        AuditedArchive::audit(archive, dir)?.import(&statement.checkpoint, &storage)?;
         // Write the list of nodes. Commands need it to find a node that is not in the genesis.
-        replace(&dir.join(CONTACTS_FILE), &cbor::encode(&effect(&file)?.nodes))?;
+        write_atomically(
+            &dir.join(CONTACTS_FILE),
+            &cbor::encode(&resulting_configuration(&file)?.nodes),
+        )?;
         let store_statement =
-            |_: &[TransactionId]| replace(&dir.join(RECOVERY_FILE), &cbor::encode(&file));
+            |_: &[TransactionId]| write_atomically(&dir.join(RECOVERY_FILE), &cbor::encode(&file));
         return storage.execute(|node| node.apply(&file.signed, store_statement)).map(|()| report);
     }
     apply_to_survivor(&file, &storage, dir, report)
@@ -155,7 +158,7 @@ fn is_stored(file: &StatementFile, dir: &Path) -> anyhow::Result<bool> {
         )));
     }
     let evidence_file = dir.join(format!("conflicting-recovery-{}.cbor", new.digest().to_hex()));
-    replace(&evidence_file, &cbor::encode(file))?;
+    write_atomically(&evidence_file, &cbor::encode(file))?;
     let message = format!(
         "evidence of misconduct: the root keys of {} signed two different statements that end epoch {epoch}. The \
          statements are kept in {} and {}",
@@ -167,9 +170,12 @@ fn is_stored(file: &StatementFile, dir: &Path) -> anyhow::Result<bool> {
 }
 
 fn apply_to_successor(file: &StatementFile, dir: &Path, epoch: u64) -> anyhow::Result<()> {
-    replace(&dir.join(CONTACTS_FILE), &cbor::encode(&effect(file)?.nodes))?;
-    replace(&dir.join(EPOCH_FILE), format!("{epoch}\n").as_bytes())?;
-    replace(&dir.join(RECOVERY_FILE), &cbor::encode(file))
+    write_atomically(
+        &dir.join(CONTACTS_FILE),
+        &cbor::encode(&resulting_configuration(file)?.nodes),
+    )?;
+    write_atomically(&dir.join(EPOCH_FILE), format!("{epoch}\n").as_bytes())?;
+    write_atomically(&dir.join(RECOVERY_FILE), &cbor::encode(file))
 }
 
 fn apply_to_survivor(
@@ -192,14 +198,14 @@ fn apply_to_survivor(
                 lost,
                 report,
             };
-            replace(&report_file, &serde_json::to_vec_pretty(&final_report)?)?;
+            write_atomically(&report_file, &serde_json::to_vec_pretty(&final_report)?)?;
             Ok(final_report)
         };
     let mut written_report = None;
     let result = storage.execute(|survivor| {
         survivor.apply(&file.signed, |lost| -> anyhow::Result<()> {
             written_report = Some(write_report(Outcome::Survivor, lost)?);
-            replace(&dir.join(RECOVERY_FILE), &cbor::encode(file))
+            write_atomically(&dir.join(RECOVERY_FILE), &cbor::encode(file))
         })
     });
     if let Err(error) = result {

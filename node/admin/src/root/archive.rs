@@ -21,14 +21,14 @@ use precinto_server::{
 use precinto_storage::ChannelDirectory;
 
 use super::{
-    document::{invalid_statement, replace},
+    document::{invalid_statement, write_atomically},
     storage::Storage,
 };
 use crate::audit::{Auditor, Source, StoppedNode, Summary, Verdict};
 
 /// Returns a warning if the node in `dir` was restored from a backup that contains blocks after the
 /// checkpoint `cut`.
-pub fn newer_backup(dir: &Path, cut: &Checkpoint) -> Option<String> {
+pub fn newer_backup_warning(dir: &Path, cut: &Checkpoint) -> Option<String> {
     let config = NodeConfig::read(&dir.join(NODE_FILE)).ok()?;
     let last_block =
         ChannelDirectory::new(&config.data).open_archive(&cut.genesis).ok()?.head().ok()??.block;
@@ -50,7 +50,7 @@ pub(super) struct AuditedArchive {
 
 impl AuditedArchive {
     /// Audits the archive in `dir`, in a temporary directory within `scratch`.
-    pub(super) fn of(dir: &Path, scratch: &Path) -> anyhow::Result<AuditedArchive> {
+    pub(super) fn audit(dir: &Path, scratch: &Path) -> anyhow::Result<AuditedArchive> {
         let config = NodeConfig::read(&dir.join(NODE_FILE))?;
         let genesis = read_genesis(&config.genesis)?;
         let code = config.code.clone();
@@ -85,7 +85,7 @@ impl AuditedArchive {
             if let Some(hash) = hash
                 && let Some(module) = self.source.module(&hash)?.filter(|it| sha256(&[it]) == hash)
             {
-                replace(&CodeDirectory(storage.code.clone()).file(&hash), &module)?;
+                write_atomically(&CodeDirectory(storage.code.clone()).file(&hash), &module)?;
             }
         }
         storage.execute(|node| {

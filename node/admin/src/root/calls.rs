@@ -50,7 +50,7 @@ pub struct NextKey {
 impl NextKey {
     /// Opens the existing key, or generates a new one. Call [`NextKey::store`] afterwards to save a
     /// new key.
-    pub(super) fn obtain(&self) -> anyhow::Result<MemberKey> {
+    pub(super) fn open_or_generate(&self) -> anyhow::Result<MemberKey> {
         match &self.new_key {
             Some(name) => MemberKey::generate(name),
             None => MemberKey::open(self.key.as_deref().context("--new-key or --key is required")?),
@@ -75,7 +75,7 @@ fn list_names(dir: &Path) -> anyhow::Result<Vec<String>> {
 }
 
 /// Returns the genesis of each additional channel in a node's directory.
-pub fn channels_of(node_dir: &Path) -> anyhow::Result<BTreeMap<Hash, Genesis>> {
+pub fn additional_channel_geneses(node_dir: &Path) -> anyhow::Result<BTreeMap<Hash, Genesis>> {
     let dir = node_dir.join(CHANNELS_DIRECTORY);
     let names = list_names(&dir)?.into_iter().filter(|it| is_channel_name(it));
     let files = names.map(|name| dir.join(name).join(GENESIS_FILE)).filter(|it| it.exists());
@@ -103,7 +103,7 @@ pub fn call_files(
         if ChannelFiles::read(&dir)
             .is_ok_and(|channel| channel.member().is_some_and(|id| id == member))
         {
-            other_channels.extend(channels_of(&dir).unwrap_or_default());
+            other_channels.extend(additional_channel_geneses(&dir).unwrap_or_default());
         }
     }
     for file in other_geneses {
@@ -125,7 +125,7 @@ pub fn call_files(
 
 /// Writes the root calls that register one key in several channels. A failure leaves no file
 /// behind.
-pub fn call(
+pub fn write_calls(
     files: &[(Hash, PathBuf)],
     member: &str,
     change: RootChange,
@@ -134,7 +134,7 @@ pub fn call(
 ) -> anyhow::Result<Vec<RootCall>> {
     ensure!(is_member_id(member), "{member:?} is not a valid member id");
     files.iter().try_for_each(|(_, file)| check_absent(file))?;
-    let new_key = next_key.obtain()?;
+    let new_key = next_key.open_or_generate()?;
     let key = new_key.public();
     let expires_ms = now_ms()? + CALL_VALID_MS;
     // Store the new key before the calls, and after a failure remove it last. Submitting a call

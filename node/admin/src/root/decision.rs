@@ -91,7 +91,7 @@ impl NodeSummary {
 }
 
 /// Applies the statement to the configuration in its file, and returns the resulting configuration.
-pub(super) fn effect(file: &StatementFile) -> anyhow::Result<Configuration> {
+pub(super) fn resulting_configuration(file: &StatementFile) -> anyhow::Result<Configuration> {
     let time_ms = match &file.signed.seal {
         Some(seal) => seal.head.block.time_ms,
         None => now_ms()?,
@@ -101,10 +101,10 @@ pub(super) fn effect(file: &StatementFile) -> anyhow::Result<Configuration> {
 
 impl Decision {
     /// Describes a statement, or refuses one that does not fit the configuration in its file.
-    pub fn of(file: &StatementFile) -> anyhow::Result<Decision> {
+    pub fn from_statement(file: &StatementFile) -> anyhow::Result<Decision> {
         let statement = &file.signed.statement;
         let old_configuration = &file.configuration;
-        let new_configuration = effect(file)?;
+        let new_configuration = resulting_configuration(file)?;
         let digest = statement.digest();
         let checkpoint = statement.checkpoint;
         let mut signed = Vec::new();

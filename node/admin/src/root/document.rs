@@ -69,13 +69,14 @@ pub fn check_absent(file: &Path) -> anyhow::Result<()> {
 /// Writes a new file atomically.
 pub fn write_new(file: &Path, bytes: &[u8]) -> anyhow::Result<()> {
     check_absent(file)?;
-    replace(file, bytes)
+    write_atomically(file, bytes)
 }
 
 /// Creates or replaces a file atomically.
-pub(crate) fn replace(file: &Path, bytes: &[u8]) -> anyhow::Result<()> {
+pub(crate) fn write_atomically(file: &Path, bytes: &[u8]) -> anyhow::Result<()> {
     let temp_path = file.with_extension(hex::encode(keyfile::random::<8>()));
-    let result = fs::write(&temp_path, bytes).and_then(|()| files::publish(&temp_path, file));
+    let result =
+        fs::write(&temp_path, bytes).and_then(|()| files::sync_and_rename(&temp_path, file));
     if result.is_err() {
         // Ignore a failed cleanup: the temporary file may not exist, and the write error is the one
         // to report.
@@ -89,7 +90,7 @@ mod tests {
     use precinto_protocol::{governance::RootChange, hash::Hash, keys::SigningKey};
 
     use super::*;
-    use crate::root::{NextKey, call};
+    use crate::root::{NextKey, write_calls};
 
     #[test]
     fn a_root_call_is_read_back_and_overwrites_nothing() {
@@ -99,7 +100,7 @@ mod tests {
         let root = SigningKey::from_seed(&[1; 32]).into();
         let write_call = |key: &Path, to: &Path| {
             let next = NextKey { new_key: Some(key.into()), key: None };
-            call(&[(Hash::ZERO, to.into())], "uy", RootChange::RotateRoot, &root, &next)
+            write_calls(&[(Hash::ZERO, to.into())], "uy", RootChange::RotateRoot, &root, &next)
         };
         let written_call = write_call(&key, &file).unwrap().remove(0);
         assert!(matches!(Document::read(&file).unwrap(), Document::Call(it) if it == written_call));

@@ -30,7 +30,7 @@ use super::{
     archive::AuditedArchive,
     calls::NextKey,
     decision::Decision,
-    document::{Document, invalid_statement, read_statement, replace},
+    document::{Document, invalid_statement, read_statement, write_atomically},
     seal,
     storage::Storage,
 };
@@ -45,7 +45,7 @@ pub(super) fn now_ms() -> anyhow::Result<u64> {
 
 /// Drafts the statement that enables governance. `installation` specifies the governance module to
 /// install.
-pub fn enable(
+pub fn draft_enable(
     configuration: Configuration,
     checkpoint: Checkpoint,
     installation: Installation,
@@ -57,7 +57,7 @@ pub fn enable(
 }
 
 /// Drafts the statement that replaces the governance module.
-pub fn repair(
+pub fn draft_repair(
     configuration: Configuration,
     checkpoint: Checkpoint,
     module: Installation,
@@ -69,13 +69,13 @@ pub fn repair(
 }
 
 /// Drafts the statement that makes `next_key` the root key of `member`, signed with that key.
-pub fn replace_root(
+pub fn draft_root_replacement(
     configuration: Configuration,
     checkpoint: Checkpoint,
     member: MemberId,
     next_key: &NextKey,
 ) -> anyhow::Result<StatementFile> {
-    let new_key = next_key.obtain()?;
+    let new_key = next_key.open_or_generate()?;
     let lost = configuration
         .member(&member)
         .ok_or_else(|| invalid_statement(format!("{member} is not a member")))?
@@ -103,7 +103,7 @@ fn unsigned_file(
 ///
 /// If the node in `dir` is not among `survivors`, `dir` is treated as an archive. It is then
 /// audited in a temporary directory under `scratch`, and the audit's summary is returned too.
-pub fn recover(
+pub fn draft_recovery(
     dir: &Path,
     survivors: Membership,
     successors: &[PathBuf],
@@ -111,9 +111,9 @@ pub fn recover(
 ) -> anyhow::Result<(StatementFile, Option<Summary>)> {
     let node = NodeConfig::read(&dir.join(NODE_FILE))?.node;
     let archive =
-        (!survivors.contains(node)).then(|| AuditedArchive::of(dir, scratch)).transpose()?;
+        (!survivors.contains(node)).then(|| AuditedArchive::audit(dir, scratch)).transpose()?;
     let storage =
-        Storage::of_audit_or_node(archive.as_ref().map_or(dir, |it| it.directory.path()))?;
+        Storage::open_audit_or_node(archive.as_ref().map_or(dir, |it| it.directory.path()))?;
     if storage.ledger.head().is_none() {
         return Err(invalid_statement(format!(
             "node {node} has never run, so it has no ledger to continue"
@@ -185,8 +185,8 @@ pub fn sign(
             ),
         }
         let member = draft.sign(key)?;
-        replace(file, &cbor::encode(&draft))?;
-        return Ok((member, Decision::of_seal(&draft)?));
+        write_atomically(file, &cbor::encode(&draft))?;
+        return Ok((member, Decision::from_seal(&draft)?));
     }
     let mut statement = read_statement(file)?;
     let is_recovery = matches!(statement.signed.statement.action, RootAction::Recover(_));
@@ -196,7 +196,7 @@ pub fn sign(
                 is_recovery,
                 "--against verifies recoveries and seals only, and this statement is not a recovery"
             );
-            let storage = Storage::of_audit_or_node(dir)?;
+            let storage = Storage::open_audit_or_node(dir)?;
             if storage.genesis.hash() != statement.signed.statement.checkpoint.genesis {
                 return Err(invalid_statement(format!(
                     "the statement is for another channel than {}",
@@ -212,7 +212,7 @@ pub fn sign(
         ),
     }
     let member = statement.sign(key)?;
-    let decision = Decision::of(&statement)?;
-    replace(file, &cbor::encode(&statement))?;
+    let decision = Decision::from_statement(&statement)?;
+    write_atomically(file, &cbor::encode(&statement))?;
     Ok((member, decision))
 }

@@ -14,10 +14,10 @@ mod seal;
 mod storage;
 
 pub use apply::{Outcome, RecoveryReport, apply};
-pub use archive::newer_backup;
-pub use calls::{NextKey, call, call_files, channels_of, find_sibling_calls};
+pub use archive::newer_backup_warning;
+pub use calls::{NextKey, additional_channel_geneses, call_files, find_sibling_calls, write_calls};
 pub use decision::{Decision, NodeSummary};
-pub(crate) use document::replace;
+pub(crate) use document::write_atomically;
 pub use document::{Document, check_absent, write_new};
-pub use draft::{enable, recover, repair, replace_root, sign};
+pub use draft::{draft_enable, draft_recovery, draft_repair, draft_root_replacement, sign};
 pub use precinto_core::{recovery::StatementFile, root_seal::SealFile};

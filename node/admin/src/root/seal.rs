@@ -20,7 +20,7 @@ use super::{
 
 impl Decision {
     /// Describes a seal. Fails if the file is internally inconsistent.
-    pub fn of_seal(file: &SealFile) -> anyhow::Result<Decision> {
+    pub fn from_seal(file: &SealFile) -> anyhow::Result<Decision> {
         let checkpoint = file.checkpoint()?;
         let old_signers = &file.signers;
         let new_signers = &file.seal.next;
@@ -40,7 +40,7 @@ impl Decision {
         let new_root_keys = new_signers.signers.iter().filter(|signer| {
             signer.node >= FIRST_ROOT_SIGNER && !contains_signer(old_signers, signer)
         });
-        let signed = file.signed();
+        let signed = file.cosigning_members();
         let needed = old_signers.majority();
         let members: BTreeSet<_> =
             old_signers.signers.iter().map(|signer| signer.member.clone()).collect();
@@ -85,7 +85,7 @@ impl Decision {
 /// audit or of a stopped node.
 pub(super) fn check_against(file: &SealFile, dir: &Path) -> anyhow::Result<()> {
     let checkpoint = file.checkpoint()?;
-    let storage = Storage::of_audit_or_node(dir)?;
+    let storage = Storage::open_audit_or_node(dir)?;
     let cause = match boundary(&storage.ledger.view(), checkpoint.size)? {
         _ if storage.genesis.hash() != checkpoint.genesis => "belongs to another channel",
         Boundary::At(block) if block.log_root == checkpoint.root => return Ok(()),

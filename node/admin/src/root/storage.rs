@@ -32,15 +32,15 @@ pub(super) struct Storage {
 
 impl Storage {
     /// Opens the directory of a stopped node, or of one of its additional channels.
-    pub(super) fn of_node(dir: &Path) -> anyhow::Result<Storage> {
+    pub(super) fn open_node(dir: &Path) -> anyhow::Result<Storage> {
         let config = NodeConfig::read(&dir.join(NODE_FILE))?;
         Storage::open(&config.genesis, config.node, config.data, config.code)
     }
 
     /// Opens the directory of an audit or of a stopped node.
-    pub(super) fn of_audit_or_node(dir: &Path) -> anyhow::Result<Storage> {
+    pub(super) fn open_audit_or_node(dir: &Path) -> anyhow::Result<Storage> {
         if dir.join(NODE_FILE).exists() {
-            return Storage::of_node(dir);
+            return Storage::open_node(dir);
         }
         let genesis = dir.join(GENESIS_FILE);
         let data = dir.join(DATA_DIRECTORY);
@@ -65,7 +65,7 @@ impl Storage {
     ) -> anyhow::Result<T> {
         let run = move || {
             let code = Box::new(CodeDirectory(self.code.clone()));
-            let (tools, _) = boot::tools(Runtime::on_demand, code, &self.data)?;
+            let (tools, _) = boot::create_execution_tools(Runtime::on_demand, code, &self.data)?;
             let Storage { genesis, raft_log, ledger, .. } = self;
             work(&Survivor { raft_log, ledger, genesis, tools: &tools })
         };

@@ -30,14 +30,14 @@ use precinto_server::{
     files,
     node::ChannelFiles,
     node_config::{CHANNELS_DIRECTORY, MAIN_CHANNEL},
-    temporary::{Temporary, uninterrupted},
+    temporary::{Temporary, with_cleanup_lock},
     vault_copy::BackupLock,
 };
 use serde::{Deserialize, Serialize};
 
 use self::contents::Contents;
 pub use self::{
-    archive::{Recipient, recipients},
+    archive::{Recipient, parse_recipients},
     job::{BackupJob, Target},
     ledger::{SavedLedger, extract_archive},
     vaults::{VaultCheck, VaultKeys, check},
@@ -98,7 +98,7 @@ pub struct SavedChannel {
 
 impl SavedChannel {
     /// Returns a warning if the backup lacks some of the member's own records.
-    pub fn shortfall(&self) -> Option<String> {
+    pub fn missing_records_warning(&self) -> Option<String> {
         let count = self.missing_records.filter(|it| *it > 0)?;
         Some(format!(
             "the backup LACKS own records that the ledger of channel {} lists: {count}",
@@ -125,7 +125,7 @@ pub fn create(
     let scratch = Temporary::directory_beside(to)
         .with_context(|| format!("cannot create {}", to.display()))?;
     let mut contents = Contents::default();
-    let additional_channels = contents.channels(&main.config)?;
+    let additional_channels = contents.additional_channels(&main.config)?;
     let mut channel_dirs = vec![(channel_name(dir), dir.to_owned(), String::new())];
     for name in additional_channels {
         let channel_dir = main.config.channels.join(&name);
@@ -142,11 +142,11 @@ pub fn create(
             let lock = BackupLock::take(&channel_dir)?;
             // Take the ledger snapshot for the completeness check before the vault snapshot, so
             // that the vault has every record that this ledger lists.
-            let earlier_ledger = lock.ledger(&files.config.data);
-            let vault_snapshot = lock.vault(&files.config.vault)?;
-            contents.configuration(&channel_dir, &files, &prefix)?;
-            let mut saved_channel = contents.vault(&name, &files, &vault_snapshot, &prefix)?;
-            match earlier_ledger.and_then(|ledger| completeness::missing(&files, &ledger, &vault_snapshot)) {
+            let earlier_ledger = lock.stable_ledger(&files.config.data);
+            let vault_snapshot = lock.stable_vault(&files.config.vault)?;
+            contents.add_configuration(&channel_dir, &files, &prefix)?;
+            let mut saved_channel = contents.add_vault(&name, &files, &vault_snapshot, &prefix)?;
+            match earlier_ledger.and_then(|ledger| completeness::count_missing_records(&files, &ledger, &vault_snapshot)) {
                 Ok((count, digest)) => (saved_channel.missing_records, saved_channel.missing_digest) = (Some(count), digest),
                 Err(error) => contents.warnings.push(format!(
                     "the backup may lack own records of channel {name}, so it replaces no earlier one: cannot compare the \
@@ -155,9 +155,10 @@ pub fn create(
             }
             // Take the ledger snapshot for the backup itself after the vault snapshot, so that it
             // has the commitment of every notarized record in the vault.
-            let ledger = with_ledger.then(|| lock.ledger(&files.config.data)).transpose()?;
+            let ledger = with_ledger.then(|| lock.stable_ledger(&files.config.data)).transpose()?;
             if let Some(directory) = ledger.as_ref().and_then(|it| it.directory.as_ref()) {
-                saved_channel.ledger = Some(contents.ledger(&name, &files, directory, &prefix)?);
+                saved_channel.ledger =
+                    Some(contents.add_ledger(&name, &files, directory, &prefix)?);
             }
             anyhow::Ok((saved_channel, (ledger, vault_snapshot, lock)))
         };
@@ -165,13 +166,13 @@ pub fn create(
         channels.push(saved_channel);
         snapshot_guards.push(guards);
     }
-    contents.modules(&main.config)?;
-    contents.trail(&main.config)?;
+    contents.add_modules(&main.config)?;
+    contents.add_audit_trail(&main.config)?;
     let tokens = contents::token_digests(dir)?;
     let registered_node = main.configuration()?.nodes.into_iter().find(|it| it.id == node);
     let member = registered_node.map(|it| it.member).or(main.member().cloned());
     let secrets = &main.config.secrets;
-    for file in main.config.exposed_files() {
+    for file in main.config.unencrypted_secret_files() {
         contents
             .warnings
             .push(format!("{} is a plaintext key, which the backup may contain", file.display()));
@@ -179,9 +180,9 @@ pub fn create(
     let key_source = secrets.encrypts().then(|| secrets.source().setting().to_string());
     let description =
         Description { format: FORMAT, node, member, created_ms, channels, tokens, key_source };
-    disk_space::check(&main.config, scratch.path(), contents.bytes()?)?;
+    disk_space::check(&main.config, scratch.path(), contents.total_bytes()?)?;
     let temp_path = scratch.path().join("backup");
-    let file = new_private(&temp_path)?;
+    let file = open_new_private_file(&temp_path)?;
     let write_result = archive::write(&file, &description, &contents.items, recipients)
         .and_then(|()| publish(&file, &temp_path, to));
     drop(snapshot_guards);
@@ -208,7 +209,7 @@ pub(super) fn unpack(
     to: Option<&Path>,
     accept: impl FnOnce(&Description) -> anyhow::Result<()>,
 ) -> anyhow::Result<Description> {
-    match Kind::of(file).with_context(|| format!("cannot read {}", file.display()))? {
+    match Kind::detect(file).with_context(|| format!("cannot read {}", file.display()))? {
         Kind::Format1 | Kind::Other => format1::unpack(file, to, accept),
         kind => archive::read(file, kind == Kind::Encrypted, identity, &|_| to, accept)
             .with_context(|| format!("failed to read the backup {}", file.display())),
@@ -225,7 +226,7 @@ enum Kind {
 }
 
 impl Kind {
-    fn of(file: &Path) -> std::io::Result<Kind> {
+    fn detect(file: &Path) -> std::io::Result<Kind> {
         let mut start = Vec::new();
         File::open(file)?.take(36).read_to_end(&mut start)?;
         Ok(match start.as_slice() {
@@ -246,33 +247,36 @@ pub(crate) fn channel_name(dir: &Path) -> String {
 }
 
 /// Whether a path stays below the directory to which it is joined.
-fn is_within(path: &str) -> bool {
+fn is_safe_relative_path(path: &str) -> bool {
     !path.is_empty() && Path::new(path).components().all(|it| matches!(it, Component::Normal(_)))
 }
 
 /// Creates a file at the relative path `name` under `dir`, together with any missing parent
 /// directories.
 pub(crate) fn create_below(dir: &Path, name: &str) -> anyhow::Result<File> {
-    ensure!(is_within(name), "the backup contains a path outside the node's directory: {name:?}");
+    ensure!(
+        is_safe_relative_path(name),
+        "the backup contains a path outside the node's directory: {name:?}"
+    );
     let path = dir.join(name);
-    private_directory(path.parent().expect("a file is in a directory"))?;
-    new_private(&path)
+    create_private_directory(path.parent().expect("a file is in a directory"))?;
+    open_new_private_file(&path)
 }
 
 /// Creates a directory that only its owner can access. An existing directory is left unchanged.
-pub(super) fn private_directory(path: &Path) -> anyhow::Result<()> {
-    uninterrupted(|| fs::DirBuilder::new().recursive(true).mode(0o700).create(path))?;
+pub(super) fn create_private_directory(path: &Path) -> anyhow::Result<()> {
+    with_cleanup_lock(|| fs::DirBuilder::new().recursive(true).mode(0o700).create(path))?;
     Ok(())
 }
 
-fn new_private(path: &Path) -> anyhow::Result<File> {
+fn open_new_private_file(path: &Path) -> anyhow::Result<File> {
     let created = OpenOptions::new().write(true).create_new(true).mode(0o600).open(path);
     created.with_context(|| format!("cannot create {}", path.display()))
 }
 
 /// Writes a new file that only its owner can read.
 pub fn create_private(path: &Path, bytes: &[u8]) -> anyhow::Result<()> {
-    let mut file = new_private(path)?;
+    let mut file = open_new_private_file(path)?;
     file.write_all(bytes)?;
     file.sync_all()?;
     Ok(())

@@ -43,12 +43,12 @@ use precinto_storage::StorageIdentity;
 use zeroize::Zeroizing;
 
 use super::{
-    backup::private_directory,
+    backup::create_private_directory,
     directory::{now_ms, write_lookup_key},
-    envelope::{Recipient, SealedKey, fingerprint},
+    envelope::{EncryptedLookupKey, Recipient, fingerprint},
     handover,
     keys::{NodeKeys, check_addresses},
-    plan::{identity, newest_version, node_identity, sorted},
+    plan::{genesis_identity, newest_protocol_version, node_identity, sorted_genesis},
 };
 use crate::member_key::KeyArgument;
 
@@ -72,7 +72,7 @@ pub struct Draft {
     recipients: Vec<(NodeId, Recipient)>,
     /// The encrypted lookup key; present once all nodes have joined.
     #[n(3)]
-    encrypted_key: Option<SealedKey>,
+    encrypted_key: Option<EncryptedLookupKey>,
     /// The plaintext lookup key. Present only in a format 1 draft.
     #[cbor(skip)]
     plaintext_key: Option<[u8; 32]>,
@@ -148,7 +148,7 @@ impl Draft {
         }
         let members: Vec<_> =
             main.members.iter().filter(|it| members.contains(&it.id)).cloned().collect();
-        let version = newest_version(&main.contracts).min(main.protocol);
+        let version = newest_protocol_version(&main.contracts).min(main.protocol);
         let mut parameters = main.parameters.clone();
         for setting in &mut parameters {
             match setting.name.as_str() {
@@ -160,7 +160,7 @@ impl Draft {
             }
         }
         let first_version = |it: &ContractEntry| ContractEntry { version: 1, ..it.clone() };
-        let genesis = sorted(Genesis {
+        let genesis = sorted_genesis(Genesis {
             version,
             name: name.to_owned(),
             created_ms: now_ms()?,
@@ -210,11 +210,11 @@ impl Draft {
         let nodes_each = self.nodes_each;
         let genesis = self.genesis.clone();
         let format1_draft = Format1Draft { version: 1, nodes_each, genesis, lookup_key };
-        handover::replace(file, &cbor::encode(&format1_draft))
+        handover::replace_file(file, &cbor::encode(&format1_draft))
     }
 
     /// Whether the file contains the lookup key in plaintext, as format 1 does.
-    pub fn is_secret(&self) -> bool {
+    pub fn has_plaintext_key(&self) -> bool {
         self.plaintext_key.is_some()
     }
 
@@ -251,7 +251,7 @@ impl Draft {
     }
 
     /// Returns the number of voters that the channel will have.
-    pub fn voters(&self) -> usize {
+    pub fn voter_count(&self) -> usize {
         self.genesis.members.len() * self.nodes_each as usize
     }
 
@@ -305,7 +305,7 @@ impl Draft {
         }
         self.check_genesis()?;
         let fingerprint = self.create_storage(node, &joining_dir)?;
-        files::publish(&joining_dir, &channel_dir)?;
+        files::sync_and_rename(&joining_dir, &channel_dir)?;
         Ok(JoinStatus::Open { channel: self.genesis.hash(), fingerprint })
     }
 
@@ -334,7 +334,7 @@ impl Draft {
         for draft_member in &self.genesis.members {
             ensure!(
                 main.members.contains(draft_member)
-                    || (self.is_secret() && files.genesis.members.contains(draft_member)),
+                    || (self.has_plaintext_key() && files.genesis.members.contains(draft_member)),
                 "the draft's entry for {} differs from the network's current members: do not join",
                 draft_member.id
             );
@@ -349,7 +349,7 @@ impl Draft {
                 module.display()
             );
         }
-        if !self.is_secret() {
+        if !self.has_plaintext_key() {
             let terms = self.terms_hash();
             let nodes = &self.genesis.nodes;
             let has_signed = |node: &Node| {
@@ -397,7 +397,7 @@ impl Draft {
         let role = NodeRole::Voter;
         let api = config.api;
         let entry = NodeEntry { id, member, role, addresses, p2p, api };
-        private_directory(&dir.join("keys"))?;
+        create_private_directory(&dir.join("keys"))?;
         let settings = format!(
             "# Node {id} of {} in channel {}. The settings of ../../node.toml apply, unless this file overrides them.
 \
@@ -413,8 +413,8 @@ p2p = \"{p2p}\"
         );
         fs::write(dir.join(NODE_FILE), settings)?;
         let channel_config = NodeConfig::read(&dir.join(NODE_FILE))?;
-        let keys = NodeKeys::at(&channel_config)?;
-        let node = keys.node(&entry);
+        let keys = NodeKeys::read_or_create(&channel_config)?;
+        let node = keys.registry_entry(&entry);
         if let Some(lookup_key) = &self.plaintext_key {
             // Write the key now, because an earlier release may complete the join, and it expects
             // the key file to exist.
@@ -425,12 +425,12 @@ p2p = \"{p2p}\"
         let from_ms = genesis.created_ms;
         genesis.identities.push(node_identity(&node, from_ms));
         genesis.nodes.push(node);
-        let admin = identity(admin, &entry.member, Role::Admin, from_ms);
+        let admin = genesis_identity(admin, &entry.member, Role::Admin, from_ms);
         if !genesis.identities.contains(&admin) {
             genesis.identities.push(admin);
         }
-        *genesis = sorted(genesis.clone());
-        if self.is_secret() {
+        *genesis = sorted_genesis(genesis.clone());
+        if self.has_plaintext_key() {
             return Ok(());
         }
         let recipient = Recipient::new(&keys.identity, &self.terms_hash());
@@ -440,7 +440,7 @@ p2p = \"{p2p}\"
             let recipients = self.recipients.iter().map(|(_, recipient)| recipient);
             let channel = self.genesis.hash();
             self.encrypted_key =
-                Some(SealedKey::new(&lookup_key, recipients, &keys.identity, &channel)?);
+                Some(EncryptedLookupKey::new(&lookup_key, recipients, &keys.identity, &channel)?);
         }
         Ok(())
     }
@@ -457,12 +457,12 @@ p2p = \"{p2p}\"
             .iter()
             .find(|it| it.id == id)
             .expect("`join` has added this node to the draft");
-        let keys = NodeKeys::of(node, &config)?;
-        if !self.is_secret() {
+        let keys = NodeKeys::read_and_verify(node, &config)?;
+        if !self.has_plaintext_key() {
             let encrypted_key =
                 self.encrypted_key.as_ref().context("the draft has no lookup key")?;
             let senders = genesis.nodes.iter().map(|it| it.identity_key);
-            let lookup_key = encrypted_key.open(&keys.identity, senders, &genesis.hash())?;
+            let lookup_key = encrypted_key.decrypt(&keys.identity, senders, &genesis.hash())?;
             write_lookup_key(&config, &lookup_key)?;
         }
         let lookup_key = config.key("lookup.key")?;

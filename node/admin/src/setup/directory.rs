@@ -38,7 +38,7 @@ use precinto_server::{
 use precinto_storage::StorageIdentity;
 
 use super::{
-    handover::replace,
+    handover::replace_file,
     init::{node_dir, token_file},
     keys::NodeKeys,
 };
@@ -69,7 +69,7 @@ pub(super) fn now_ms() -> anyhow::Result<u64> {
 }
 
 /// Returns the file of a member's `root` or `admin` key.
-pub(super) fn member_key(dir: &Path, member: &str, purpose: &str) -> PathBuf {
+pub(super) fn member_key_file(dir: &Path, member: &str, purpose: &str) -> PathBuf {
     dir.join("members").join(member).join(format!("{purpose}.key"))
 }
 
@@ -138,13 +138,16 @@ pub fn write_contacts(node_path: &Path, nodes: &[Node], epoch: u32) -> anyhow::R
 }
 
 /// Reads the configuration of a complete or a pending node.
-pub(super) fn config_of(dir: &Path, node: NodeId) -> anyhow::Result<NodeConfig> {
+pub(super) fn read_node_config(dir: &Path, node: NodeId) -> anyhow::Result<NodeConfig> {
     let [file, pending] = [NODE_FILE, PENDING_FILE].map(|it| node_dir(dir, node).join(it));
     Ok(NodeConfig::read(if pending.exists() && !file.exists() { &pending } else { &file })?)
 }
 
 /// Checks that `source`, if specified, is the key source with which the node's keys were created.
-pub(super) fn check_source(config: &NodeConfig, source: Option<&KeySource>) -> anyhow::Result<()> {
+pub(super) fn check_key_source(
+    config: &NodeConfig,
+    source: Option<&KeySource>,
+) -> anyhow::Result<()> {
     ensure!(
         source.is_none_or(|it| it == config.secrets.source()),
         "the keys of node {} already exist, with another key_source: omit --key-source, and run \
@@ -182,11 +185,11 @@ pub(super) fn prepare_node(
         node_path.display()
     );
     let secrets = if node_path.join(PENDING_FILE).exists() {
-        let config = config_of(dir, entry.id)?;
-        check_source(&config, source)?;
+        let config = read_node_config(dir, entry.id)?;
+        check_key_source(&config, source)?;
         config.secrets
     } else {
-        Secrets::checked(source.unwrap_or(&KeySource::File))?
+        Secrets::new_validated(source.unwrap_or(&KeySource::File))?
     };
     let header = format!(
         "Node {} of {}. Paths are relative to this file. `precinto node config` shows the effective values.",
@@ -207,19 +210,19 @@ pub(super) fn prepare_node(
     fs::create_dir_all(&node_path)?;
     let text = format!("# {header}\n\n{}", settings::template(&values));
     write_public(&node_path.join(PENDING_FILE), text.as_bytes())?;
-    NodeKeys::at(&config_of(dir, entry.id)?)
+    NodeKeys::read_or_create(&read_node_config(dir, entry.id)?)
 }
 
 /// Changes the listen addresses of a pending node. Refuses to change the addresses of a complete
 /// node.
-pub(super) fn set_sockets(
+pub(super) fn set_listen_addresses(
     dir: &Path,
     entry: NodeEntry,
     p2p: Option<SocketAddr>,
     api: Option<SocketAddr>,
 ) -> anyhow::Result<()> {
     let file = node_dir(dir, entry.id).join(NODE_FILE);
-    let config = config_of(dir, entry.id)?;
+    let config = read_node_config(dir, entry.id)?;
     let p2p = p2p.unwrap_or(config.p2p);
     let api = api.unwrap_or(config.api);
     if (p2p, api) != (config.p2p, config.api) {
@@ -237,8 +240,8 @@ pub(super) fn complete_node(
     lookup_key: &[u8; 32],
 ) -> anyhow::Result<()> {
     let node_path = node_dir(dir, node.id);
-    let config = config_of(dir, node.id)?;
-    NodeKeys::of(node, &config)?;
+    let config = read_node_config(dir, node.id)?;
+    NodeKeys::read_and_verify(node, &config)?;
     if node_path.join(NODE_FILE).exists() {
         let is_same = *config.key("lookup.key")? == *lookup_key;
         ensure!(is_same, "node {} already has another lookup key", node.id);
@@ -259,7 +262,7 @@ pub(super) fn complete_node(
     )?;
     let identity = StorageIdentity { storage_id: node.storage_id, node: node.id, genesis };
     boot::create_storage(&node_path.join("data"), identity)?;
-    files::publish(&node_path.join(PENDING_FILE), &node_path.join(NODE_FILE))?;
+    files::sync_and_rename(&node_path.join(PENDING_FILE), &node_path.join(NODE_FILE))?;
     let _ = fs::remove_file(admin_only_marker);
     Ok(())
 }
@@ -267,7 +270,7 @@ pub(super) fn complete_node(
 /// Creates or replaces the lookup key of a node.
 pub(super) fn write_lookup_key(config: &NodeConfig, lookup_key: &[u8; 32]) -> anyhow::Result<()> {
     let text = zeroize::Zeroizing::new(hex::encode(lookup_key) + "\n");
-    replace(&config.keys.join("lookup.key"), config.secrets.encode(&text)?.as_bytes())
+    replace_file(&config.keys.join("lookup.key"), config.secrets.encode(&text)?.as_bytes())
 }
 
 /// Writes a node's initial accounts, and their tokens.

@@ -122,7 +122,7 @@ fn derive_cipher(
 
 /// A lookup key, encrypted to each recipient and signed by its sender.
 #[derive(Clone, Encode, Decode)]
-pub(super) struct SealedKey {
+pub(super) struct EncryptedLookupKey {
     #[n(0)]
     fingerprint: Hash,
     #[n(1)]
@@ -131,26 +131,29 @@ pub(super) struct SealedKey {
     signature: [u8; 64],
 }
 
-impl SealedKey {
+impl EncryptedLookupKey {
     /// Encrypts `lookup_key` to the recipients, and signs the result for `context`.
     pub(super) fn new<'a>(
         lookup_key: &[u8; 32],
         recipients: impl Iterator<Item = &'a Recipient>,
         sender: &SigningKey,
         context: &Hash,
-    ) -> anyhow::Result<SealedKey> {
+    ) -> anyhow::Result<EncryptedLookupKey> {
         let envelopes: Option<Vec<Envelope>> =
             recipients.map(|recipient| Envelope::encrypt(lookup_key, &recipient.key)).collect();
         let envelopes = envelopes.context("a recipient's encryption key is invalid")?;
-        let mut sealed =
-            SealedKey { fingerprint: fingerprint(lookup_key), envelopes, signature: [0; 64] };
+        let mut sealed = EncryptedLookupKey {
+            fingerprint: fingerprint(lookup_key),
+            envelopes,
+            signature: [0; 64],
+        };
         sealed.signature = sender.sign(sealed.digest(context).as_bytes());
         Ok(sealed)
     }
 
     /// Decrypts the lookup key with the private key of `owner`. First checks that the signature is
     /// valid for `context` and for one of the public keys in `senders`.
-    pub(super) fn open(
+    pub(super) fn decrypt(
         &self,
         owner: &SigningKey,
         mut senders: impl Iterator<Item = [u8; 32]>,
@@ -186,12 +189,16 @@ mod tests {
         let context = Hash([4; 32]);
         let sender_key = sender.public().to_bytes();
         let recipient = Recipient::new(&owner, &context);
-        let sealed = SealedKey::new(&[9; 32], once(&recipient), &sender, &context).unwrap();
-        assert_eq!(*sealed.open(&owner, once(sender_key), &context).unwrap(), [9; 32]);
-        assert!(sealed.open(&outsider, once(sender_key), &context).is_err());
-        assert!(sealed.open(&owner, once(outsider.public().to_bytes()), &context).is_err());
-        assert!(sealed.open(&owner, once(sender_key), &Hash::ZERO).is_err());
+        let sealed =
+            EncryptedLookupKey::new(&[9; 32], once(&recipient), &sender, &context).unwrap();
+        assert_eq!(*sealed.decrypt(&owner, once(sender_key), &context).unwrap(), [9; 32]);
+        assert!(sealed.decrypt(&outsider, once(sender_key), &context).is_err());
+        assert!(sealed.decrypt(&owner, once(outsider.public().to_bytes()), &context).is_err());
+        assert!(sealed.decrypt(&owner, once(sender_key), &Hash::ZERO).is_err());
         let low_order_recipient = Recipient { key: [0; 32], ..recipient };
-        assert!(SealedKey::new(&[9; 32], once(&low_order_recipient), &sender, &context).is_err());
+        assert!(
+            EncryptedLookupKey::new(&[9; 32], once(&low_order_recipient), &sender, &context)
+                .is_err()
+        );
     }
 }

@@ -27,8 +27,8 @@ use precinto_server::{fields::Problems, keyfile};
 use zeroize::Zeroizing;
 
 use super::{
-    directory::{self, member_key},
-    envelope::{Recipient, SealedKey, fingerprint},
+    directory::{self, member_key_file},
+    envelope::{EncryptedLookupKey, Recipient, fingerprint},
     handover,
     init::node_dir,
     offline::{KeyOptions, SuppliedKeys, check_keys},
@@ -68,13 +68,13 @@ pub enum JoinStatus {
     /// These members have not joined yet.
     Awaiting(Vec<MemberId>),
     /// The member's nodes can start.
-    Ready(Ready),
+    Ready(ReadyNodes),
 }
 
 /// The member's nodes that are ready to start. The members must compare `channel` and `fingerprint`
 /// with each other.
 #[derive(Debug, PartialEq, Eq)]
-pub struct Ready {
+pub struct ReadyNodes {
     /// The network's name.
     pub network: String,
     /// The genesis hash.
@@ -94,7 +94,7 @@ pub struct Draft {
     entries: Vec<Entry>,
     /// The encrypted lookup key; present once all members have joined.
     #[n(2)]
-    sealed: Option<SealedKey>,
+    encrypted_key: Option<EncryptedLookupKey>,
     /// An entry that awaits its member's signatures.
     #[n(3)]
     unsigned: Option<Entry>,
@@ -147,12 +147,13 @@ impl Entry {
     /// first node serves both purposes.
     fn local_key(&self, purpose: &str, dir: &Path) -> anyhow::Result<SigningKey> {
         if let Some(node) = self.founder.nodes.first() {
-            let identity = directory::config_of(dir, node.id)?.signing_key("identity.key")?;
+            let identity =
+                directory::read_node_config(dir, node.id)?.signing_key("identity.key")?;
             if self.recipient.has_key_of(&Recipient::unsigned(&identity)) {
                 return Ok(identity);
             }
         }
-        keyfile::read_signing_key(&member_key(dir, self.member_id(), purpose))
+        keyfile::read_signing_key(&member_key_file(dir, self.member_id(), purpose))
     }
 }
 
@@ -186,7 +187,7 @@ impl Draft {
     pub fn create(config: &Path, contracts: &Path, file: &Path) -> anyhow::Result<Draft> {
         ensure!(!file.exists(), "{} already exists", file.display());
         let plan = Plan::read(config, contracts)?;
-        let draft = Draft { plan, entries: Vec::new(), sealed: None, unsigned: None };
+        let draft = Draft { plan, entries: Vec::new(), encrypted_key: None, unsigned: None };
         handover::write(file, KIND, &draft)?;
         Ok(draft)
     }
@@ -195,7 +196,7 @@ impl Draft {
     pub fn read(file: &Path) -> anyhow::Result<Draft> {
         let draft: Draft = handover::read(file, KIND)?;
         draft.plan.check(file)?;
-        let terms = draft.plan.terms();
+        let terms = draft.plan.terms_hash();
         for (index, entry) in draft.entries.iter().enumerate() {
             let founder = &entry.founder;
             let id = entry.member_id();
@@ -206,7 +207,8 @@ impl Draft {
                 "the draft was modified after member {id:?} signed it: do not join"
             );
             ensure!(
-                draft.plan.admits(founder) && entry_of(&draft.entries[..index], id).is_none(),
+                draft.plan.matches_founder(founder)
+                    && entry_of(&draft.entries[..index], id).is_none(),
                 "the entry of member {id:?} does not match the draft's terms: do not join"
             );
         }
@@ -214,7 +216,7 @@ impl Draft {
     }
 
     /// Whether a file is a draft.
-    pub fn is_in(file: &Path) -> anyhow::Result<bool> {
+    pub fn is_draft_file(file: &Path) -> anyhow::Result<bool> {
         Ok(handover::Handover::read(file, "network draft or request")?.kind == KIND)
     }
 
@@ -225,7 +227,7 @@ impl Draft {
             "the draft has nothing to sign: it is signed already, or `precinto network join` has not added your public keys",
         )?;
         ensure!(
-            self.plan.admits(&entry.founder)
+            self.plan.matches_founder(&entry.founder)
                 && entry_of(&self.entries, entry.member_id()).is_none(),
             "the unsigned entry does not match the draft's terms: do not sign"
         );
@@ -239,7 +241,7 @@ impl Draft {
         self.unsigned()?;
         let mut entry =
             self.unsigned.take().expect("the call above fails if there is no unsigned entry");
-        entry.sign(keys, &self.plan.terms())?;
+        entry.sign(keys, &self.plan.terms_hash())?;
         self.entries.push(entry);
         handover::write(file, KIND, &*self)
     }
@@ -285,7 +287,7 @@ impl Draft {
             directory::set_admin_only(dir, node.id)?;
         }
         if let Some(planned_node) = planned_nodes.pop().filter(|_| overrides_addresses) {
-            directory::set_sockets(dir, planned_node, options.listen, options.api)?;
+            directory::set_listen_addresses(dir, planned_node, options.listen, options.api)?;
         }
         let mut is_changed = entry_of(&self.entries, id).is_none();
         if !own_entry.is_signed() {
@@ -304,17 +306,21 @@ impl Draft {
         if awaiting.is_empty() {
             Problems::check(file, genesis.founding_problems())?;
             let last_signer = self.entries.last().map_or(id, Entry::member_id).to_owned();
-            if is_changed || (self.sealed.is_none() && last_signer == id) {
-                self.sealed = Some(self.encrypt_lookup_key(&own_entry, &genesis.hash(), dir)?);
+            if is_changed || (self.encrypted_key.is_none() && last_signer == id) {
+                self.encrypted_key =
+                    Some(self.encrypt_lookup_key(&own_entry, &genesis.hash(), dir)?);
                 is_changed = true;
             }
-            let sealed = self.sealed.as_ref().with_context(|| {
+            let sealed = self.encrypted_key.as_ref().with_context(|| {
                 format!("the draft has no lookup key: {last_signer}, which signed last, must run `precinto network join` again")
             })?;
             let roots = genesis.members.iter().map(|it| it.root_key);
             let senders = roots.chain(genesis.nodes.iter().map(|it| it.identity_key));
-            lookup_key =
-                Some(sealed.open(&own_entry.local_key("admin", dir)?, senders, &genesis.hash())?);
+            lookup_key = Some(sealed.decrypt(
+                &own_entry.local_key("admin", dir)?,
+                senders,
+                &genesis.hash(),
+            )?);
         }
         record.remember(&self.entries, &own_entry);
         handover::write(&dir.join(RECORD_FILE), RECORD_KIND, &record)?;
@@ -331,7 +337,7 @@ impl Draft {
         }
         let nodes = own_entry.founder.nodes.iter().map(|node| node.id).collect();
         let fingerprint = fingerprint(&lookup_key);
-        Ok(JoinStatus::Ready(Ready { network: genesis.name, channel, fingerprint, nodes }))
+        Ok(JoinStatus::Ready(ReadyNodes { network: genesis.name, channel, fingerprint, nodes }))
     }
 
     fn joining_member(&self, options: &JoinOptions) -> anyhow::Result<Member> {
@@ -350,7 +356,7 @@ impl Draft {
     /// Fails if the draft contradicts the record.
     fn load_record(&self, member: &str, dir: &Path) -> anyhow::Result<FoundingRecord> {
         let file = dir.join(RECORD_FILE);
-        let terms = self.plan.terms();
+        let terms = self.plan.terms_hash();
         let name = dir.display();
         let record: FoundingRecord = if file.exists() {
             handover::read(&file, RECORD_KIND)?
@@ -407,14 +413,14 @@ impl Draft {
             }
         };
         for node in &entry.founder.nodes {
-            directory::check_source(
-                &directory::config_of(dir, node.id)?,
+            directory::check_key_source(
+                &directory::read_node_config(dir, node.id)?,
                 keys.key_source.as_ref(),
             )?;
         }
         if let Some(supplied) = &supplied {
-            check_keys(supplied.public(), entry.member_keys())?;
-            if let Some(keys) = supplied.secret().filter(|_| !entry.is_signed()) {
+            check_keys(supplied.public_keys(), entry.member_keys())?;
+            if let Some(keys) = supplied.secret_keys().filter(|_| !entry.is_signed()) {
                 entry.sign(keys, &record.terms)?;
             }
         }
@@ -430,25 +436,27 @@ impl Draft {
     ) -> anyhow::Result<Entry> {
         let founder = self.plan.create_founder(
             member,
-            supplied.map(SuppliedKeys::public),
+            supplied.map(SuppliedKeys::public_keys),
             keys.key_source.as_ref(),
             dir,
         )?;
         if supplied.is_some() {
             let node =
                 founder.nodes.first().context("--root-key needs a member that has a node")?;
-            let identity = directory::config_of(dir, node.id)?.signing_key("identity.key")?;
+            let identity =
+                directory::read_node_config(dir, node.id)?.signing_key("identity.key")?;
             return Ok(Entry {
                 founder,
                 recipient: Recipient::unsigned(&identity),
                 signature: [0; 64],
             });
         }
-        let key = |purpose: &str| keyfile::read_signing_key(&member_key(dir, &member.id, purpose));
+        let key =
+            |purpose: &str| keyfile::read_signing_key(&member_key_file(dir, &member.id, purpose));
         let admin = key("admin")?;
         let mut entry =
             Entry { founder, recipient: Recipient::unsigned(&admin), signature: [0; 64] };
-        entry.sign([&key("root")?.into(), &admin.into()], &self.plan.terms())?;
+        entry.sign([&key("root")?.into(), &admin.into()], &self.plan.terms_hash())?;
         Ok(entry)
     }
 
@@ -459,15 +467,15 @@ impl Draft {
         own_entry: &Entry,
         channel: &Hash,
         dir: &Path,
-    ) -> anyhow::Result<SealedKey> {
+    ) -> anyhow::Result<EncryptedLookupKey> {
         let mut nodes = own_entry.founder.nodes.iter();
         let lookup_key =
             match nodes.find(|it| node_dir(dir, it.id).join("keys/lookup.key").exists()) {
-                Some(node) => directory::config_of(dir, node.id)?.key("lookup.key")?,
+                Some(node) => directory::read_node_config(dir, node.id)?.key("lookup.key")?,
                 None => Zeroizing::new(keyfile::random::<32>()),
             };
         let signing_key = own_entry.local_key("root", dir)?;
-        SealedKey::new(
+        EncryptedLookupKey::new(
             &lookup_key,
             self.entries.iter().map(|it| &it.recipient),
             &signing_key,

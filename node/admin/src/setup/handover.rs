@@ -62,11 +62,11 @@ where
 pub(super) fn write<T: Encode<()>>(file: &Path, kind: &str, value: &T) -> anyhow::Result<()> {
     let content = cbor::encode(value);
     let handover = Handover { kind: kind.into(), checksum: checksum(&content), content };
-    replace(file, &cbor::encode(&handover))
+    replace_file(file, &cbor::encode(&handover))
 }
 
 /// Creates or replaces a file atomically, with mode 0600.
-pub(super) fn replace(file: &Path, bytes: &[u8]) -> anyhow::Result<()> {
+pub(super) fn replace_file(file: &Path, bytes: &[u8]) -> anyhow::Result<()> {
     let temp_file = Temporary::at(file.with_added_extension("unfinished"))?;
     create_private(temp_file.path(), bytes)?;
     temp_file.publish(file).with_context(|| format!("cannot write {}", file.display()))

@@ -59,7 +59,8 @@ pub fn check_methods(installation: &Installation, module: &[u8]) -> anyhow::Resu
     let scratch = Temporary::directory_in(&std::env::temp_dir())?;
     let code = CodeDirectory(scratch.path().into());
     fs::write(code.file(&installation.code_hash), module)?;
-    let (tools, _) = boot::tools(Runtime::on_demand, Box::new(code), scratch.path())?;
+    let (tools, _) =
+        boot::create_execution_tools(Runtime::on_demand, Box::new(code), scratch.path())?;
     let missing = tools.runtime.missing_methods(installation)?;
     if missing.is_empty() {
         return Ok(());

@@ -28,7 +28,7 @@ pub(super) struct NodeKeys {
 
 impl NodeKeys {
     /// Reads the keys of a node, and creates those that are missing.
-    pub(super) fn at(config: &NodeConfig) -> anyhow::Result<NodeKeys> {
+    pub(super) fn read_or_create(config: &NodeConfig) -> anyhow::Result<NodeKeys> {
         let [identity, network, attestation] = NODE_KEY_FILES.map(|name| {
             config
                 .secrets
@@ -39,7 +39,7 @@ impl NodeKeys {
     }
 
     /// Reads a node's keys, and checks that they match the public keys in `node`.
-    pub(super) fn of(node: &Node, config: &NodeConfig) -> anyhow::Result<NodeKeys> {
+    pub(super) fn read_and_verify(node: &Node, config: &NodeConfig) -> anyhow::Result<NodeKeys> {
         let expected_keys = [node.identity_key, node.network_key, node.attestation_key];
         for (name, expected_key) in NODE_KEY_FILES.into_iter().zip(expected_keys) {
             let file = config.keys.join(name);
@@ -50,7 +50,7 @@ impl NodeKeys {
                 node.id
             );
         }
-        NodeKeys::at(config)
+        NodeKeys::read_or_create(config)
     }
 
     /// Derives the storage id from a secret key, so that the id is unique to the node and stays the
@@ -61,7 +61,7 @@ impl NodeKeys {
     }
 
     /// Returns the node's registry entry.
-    pub(super) fn node(&self, entry: &NodeEntry) -> Node {
+    pub(super) fn registry_entry(&self, entry: &NodeEntry) -> Node {
         Node {
             id: entry.id,
             member: entry.member.clone(),

@@ -34,7 +34,7 @@ const POLL_INTERVAL: Duration = Duration::from_millis(250);
 pub async fn leave(dir: &Path, name: &str, delete: bool) -> anyhow::Result<Option<PathBuf>> {
     let node = NodeConfig::read(&dir.join(NODE_FILE))?;
     let channel_dir = node.channels.join(name);
-    if is_channel_name(name) && !channel_dir.exists() && joined::forget(&node, name)? {
+    if is_channel_name(name) && !channel_dir.exists() && joined::remove_marker(&node, name)? {
         return Ok(None);
     }
     ensure!(
@@ -48,7 +48,7 @@ pub async fn leave(dir: &Path, name: &str, delete: bool) -> anyhow::Result<Optio
     fs::write(channel_dir.join(LEAVING_FILE), "")
         .with_context(|| format!("cannot write to {}", channel_dir.display()))?;
     wait_until_closed(&ChannelFiles::read(&channel_dir)?).await?;
-    joined::forget(&node, name)?;
+    joined::remove_marker(&node, name)?;
     fs::rename(&channel_dir, &moved_dir)?;
     if delete {
         fs::remove_dir_all(&moved_dir)?;

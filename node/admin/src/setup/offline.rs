@@ -31,19 +31,19 @@ impl KeyOptions {
             return Ok(None);
         };
         let supplied = SuppliedKeys([KeyArgument::open(root)?, KeyArgument::open(admin)?]);
-        let [root, admin] = supplied.public();
+        let [root, admin] = supplied.public_keys();
         ensure!(root != admin, "--root-key and --admin-key must be different keys");
         Ok(Some(supplied))
     }
 }
 
 impl SuppliedKeys {
-    pub(super) fn public(&self) -> [[u8; 32]; 2] {
+    pub(super) fn public_keys(&self) -> [[u8; 32]; 2] {
         self.0.each_ref().map(KeyArgument::public)
     }
 
     /// Returns both secret keys, or `None` if either key was supplied only as a public key.
-    pub(super) fn secret(&self) -> Option<[&MemberKey; 2]> {
+    pub(super) fn secret_keys(&self) -> Option<[&MemberKey; 2]> {
         let [KeyArgument::Secret(root), KeyArgument::Secret(admin)] = &self.0 else { return None };
         Some([root, admin])
     }

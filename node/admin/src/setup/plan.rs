@@ -20,7 +20,7 @@ use precinto_server::{
 };
 
 use super::{
-    directory::{self, member_key},
+    directory::{self, member_key_file},
     keys::read_or_create_key,
 };
 
@@ -68,7 +68,7 @@ impl Plan {
             contract_entries.push(ContractEntry { id, name, version: 1, code_hash, policies });
             modules.push(ByteVec::from(module));
         }
-        let newest = newest_version(&contract_entries);
+        let newest = newest_protocol_version(&contract_entries);
         let is_configured = |version: &u32| {
             config.parameters.iter().any(|(name, value)| {
                 name == parameter::PROTOCOL_VERSION && *value == u64::from(*version)
@@ -102,7 +102,7 @@ impl Plan {
         let created_ms = directory::now_ms()?;
         let identities = nodes.iter().map(|node| node_identity(node, created_ms)).collect();
         let parameters = config.parameters.into_iter();
-        let outline = sorted(Genesis {
+        let outline = sorted_genesis(Genesis {
             version,
             name: config.name,
             created_ms,
@@ -128,7 +128,7 @@ impl Plan {
 
     /// Returns the hash of the terms that the members sign: the outline and the nodes' listen
     /// addresses. The outline includes each module's hash.
-    pub(super) fn terms(&self) -> Hash {
+    pub(super) fn terms_hash(&self) -> Hash {
         tagged("precinto/founding-terms", &[&cbor::encode(&(&self.outline, &self.sockets))])
     }
 
@@ -159,7 +159,7 @@ impl Plan {
         dir: &Path,
     ) -> anyhow::Result<Founder> {
         let create = |purpose| {
-            read_or_create_key(&member_key(dir, &member.id, purpose))
+            read_or_create_key(&member_key_file(dir, &member.id, purpose))
                 .map(|it| it.public().to_bytes())
         };
         let [root_key, admin_key] = match supplied {
@@ -168,13 +168,13 @@ impl Plan {
         };
         let mut nodes = Vec::new();
         for entry in self.nodes_of(&member.id)? {
-            nodes.push(directory::prepare_node(dir, &entry, source)?.node(&entry));
+            nodes.push(directory::prepare_node(dir, &entry, source)?.registry_entry(&entry));
         }
         Ok(Founder { member: Member { root_key, ..member.clone() }, admin_key, nodes })
     }
 
     /// Whether the founder's member and nodes match the plan in everything except their keys.
-    pub(super) fn admits(&self, founder: &Founder) -> bool {
+    pub(super) fn matches_founder(&self, founder: &Founder) -> bool {
         let planned_fields =
             |node: &Node| (node.id, node.member.clone(), node.role, node.addresses.clone());
         let planned = self.outline.nodes.iter().filter(|node| node.member == founder.member.id);
@@ -197,15 +197,15 @@ impl Plan {
         for Founder { member, admin_key, nodes } in founders {
             genesis.members.push(member.clone());
             genesis.nodes.extend(nodes.iter().cloned());
-            genesis.identities.push(identity(*admin_key, &member.id, Role::Admin, from_ms));
+            genesis.identities.push(genesis_identity(*admin_key, &member.id, Role::Admin, from_ms));
             genesis.identities.extend(nodes.iter().map(|node| node_identity(node, from_ms)));
         }
-        sorted(genesis)
+        sorted_genesis(genesis)
     }
 }
 
 /// Returns the newest protocol version that the governance contract among `contracts` supports.
-pub(super) fn newest_version(contracts: &[ContractEntry]) -> u32 {
+pub(super) fn newest_protocol_version(contracts: &[ContractEntry]) -> u32 {
     let has_method =
         |method| contracts.iter().any(|it| it.name == CONTRACT && it.policy(method).is_some());
     match (has_method("propose"), has_method(START_SIGNING)) {
@@ -216,7 +216,7 @@ pub(super) fn newest_version(contracts: &[ContractEntry]) -> u32 {
 }
 
 /// Puts the lists of a genesis in their required order.
-pub(super) fn sorted(mut genesis: Genesis) -> Genesis {
+pub(super) fn sorted_genesis(mut genesis: Genesis) -> Genesis {
     genesis.members.sort_by(|a, b| a.id.cmp(&b.id));
     genesis.nodes.sort_by_key(|node| node.id);
     genesis.identities.sort_by_key(|identity| KeyId::of(&identity.public_key));
@@ -226,7 +226,12 @@ pub(super) fn sorted(mut genesis: Genesis) -> Genesis {
 }
 
 /// Returns a genesis identity for `public_key`, without an expiry date.
-pub(super) fn identity(public_key: [u8; 32], member: &str, role: Role, from_ms: u64) -> Identity {
+pub(super) fn genesis_identity(
+    public_key: [u8; 32],
+    member: &str,
+    role: Role,
+    from_ms: u64,
+) -> Identity {
     Identity {
         public_key,
         member: member.into(),
@@ -239,5 +244,5 @@ pub(super) fn identity(public_key: [u8; 32], member: &str, role: Role, from_ms: 
 
 /// Returns the genesis entry of a node's identity key.
 pub(super) fn node_identity(node: &Node, from_ms: u64) -> Identity {
-    identity(node.identity_key, &node.member, Role::Node, from_ms)
+    genesis_identity(node.identity_key, &node.member, Role::Node, from_ms)
 }

@@ -19,7 +19,7 @@ use precinto_server::{
 use precinto_storage::ChannelDirectory;
 use zeroize::Zeroizing;
 
-use super::{backup::contents::list, handover};
+use super::{backup::contents::list_directory, handover};
 
 /// Encrypts every secret of the node in `dir` with the key from `source`. The default source is the
 /// node's `key_source` setting. Returns the files that changed. The setting is updated last, so an
@@ -37,8 +37,9 @@ pub fn protect(dir: &Path, source: Option<&KeySource>) -> anyhow::Result<Vec<Pat
     let file = dir.join(NODE_FILE);
     let mut channels = vec![NodeConfig::read(&file)?];
     // Include channels that the node is joining or has left, because they also have keys.
-    for (_, channel_dir) in
-        list(&channels[0].channels)?.iter().filter(|(_, path)| path.join(NODE_FILE).exists())
+    for (_, channel_dir) in list_directory(&channels[0].channels)?
+        .iter()
+        .filter(|(_, path)| path.join(NODE_FILE).exists())
     {
         channels.push(NodeConfig::read(&channel_dir.join(NODE_FILE))?);
     }
@@ -47,7 +48,7 @@ pub fn protect(dir: &Path, source: Option<&KeySource>) -> anyhow::Result<Vec<Pat
         source.is_some() || old_secrets.encrypts(),
         "the node has no key_source yet: specify --key-source"
     );
-    let new_secrets = Secrets::checked(source.unwrap_or(old_secrets.source()))?;
+    let new_secrets = Secrets::new_validated(source.unwrap_or(old_secrets.source()))?;
     let is_new_source = new_secrets.source() != old_secrets.source();
     let _lock = is_new_source.then(|| lock_raft_log(&channels[0])).transpose()?;
     let settings = is_new_source
@@ -103,7 +104,7 @@ pub(super) fn reencrypt(
 fn replace_keeping_owner(file: &Path, text: &str) -> anyhow::Result<()> {
     let canonical_path = file.canonicalize()?;
     let owner = fs::metadata(&canonical_path)?.uid();
-    handover::replace(&canonical_path, text.as_bytes())?;
+    handover::replace_file(&canonical_path, text.as_bytes())?;
     chown(&canonical_path, Some(owner), None)
         .with_context(|| format!("cannot return {} to its owner", file.display()))
 }

@@ -19,11 +19,11 @@ use precinto_protocol::{
 };
 use precinto_server::{
     genesis::{GENESIS_FILE, read_genesis},
-    network_config::{NodeEntry, default_listen},
+    network_config::{NodeEntry, default_listen_address},
 };
 
 use super::{
-    directory::{self, member_key},
+    directory::{self, member_key_file},
     envelope::Recipient,
     handover,
     keys::{check_addresses, read_or_create_key},
@@ -153,7 +153,7 @@ impl Request {
         } else {
             directory::check_unused(dir, GENESIS_FILE)?;
         }
-        let p2p = options.listen.or_else(|| default_listen(&options.address[0]));
+        let p2p = options.listen.or_else(|| default_listen_address(&options.address[0]));
         let entry = NodeEntry {
             id: options.node,
             member: options.member.clone(),
@@ -254,14 +254,14 @@ fn create_applicant(
     dir: &Path,
 ) -> anyhow::Result<Applicant> {
     let create = |purpose| {
-        read_or_create_key(&member_key(dir, &member.id, purpose))
+        read_or_create_key(&member_key_file(dir, &member.id, purpose))
             .map(|it| KeyArgument::Secret(it.into()))
     };
     let keys = match supplied {
         Some(supplied) => supplied,
         None => SuppliedKeys([create("root")?, create("admin")?]),
     };
-    let [root_key, admin_key] = keys.public();
+    let [root_key, admin_key] = keys.public_keys();
     let mut applicant = Applicant {
         member: Member { root_key, ..member },
         admin_key,
@@ -269,7 +269,7 @@ fn create_applicant(
         root_signature: [0; 64],
         admin_signature: [0; 64],
     };
-    if let Some(keys) = keys.secret() {
+    if let Some(keys) = keys.secret_keys() {
         sign_applicant(&mut applicant, keys, channel)?;
     }
     Ok(applicant)

@@ -42,8 +42,8 @@ use toml::{Table, Value};
 use super::{
     backup::{
         self, Description, channel_name,
-        contents::{Contents, TOKENS},
-        private_directory,
+        contents::{Contents, TOKENS_DIRECTORY},
+        create_private_directory,
     },
     keys::{NodeKeys, check_addresses},
     protection::reencrypt,
@@ -85,7 +85,7 @@ pub struct Successor {
     /// first.
     pub channels: Vec<(String, PathBuf)>,
     /// Accounts that are enabled after a restore; `None` without a restored accounts file.
-    pub enabled: Option<Vec<String>>,
+    pub enabled_accounts: Option<Vec<String>>,
     /// Warnings and remaining steps for the operator.
     pub warnings: Vec<String>,
 }
@@ -93,7 +93,13 @@ pub struct Successor {
 impl Successor {
     fn new(replaces: NodeId, dir: &Path) -> Successor {
         let channels = vec![(channel_name(dir), dir.to_owned())];
-        Successor { replaces, backup_ms: None, channels, enabled: None, warnings: Vec::new() }
+        Successor {
+            replaces,
+            backup_ms: None,
+            channels,
+            enabled_accounts: None,
+            warnings: Vec::new(),
+        }
     }
 }
 
@@ -109,7 +115,7 @@ pub fn restore(
     new: &NewNode,
     dir: &Path,
 ) -> anyhow::Result<Successor> {
-    let mut successor = build(dir, |staging_dir| {
+    let mut successor = create_dir_atomically(dir, |staging_dir| {
         let description =
             backup::unpack(file, identity, Some(staging_dir), |it| check_node_id(new, it.node))?;
         let mut successor = Successor::new(description.node, dir);
@@ -135,7 +141,7 @@ pub fn restore(
             node: new.node,
             backup_ms: description.created_ms,
         }
-        .note(&config.audit)?;
+        .write_marker(&config.audit)?;
         let mut vault_key_sources = vec![config.vault_key.source];
         remove_idempotency_keys(staging_dir)?;
         for channel in description.channels.iter().skip(1) {
@@ -152,7 +158,7 @@ pub fn restore(
             successor.channels.push((channel.name.clone(), dir.join(relative_path)));
         }
         for (channel, source) in description.channels.iter().zip(vault_key_sources) {
-            successor.warnings.extend(channel.shortfall());
+            successor.warnings.extend(channel.missing_records_warning());
             if source != KeySource::File {
                 successor.warnings.push(format!(
                     "the vault key of channel {} is not in the backup: {source} must supply the key that was in use when the backup was made",
@@ -178,7 +184,7 @@ pub fn restore(
 
 /// Removes the journal of idempotency keys, which release 0.4 included in its backups.
 fn remove_idempotency_keys(dir: &Path) -> std::io::Result<()> {
-    let journal = dir.join(backup::contents::KEY_JOURNAL);
+    let journal = dir.join(backup::contents::IDEMPOTENCY_JOURNAL);
     if journal.try_exists()? { fs::remove_dir_all(journal) } else { Ok(()) }
 }
 
@@ -191,11 +197,11 @@ pub fn prepare(from: &Path, new: &NewNode, dir: &Path) -> anyhow::Result<Success
     let old = ChannelFiles::read(from)?;
     check_node_id(new, old.config.node)?;
     let mut contents = Contents::default();
-    contents.configuration(from, &old, "")?;
-    contents.modules(&old.config)?;
-    contents.tokens(from)?;
-    let channels = contents.channels(&old.config)?;
-    let mut successor = build(dir, |staging_dir| {
+    contents.add_configuration(from, &old, "")?;
+    contents.add_modules(&old.config)?;
+    contents.add_tokens(from)?;
+    let channels = contents.additional_channels(&old.config)?;
+    let mut successor = create_dir_atomically(dir, |staging_dir| {
         contents.copy_to(staging_dir)?;
         let old_node = OldNode { node: old.config.node, secrets: old.config.secrets.clone() };
         // Pass these settings explicitly. An additional channel normally inherits them from its
@@ -214,7 +220,7 @@ pub fn prepare(from: &Path, new: &NewNode, dir: &Path) -> anyhow::Result<Success
         if parent_node_dir(from).is_none() {
             let succession =
                 Succession { old_node: old_node.node, node: new.node, backup_ms: None };
-            succession.note(&staging_dir.join(AUDIT_DIRECTORY))?;
+            succession.write_marker(&staging_dir.join(AUDIT_DIRECTORY))?;
         }
         Ok(Successor::new(old.config.node, dir))
     })?;
@@ -246,7 +252,7 @@ fn check_node_id(new: &NewNode, old: NodeId) -> anyhow::Result<()> {
 
 /// Creates `dir` atomically: `fill` writes into a temporary directory, which is then renamed to
 /// `dir`. After a failure, removes everything that was created.
-pub(crate) fn build<T>(
+pub(crate) fn create_dir_atomically<T>(
     dir: &Path,
     fill: impl FnOnce(&Path) -> anyhow::Result<T>,
 ) -> anyhow::Result<T> {
@@ -255,7 +261,7 @@ pub(crate) fn build<T>(
         dir.ancestors().skip(1).take_while(|it| !it.exists()).collect();
     let result = dir
         .parent()
-        .map_or(Ok(()), private_directory)
+        .map_or(Ok(()), create_private_directory)
         .and_then(|()| Ok(Temporary::directory_beside(dir)?))
         .with_context(|| format!("cannot create {}", dir.display()))
         .and_then(|temp_dir| {
@@ -302,7 +308,7 @@ fn create_successor(
     }
     if let Some(source) = new.key_source.as_ref().filter(|_| parent_node_dir(staging_dir).is_none())
     {
-        Secrets::checked(source)?;
+        Secrets::new_validated(source)?;
         table.insert("key_source".into(), source.setting());
     }
     fs::write(&file, table.to_string())?;
@@ -317,7 +323,8 @@ fn create_successor(
     // these addresses.
     check_addresses(&addresses, [])?;
     let genesis = read_genesis(&config.genesis)?.hash();
-    let request = NodeKeys::at(&config)?.registration(new.node, old.node, addresses, &genesis);
+    let request =
+        NodeKeys::read_or_create(&config)?.registration(new.node, old.node, addresses, &genesis);
     let storage_id = request.successor.storage_id;
     boot::create_storage(&config.data, StorageIdentity { storage_id, node: new.node, genesis })?;
     fs::write(staging_dir.join(REQUEST_FILE), cbor::encode(&request))?;
@@ -367,11 +374,11 @@ fn restore_accounts_and_tokens(
     let restored = restore_accounts(&users, disable, &digests, &format!("restored-{node}"))
         .context("failed to restore the accounts")?;
     for (account, token) in &restored.tokens {
-        private_directory(&staging_dir.join(TOKENS))?;
-        keyfile::write_new(&staging_dir.join(TOKENS).join(account), token)?;
+        create_private_directory(&staging_dir.join(TOKENS_DIRECTORY))?;
+        keyfile::write_new(&staging_dir.join(TOKENS_DIRECTORY).join(account), token)?;
     }
     successor.warnings.extend(restored.warnings);
-    successor.enabled = Some(restored.enabled);
+    successor.enabled_accounts = Some(restored.enabled);
     Ok(())
 }
 

@@ -20,8 +20,8 @@ use precinto_server::{
 
 use super::{
     directory,
-    envelope::{SealedKey, fingerprint},
-    founding::{JoinOptions, Ready},
+    envelope::{EncryptedLookupKey, fingerprint},
+    founding::{JoinOptions, ReadyNodes},
     handover::{self, Handover},
     init::node_dir,
     keys::NodeKeys,
@@ -59,7 +59,7 @@ struct Welcome {
     /// The encrypted lookup key. The sponsor's node signs it together with the hash from
     /// [`context_hash`].
     #[n(4)]
-    encrypted_key: SealedKey,
+    encrypted_key: EncryptedLookupKey,
 }
 
 fn context_hash(channel: &Hash, registry: &Registry) -> Hash {
@@ -73,7 +73,7 @@ pub fn create(
     sponsor: &Path,
     registry: Registry,
     file: &Path,
-) -> anyhow::Result<Ready> {
+) -> anyhow::Result<ReadyNodes> {
     ensure!(!file.exists(), "{} already exists", file.display());
     let sponsor_files = ChannelFiles::read(sponsor)?;
     let config = sponsor_files.config;
@@ -110,10 +110,10 @@ pub fn create(
     let sender = config.signing_key("identity.key")?;
     let signing_context = context_hash(&channel, &registry);
     let encrypted_key =
-        SealedKey::new(&lookup_key, once(&request.recipient), &sender, &signing_context)?;
+        EncryptedLookupKey::new(&lookup_key, once(&request.recipient), &sender, &signing_context)?;
     handover::write(file, KIND, &Welcome { channel, node, registry, modules, encrypted_key })?;
     let fingerprint = fingerprint(&lookup_key);
-    Ok(Ready { network: genesis.name, channel, fingerprint, nodes: vec![node] })
+    Ok(ReadyNodes { network: genesis.name, channel, fingerprint, nodes: vec![node] })
 }
 
 /// Whether a file for `network join` is a welcome.
@@ -122,7 +122,7 @@ pub fn is_welcome(file: &Path) -> anyhow::Result<bool> {
 }
 
 /// Completes the node that `network request` prepared in `dir`. A complete node stays as it is.
-pub fn join(file: &Path, options: &JoinOptions, dir: &Path) -> anyhow::Result<Ready> {
+pub fn join(file: &Path, options: &JoinOptions, dir: &Path) -> anyhow::Result<ReadyNodes> {
     let member = options.member.as_deref();
     let Welcome { channel, node: id, registry, modules, encrypted_key } =
         handover::read(file, KIND)?;
@@ -138,12 +138,12 @@ pub fn join(file: &Path, options: &JoinOptions, dir: &Path) -> anyhow::Result<Re
     let node =
         active_nodes().find(|it| it.id == id).context("the welcome does not list its node")?;
     ensure!(member.is_none_or(|it| it == node.member), "the welcome is for member {}", node.member);
-    let config = directory::config_of(dir, id)?;
-    directory::check_source(&config, options.keys.key_source.as_ref())?;
-    let keys = NodeKeys::of(node, &config)?;
+    let config = directory::read_node_config(dir, id)?;
+    directory::check_key_source(&config, options.keys.key_source.as_ref())?;
+    let keys = NodeKeys::read_and_verify(node, &config)?;
     let senders = active_nodes().map(|it| it.identity_key);
     let lookup_key =
-        encrypted_key.open(&keys.identity, senders, &context_hash(&channel, &registry))?;
+        encrypted_key.decrypt(&keys.identity, senders, &context_hash(&channel, &registry))?;
     directory::check_modules(&genesis.contracts, &modules)?;
     directory::check_modules(&registry.contracts, &modules)?;
     if !node_path.join(NODE_FILE).exists() {
@@ -155,7 +155,7 @@ pub fn join(file: &Path, options: &JoinOptions, dir: &Path) -> anyhow::Result<Re
     }
     directory::complete_node(dir, node, channel, &lookup_key)?;
     let fingerprint = fingerprint(&lookup_key);
-    Ok(Ready { network: genesis.name, channel, fingerprint, nodes: vec![id] })
+    Ok(ReadyNodes { network: genesis.name, channel, fingerprint, nodes: vec![id] })
 }
 
 #[cfg(test)]

@@ -65,9 +65,9 @@ fn counts_after_any_changes_equal_those_of_the_remaining_results() {
     };
     let all = own(&Vec::from_iter((0..204).map(document)));
     let evidence = |history: &History| {
-        let scorer = history.features(3, None, OWN);
+        let scorer = history.scorer_for_version(3, None, OWN);
         let of = |number| {
-            scorer.by_line(&Consignment::of_declaration(&document(number), OWN))[0]
+            scorer.features_by_line(&Consignment::of_declaration(&document(number), OWN))[0]
                 .1
                 .map(f32::to_bits)
         };
@@ -75,7 +75,7 @@ fn counts_after_any_changes_equal_those_of_the_remaining_results() {
     };
     let mut history = history_of(&all);
     for (at, it) in all.iter().enumerate().take(90) {
-        history.remove(it.entry().0);
+        history.remove(it.history_entry().0);
         if at < 6 || at % 12 == 0 {
             let changed = evidence(&history);
             history.set_references(Default::default());
@@ -117,7 +117,14 @@ fn chance_outcomes_with_follow_ups_and_late_entries_give_an_auc_of_one_half() {
         assert_eq!(monitored, rows as u64);
         assert_eq!((set.rows().len(), set.records().len()), (rows, results.len()));
         let trained = train(&set);
-        let auc = trained.evaluation.as_ref().unwrap().of(Method::Pooled).unwrap().metrics.auc;
+        let auc = trained
+            .evaluation
+            .as_ref()
+            .unwrap()
+            .performance_of(Method::Pooled)
+            .unwrap()
+            .metrics
+            .auc;
         assert!(auc.low.0 <= 0.5 && 0.5 <= auc.high.0, "{auc}");
         let warnings = warnings(&set, &trained);
         let doubt = if rows == 900 { "few-test-findings" } else { "not-better-than-random" };
@@ -138,7 +145,7 @@ fn the_finding_of_a_follow_up_is_a_hit_of_the_first_selection() {
     };
     let mut history = history_of(&inputs);
     assert_eq!(rates(&history), [(1, 1)]);
-    history.remove(inputs[1].entry().0);
+    history.remove(inputs[1].history_entry().0);
     assert_eq!(rates(&history), [(1, 0)]);
 }
 
@@ -150,7 +157,7 @@ fn only_a_long_history_that_is_entered_at_once_counts_as_known_earlier() {
             late["entered"] = result(0, entered(day), 0, false)["entered"].take();
             late
         };
-        set_of(own(&Vec::from_iter((0..120).map(result)))).unwrap().data().assumed_known
+        set_of(own(&Vec::from_iter((0..120).map(result)))).unwrap().data_summary().assumed_known
     };
     assert_eq!([assumed(|_| 200), assumed(|day| day / 30 * 30 + 75)], [120, 0]);
 }

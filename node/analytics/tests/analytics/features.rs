@@ -8,7 +8,8 @@ use crate::{DOCUMENTS, OWN, POOLED, codes, history_of, input, inputs, result, se
 
 pub(crate) fn feature(history: &History, version: u64, declaration: &Value, name: &str) -> f32 {
     let declaration = Consignment::of_declaration(declaration, OWN);
-    let features = history.features(version, None, OWN).by_line(&declaration)[0].1;
+    let features =
+        history.scorer_for_version(version, None, OWN).features_by_line(&declaration)[0].1;
     features[FEATURES.iter().position(|it| it.name == name).unwrap()]
 }
 
@@ -72,9 +73,9 @@ fn a_row_sees_neither_its_own_day_nor_a_late_entry() {
     });
     let cases: Vec<_> = cases.iter().collect();
     let rates = |version| {
-        History::default().replay(all.iter().map(Input::entry), &cases, |history, day| {
-            let scorer = history.features(version, None, OWN);
-            day.iter().map(|at| scorer.by_line(cases[*at])[0].1[3]).collect()
+        History::default().replay(all.iter().map(Input::history_entry), &cases, |history, day| {
+            let scorer = history.scorer_for_version(version, None, OWN);
+            day.iter().map(|at| scorer.features_by_line(cases[*at])[0].1[3]).collect()
         })
     };
     // (findings / overall rate + 10) / (controls + 10), where the overall rate is (findings + 1) /
@@ -91,15 +92,16 @@ fn removing_results_undoes_adding_them() {
     let half: Vec<_> = all.iter().step_by(2).rev().cloned().collect();
     let features = |history: &History| -> Vec<_> {
         let cases = DOCUMENTS.iter().step_by(7).map(|it| Consignment::of_declaration(&it.1, OWN));
-        let scorers = [1, 2, 3].map(|version| history.features(version, None, OWN));
-        let lines = cases.flat_map(|it| scorers.each_ref().map(|scorer| scorer.by_line(&it)));
+        let scorers = [1, 2, 3].map(|version| history.scorer_for_version(version, None, OWN));
+        let lines =
+            cases.flat_map(|it| scorers.each_ref().map(|scorer| scorer.features_by_line(&it)));
         lines.flatten().map(|it| it.1.map(f32::to_bits)).collect()
     };
     let mut history = history_of(&all);
     let before = features(&history);
-    all.iter().skip(1).step_by(2).for_each(|it| history.remove(it.entry().0));
+    all.iter().skip(1).step_by(2).for_each(|it| history.remove(it.history_entry().0));
     assert!(features(&history) == features(&history_of(&half)) && features(&history) != before);
-    half.iter().for_each(|it| history.remove(it.entry().0));
+    half.iter().for_each(|it| history.remove(it.history_entry().0));
     assert!(features(&history) == features(&History::default()));
     assert_eq!(history.members().count(), 0);
 }
@@ -154,7 +156,7 @@ fn health_warns_of_lost_records_and_of_new_members() {
     let without = |lost: usize| {
         let mut history = history_of(&all);
         let records = POOLED.records().into_iter().take(lost);
-        records.for_each(|it| history.remove(precinto_analytics::Fingerprint::of(&it)));
+        records.for_each(|it| history.remove(precinto_analytics::Fingerprint::from_record(&it)));
         history
     };
     let few = health(&without(100));
@@ -165,7 +167,7 @@ fn health_warns_of_lost_records_and_of_new_members() {
 
     let mut joined = without(0);
     let new = input("ar-arca", &result(0, 0, 0, false));
-    joined.insert(new.entry().0, new.result.clone());
+    joined.insert(new.history_entry().0, new.result.clone());
     let joined = health(&joined);
     assert_eq!(joined.new_members, ["ar-arca"]);
     assert_eq!(codes(joined.warnings), ["new-members"]);

@@ -133,7 +133,7 @@ fn trees_after_the_best_iteration_are_dropped_except_in_version_1() {
             }
         }
         let model = Model::read(file.to_string().as_bytes()).map_err(|it| it.to_string())?;
-        Ok::<_, String>((model.feature_version(), model.overall().trees()))
+        Ok::<_, String>((model.feature_version(), model.overall().tree_count()))
     };
     assert_eq!([read("0", 2), read("1", 2), read("0", 1)], [Ok((2, 1)), Ok((2, 2)), Ok((1, 2))]);
     assert_eq!(read("2", 2), Err("best_iteration \"2\" is not a round of the model".into()));

@@ -55,7 +55,9 @@ fn history(operator: &str) -> History {
 
 fn features(history: &History, version: u64, operator: &str) -> [u32; 26] {
     let declaration = Consignment::of_declaration(&of(operator, 99, 1, false), OWN);
-    history.features(version, None, OWN).by_line(&declaration)[0].1.map(f32::to_bits)
+    history.scorer_for_version(version, None, OWN).features_by_line(&declaration)[0]
+        .1
+        .map(f32::to_bits)
 }
 
 #[test]

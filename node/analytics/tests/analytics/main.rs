@@ -72,7 +72,10 @@ fn train(set: &TrainingSet) -> TrainingOutput {
 
 fn history_of(inputs: &[Input]) -> History {
     let mut history = History::default();
-    inputs.iter().map(Input::entry).for_each(|(record, it)| history.insert(record, it.clone()));
+    inputs
+        .iter()
+        .map(Input::history_entry)
+        .for_each(|(record, it)| history.insert(record, it.clone()));
     history
 }
 
@@ -83,7 +86,7 @@ fn codes(warnings: Vec<Warning>) -> Vec<String> {
 /// Returns the codes of all warnings on the card.
 fn warnings(set: &TrainingSet, trained: &TrainingOutput) -> Vec<String> {
     let evaluation = trained.evaluation.iter().flat_map(|it| it.warnings());
-    let others = [set.data().warnings(), set.warnings(), trained.warnings.clone()];
+    let others = [set.data_summary().warnings(), set.warnings(), trained.warnings.clone()];
     codes(others.into_iter().flatten().chain(evaluation).collect())
 }
 

@@ -195,7 +195,7 @@ fn lines_that_only_findings_have_predict_nothing() {
         it["lines"].take();
     }
     let border = Border::of(&results);
-    let ignored = border.set.data().ignored_fields.into_iter().map(|it| it.field);
+    let ignored = border.set.data_summary().ignored_fields.into_iter().map(|it| it.field);
     assert_eq!(ignored.collect::<Vec<_>>(), ["hs", "origin", "net_mass", "value"]);
     assert!(border.warns("outcome-dependent-fields"));
     assert!((0.04..0.2).contains(&border.score(&declaration(RICE))));
@@ -215,7 +215,7 @@ fn directions_have_their_own_rates_and_a_correlation_links_editions() {
     let timber = border.explain(&declaration(TIMBER));
     let rate = |goods: Value| {
         let goods = Consignment::of_declaration(&goods, OWN);
-        border.history.features(2, None, OWN).by_line(&goods)[0].1[6]
+        border.history.scorer_for_version(2, None, OWN).features_by_line(&goods)[0].1[6]
     };
     assert_eq!([declaration(RICE), export()].map(rate), [1.0; 2], "each direction has one origin");
     assert!(timber.score < 0.5 * border.score(&export()), "{timber:?}");
@@ -245,7 +245,7 @@ fn a_finding_without_a_line_counts_once() {
     results[100]["result"] = "A5".into();
     results[100]["lines"] = (10..70).map(line).collect();
     let set = set_of(own(&results)).unwrap();
-    assert_eq!(set.data().sources[0].findings, 1);
+    assert_eq!(set.data_summary().sources[0].findings, 1);
     let found: f64 = set.rows().iter().filter(|it| it.label).map(|it| it.weight).sum();
     assert!((found - 1.0).abs() < 0.05, "{found}");
     let border = Border::of(&results);

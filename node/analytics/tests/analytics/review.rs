@@ -45,7 +45,7 @@ fn registered(
     let card = json!({
         "reference": name, "trained": "", "engine": "", "feature_version": FEATURE_VERSION,
         "parameters": {"trees": 0, "depth": 0}, "file": listed, "manifest": listed, "manifest_root": "",
-        "data": set.data(), "importance": [], "evaluation": evaluation, "warnings": [],
+        "data": set.data_summary(), "importance": [], "evaluation": evaluation, "warnings": [],
     });
     (file, serde_json::from_value(card).unwrap())
 }
@@ -252,7 +252,7 @@ fn two_models_are_compared_on_cases_that_neither_has_seen() {
     assert_eq!((&compared.from, compared.cases), (&card.from, card.cases));
     assert_eq!(Vec::from_iter(compared.models.iter().map(|it| it.holdout)), [true, false]);
     let [on_card, now] = [card, compared.models[0].evaluation.as_ref().unwrap()]
-        .map(|it| it.of(Method::Pooled).unwrap().metrics.auc.value.0);
+        .map(|it| it.performance_of(Method::Pooled).unwrap().metrics.auc.value.0);
     assert!((on_card - now).abs() < 1e-3, "{on_card} {now}");
     assert!(compared.difference.unwrap().auc.low.0 > 0.0);
 
@@ -285,7 +285,7 @@ fn an_imported_model_is_calibrated_and_keeps_its_trees() {
     let file = foreign.to_string().into_bytes();
     let set = set(&results);
     let model = Model::read(&file).unwrap().with_default_version(FEATURE_VERSION);
-    let adopted = set.adopt((&file, model), None).unwrap();
+    let adopted = set.calibrate_and_evaluate_imported((&file, model), None).unwrap();
     assert_eq!(adopted.calibration.unwrap().controls, 500);
     let stored: Value = serde_json::from_slice(&adopted.file).unwrap();
     assert_eq!(stored["learner"]["gradient_booster"], foreign["learner"]["gradient_booster"]);

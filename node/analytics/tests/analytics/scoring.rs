@@ -36,7 +36,7 @@ fn findings_raise_the_score_of_their_line_and_are_named_in_its_reasons() {
         result["reference"] = number.into();
         result["controlled"] = result["accepted"].clone();
         let result = input(member, &result);
-        history.insert(result.entry().0, result.result.clone());
+        history.insert(result.history_entry().0, result.result.clone());
     }
     let after = scored(&history, &["030211", "970191"]);
     assert!(after.score > 2.0 * before.score, "{before:?} {after:?}");

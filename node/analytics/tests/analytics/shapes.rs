@@ -53,7 +53,14 @@ fn shuffled_labels_give_an_auc_of_one_half_in_every_shape() {
         let set = set_of(inputs(&MEMBERS.map(|it| shuffled(it, shapes)).concat())).unwrap();
         let parameters = Parameters { trees: 30, learning_rate: 0.15, ..Parameters::default() };
         let trained = set.train(parameters, None, &mut || ()).unwrap();
-        let auc = trained.evaluation.as_ref().unwrap().of(Method::Pooled).unwrap().metrics.auc;
+        let auc = trained
+            .evaluation
+            .as_ref()
+            .unwrap()
+            .performance_of(Method::Pooled)
+            .unwrap()
+            .metrics
+            .auc;
         assert!(auc.low.0 <= 0.5 && 0.5 <= auc.high.0, "{shapes:?}: {auc}");
         let is_named = warnings(&set, &trained).contains(&"outcome-dependent-fields".into());
         assert_eq!(is_named, shapes.contains(&Shape::DetailsWithFindings), "{shapes:?}");

@@ -21,11 +21,13 @@ fn the_pooled_model_beats_its_baselines_on_a_sample() {
     let truth = truth(&sample(1, OWN));
     let trained = POOLED.train(Parameters::default(), Some(&truth), &mut || ()).unwrap();
     let evaluation = trained.evaluation.as_ref().unwrap();
-    let recall = |method| evaluation.of(method).unwrap().metrics.at(5).unwrap().recall.value.0;
+    let recall = |method| {
+        evaluation.performance_of(method).unwrap().metrics.at_percent(5).unwrap().recall.value.0
+    };
     assert!(recall(Method::Pooled) > 0.3, "{evaluation:#?}");
     assert!(recall(Method::Pooled) > recall(Method::Local), "{evaluation:#?}");
     assert!((recall(Method::Random) - 0.05).abs() < 1e-9);
-    let gain = evaluation.gain.as_ref().unwrap().at(5).unwrap().recall.value.0;
+    let gain = evaluation.gain.as_ref().unwrap().at_percent(5).unwrap().recall.value.0;
     assert!((gain - (recall(Method::Pooled) - recall(Method::Local))).abs() < 1e-9);
     assert_eq!(warnings(&POOLED, &trained), [""; 0]);
 }
@@ -47,12 +49,13 @@ fn beyond_the_bound_the_rows_are_a_weighted_sample_with_complete_rates() {
     for (sampled, whole) in weights(&rows).into_iter().zip(weights(&all)) {
         assert!((sampled / whole - 1.0).abs() < 0.1, "{sampled} for {whole}");
     }
-    assert_eq!((set.data(), set.records()), (POOLED.data(), POOLED.records()));
+    assert_eq!((set.data_summary(), set.records()), (POOLED.data_summary(), POOLED.records()));
     assert_eq!(codes(set.warnings()), ["sampled"]);
     let trained = train(&set);
     let [sampled, whole] = [&trained, &*TRAINED].map(|it| it.evaluation.as_ref().unwrap());
     assert_eq!((&sampled.from, sampled.cases), (&whole.from, whole.cases));
-    let [sampled, whole] = [sampled, whole].map(|it| it.of(Method::Pooled).unwrap().metrics.auc);
+    let [sampled, whole] =
+        [sampled, whole].map(|it| it.performance_of(Method::Pooled).unwrap().metrics.auc);
     assert!(sampled.value > whole.low, "{sampled:?} {whole:?}");
 
     let few = TrainingSet::new(OWN, inputs(&DOCUMENTS), Default::default(), 100).unwrap();
@@ -71,8 +74,8 @@ fn the_evaluated_model_has_not_seen_the_test_period() {
     let rows = POOLED.rows();
     assert!(("2025-09-01".."2025-11-01").contains(&first_day.as_str()), "{first_day}");
     let later = |row: &&Row<'_>| row.day.to_string() > first_day;
-    assert!(rows.iter().filter(later).all(|row| row.holdout));
-    assert!(rows.iter().filter(|row| !row.holdout).count() > rows.len() / 2);
+    assert!(rows.iter().filter(later).all(|row| row.is_holdout));
+    assert!(rows.iter().filter(|row| !row.is_holdout).count() > rows.len() / 2);
 }
 
 #[test]
@@ -83,7 +86,7 @@ fn labels_that_can_be_looked_up_raise_the_leak_warning() {
     let set = own((0..2_000).map(|it| result(it, it / 10, kind(it), found(kind(it))))).unwrap();
     let evaluation = train(&set).evaluation.unwrap();
     assert_eq!(codes(evaluation.warnings()), ["leak", "few-random-controls"]);
-    assert!(evaluation.gain.is_none() && evaluation.of(Method::Local).is_none());
+    assert!(evaluation.gain.is_none() && evaluation.performance_of(Method::Local).is_none());
 }
 
 #[test]
@@ -118,7 +121,7 @@ fn results_of_a_findings_only_agreement_are_neither_rows_nor_counts() {
     let findings = (0..500).map(|it| input("ar-arca", &result(it, it % 300, 0, true)));
     all.extend(findings.map(|it| Input { findings_only: true, ..it }));
     let set = set_of(all).unwrap();
-    assert_eq!((set.data().findings_only, set.records()), (500, POOLED.records()));
+    assert_eq!((set.data_summary().findings_only, set.records()), (500, POOLED.records()));
     assert!(train(&set).file == TRAINED.file);
 }
 

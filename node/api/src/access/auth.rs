@@ -43,7 +43,7 @@ impl Caller {
     /// `role-required` if the account does not have the role.
     pub(crate) fn acting_as(&self, role: Role, channel: &Hash) -> Result<OnBehalf, ApiError> {
         self.require(role)?;
-        let officer = self.0.account.on_behalf(role, channel);
+        let officer = self.0.account.ledger_identity(role, channel);
         // This log line lets the member find the account behind a pseudonym.
         let pseudonym = hex::encode(officer.pseudonym);
         tracing::info!(account = self.name(), pseudonym, %role, "acts on the ledger");
@@ -53,7 +53,7 @@ impl Caller {
     /// Returns the caller's ledger identity for a simulated call. The account need not have the
     /// role.
     pub(crate) fn simulation_identity(&self, role: Role, channel: &Hash) -> OnBehalf {
-        self.0.account.on_behalf(role, channel)
+        self.0.account.ledger_identity(role, channel)
     }
 
     /// Returns the caller's ledger identity for the first of `roles` that the account has.
@@ -79,7 +79,11 @@ impl Caller {
     /// # Errors
     /// `role-required`.
     pub(crate) fn require(&self, role: Role) -> Result<(), ApiError> {
-        if self.0.roles.contains(&role) { Ok(()) } else { Err(ApiError::role(self.name(), role)) }
+        if self.0.roles.contains(&role) {
+            Ok(())
+        } else {
+            Err(ApiError::role_required(self.name(), role))
+        }
     }
 
     /// Name of the account.
@@ -94,8 +98,8 @@ impl Caller {
 
     /// Returns the scope of the request's token, if it is a restore token or a monitoring token.
     pub(crate) fn scope(&self) -> Option<Scope> {
-        let Credential::Token(digest) = &self.0.by else { return None };
-        self.0.account.scope_of(digest)
+        let Credential::Token(digest) = &self.0.credential else { return None };
+        self.0.account.token_scope(digest)
     }
 
     pub(crate) fn login(&self) -> &Login {
@@ -155,13 +159,14 @@ fn authenticate_request(state: &AppState, request: &Request) -> Result<Caller, A
     let headers = request.headers();
     let is_activity = headers.get(BACKGROUND_HEADER).is_none_or(|value| value != "1");
     let Some(header) = headers.get(header::AUTHORIZATION) else {
-        let token = cookie::token(headers).ok_or_else(|| unauthorized("no token was sent"))?;
+        let token =
+            cookie::session_token(headers).ok_or_else(|| unauthorized("no token was sent"))?;
         cookie::check_origin(request.method(), headers)?;
         // Opening the event stream never counts as activity. A browser reconnects automatically,
         // and cannot add `BACKGROUND_HEADER` to that request.
         let is_activity = is_activity && request.uri().path() != "/v1/events";
         let login = state.accounts.authenticate(token, is_activity);
-        let login = login.filter(|login| matches!(login.by, Credential::Session { .. }));
+        let login = login.filter(|login| matches!(login.credential, Credential::Session { .. }));
         return login
             .map(Caller)
             .ok_or_else(|| unauthorized("the session is unknown or has expired"));
@@ -180,7 +185,11 @@ pub(crate) fn bearer_token(header: &HeaderValue) -> Option<&str> {
 
 /// Returns the client's address, for throttling only. `X-Forwarded-For` is trusted only from the
 /// configured proxy.
-pub(crate) fn source(state: &AppState, extensions: &Extensions, headers: &HeaderMap) -> IpAddr {
+pub(crate) fn client_address(
+    state: &AppState,
+    extensions: &Extensions,
+    headers: &HeaderMap,
+) -> IpAddr {
     // Only tests, which use no socket, have no peer address.
     let peer = peer(extensions).unwrap_or(Ipv4Addr::UNSPECIFIED.into());
     if state.trusted_proxy.map(|proxy| proxy.to_canonical()) != Some(peer) {

@@ -2,18 +2,18 @@
 
 use axum::http::{HeaderMap, HeaderValue, Method, header, uri::Authority};
 
-use crate::{codes, error::ApiError, http::limits::SSO_ATTEMPT};
+use crate::{codes, error::ApiError, http::limits::SSO_LOGIN_TIMEOUT};
 
 const SESSION_COOKIE: &str = "precinto-session";
 const SSO_ATTEMPT_COOKIE: &str = "precinto-sso";
 
 /// Returns the session token in a request's cookies.
-pub(crate) fn token(headers: &HeaderMap) -> Option<&str> {
+pub(crate) fn session_token(headers: &HeaderMap) -> Option<&str> {
     cookie_value(headers, SESSION_COOKIE)
 }
 
 /// Returns the cookie of a single sign-on login that is in progress.
-pub(crate) fn attempt(headers: &HeaderMap) -> Option<&str> {
+pub(crate) fn sso_attempt(headers: &HeaderMap) -> Option<&str> {
     cookie_value(headers, SSO_ATTEMPT_COOKIE)
 }
 
@@ -28,18 +28,18 @@ fn cookie_value<'a>(headers: &'a HeaderMap, base_name: &str) -> Option<&'a str> 
 }
 
 /// Returns the `Set-Cookie` value for a session token. If `token` is `None`, it removes the cookie.
-pub(crate) fn set(request: &HeaderMap, token: Option<&str>) -> HeaderValue {
+pub(crate) fn session_header(request: &HeaderMap, token: Option<&str>) -> HeaderValue {
     set_cookie_header(request, SESSION_COOKIE, token, token.is_none().then_some(0))
 }
 
 /// Returns the `Set-Cookie` value for a single sign-on login in progress. If `value` is `None`, it
 /// removes the cookie.
-pub(crate) fn set_attempt(request: &HeaderMap, value: Option<&str>) -> HeaderValue {
+pub(crate) fn sso_attempt_header(request: &HeaderMap, value: Option<&str>) -> HeaderValue {
     set_cookie_header(
         request,
         SSO_ATTEMPT_COOKIE,
         value,
-        Some(value.map_or(0, |_| SSO_ATTEMPT.as_secs())),
+        Some(value.map_or(0, |_| SSO_LOGIN_TIMEOUT.as_secs())),
     )
 }
 

@@ -50,9 +50,9 @@ pub(crate) struct FileRead {
 /// The file reads in progress. Files are served in chunks, but each read is reported to the
 /// record's owner only once, at its first chunk.
 #[derive(Default)]
-pub(crate) struct FilesRead(Mutex<BTreeMap<FileRead, Instant>>);
+pub(crate) struct ActiveFileReads(Mutex<BTreeMap<FileRead, Instant>>);
 
-impl FilesRead {
+impl ActiveFileReads {
     /// Whether the account has received a chunk of the file within [`FILE_READ_TIMEOUT`].
     pub(crate) fn is_in_progress(&self, read: &FileRead) -> bool {
         self.0
@@ -114,7 +114,11 @@ impl FromRequestParts<AppState> for ReadAudit {
         // case nothing would enforce the audit entry.
         let audited =
             parts.extensions.get::<AuditedFlag>().cloned().ok_or_else(missing_audit_error)?;
-        Ok(ReadAudit { trail: state.trail.clone(), audited, act: act(parts, &caller, Kind::Read) })
+        Ok(ReadAudit {
+            trail: state.trail.clone(),
+            audited,
+            act: new_action(parts, &caller, Kind::Read),
+        })
     }
 }
 
@@ -148,16 +152,16 @@ impl FromRequestParts<AppState> for OccasionalReadAudit {
 
 /// Creates an audit entry for `caller`. The handler fills in the request parameters
 /// ([`Act::asked`]).
-pub(crate) fn act(parts: &Parts, caller: &Caller, kind: Kind) -> Act {
+pub(crate) fn new_action(parts: &Parts, caller: &Caller, kind: Kind) -> Act {
     Act {
         account: caller.name().to_owned(),
         roles: caller.roles().clone(),
-        ..anonymous_act(parts, kind)
+        ..new_anonymous_action(parts, kind)
     }
 }
 
 /// Creates an audit entry for an unauthenticated client.
-pub(crate) fn anonymous_act(parts: &Parts, kind: Kind) -> Act {
+pub(crate) fn new_anonymous_action(parts: &Parts, kind: Kind) -> Act {
     let path = parts.extensions.get::<MatchedPath>().map_or("", MatchedPath::as_str);
     let request = parts.extensions.get::<RequestId>().map_or("", |id| &id.0);
     Act {

@@ -54,7 +54,7 @@ pub(crate) fn measures_against(holder: &Holder) -> Measures {
 
 /// Maintains the links between one channel's findings and its operators. All requests share these
 /// links.
-pub(crate) struct Linker {
+pub(crate) struct FindingLinker {
     node: Arc<dyn NodePort>,
     search: Arc<dyn SearchPort>,
     records: Arc<dyn RecordsPort>,
@@ -63,7 +63,7 @@ pub(crate) struct Linker {
 }
 
 /// The links at one state of the ledger.
-pub(crate) struct Linking<'a> {
+pub(crate) struct LinkSnapshot<'a> {
     pub(crate) links: &'a FindingLinks,
     pub(crate) checker: &'a Checker<'a>,
     /// This node's member.
@@ -71,7 +71,7 @@ pub(crate) struct Linking<'a> {
     pub(crate) now: aeo::AsOf,
 }
 
-impl Linking<'_> {
+impl LinkSnapshot<'_> {
     pub(crate) fn view(&self) -> View<'_> {
         View {
             register: self.checker.register,
@@ -91,18 +91,18 @@ impl Linking<'_> {
         let is_relevant = |authorization: &&NamedAuthorization| {
             authorization.member == self.party || watched.contains(&authorization.operator)
         };
-        finding.named.iter().filter(is_relevant).cloned().collect()
+        finding.authorizations.iter().filter(is_relevant).cloned().collect()
     }
 }
 
-impl Linker {
+impl FindingLinker {
     pub(crate) fn new(
         node: Arc<dyn NodePort>,
         search: Arc<dyn SearchPort>,
         records: Arc<dyn RecordsPort>,
         extender: Arc<Extender>,
-    ) -> Linker {
-        Linker { node, search, records, extender, links: Mutex::default() }
+    ) -> FindingLinker {
+        FindingLinker { node, search, records, extender, links: Mutex::default() }
     }
 
     /// Calls `read` with the current links. The caller must not hold a lock on the register or the
@@ -110,10 +110,10 @@ impl Linker {
     ///
     /// # Errors
     /// `index-incomplete` if the findings or the names are still loading after `max_wait`.
-    pub(crate) async fn read<T>(
+    pub(crate) async fn with_links<T>(
         &self,
         max_wait: Duration,
-        read: impl FnOnce(&Linking<'_>) -> T,
+        read: impl FnOnce(&LinkSnapshot<'_>) -> T,
     ) -> Result<T, ApiError> {
         let party = self.node.member();
         let removals = self.extender.removals().await?;
@@ -121,7 +121,7 @@ impl Linker {
         let names = self.search.names(max_wait).await?;
         let register = self.search.register().await?;
         let RegisterState { height, time_ms } = register.state();
-        let now = AsOf::new(&*self.node, height, time_ms).present();
+        let now = AsOf::new(&*self.node, height, time_ms).current_times();
         let checker = Checker {
             register: &register,
             names: Some(&names),
@@ -132,20 +132,20 @@ impl Linker {
             country: precinto_import::country,
         };
         let mut links = self.links.lock();
-        links.follow(&findings, &checker, &party);
-        Ok(read(&Linking { links: &links, checker: &checker, party: &party, now }))
+        links.update(&findings, &checker, &party);
+        Ok(read(&LinkSnapshot { links: &links, checker: &checker, party: &party, now }))
     }
 
     /// Counts the recent serious findings about each entry's firm. Each counted finding is reported
     /// to its owner as read.
-    pub(crate) async fn count(
+    pub(crate) async fn count_serious_findings(
         &self,
         caller: &Caller,
         entries: &[CheckedEntry],
     ) -> Result<Vec<Option<usize>>, ApiError> {
         check_reader(caller, RecordType::ControlResult)?;
         let mut counted_findings = Vec::new();
-        let counts = self.read(INDEX_WAIT, |linking| {
+        let counts = self.with_links(INDEX_WAIT, |linking| {
             let count = |entry: &CheckedEntry| {
                 let mut tags = BTreeSet::new();
                 for (tag, identifier) in &entry.subjects {
@@ -156,14 +156,15 @@ impl Linker {
                         None => linking.checker.firm_of(*tag, linking.party).tags,
                     });
                 }
-                let firm_findings = linking.links.of_firm(&tags, linking.now.effective_ms);
+                let firm_findings =
+                    linking.links.recent_serious_findings(&tags, linking.now.effective_ms);
                 counted_findings.extend(firm_findings.iter().copied().cloned());
                 (!tags.is_empty()).then_some(firm_findings.len())
             };
             entries.iter().map(count).collect()
         });
         let counts = counts.await?;
-        self.report(caller.roles().iter().copied().collect(), counted_findings).await?;
+        self.report_reads(caller.roles().iter().copied().collect(), counted_findings).await?;
         Ok(counts)
     }
 
@@ -174,13 +175,13 @@ impl Linker {
         has_findings: bool,
     ) -> Result<Unpermitted, ApiError> {
         let findings_not_permitted =
-            if has_findings { self.search.without_alerts().await? } else { Vec::new() };
+            if has_findings { self.search.partners_without_alerts().await? } else { Vec::new() };
         Ok(Unpermitted { findings_not_permitted })
     }
 
     /// Records that a user with `roles` has read each finding. The reads appear in the access
     /// report for the finding's owner.
-    pub(crate) async fn report(
+    pub(crate) async fn report_reads(
         &self,
         roles: Vec<Role>,
         findings: Vec<Arc<Finding>>,
@@ -188,7 +189,7 @@ impl Linker {
         let keys: BTreeSet<_> = findings.iter().map(|it| it.key.clone()).collect();
         let record = |(owner, id)| RecordRef { owner, record_type: RecordType::ControlResult, id };
         let records = keys.into_iter().map(record).collect();
-        let reader = ReadContext { roles, purpose: None, trains: false, alerts: true };
+        let reader = ReadContext { roles, purpose: None, is_training: false, is_alert: true };
         Ok(self.records.report_reads(reader, Content::Document, records).await?)
     }
 }

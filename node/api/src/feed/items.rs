@@ -17,7 +17,7 @@ use crate::{
     error::ApiError,
     model::AsOf,
     ports::feed::ShownRecord,
-    routes::{records::answers::RecordAnswer, register::rows::Rows},
+    routes::{records::answers::RecordAnswer, register::rows::RowBuilder},
 };
 
 /// A page of the feed.
@@ -137,7 +137,7 @@ struct FeedOperator {
 impl From<Holder> for FeedOperator {
     fn from(holder: Holder) -> FeedOperator {
         let measures = measures_against(&holder);
-        let NamedAuthorization { role, member, number, .. } = holder.named;
+        let NamedAuthorization { role, member, number, .. } = holder.authorization;
         FeedOperator { role, member, number, measures }
     }
 }
@@ -174,7 +174,7 @@ impl FeedItem {
     }
 
     /// Creates a `reset` or `synced` marker.
-    pub(super) fn mark(kind: &'static str) -> FeedItem {
+    pub(super) fn marker(kind: &'static str) -> FeedItem {
         FeedItem { kind, ..FeedItem::default() }
     }
 
@@ -184,7 +184,7 @@ impl FeedItem {
     }
 
     pub(super) fn authorization(
-        rows: &Rows,
+        rows: &RowBuilder,
         verdict: Verdict,
         transitions: usize,
         tags: &[Hash],
@@ -199,7 +199,7 @@ impl FeedItem {
     }
 
     pub(super) fn record(record_ref: &RecordRef, shown: ShownRecord) -> Result<FeedItem, ApiError> {
-        let ShownRecord { kept: stored_record, digest, usable } = shown;
+        let ShownRecord { stored: stored_record, digest, permitted_use: usable } = shown;
         Ok(FeedItem {
             record: Some(RecordAnswer::outline(stored_record)?),
             digest: Some(digest.to_hex()),

@@ -18,7 +18,7 @@ mod reading;
 use std::collections::BTreeSet;
 
 use precinto_protocol::{agreements::Purpose, hash::Hash, identity::Role};
-use precinto_records::{NOTARIZED, RecordType};
+use precinto_records::{NOTARIZED_TYPES, RecordType};
 
 pub(crate) use self::{items::FeedPage, reading::StateFeed};
 
@@ -28,12 +28,12 @@ const FINDING: &str = "finding";
 /// The items that a consumer wants.
 #[derive(Clone, Debug)]
 pub(crate) struct Selection {
-    authorizations: bool,
-    pub(crate) findings: bool,
-    pub(crate) records: Vec<RecordType>,
+    includes_authorizations: bool,
+    pub(crate) includes_findings: bool,
+    pub(crate) record_types: Vec<RecordType>,
     purpose: Option<Purpose>,
     /// The watched operators. The consumer gets findings about them, and about this member's AEOs.
-    pub(crate) watched: BTreeSet<Hash>,
+    pub(crate) watched_operators: BTreeSet<Hash>,
     /// The consumer's roles, which appear in the access reports for the findings that it reads.
     roles: Vec<Role>,
 }
@@ -49,18 +49,18 @@ impl Selection {
         roles: Vec<Role>,
     ) -> Result<Selection, String> {
         let known_types =
-            [&[AUTHORIZATION, FINDING][..], &NOTARIZED.map(RecordType::name)].concat();
+            [&[AUTHORIZATION, FINDING][..], &NOTARIZED_TYPES.map(RecordType::name)].concat();
         if let Some(name) = types.iter().map(AsRef::as_ref).find(|it| !known_types.contains(it)) {
             return Err(format!("{name:?} is not one of {}", known_types.join(", ")));
         }
         let is_selected =
             |name: &str| types.is_empty() || types.iter().any(|it| it.as_ref() == name);
         Ok(Selection {
-            authorizations: is_selected(AUTHORIZATION),
-            findings: is_selected(FINDING),
-            records: NOTARIZED.into_iter().filter(|it| is_selected(it.name())).collect(),
+            includes_authorizations: is_selected(AUTHORIZATION),
+            includes_findings: is_selected(FINDING),
+            record_types: NOTARIZED_TYPES.into_iter().filter(|it| is_selected(it.name())).collect(),
             purpose,
-            watched: BTreeSet::new(),
+            watched_operators: BTreeSet::new(),
             roles,
         })
     }

@@ -12,14 +12,14 @@ use precinto_protocol::cbor;
 use precinto_register::{Audience, RegisterState, ResultChange, View, fingerprint};
 use tokio::time::{Instant, sleep};
 
-use super::{FINDING, FeedPage, Selection, findings::Linker, items::FeedItem};
+use super::{FINDING, FeedPage, Selection, findings::FindingLinker, items::FeedItem};
 use crate::{
     codes,
     error::ApiError,
-    extender::{Extender, Naming, Snapshot},
+    extender::{Extender, NameRequirement, Snapshot},
     model::{AsOf, AsOfExt},
     ports::{feed::ChangesQuery, port::NodePort, records::RecordsPort, search::SearchPort},
-    routes::{aeo::names::Names, register::rows::Rows},
+    routes::{aeo::names::Names, register::rows::RowBuilder},
 };
 
 /// Interval at which a waiting request checks for changes. It is also the longest wait for an
@@ -36,7 +36,7 @@ pub(crate) struct StateFeed {
     search: Arc<dyn SearchPort>,
     records: Arc<dyn RecordsPort>,
     extender: Arc<Extender>,
-    pub(crate) findings: Linker,
+    pub(crate) findings: FindingLinker,
     authorizations: Mutex<precinto_register::Rows>,
     /// Computes [`FeedCursor::feed_id`]. Its key is random, so a cursor from another node or from
     /// before a restart does not match. The consumer then gets a `reset` marker and all items.
@@ -116,7 +116,8 @@ impl StateFeed {
         records: Arc<dyn RecordsPort>,
         extender: Arc<Extender>,
     ) -> StateFeed {
-        let findings = Linker::new(node.clone(), search.clone(), records.clone(), extender.clone());
+        let findings =
+            FindingLinker::new(node.clone(), search.clone(), records.clone(), extender.clone());
         let authorizations = Mutex::default();
         let cursor_hasher = RandomState::new();
         StateFeed { node, search, records, extender, findings, authorizations, cursor_hasher }
@@ -145,11 +146,11 @@ impl StateFeed {
         let mut newest_seen = self.catch_up_to(cursor.and_then(|it| it.newest_seen)).await?;
         let feed_id = self.cursor_hasher.hash_one(fingerprint(selection));
         let cursor = cursor.filter(|it| it.feed_id == feed_id);
-        let items = Vec::from_iter(cursor.is_none().then(|| FeedItem::mark("reset")));
+        let items = Vec::from_iter(cursor.is_none().then(|| FeedItem::marker("reset")));
         let cursor = cursor.unwrap_or(FeedCursor { feed_id, ..FeedCursor::default() });
         let mut page = PageBuilder { selection, cursor, items, free_slots: limit, has_more: false };
         let deadline = Instant::now() + wait;
-        let heights = self.node.heights();
+        let heights = self.node.watch_height();
         loop {
             // Read `as_of` before the items, so that no item is older than `as_of`.
             let as_of = AsOf::newest(&*self.node).await?;
@@ -158,7 +159,7 @@ impl StateFeed {
             self.add_findings(&mut page).await?;
             self.add_records(&mut page).await?;
             if !page.has_more && !std::mem::replace(&mut page.cursor.is_synced, true) {
-                page.items.push(FeedItem::mark("synced"));
+                page.items.push(FeedItem::marker("synced"));
             }
             let time_left = deadline.saturating_duration_since(Instant::now());
             if !page.items.is_empty() || time_left.is_zero() || heights.has_changed().is_err() {
@@ -224,14 +225,15 @@ impl StateFeed {
         page: &mut PageBuilder<'_>,
         scheduled_change_ms: &mut u64,
     ) -> Result<(), ApiError> {
-        if !page.selection.authorizations {
+        if !page.selection.includes_authorizations {
             return Ok(());
         }
         let party = self.node.member();
-        let Snapshot { register, removals, .. } = self.extender.snapshot(Naming::Unneeded).await?;
+        let Snapshot { register, removals, .. } =
+            self.extender.snapshot(NameRequirement::Unneeded).await?;
         let RegisterState { height, time_ms } = register.state();
-        let now = AsOf::new(&*self.node, height, time_ms).present();
-        let rows = Rows { names: Names::default(), removals, as_of: now };
+        let now = AsOf::new(&*self.node, height, time_ms).current_times();
+        let rows = RowBuilder { names: Names::default(), removals, as_of: now };
         let view = View { register: &register, removals: &rows.removals, party: &party, now };
         if now.effective_ms < *scheduled_change_ms {
             return Err(not_caught_up(
@@ -241,7 +243,7 @@ impl StateFeed {
         *scheduled_change_ms = view.last_status_change_ms().max(*scheduled_change_ms);
         let mut journal = self.authorizations.lock();
         for (change_number, verdict, transitions) in
-            journal.after(&view, page.cursor.authorizations)
+            journal.refresh_and_list_after(&view, page.cursor.authorizations)
         {
             let tags = view.tags(&verdict);
             if !page.try_add(|| FeedItem::authorization(&rows, verdict, transitions, &tags)) {
@@ -253,17 +255,19 @@ impl StateFeed {
     }
 
     async fn add_findings(&self, page: &mut PageBuilder<'_>) -> Result<(), ApiError> {
-        if !page.selection.findings || page.has_more {
+        if !page.selection.includes_findings || page.has_more {
             return Ok(());
         }
-        let fill_page = self.findings.read(POLL_INTERVAL, |linking| {
+        let fill_page = self.findings.with_links(POLL_INTERVAL, |linking| {
             let newest_at_first_read =
-                *page.cursor.findings_at_first_read.get_or_insert(linking.links.newest());
+                *page.cursor.findings_at_first_read.get_or_insert(linking.links.last_sequence());
             let view = linking.view();
-            let mut audience =
-                Audience { watched: page.selection.watched.clone(), ..Audience::default() };
+            let mut audience = Audience {
+                watched: page.selection.watched_operators.clone(),
+                ..Audience::default()
+            };
             let mut sent_findings = Vec::new();
-            for (change_number, key, linked) in linking.links.after(page.cursor.findings) {
+            for (change_number, key, linked) in linking.links.changes_after(page.cursor.findings) {
                 // The consumer can hold an earlier version only if there is one, and if this change
                 // came after the consumer's first read.
                 let consumer_may_have_key =
@@ -275,7 +279,7 @@ impl StateFeed {
                 let revision_notice = linking
                     .links
                     .notice(key, &view, &audience)
-                    .filter(|notice| !notice.earlier.is_empty());
+                    .filter(|notice| !notice.replaced_findings.is_empty());
                 // A finding is retracted if its owner has replaced it with anything other than a
                 // corrected finding that this member may use. A retraction is sent even after a
                 // reset, when the consumer has no key to delete.
@@ -286,14 +290,14 @@ impl StateFeed {
                     .map(|candidate| linking.affected_authorizations(candidate, &audience.watched))
                     .unwrap_or_default();
                 let relevant_finding = linked.filter(|candidate| {
-                    !authorizations.is_empty() || candidate.names_any(&audience.watched)
+                    !authorizations.is_empty() || candidate.mentions_any(&audience.watched)
                 });
                 let must_send = relevant_finding.is_some() || is_retracted || consumer_may_have_key;
                 let fits = !must_send
                     || page.try_add(|| {
                         sent_findings.extend(relevant_finding.map(|it| it.finding.clone()));
                         sent_findings.extend(revision_notice.and_then(|notice| {
-                            notice.before().filter(|it| it.has_document).cloned()
+                            notice.replaced_finding().filter(|it| it.has_document).cloned()
                         }));
                         let item = match relevant_finding {
                             Some(linked) => FeedItem::finding(&linked.finding, authorizations),
@@ -311,7 +315,7 @@ impl StateFeed {
         match fill_page.await {
             Ok(sent_findings) if sent_findings.is_empty() => Ok(()),
             Ok(sent_findings) => {
-                self.findings.report(page.selection.roles.clone(), sent_findings).await
+                self.findings.report_reads(page.selection.roles.clone(), sent_findings).await
             }
             Err(error) if error.problem().code == codes::INDEX_INCOMPLETE => {
                 page.has_more = true;
@@ -322,18 +326,18 @@ impl StateFeed {
     }
 
     async fn add_records(&self, page: &mut PageBuilder<'_>) -> Result<(), ApiError> {
-        if page.selection.records.is_empty() || (page.has_more && page.free_slots == 0) {
+        if page.selection.record_types.is_empty() || (page.has_more && page.free_slots == 0) {
             return Ok(());
         }
         let query = ChangesQuery {
             after: page.cursor.records,
-            types: page.selection.records.clone(),
+            types: page.selection.record_types.clone(),
             purpose: page.selection.purpose,
             limit: page.free_slots,
-            within: POLL_INTERVAL,
+            timeout: POLL_INTERVAL,
         };
         let batch = self.records.changes(query).await?;
-        page.cursor.records = batch.until;
+        page.cursor.records = batch.next_after;
         page.has_more = page.has_more || !batch.is_current;
         for (record, shown) in batch.changes {
             page.items.push(match shown {

@@ -21,9 +21,9 @@ pub type ChannelStates = BTreeMap<String, Result<Hash, String>>;
 /// The API state of every channel of the node, so that one channel's handlers can read another's.
 /// The references are weak, so they do not keep a closed channel alive. The first entry is `main`.
 #[derive(Clone, Default)]
-pub struct Siblings(Arc<RwLock<Vec<Weak<Shared>>>>);
+pub struct ChannelRegistry(Arc<RwLock<Vec<Weak<Shared>>>>);
 
-impl Siblings {
+impl ChannelRegistry {
     pub(crate) fn add(&self, channel: &Arc<Shared>) {
         let mut all = self.0.write();
         all.retain(|it| it.strong_count() > 0);

@@ -35,7 +35,7 @@ const DIAGNOSTIC_PATHS: [&str; 13] = [
 ];
 
 /// Whether an authenticated request reads the ledger's content.
-pub(super) fn is_query(request: &Request) -> bool {
+pub(super) fn is_ledger_query(request: &Request) -> bool {
     let route = request.extensions().get::<MatchedPath>().map_or("", MatchedPath::as_str);
     let first_segment = route.split_once("/v1/").and_then(|(_, rest)| rest.split('/').next());
     request.method().is_safe()
@@ -43,7 +43,7 @@ pub(super) fn is_query(request: &Request) -> bool {
 }
 
 /// Adds the [`CUT_OFF`] header to a response if the node is cut off.
-pub(super) fn mark(headers: &mut HeaderMap, cut_off: Option<CutOff>) {
+pub(super) fn add_header(headers: &mut HeaderMap, cut_off: Option<CutOff>) {
     if let Some(CutOff { since_ms, now_ms, stale }) = cut_off {
         let value = format!("{since_ms}; now={now_ms}{}", if stale { "; stale" } else { "" });
         headers.insert(CUT_OFF, HeaderValue::try_from(value).expect("the text is ASCII"));

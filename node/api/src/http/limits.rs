@@ -74,10 +74,10 @@ pub const MAX_CHECKS: usize = 2;
 
 /// A list check releases the register and its thread after this time, so that other requests can
 /// run.
-pub const CHECK_SLICE: Duration = Duration::from_millis(20);
+pub const CHECK_TIME_SLICE: Duration = Duration::from_millis(20);
 
 /// Maximum operators on an account's watch list: twice as many as one list check accepts.
-pub const MAX_WATCHED: usize = 20_000;
+pub const MAX_WATCHED_OPERATORS: usize = 20_000;
 
 /// Maximum number of confirmed name spellings in a channel. At this limit their file is about 2
 /// MiB. A list check reads that file when it finds a similar name.
@@ -136,7 +136,7 @@ pub const MAX_SSO_LOGINS: usize = 16;
 pub const MAX_SSO_RESPONSE_BYTES: usize = 1024 * 1024;
 
 /// Time that a person may take to log in at the identity provider.
-pub const SSO_ATTEMPT: Duration = Duration::from_secs(10 * 60);
+pub const SSO_LOGIN_TIMEOUT: Duration = Duration::from_secs(10 * 60);
 
 /// Maximum open connections. Additional connections wait in the listener's backlog.
 pub const MAX_CONNECTIONS: usize = 2_048;
@@ -148,14 +148,14 @@ pub const MAX_EVENT_STREAMS: usize = 128;
 pub const EVENT_BUFFER: usize = 64;
 
 /// Events read from the node in one call.
-pub const EVENT_PAGE: usize = 256;
+pub const EVENT_PAGE_SIZE: usize = 256;
 
 /// Time for which a stream's buffer may stay full before the client counts as too slow.
-pub const SLOW_CLIENT: Duration = Duration::from_secs(15);
+pub const SLOW_CLIENT_TIMEOUT: Duration = Duration::from_secs(15);
 
 /// Interval at which an idle event stream is checked. The stream is closed if its session or token
 /// is no longer valid, or if the node is cut off.
-pub const STREAM_CHECK: Duration = Duration::from_secs(1);
+pub const STREAM_CHECK_INTERVAL: Duration = Duration::from_secs(1);
 
 /// Maximum webhooks of a node. Each costs a task and up to one page of events.
 pub const MAX_WEBHOOKS: usize = 32;

@@ -74,7 +74,7 @@ impl HttpMetrics {
     }
 
     /// Counts an event stream as open until the returned guard is dropped.
-    pub(crate) fn stream(&self) -> OpenStream {
+    pub(crate) fn track_open_stream(&self) -> OpenStream {
         self.open_streams.inc();
         OpenStream(self.open_streams.clone())
     }

@@ -62,7 +62,7 @@ pub(crate) async fn observe(
     headers.insert(X_REQUEST_ID, id_header);
     // Also mark the response if the outage ended during the request, which may have read stale
     // data.
-    cut_off::mark(headers, state.node.cut_off().or(cut_off_at_start));
+    cut_off::add_header(headers, state.node.cut_off().or(cut_off_at_start));
     headers.entry(header::CACHE_CONTROL).or_insert(HeaderValue::from_static("no-store"));
     headers.insert(header::X_CONTENT_TYPE_OPTIONS, HeaderValue::from_static("nosniff"));
     let status = response.status();
@@ -80,7 +80,7 @@ pub(crate) async fn for_account(
     next: Next,
 ) -> Result<Response, ApiError> {
     require_account(&state, &mut request)?;
-    if cut_off::is_query(&request) {
+    if cut_off::is_ledger_query(&request) {
         cut_off::check_age(request.headers(), state.node.cut_off())?;
     }
     Ok(with_limits(&state, idempotency::serve(&state, request, next)).await)
@@ -181,7 +181,7 @@ async fn with_deadline(
     limit: Duration,
     serve: impl Future<Output = Response>,
 ) -> Option<Response> {
-    let Ok(_permit) = state.requests.try_acquire() else {
+    let Ok(_permit) = state.request_slots.try_acquire() else {
         return Some(overloaded("too many concurrent requests"));
     };
     timeout(limit, serve).await.ok()

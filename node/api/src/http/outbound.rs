@@ -59,7 +59,7 @@ impl Outbound {
     ///
     /// # Errors
     /// If the file is unreadable, or has no certificate or an invalid one.
-    pub fn trusting(ca_file: Option<&Path>) -> Result<Outbound, OutboundError> {
+    pub fn with_ca_file(ca_file: Option<&Path>) -> Result<Outbound, OutboundError> {
         let Some(path) = ca_file else { return Ok(Self::new()?) };
         let ca_file_error = |cause: &dyn Display| OutboundError::CaFile {
             path: path.to_owned(),

@@ -12,7 +12,7 @@ use axum::{
     response::{IntoResponse, Redirect, Response},
 };
 
-use crate::access::sso::CALLBACK;
+use crate::access::sso::CALLBACK_PATH;
 
 /// Returns a file of the explorer by its path, which has no leading slash.
 pub type Pages = fn(&str) -> Option<Cow<'static, [u8]>>;
@@ -42,7 +42,7 @@ async fn serve(State(pages): State<Pages>, request: Request, next: Next) -> Resp
     let is_read = matches!(*request.method(), Method::GET | Method::HEAD);
     match is_read.then(|| page_response(pages, request.uri().path(), request.headers())).flatten() {
         Some(mut response) => {
-            if request.uri().path() == CALLBACK {
+            if request.uri().path() == CALLBACK_PATH {
                 // The query holds an authorization code, which must not reach a cache or a Referer
                 // header.
                 let headers = response.headers_mut();

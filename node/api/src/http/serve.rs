@@ -56,7 +56,7 @@ pub async fn serve_with(
     // returns.
     let mut tls_reload_task = JoinSet::new();
     if let Some(tls) = &tls {
-        tls_reload_task.spawn(tls.clone().keep_current());
+        tls_reload_task.spawn(tls.clone().reload_periodically());
     }
     let permits = Arc::new(Semaphore::new(MAX_CONNECTIONS));
     let (stop_sender, stop_signal) = watch::channel(());

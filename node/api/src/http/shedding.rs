@@ -57,14 +57,14 @@ pub fn pause_before_idle() -> Option<Duration> {
 /// The recent measurements on which admission decisions are based. Callers pass in the current
 /// time.
 #[derive(Default)]
-struct History {
+struct RecentLoad {
     /// Samples of the backlog from the last [`WINDOW`], oldest first.
     samples: VecDeque<(Instant, Backlog)>,
     /// Time of the last exemption.
     last_exemption_at: Option<Instant>,
 }
 
-impl History {
+impl RecentLoad {
     /// Records `backlog`, and returns whether a write request is admitted while `active_writes`
     /// other write requests are in progress.
     fn sample_and_admit(&mut self, now: Instant, backlog: Backlog, active_writes: usize) -> bool {
@@ -104,7 +104,7 @@ impl History {
 /// Admission control for the write requests of one channel.
 #[derive(Default)]
 pub(crate) struct Shedder {
-    history: Mutex<History>,
+    history: Mutex<RecentLoad>,
     /// Number of admitted requests in progress.
     active_writes: AtomicUsize,
 }
@@ -147,7 +147,7 @@ impl Drop for WritePermit<'_> {
 /// Whether something other than load prevents progress. Writes are not shed in that case: the node
 /// queues them, or refuses them with an error that states the real cause.
 fn is_stalled(health: &Health) -> bool {
-    !health.leader_known || health.halted.is_some() || health.disputed || health.disk_full
+    !health.leader_known || health.halt_reason.is_some() || health.disputed || health.disk_full
 }
 
 #[cfg(test)]
@@ -156,7 +156,7 @@ mod tests {
 
     /// Returns the decision after ten seconds in which the counters grew at these rates per second.
     fn admits(finished: u64, submitted: u64, unfinished: u64, active_writes: usize) -> bool {
-        let mut history = History::default();
+        let mut history = RecentLoad::default();
         let start = Instant::now();
         let mut admits = false;
         for step in 0..=1_000 {
@@ -207,7 +207,7 @@ mod tests {
 
     #[test]
     fn exemptions_are_rate_limited() {
-        let mut history = History::default();
+        let mut history = RecentLoad::default();
         let start = Instant::now();
         assert!(history.try_exempt(start));
         assert!(!history.try_exempt(start + EXEMPT_EVERY / 2));
@@ -216,7 +216,7 @@ mod tests {
 
     #[test]
     fn an_old_drain_rate_is_forgotten() {
-        let mut history = History::default();
+        let mut history = RecentLoad::default();
         let start = Instant::now();
         let busy = Backlog { unfinished: 20_000, finished: 50_000, submitted: 70_000 };
         assert!(history.sample_and_admit(start, Backlog::default(), 0));

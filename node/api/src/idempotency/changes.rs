@@ -34,7 +34,7 @@ pub(super) enum Change {
 impl Change {
     /// Decodes a call. A change of an authorization is recognized only if its arguments have a
     /// `Guard`, which early contract modules do not accept.
-    pub(super) fn of(call: &OfficerCall) -> Option<Change> {
+    pub(super) fn from_call(call: &OfficerCall) -> Option<Change> {
         let args = &call.args;
         match (call.contract.as_str(), call.method.as_str()) {
             (CONTRACT, "certify") => cbor::decode(args).ok().map(Change::Grant),
@@ -48,7 +48,7 @@ impl Change {
     }
 
     /// Returns the operator, and the last component of the log's key.
-    pub(super) fn log(&self) -> (Hash, &[u8]) {
+    pub(super) fn record_log_id(&self) -> (Hash, &[u8]) {
         match self {
             Change::Grant(args) => (args.operator, args.number.as_bytes()),
             Change::Status((args, _)) => (args.operator, args.number.as_bytes()),
@@ -67,13 +67,16 @@ impl Change {
     }
 
     fn log_key(&self, node: &dyn NodePort) -> Vec<Vec<u8>> {
-        let (operator, last_component) = self.log();
+        let (operator, last_component) = self.record_log_id();
         let member = node.member();
         [HISTORY, operator.as_bytes(), member.as_bytes(), last_component].map(<[u8]>::to_vec).into()
     }
 
     /// Returns the encoded arguments, with `follows` set to the newest version at this node.
-    pub(super) async fn with_version(&self, node: &dyn NodePort) -> Result<Vec<u8>, ApiError> {
+    pub(super) async fn encode_with_newest_version(
+        &self,
+        node: &dyn NodePort,
+    ) -> Result<Vec<u8>, ApiError> {
         let (length, _) = node.record_log(CONTRACT, self.log_key(node), u64::MAX).await?;
         let follows = Some(u32::try_from(length).unwrap_or(u32::MAX));
         let versioned_guard = |guard: &Guard| {
@@ -94,7 +97,7 @@ impl Change {
     /// Refuses the call if it might repeat a change from a block that this node does not have.
     /// `missing_period` is the range of ledger times of the missing blocks. Any change in that
     /// period by the same officer with the same method is treated as a possible first attempt.
-    pub(super) async fn check_unseen(
+    pub(super) async fn check_not_in_missing_blocks(
         &self,
         node: &dyn NodePort,
         (officer, method): (OnBehalf, &str),

@@ -18,7 +18,7 @@ use base64ct::{Base64, Encoding};
 use minicbor::{Decode, Encode};
 use precinto_protocol::{cbor, hash::Hash, transaction::TransactionId};
 
-use super::nonces::COMMAND;
+use super::nonces::COMMAND_POSITION;
 use crate::{
     http::limits::{KEY_JOURNAL_BYTES, KEY_RETENTION},
     ports::records::AcceptedChange,
@@ -33,7 +33,7 @@ pub(super) struct Entry {
     pub(super) key: Hash,
     /// Hash of the key and the request.
     #[n(1)]
-    pub(super) request: Hash,
+    pub(super) request_hash: Hash,
     /// Whether the node has started to submit calls, and has not recorded their transactions.
     #[n(2)]
     pub(super) is_submitting: bool,
@@ -62,7 +62,7 @@ impl Entry {
 
     /// Returns the slot for the transaction id of the call at `position`.
     pub(super) fn slot(&mut self, position: u16) -> &mut Option<TransactionId> {
-        let index = if position == COMMAND { 0 } else { usize::from(position) };
+        let index = if position == COMMAND_POSITION { 0 } else { usize::from(position) };
         self.calls.resize(self.calls.len().max(index + 1), None);
         &mut self.calls[index]
     }

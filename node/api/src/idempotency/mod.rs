@@ -60,8 +60,8 @@ use tracing::Instrument;
 
 use self::{
     journal::{Entry, Journal},
-    nonces::{COMMAND, Nonces},
-    rounds::{Results, Rounds, UnsentCall, is_overtaken},
+    nonces::{COMMAND_POSITION, Nonces},
+    rounds::{Results, Rounds, UnsentCall, is_version_conflict},
 };
 use crate::{
     access::auth::Caller,
@@ -86,14 +86,14 @@ use crate::{
 pub(crate) const HEADER: &str = "Idempotency-Key";
 
 /// A zero timeout, for reading the current status of transactions without waiting.
-pub(crate) const NO_WAIT: Wait = Wait { attested: false, within: Duration::ZERO };
+pub(crate) const NO_WAIT: Wait = Wait { attested: false, timeout: Duration::ZERO };
 
 tokio::task_local! {
     static ATTEMPT: Arc<Attempt>;
 }
 
 /// The idempotency keys of one channel.
-pub(crate) struct Keys {
+pub(crate) struct IdempotencyKeys {
     directory: PathBuf,
     /// The time at which this process started. A newly created journal covers the requests from
     /// then on.
@@ -103,24 +103,24 @@ pub(crate) struct Keys {
     key_locks: KeyedLock,
 }
 
-impl Keys {
+impl IdempotencyKeys {
     /// Stores the keys in `directory`, which is created on first use.
-    pub(crate) fn new(directory: PathBuf) -> Arc<Keys> {
+    pub(crate) fn new(directory: PathBuf) -> Arc<IdempotencyKeys> {
         let (journal, key_locks) = Default::default();
-        Arc::new(Keys { directory, started_ms: now_ms(), journal, key_locks })
+        Arc::new(IdempotencyKeys { directory, started_ms: now_ms(), journal, key_locks })
     }
 
     /// Returns the start of the period that the journal covers.
-    pub(crate) async fn since_ms(self: &Arc<Keys>) -> Result<u64, NodeError> {
+    pub(crate) async fn since_ms(self: &Arc<IdempotencyKeys>) -> Result<u64, NodeError> {
         self.run_blocking(|keys| keys.with_journal(|journal| Ok(journal.since_ms()))).await
     }
 
-    async fn find(self: &Arc<Keys>, key: Hash) -> Result<Option<Entry>, NodeError> {
+    async fn find(self: &Arc<IdempotencyKeys>, key: Hash) -> Result<Option<Entry>, NodeError> {
         self.run_blocking(move |keys| keys.with_journal(|journal| journal.find(&key))).await
     }
 
-    async fn store(self: &Arc<Keys>, entry: Entry) -> Result<(), NodeError> {
-        let store = move |keys: &Keys| {
+    async fn store(self: &Arc<IdempotencyKeys>, entry: Entry) -> Result<(), NodeError> {
+        let store = move |keys: &IdempotencyKeys| {
             let file = keys.with_journal(|journal| journal.append(&entry, now_ms()))?;
             if entry.is_submitting { file.sync_data() } else { Ok(()) }
         };
@@ -138,8 +138,8 @@ impl Keys {
     }
 
     async fn run_blocking<T: Send + 'static>(
-        self: &Arc<Keys>,
-        work: impl FnOnce(&Keys) -> io::Result<T> + Send + 'static,
+        self: &Arc<IdempotencyKeys>,
+        work: impl FnOnce(&IdempotencyKeys) -> io::Result<T> + Send + 'static,
     ) -> Result<T, NodeError> {
         let keys = self.clone();
         let result = tokio::task::spawn_blocking(move || work(&keys)).await;
@@ -186,12 +186,11 @@ async fn serve_with_key(
     let ApiBytes(body) =
         ApiBytes::from_request(Request::from_parts(parts.clone(), body), state).await?;
     let (key, request_hash) = hash_key_and_request(&parts, &body)?;
-    let key_guard = state.keys.key_locks.lock(vec![key]).await;
-    let earlier = state.keys.find(key).await?.filter(Entry::is_used);
-    let mut entry =
-        earlier.unwrap_or_else(|| Entry { key, request: request_hash, ..Entry::default() });
-    if entry.request != request_hash {
-        return Err(reused());
+    let key_guard = state.idempotency_keys.key_locks.lock(vec![key]).await;
+    let earlier = state.idempotency_keys.find(key).await?.filter(Entry::is_used);
+    let mut entry = earlier.unwrap_or_else(|| Entry { key, request_hash, ..Entry::default() });
+    if entry.request_hash != request_hash {
+        return Err(key_reused_error());
     }
     let caller = parts.extensions.get::<Caller>().expect("the request is authenticated");
     let nonces = Nonces::new(&caller.login().account, &state.node.channel(), &key, &request_hash);
@@ -209,7 +208,7 @@ async fn serve_with_key(
         drop(key_guard);
         let Query(wait) = Query::<WaitParams>::try_from_uri(&parts.uri)
             .map_err(|error| ApiError::new(codes::INVALID_PARAMETER, error.body_text()))?;
-        let limit = wait.limit()?.or(Some(NO_WAIT));
+        let limit = wait.to_wait()?.or(Some(NO_WAIT));
         return Ok(command_outcome(&*state.node, id, limit).await.into_response());
     }
     let wait = requested_timeout(&parts);
@@ -220,7 +219,7 @@ async fn serve_with_key(
     Ok(ATTEMPT.scope(attempt, next.run(Request::from_parts(parts, Body::from(body)))).await)
 }
 
-fn reused() -> ApiError {
+fn key_reused_error() -> ApiError {
     let detail = format!("this account has used the same {HEADER} for another request");
     ApiError::new(codes::IDEMPOTENCY_KEY_REUSED, detail)
 }
@@ -249,11 +248,11 @@ async fn update_from_ledger(
     if entry.is_guarded == Some(true) {
         let views = node.wait(entry.calls.iter().flatten().copied().collect(), NO_WAIT).await?;
         for (call, view) in entry.calls.iter_mut().filter(|it| it.is_some()).zip(views) {
-            call.take_if(|_| view.status == Status::Unknown || is_overtaken(&view));
+            call.take_if(|_| view.status == Status::Unknown || is_version_conflict(&view));
         }
     }
-    for (position, id) in nonces.executed(node).await?.calls {
-        if position == COMMAND {
+    for (position, id) in nonces.find_executed_calls(node).await?.calls {
+        if position == COMMAND_POSITION {
             entry.is_command = true;
             entry.is_submitting = false;
         }
@@ -291,15 +290,15 @@ fn read_key(headers: &HeaderMap) -> Result<&str, ApiError> {
 }
 
 /// Whether the current request has an idempotency key.
-pub(crate) fn is_keyed() -> bool {
+pub(crate) fn request_has_key() -> bool {
     ATTEMPT.try_with(|_| ()).is_ok()
 }
 
 /// Subtracts the time that the current request has already spent on submission from the timeout of
 /// `wait`.
-pub(crate) fn remaining(wait: Wait) -> Wait {
+pub(crate) fn remaining_wait(wait: Wait) -> Wait {
     let time_spent = ATTEMPT.try_with(|attempt| attempt.time_spent.get().copied()).ok().flatten();
-    Wait { within: wait.within.saturating_sub(time_spent.unwrap_or_default()), ..wait }
+    Wait { timeout: wait.timeout.saturating_sub(time_spent.unwrap_or_default()), ..wait }
 }
 
 /// Whether an earlier attempt of the present request has submitted anything.
@@ -350,7 +349,7 @@ pub(crate) async fn submit_one(
     reply: Reply,
 ) -> Result<TransactionId, ApiError> {
     let result = submit(node, officer, vec![Ok(call)], reply).await.pop();
-    result.unwrap_or_else(|| Err(missing_result().into()))
+    result.unwrap_or_else(|| Err(missing_result_error().into()))
 }
 
 /// Calls `change` with those `items` that no earlier attempt has applied. Returns one result for
@@ -376,7 +375,7 @@ where
         if has_changed {
             // Ignore a failure, which `store` has logged: a repeated request can still be
             // recognized by the documents' content.
-            let _ = state.keys.store(entry).await;
+            let _ = state.idempotency_keys.store(entry).await;
         }
         Ok(results)
     });
@@ -389,7 +388,7 @@ pub(crate) async fn change_record(
     change: impl Future<Output = Result<AcceptedChange, FilingError>> + Send + 'static,
 ) -> Result<AcceptedChange, FilingError> {
     let result = change_records(vec![()], |_| async move { vec![change.await] }).await.pop();
-    result.unwrap_or_else(|| Err(missing_result().into()))
+    result.unwrap_or_else(|| Err(missing_result_error().into()))
 }
 
 impl Attempt {
@@ -405,7 +404,7 @@ impl Attempt {
         let mut results = Results::new();
         let mut unsent = Vec::new();
         for (index, call) in (0..).zip(calls) {
-            let position = if entry.is_command { COMMAND } else { index };
+            let position = if entry.is_command { COMMAND_POSITION } else { index };
             match (*entry.slot(position), call) {
                 (Some(id), _) => drop(results.insert(position, Ok(id))),
                 (None, Err(error)) => drop(results.insert(position, Err(error))),
@@ -419,7 +418,10 @@ impl Attempt {
         entry.is_guarded =
             (was_guarded && unsent.iter().all(UnsentCall::is_guarded)).then_some(true);
         if entry.is_guarded.is_none() {
-            self.state.keys.store(Entry { is_submitting: true, ..entry.clone() }).await?;
+            self.state
+                .idempotency_keys
+                .store(Entry { is_submitting: true, ..entry.clone() })
+                .await?;
         }
         let store = |sent: &Results| {
             let mut entry = entry.clone();
@@ -427,13 +429,14 @@ impl Attempt {
                 .for_each(|(position, id)| *entry.slot(*position) = id.as_ref().ok().copied());
             // Ignore a failure, which `Keys::store` has logged: the transactions are already
             // submitted.
-            async move { drop(self.state.keys.store(entry).await) }
+            async move { drop(self.state.idempotency_keys.store(entry).await) }
         };
         let node = &*self.state.node;
         let nonces = self.nonces;
         let started_at = Instant::now();
         let until = started_at + self.wait.unwrap_or(DEFAULT_WAIT);
-        let rounds = Rounds { node, officer, nonces, until, is_awaited: self.wait.is_some() };
+        let rounds =
+            Rounds { node, officer, nonces, deadline: until, client_waits: self.wait.is_some() };
         results.extend(rounds.run(unsent, store).await);
         self.time_spent.get_or_init(|| started_at.elapsed());
         Ok(results.into_values().collect())
@@ -474,7 +477,8 @@ async fn submit_valid_calls(
     let sent =
         if valid_calls.is_empty() { Vec::new() } else { node.call_as(officer, valid_calls).await };
     let mut sent = sent.into_iter();
-    let mut next = || sent.next().unwrap_or_else(|| Err(missing_result())).map_err(ApiError::from);
+    let mut next =
+        || sent.next().unwrap_or_else(|| Err(missing_result_error())).map_err(ApiError::from);
     validations.into_iter().map(|validation| validation.and_then(|()| next())).collect()
 }
 
@@ -511,12 +515,12 @@ fn fill_empty_slots<T: Clone, E: From<NodeError>>(
     let fill = |slot: &mut Option<T>| -> Result<T, E> {
         match slot {
             Some(earlier) => Ok(earlier.clone()),
-            None => Ok(slot.insert(new.next().ok_or_else(missing_result)??).clone()),
+            None => Ok(slot.insert(new.next().ok_or_else(missing_result_error)??).clone()),
         }
     };
     slots.iter_mut().map(fill).collect()
 }
 
-fn missing_result() -> NodeError {
+fn missing_result_error() -> NodeError {
     NodeError::new(codes::INTERNAL, "the node did not return a result for every item")
 }

@@ -25,7 +25,7 @@ const DIGEST_BYTES: usize = 10;
 
 /// The special position that marks a command: a request with one call, whose response is that
 /// call's transaction.
-pub(super) const COMMAND: u16 = u16::MAX;
+pub(super) const COMMAND_POSITION: u16 = u16::MAX;
 
 /// The nonces of one request.
 #[derive(Clone, Copy)]
@@ -37,7 +37,7 @@ pub(super) struct ExecutedCalls {
     pub(super) calls: BTreeMap<u16, TransactionId>,
     /// The period that could not be searched, in ledger time. The node lacks those blocks because
     /// it started from a snapshot.
-    pub(super) unseen: Option<std::ops::RangeInclusive<u64>>,
+    pub(super) unsearched_period: Option<std::ops::RangeInclusive<u64>>,
 }
 
 impl Nonces {
@@ -59,15 +59,18 @@ impl Nonces {
     ///
     /// # Errors
     /// `idempotency-key-reused` if the key's transactions belong to another request.
-    pub(super) async fn executed(&self, node: &dyn NodePort) -> Result<ExecutedCalls, ApiError> {
+    pub(super) async fn find_executed_calls(
+        &self,
+        node: &dyn NodePort,
+    ) -> Result<ExecutedCalls, ApiError> {
         let lookup = node.keyed_calls(std::array::from_fn(|index| self.0[index])).await?;
         let mut calls = BTreeMap::new();
         for (nonce, id) in lookup.calls {
             if nonce[..DIGEST_BYTES] != self.0 {
-                return Err(super::reused());
+                return Err(super::key_reused_error());
             }
             calls.insert(u16::from_be_bytes([nonce[DIGEST_BYTES], nonce[DIGEST_BYTES + 1]]), id);
         }
-        Ok(ExecutedCalls { calls, unseen: lookup.unseen })
+        Ok(ExecutedCalls { calls, unsearched_period: lookup.unsearched_ms })
     }
 }

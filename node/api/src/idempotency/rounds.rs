@@ -10,7 +10,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use precinto_protocol::{outcome::Status, statement::OnBehalf, transaction::TransactionId};
 use tokio::time::Instant;
 
-use super::{changes::Change, missing_result, nonces::Nonces};
+use super::{changes::Change, missing_result_error, nonces::Nonces};
 use crate::{
     codes,
     error::ApiError,
@@ -29,7 +29,7 @@ pub(super) struct UnsentCall {
 
 impl UnsentCall {
     pub(super) fn new(position: u16, call: OfficerCall) -> UnsentCall {
-        UnsentCall { position, change: Change::of(&call), call }
+        UnsentCall { position, change: Change::from_call(&call), call }
     }
 
     /// Whether the contract commits at most one attempt of the call.
@@ -50,9 +50,9 @@ pub(super) struct Rounds<'a> {
     pub(super) officer: OnBehalf,
     pub(super) nonces: Nonces,
     /// The deadline for all waits for outcomes.
-    pub(super) until: Instant,
+    pub(super) deadline: Instant,
     /// Whether the client asked to wait for the outcomes.
-    pub(super) is_awaited: bool,
+    pub(super) client_waits: bool,
 }
 
 impl Rounds<'_> {
@@ -76,13 +76,13 @@ impl Rounds<'_> {
                 break;
             }
             on_sent(&results).await;
-            if !(needs_outcome || self.is_awaited && round.iter().all(UnsentCall::is_guarded)) {
+            if !(needs_outcome || self.client_waits && round.iter().all(UnsentCall::is_guarded)) {
                 break;
             }
             let (to_retry, is_final) = self.await_outcomes(round, &mut results).await;
             unsent = to_retry.into_iter().chain(deferred).collect();
             unsent.sort_by_key(|it| it.position);
-            if !is_final || Instant::now() >= self.until {
+            if !is_final || Instant::now() >= self.deadline {
                 let detail = "the time ran out before the node could submit this change after the preceding one";
                 let error = ApiError::new(codes::REQUEST_TIMEOUT, detail).retryable();
                 results.extend(unsent.iter().map(|call| (call.position, Err(error.clone()))));
@@ -98,20 +98,21 @@ impl Rounds<'_> {
         for unsent in round {
             let mut call = unsent.call.clone();
             if let Some(change) = unsent.change_needing_version() {
-                call.args = change.with_version(self.node).await?;
+                call.args = change.encode_with_newest_version(self.node).await?;
             }
             calls.push((unsent, call));
         }
-        let executed = self.nonces.executed(self.node).await?;
+        let executed = self.nonces.find_executed_calls(self.node).await?;
         let mut positions = Vec::new();
         let mut to_submit = Vec::new();
         for (unsent, call) in calls {
             if let Some(id) = executed.calls.get(&unsent.position) {
                 results.insert(unsent.position, Ok(*id));
             } else if let Some((change, unseen)) =
-                unsent.change_needing_version().zip(executed.unseen.as_ref())
-                && let Err(error) =
-                    change.check_unseen(self.node, (self.officer, &call.method), unseen).await
+                unsent.change_needing_version().zip(executed.unsearched_period.as_ref())
+                && let Err(error) = change
+                    .check_not_in_missing_blocks(self.node, (self.officer, &call.method), unseen)
+                    .await
             {
                 results.insert(unsent.position, Err(error));
             } else {
@@ -121,7 +122,7 @@ impl Rounds<'_> {
         }
         if !to_submit.is_empty() {
             let mut submissions = self.node.call_keyed(self.officer, to_submit).await.into_iter();
-            let mut next = || submissions.next().unwrap_or_else(|| Err(missing_result()));
+            let mut next = || submissions.next().unwrap_or_else(|| Err(missing_result_error()));
             results.extend(
                 positions.into_iter().map(|position| (position, next().map_err(Into::into))),
             );
@@ -136,8 +137,9 @@ impl Rounds<'_> {
         results: &mut Results,
     ) -> (Vec<UnsentCall>, bool) {
         let ids = round.iter().filter_map(|call| results[&call.position].as_ref().ok().copied());
-        let within = self.until.saturating_duration_since(Instant::now());
-        let Ok(views) = self.node.wait(ids.collect(), Wait { attested: false, within }).await
+        let within = self.deadline.saturating_duration_since(Instant::now());
+        let Ok(views) =
+            self.node.wait(ids.collect(), Wait { attested: false, timeout: within }).await
         else {
             return (Vec::new(), false);
         };
@@ -146,12 +148,17 @@ impl Rounds<'_> {
         // attempt of this request.
         let mut executed = BTreeMap::new();
         if views.values().any(|view| view.status == Status::Rejected) {
-            executed = self.nonces.executed(self.node).await.map(|it| it.calls).unwrap_or_default();
+            executed = self
+                .nonces
+                .find_executed_calls(self.node)
+                .await
+                .map(|it| it.calls)
+                .unwrap_or_default();
         }
         let mut to_retry = Vec::new();
         for call in round {
             let is_stale = match &results[&call.position] {
-                Ok(id) => views.get(id).is_some_and(is_overtaken),
+                Ok(id) => views.get(id).is_some_and(is_version_conflict),
                 Err(error) => error.problem().code == codes::NOT_NEWEST,
             };
             if let Some(id) = executed.get(&call.position) {
@@ -168,8 +175,9 @@ impl Rounds<'_> {
 }
 
 /// Whether the contract has rejected a transaction because another change came first.
-pub(super) fn is_overtaken(view: &TransactionView) -> bool {
-    ApiError::of_transaction(view).is_some_and(|error| error.problem().code == codes::NOT_NEWEST)
+pub(super) fn is_version_conflict(view: &TransactionView) -> bool {
+    ApiError::from_failed_transaction(view)
+        .is_some_and(|error| error.problem().code == codes::NOT_NEWEST)
 }
 
 /// Splits the calls into the next round and the deferred calls. A call is deferred if the node must
@@ -180,7 +188,9 @@ fn split_next_round(unsent: Vec<UnsentCall>) -> (Vec<UnsentCall>, Vec<UnsentCall
     let mut changed_logs = BTreeSet::new();
     let mut blocked_logs = BTreeSet::new();
     unsent.into_iter().partition(|call| {
-        let Some((operator, name)) = call.change.as_ref().map(Change::log) else { return true };
+        let Some((operator, name)) = call.change.as_ref().map(Change::record_log_id) else {
+            return true;
+        };
         let log = (operator, name.to_vec());
         if !changed_logs.insert(log.clone()) && call.change_needing_version().is_some() {
             blocked_logs.insert(log.clone());

@@ -13,13 +13,13 @@ use crate::ports::{port::PortFuture, search::HitRateRow};
 /// Training data and scoring at a node.
 pub trait AnalyticsPort: Send + Sync + 'static {
     /// Returns a page of the control results that the node's member may use for training.
-    fn results(&self, query: ResultsQuery) -> PortFuture<'_, ResultsPage>;
+    fn training_results(&self, query: ResultsQuery) -> PortFuture<'_, ResultsPage>;
 
     /// Scores declarations, using hit rates computed from the current control results.
     fn score(&self, request: ScoreRequest) -> PortFuture<'_, Scores>;
 
     /// Compares a risk model's training data with the results that may be used now.
-    fn health(&self, id: RecordId) -> PortFuture<'_, ModelHealth>;
+    fn model_health(&self, id: RecordId) -> PortFuture<'_, ModelHealth>;
 
     /// Tests one or two risk models on the member's own control results.
     fn evaluate(&self, query: EvaluationQuery) -> PortFuture<'_, serde_json::Value>;
@@ -51,7 +51,7 @@ pub struct ResultsQuery {
     /// Maximum number of results.
     pub limit: usize,
     /// Whether documents are left out.
-    pub outline: bool,
+    pub omits_documents: bool,
 }
 
 /// A page of training data.
@@ -83,7 +83,7 @@ pub struct EvaluationQuery {
     /// Name of the model; the active model if `None`.
     pub model: Option<String>,
     /// Name of a second model to compare with.
-    pub against: Option<String>,
+    pub comparison_model: Option<String>,
     /// First day of the controls.
     pub from: Option<Date>,
     /// Last day of the controls.
@@ -114,7 +114,7 @@ pub struct ScoreRequest {
     /// The declarations as JSON texts, not yet validated.
     pub declarations: Vec<String>,
     /// Maximum number of reasons for each score.
-    pub reasons: usize,
+    pub max_reasons: usize,
     /// Share of the declarations that is marked for a random control, from 0 to 1.
     pub random_share: f64,
 }
@@ -125,7 +125,7 @@ pub struct Scores {
     /// Name of the model.
     pub model: String,
     /// Number of control results from which the rates were computed.
-    pub results: u64,
+    pub result_count: u64,
     /// Warnings about the model, the tables that it uses, and the declarations as a whole.
     pub warnings: Vec<ModelWarning>,
     /// Whether the model still works.
@@ -159,11 +159,11 @@ pub struct ScoreDetails {
     /// The money at stake.
     pub at_stake: Option<MoneyAtStake>,
     /// Fields that the model relies on, but that are missing from at least one line.
-    pub absent: Vec<&'static str>,
+    pub absent_fields: Vec<&'static str>,
     /// Fields that are stated, but cannot be compared.
-    pub unchecked: Vec<&'static str>,
+    pub unchecked_fields: Vec<&'static str>,
     /// Whether the hit rates include controls dated after the declaration.
-    pub later_results: bool,
+    pub uses_later_results: bool,
 }
 
 /// The score of a declaration for one threat.

@@ -145,20 +145,20 @@ pub struct Holder {
     /// The agreement.
     pub agreement: String,
     /// Time of the delivery, Unix time in milliseconds.
-    pub given_ms: u64,
+    pub delivered_ms: u64,
     /// Whether the member has acknowledged that its copy matches the notarized record.
     pub verified: bool,
     /// Time at which the holder declared on the ledger that it has erased the record.
     pub destroyed_ms: Option<u64>,
     /// The order to erase the record's replaced versions, if there is one.
-    pub replaced: Option<ReplacedErasure>,
+    pub replaced_erasure: Option<ReplacedErasure>,
     /// The reads in the node's notarized and delivered access reports, newest first.
-    pub readers: Vec<ReadBy>,
+    pub readers: Vec<ReportedReads>,
 }
 
 /// Reads of a record at another member's node.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub struct ReadBy {
+pub struct ReportedReads {
     /// The readers' roles, the purposes and the number of reads.
     pub reads: Reads,
     /// Ledger time at which the reporting period ended, Unix time in milliseconds.

@@ -19,12 +19,12 @@ pub struct ChangesQuery {
     pub after: u64,
     /// Only records of these types.
     pub types: Vec<RecordType>,
-    /// The purpose for which [`ShownRecord::usable`] is decided.
+    /// The purpose for which [`ShownRecord::permitted_use`] is decided.
     pub purpose: Option<Purpose>,
     /// Maximum number of changes.
     pub limit: usize,
     /// Maximum time to wait for the node to finish checking its records for changes.
-    pub within: Duration,
+    pub timeout: Duration,
 }
 
 /// A page of the records whose visible state changed.
@@ -33,7 +33,7 @@ pub struct RecordChanges {
     /// Each record with its present state, or with the reason why the node no longer shows it.
     pub changes: Vec<(RecordRef, Result<ShownRecord, &'static str>)>,
     /// The value of `after` for the next page.
-    pub until: u64,
+    pub next_after: u64,
     /// Whether there is no further change.
     pub is_current: bool,
 }
@@ -41,10 +41,10 @@ pub struct RecordChanges {
 /// The newest version of a record whose document is readable at this node.
 pub struct ShownRecord {
     /// The version and its visible fields.
-    pub kept: StoredRecord,
+    pub stored: StoredRecord,
     /// A digest that changes whenever the visible fields do.
     pub digest: Hash,
     /// The digest of the fields that are shared for the query's purpose, and the time at which that
     /// use must end. `None` if the record may not be used for the purpose.
-    pub usable: Option<(Hash, Option<u64>)>,
+    pub permitted_use: Option<(Hash, Option<u64>)>,
 }

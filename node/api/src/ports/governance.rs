@@ -110,7 +110,7 @@ pub struct PendingSeal {
 
 impl PendingSeal {
     /// Determines which members could seal the next signer set of `configuration`.
-    pub fn of(configuration: &Configuration, connected: &[NodeId]) -> PendingSeal {
+    pub fn for_configuration(configuration: &Configuration, connected: &[NodeId]) -> PendingSeal {
         let signer_set = &configuration.signers;
         let all_members: BTreeSet<&String> =
             signer_set.signers.iter().map(|it| &it.member).collect();
@@ -128,7 +128,7 @@ impl PendingSeal {
 
     /// Returns how long to wait before the seal counts as overdue. The wait is longer if enough
     /// signers are connected, because they might only need to catch up.
-    pub fn patience(&self) -> Duration {
+    pub fn overdue_after(&self) -> Duration {
         Duration::from_secs(if self.signing.len() < self.needed { 5 } else { 60 })
     }
 }

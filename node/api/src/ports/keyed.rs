@@ -24,5 +24,5 @@ pub struct KeyedCalls {
     pub since_ms: u64,
     /// The part of the retention period that could not be searched, in ledger time. The node lacks
     /// those blocks because it started from a snapshot.
-    pub unseen: Option<RangeInclusive<u64>>,
+    pub unsearched_ms: Option<RangeInclusive<u64>>,
 }

@@ -71,7 +71,11 @@ pub struct StateValue {
 
 /// Looks up a normalized authorization number in the contract's index. Returns the operator's tag,
 /// and the height of the state that was read.
-pub(crate) fn operator_of(node: &dyn NodePort, member: &str, number: &str) -> Option<(Hash, u64)> {
+pub(crate) fn operator_tag_by_number(
+    node: &dyn NodePort,
+    member: &str,
+    number: &str,
+) -> Option<(Hash, u64)> {
     let key = [aeo::NUMBER, member.as_bytes(), number.as_bytes()];
     let stored = node.state_value(aeo::CONTRACT, &key)?;
     Some((cbor::decode(&stored.value).ok()?, stored.height))
@@ -92,7 +96,7 @@ pub(crate) enum ProofParam {
 
 /// Responds with a proof of `claims` as of the newest state that members have signed. The file is
 /// named `name`.
-pub(crate) async fn bundle(
+pub(crate) async fn bundle_response(
     node: &dyn NodePort,
     format: ProofParam,
     name: &str,
@@ -100,9 +104,9 @@ pub(crate) async fn bundle(
 ) -> Result<Response, ApiError> {
     let file = match format {
         ProofParam::Bundle | ProofParam::Bare => node.prove(claims).await?,
-        ProofParam::Short => decoded(node, format, claims).await?.encode(),
+        ProofParam::Short => build_bundle(node, format, claims).await?.encode(),
     };
-    Ok(download(name, file))
+    Ok(file_response(name, file))
 }
 
 /// The kind of client that requests a proof. SDKs older than release 0.4 decode the proofs that
@@ -160,7 +164,7 @@ pub(crate) struct ProofRequest {
 }
 
 /// Responds with a proof file that includes the query. The file is named `name`.
-pub(crate) async fn answer(
+pub(crate) async fn query_proof_response(
     node: &dyn NodePort,
     (format, recipient): (ProofParam, Recipient),
     name: &str,
@@ -173,10 +177,10 @@ pub(crate) async fn answer(
         ));
     }
     if format == ProofParam::Bare || recipient.expects_bare(&request) {
-        return bundle(node, format, name, request.claims).await;
+        return bundle_response(node, format, name, request.claims).await;
     }
     let ProofRequest { subject, as_of, claims, details } = request;
-    let (bundle, details) = with_details(node, format, claims, details).await?;
+    let (bundle, details) = prove_with_details(node, format, claims, details).await?;
     // A node that is cut off takes the effective time from its clock, which is later than its
     // newest block.
     let proven_ms = bundle.head.block.time_ms;
@@ -184,12 +188,12 @@ pub(crate) async fn answer(
     let as_of = as_of.unwrap_or(aeo::AsOf { effective_ms, recorded_ms: proven_ms });
     let file = ProofFile::new(subject, as_of, bundle, details).encode();
     check_size(&file, "its question")?;
-    Ok(download(name, file))
+    Ok(file_response(name, file))
 }
 
 /// Proves `claims` and the records behind `details`. Returns the bundle, and the details that the
 /// bundle supports.
-pub(crate) async fn with_details(
+pub(crate) async fn prove_with_details(
     node: &dyn NodePort,
     format: ProofParam,
     mut claims: Vec<ProofOf>,
@@ -197,7 +201,7 @@ pub(crate) async fn with_details(
 ) -> Result<(ProofBundle, Vec<Disclosure>), ApiError> {
     let (records, mut details): (Vec<_>, Vec<_>) = details.into_iter().unzip();
     claims.extend(records);
-    let bundle = decoded(node, format, claims).await?;
+    let bundle = build_bundle(node, format, claims).await?;
     Details::retain_listed(&mut details, &bundle);
     Ok((bundle, details))
 }
@@ -212,19 +216,22 @@ fn check_size(file: &[u8], added_content: &str) -> Result<(), ApiError> {
     Ok(())
 }
 
-/// Like [`bundle`], and adds disclosed fields of a private record that `claims` covers.
-pub(crate) async fn bundle_with(
+/// Like [`bundle_response`], and adds disclosed fields of a private record that `claims` covers.
+pub(crate) async fn disclosure_response(
     node: &dyn NodePort,
     format: ProofParam,
     name: &str,
     claims: Vec<ProofOf>,
     disclosure: Disclosure,
 ) -> Result<Response, ApiError> {
-    Ok(download(name, encode_with_disclosure(decoded(node, format, claims).await?, disclosure)?))
+    Ok(file_response(
+        name,
+        encode_with_disclosure(build_bundle(node, format, claims).await?, disclosure)?,
+    ))
 }
 
 /// Returns the bundle that proves `claims`.
-pub(crate) async fn decoded(
+pub(crate) async fn build_bundle(
     node: &dyn NodePort,
     format: ProofParam,
     claims: Vec<ProofOf>,
@@ -250,7 +257,7 @@ fn encode_with_disclosure(
 }
 
 /// Responds with a `.precinto` file.
-pub(crate) fn download(name: &str, file: Vec<u8>) -> Response {
+pub(crate) fn file_response(name: &str, file: Vec<u8>) -> Response {
     // Names come from identifiers and numbers. The header must not contain quotes or control
     // characters.
     let name: String = name.chars().filter(|c| c.is_ascii_alphanumeric() || *c == '-').collect();
@@ -261,7 +268,7 @@ pub(crate) fn download(name: &str, file: Vec<u8>) -> Response {
 }
 
 /// Selects all versions of a notarized record.
-pub(crate) fn of_record(contract: &str, member: &str, id: &RecordId) -> ProofOf {
+pub(crate) fn record_claim(contract: &str, member: &str, id: &RecordId) -> ProofOf {
     let components = [HISTORY, member.as_bytes(), &id.0].map(<[u8]>::to_vec).into();
     ProofOf::Records { contract: contract.into(), components }
 }
@@ -274,7 +281,7 @@ fn operator_claim(operator: &Hash) -> ProofOf {
 
 /// Selects the history of the operator with this `tag`. If the identifier also resolves to other
 /// operators, adds their histories and the alias declarations for `tag`.
-pub(crate) fn of_identifier(tag: Hash, operators: impl Iterator<Item = Hash>) -> Vec<ProofOf> {
+pub(crate) fn identifier_claims(tag: Hash, operators: impl Iterator<Item = Hash>) -> Vec<ProofOf> {
     let alias_targets: BTreeSet<Hash> = operators.filter(|operator| *operator != tag).collect();
     let mut claims = vec![operator_claim(&tag)];
     if !alias_targets.is_empty() {
@@ -287,7 +294,7 @@ pub(crate) fn of_identifier(tag: Hash, operators: impl Iterator<Item = Hash>) ->
 /// Selects all inputs of a benefit decision, for any time and any two `parties`. These are the
 /// arrangement, the aliases of the identifier, and the history of every operator to which a party's
 /// alias ever pointed.
-pub(crate) fn of_benefit(
+pub(crate) fn benefit_claims(
     node: &dyn NodePort,
     tag: Hash,
     mra: &str,
@@ -302,12 +309,12 @@ pub(crate) fn of_benefit(
             operators.insert(alias.operator);
         }
     }
-    Ok(operators.iter().map(operator_claim).chain([aeo_claim(aliases), of_mra(mra)]).collect())
+    Ok(operators.iter().map(operator_claim).chain([aeo_claim(aliases), mra_claim(mra)]).collect())
 }
 
 /// Selects all inputs of the verdicts on `tags`. `alias_targets` are the operators to which the
 /// aliases of these tags point.
-pub(crate) fn of_list(
+pub(crate) fn list_check_claims(
     tags: &BTreeSet<Hash>,
     alias_targets: impl Iterator<Item = Hash>,
 ) -> Vec<ProofOf> {
@@ -317,12 +324,12 @@ pub(crate) fn of_list(
 }
 
 /// Selects the history of one authorization.
-pub(crate) fn of_authorization(operator: &Hash, member: &str, number: &str) -> ProofOf {
+pub(crate) fn authorization_claim(operator: &Hash, member: &str, number: &str) -> ProofOf {
     aeo_claim([aeo::HISTORY, operator.as_bytes(), member.as_bytes(), number.as_bytes()])
 }
 
 /// Selects an arrangement.
-pub(crate) fn of_mra(id: &str) -> ProofOf {
+pub(crate) fn mra_claim(id: &str) -> ProofOf {
     aeo_claim([aeo::MRA, id.as_bytes()])
 }
 

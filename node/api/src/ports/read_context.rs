@@ -13,18 +13,22 @@ pub struct ReadContext {
     /// The purpose stated in the request.
     pub purpose: Option<Purpose>,
     /// Whether the request is for training data.
-    pub trains: bool,
+    pub is_training: bool,
     /// Whether the node shows the record as an alert, or counts it against a firm.
-    pub alerts: bool,
+    pub is_alert: bool,
 }
 
 impl ReadContext {
-    pub(crate) fn of(caller: &Caller) -> ReadContext {
+    pub(crate) fn for_caller(caller: &Caller) -> ReadContext {
         let roles = caller.roles().iter().copied().collect();
-        ReadContext { roles, purpose: None, trains: false, alerts: false }
+        ReadContext { roles, purpose: None, is_training: false, is_alert: false }
     }
 
-    pub(crate) fn training(caller: &Caller) -> ReadContext {
-        ReadContext { purpose: Some(Purpose::RiskModels), trains: true, ..ReadContext::of(caller) }
+    pub(crate) fn for_training(caller: &Caller) -> ReadContext {
+        ReadContext {
+            purpose: Some(Purpose::RiskModels),
+            is_training: true,
+            ..ReadContext::for_caller(caller)
+        }
     }
 }

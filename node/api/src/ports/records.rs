@@ -86,7 +86,7 @@ pub trait RecordsPort: Send + Sync + 'static {
 
     /// Validates an order to erase this member's copies of another member's records. Returns the
     /// contract call to submit.
-    fn copies_erasure(&self, order: EraseCopies) -> PortFuture<'_, OfficerCall>;
+    fn erase_copies_call(&self, order: EraseCopies) -> PortFuture<'_, OfficerCall>;
 
     /// Counts the records of `owner` that this node holds in at least one version.
     fn count_copies(&self, owner: MemberId) -> PortFuture<'_, u64>;
@@ -144,8 +144,11 @@ pub trait RecordsPort: Send + Sync + 'static {
 
     /// Returns the newest version with the fields that are shared for a purpose; `None` if the
     /// record may not be used for that purpose.
-    fn show_for(&self, record: RecordRef, purpose: Purpose)
-    -> PortFuture<'_, Option<StoredRecord>>;
+    fn show_for_purpose(
+        &self,
+        record: RecordRef,
+        purpose: Purpose,
+    ) -> PortFuture<'_, Option<StoredRecord>>;
 
     /// Returns the records whose visible state changed, for any cause, in the order of their last
     /// changes.
@@ -231,7 +234,7 @@ pub trait RecordsPort: Send + Sync + 'static {
     ) -> PortFuture<'_, Coverage>;
 
     /// Returns the status of the record exchange with each other member.
-    fn partners(&self) -> PortFuture<'_, ExchangeStatus>;
+    fn exchange_status(&self) -> PortFuture<'_, ExchangeStatus>;
 
     /// Returns the partners' nodes that have received one of this member's records.
     fn holders(&self, record_type: RecordType, id: RecordId) -> PortFuture<'_, Vec<Holder>>;
@@ -242,11 +245,11 @@ pub trait RecordsPort: Send + Sync + 'static {
     /// Returns the verified arrivals of other members' records, in order, starting at `from`. Each
     /// is an event `<contract>.received`, with the arrival's number as height and the record's
     /// newest version as payload.
-    fn received(&self, from: Cursor, limit: usize) -> PortFuture<'_, Vec<EventView>>;
+    fn arrival_events(&self, from: Cursor, limit: usize) -> PortFuture<'_, Vec<EventView>>;
 
-    /// Watches the height of the newest [`RecordsPort::received`] event. Closes when the node
+    /// Watches the height of the newest [`RecordsPort::arrival_events`] event. Closes when the node
     /// stops.
-    fn received_heights(&self) -> watch::Receiver<u64>;
+    fn watch_arrival_height(&self) -> watch::Receiver<u64>;
 
     /// Encrypts a note on one of the member's records, so that only the member's nodes can read the
     /// note.
@@ -329,16 +332,16 @@ pub struct ProposalRef {
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct PendingChange {
     /// The record and the document concerned.
-    pub proposed: ProposalRef,
+    pub proposal: ProposalRef,
     /// The reason for the proposed withdrawal; `None` if the document is to be filed.
     pub withdrawal: Option<WithdrawalReason>,
     /// Whether the proposal is to erase the record's replaced versions. `document` is then the
     /// newest replaced version.
     pub erases_replaced: bool,
     /// Number of the record's newest version; `None` if the ledger does not have the record.
-    pub newest: Option<u32>,
+    pub newest_version: Option<u32>,
     /// The proposer.
-    pub by: OnBehalf,
+    pub proposer: OnBehalf,
     /// Time of the proposal by the node's clock, Unix time in milliseconds.
     pub proposed_ms: u64,
     /// The document.
@@ -393,7 +396,7 @@ pub struct RecordSearch {
     /// unordered.
     pub oldest_first: bool,
     /// Whether withdrawn records are listed. A query with `changed_since` always lists them.
-    pub withdrawn: bool,
+    pub includes_withdrawn: bool,
 }
 
 /// The point from which changes are listed.
@@ -442,7 +445,7 @@ pub struct RecordPage {
     /// Cursor of the next page; `None` after the last.
     pub next: Option<String>,
     /// Records that fit the query but are not shared for its purpose.
-    pub excluded: u64,
+    pub excluded_count: u64,
     /// On the first page: the point from which a later query lists all further changes.
     pub resume: Option<ChangedSince>,
 }
@@ -468,7 +471,7 @@ pub struct StoredRecord {
     pub withheld: Vec<String>,
     /// The last replaced version that this node holds, if the node lacks the document of a
     /// partner's newest version.
-    pub earlier: Option<EarlierCopy>,
+    pub earlier_copy: Option<EarlierCopy>,
     /// Whether the owner has lost the document.
     pub lost: bool,
     /// The terms of use of a partner's document; `None` if this member owns the record, or
@@ -503,9 +506,9 @@ pub struct RecordOpening {
 #[derive(Default)]
 pub struct Mentions {
     /// The documents, in the order of their commitments.
-    pub found: Vec<MentioningDocument>,
+    pub documents: Vec<MentioningDocument>,
     /// Number of damaged documents, which could not be examined.
-    pub damaged: u64,
+    pub damaged_count: u64,
     /// The commitment with which the next page begins; `None` after the last.
     pub next: Option<Hash>,
 }
@@ -522,7 +525,7 @@ pub struct MentioningDocument {
     /// The part of the document that may be read.
     pub document: String,
     /// JSON pointers of the fields that match.
-    pub places: Vec<String>,
+    pub matching_fields: Vec<String>,
     /// If this member owns the document: the nodes that may have received a field in `places`. The
     /// flag is `true` if the node certainly received one.
     pub holders: Vec<(Holder, bool)>,

@@ -61,7 +61,7 @@ pub trait SearchPort: Send + Sync + 'static {
     fn agreements(&self) -> PortFuture<'_, Vec<Agreement>>;
 
     /// Returns the partners that share control results only for purposes that do not permit alerts.
-    fn without_alerts(&self) -> PortFuture<'_, Vec<MemberId>>;
+    fn partners_without_alerts(&self) -> PortFuture<'_, Vec<MemberId>>;
 
     /// Finds up to `limit` operators whose name matches `text`, and up to `limit` whose name is
     /// similar.
@@ -94,7 +94,7 @@ pub struct NameMatches {
     /// Member and number of each authorization with a similar name.
     pub similar: Vec<(MemberId, String)>,
     /// Whether there may be further matches.
-    pub more: bool,
+    pub has_more: bool,
     /// Whether the index is incomplete.
     pub indexing: bool,
 }
@@ -110,7 +110,7 @@ pub struct SummaryScope {
 
 impl SummaryScope {
     /// Whether the scope includes `member`'s results for `month`.
-    pub fn has(&self, member: &str, month: Month) -> bool {
+    pub fn includes(&self, member: &str, month: Month) -> bool {
         self.member.as_ref().is_none_or(|it| it == member) && self.months.contains(&month)
     }
 }

@@ -1,6 +1,8 @@
 //! A document that is submitted for filing, and its relation to the versions on record.
 
-use precinto_records::{Change, Problem, RecordType, changes, complete, with_normal_number};
+use precinto_records::{
+    Change, Problem, RecordType, changes, complete_control_result, with_normalized_number,
+};
 use serde::Serialize;
 use serde_json::Value;
 use utoipa::ToSchema;
@@ -26,9 +28,9 @@ impl Submission {
         follows: Option<u32>,
     ) -> Submission {
         let (document, original_text) = match (record_type, completion) {
-            (RecordType::Aeo, _) => (with_normal_number(text), None),
+            (RecordType::Aeo, _) => (with_normalized_number(text), None),
             (RecordType::ControlResult, Some((now, pseudonym))) => {
-                let completed = complete(text, now, pseudonym);
+                let completed = complete_control_result(text, now, pseudonym);
                 let original_text = (completed != text).then(|| text.to_owned());
                 (completed, original_text)
             }
@@ -49,8 +51,9 @@ impl Submission {
         let stored_text =
             |pointer| stored.pointer(pointer).and_then(Value::as_str).unwrap_or_default();
         let original_text = self.original_text.as_ref();
-        let completed = original_text
-            .map(|text| complete(text, stored_text("/entered"), stored_text("/author/pseudonym")));
+        let completed = original_text.map(|text| {
+            complete_control_result(text, stored_text("/entered"), stored_text("/author/pseudonym"))
+        });
         let document = serde_json::from_str(completed.as_ref().unwrap_or(&self.document));
         changes(stored, &document.unwrap_or_default())
     }
@@ -81,14 +84,14 @@ pub struct Comparison {
     /// The relation of the document to the record.
     pub verdict: RecordVerdict,
     /// Number of the newest version; 0 if the record is new.
-    pub newest: u32,
+    pub newest_version: u32,
     /// For [`RecordVerdict::Earlier`]: the version that the document repeats, if this node holds
     /// it.
-    pub repeats: Option<u32>,
+    pub repeated_version: Option<u32>,
     /// The first differences from the newest version.
     pub changes: Vec<Change>,
     /// Number of differences that `changes` omits.
-    pub more_changes: usize,
+    pub omitted_change_count: usize,
     /// Values that are valid, but probably mistaken.
     pub warnings: Vec<Problem>,
 }

@@ -13,7 +13,7 @@ use precinto_protocol::{
     identity::Role,
     names::UnknownName,
 };
-use precinto_records::{FILED, Schema};
+use precinto_records::{FILEABLE_TYPES, Schema};
 use precinto_wire::agreements::TermChange;
 use serde::{Deserialize, Serialize};
 use utoipa::{IntoParams, ToSchema};
@@ -21,8 +21,8 @@ use utoipa::{IntoParams, ToSchema};
 use super::{
     agreement_changes::changes,
     common::{
-        calls::{CommandResult, Submitted, query_contract, run},
-        fields::{FieldError, bounded, date, hash, named, set},
+        calls::{CommandResult, Submitted, query_contract, submit_and_wait},
+        fields::{FieldError, check_text_length, date, hash, parse_enum, parse_enum_set},
     },
 };
 use crate::{
@@ -127,7 +127,7 @@ pub(crate) struct AgreementForm {
 impl AgreementForm {
     fn read(self) -> Result<Propose, FieldError> {
         let parties: BTreeSet<String> = self.parties.into_iter().collect();
-        let id = bounded("id", &self.id)?.into();
+        let id = check_text_length("id", &self.id)?.into();
         Ok(Propose { id, parties: parties.into_iter().collect(), terms: self.terms.read()? })
     }
 }
@@ -141,13 +141,13 @@ impl TermsForm {
         let text = self.text.as_deref();
         Ok(Terms {
             shares,
-            purposes: set::<Purpose>("purposes", &self.purposes)?,
+            purposes: parse_enum_set::<Purpose>("purposes", &self.purposes)?,
             valid_from: date("valid_from", &self.valid_from)?,
             valid_until: until.map(|it| date("valid_until", it)).transpose()?,
             text: text.map(|it| hash("text", it)).transpose()?,
             keep_days: self.keep_days,
             replaces: self.replaces,
-            onward: self.onward.map(|it| named("onward", &it)).transpose()?,
+            onward: self.onward.map(|it| parse_enum("onward", &it)).transpose()?,
             two_persons: self.two_persons.then_some(true),
         })
     }
@@ -155,14 +155,14 @@ impl TermsForm {
 
 impl ShareForm {
     fn read(self) -> Result<Share, FieldError> {
-        let record_type = named::<RecordType>("type", &self.record_type)?;
-        if !FILED.contains(&record_type) {
-            let known = FILED.map(RecordType::name).join(", ");
+        let record_type = parse_enum::<RecordType>("type", &self.record_type)?;
+        if !FILEABLE_TYPES.contains(&record_type) {
+            let known = FILEABLE_TYPES.map(RecordType::name).join(", ");
             return Err(FieldError::new("type", format!("must be one of {known}")));
         }
         // Refuse unknown fields, because a misspelled pointer would silently withhold nothing.
         let schema = Schema::newest(record_type);
-        if let Some(unknown) = self.withheld.iter().find(|it| !schema.has(it)) {
+        if let Some(unknown) = self.withheld.iter().find(|it| !schema.has_field(it)) {
             let rule = format!(
                 "{unknown:?} is not a field of {record_type}; expected a path such as /author or /lines/*/hs"
             );
@@ -195,7 +195,7 @@ fn parse_filter<T: FromStr<Err = UnknownName> + Ord>(
     field: &'static str,
     names: &[String],
 ) -> Result<Vec<T>, FieldError> {
-    if names.is_empty() { Ok(Vec::new()) } else { set(field, names) }
+    if names.is_empty() { Ok(Vec::new()) } else { parse_enum_set(field, names) }
 }
 
 impl From<Terms> for TermsForm {
@@ -247,7 +247,7 @@ pub(crate) async fn propose(
     let supervisor = caller.acting_as(ROLE, &node.channel())?;
     let proposal = form.read()?;
     super::filters::check_parties(&*node, &proposal.parties).await?;
-    run(&*node, supervisor, &wait, call("propose", &proposal)).await
+    submit_and_wait(&*node, supervisor, &wait, call("propose", &proposal)).await
 }
 
 /// Signs, suspends, resumes or leaves an agreement for the caller's member.
@@ -272,8 +272,8 @@ pub(crate) async fn change(
     if !["sign", "suspend", "resume", "leave"].contains(&change.as_str()) {
         return Err(ApiError::parameter("change", "must be one of sign, suspend, resume, leave"));
     }
-    let id = bounded("id", &id).map_err(FieldError::parameter)?.into();
-    run(&*node, supervisor, &wait, call(&change, &Change { id })).await
+    let id = check_text_length("id", &id).map_err(FieldError::into_parameter_error)?.into();
+    submit_and_wait(&*node, supervisor, &wait, call(&change, &Change { id })).await
 }
 
 fn call(method: &str, args: &impl minicbor::Encode<()>) -> OfficerCall {
@@ -396,8 +396,10 @@ pub(crate) async fn show(
     ApiPath(id): ApiPath<String>,
     ApiQuery(params): ApiQuery<ShowParams>,
 ) -> Result<Json<AgreementAnswer>, ApiError> {
-    let query =
-        AgreementQuery { id: bounded("id", &id).map_err(FieldError::parameter)?.into(), from: 0 };
+    let query = AgreementQuery {
+        id: check_text_length("id", &id).map_err(FieldError::into_parameter_error)?.into(),
+        from: 0,
+    };
     let (agreement, _): (Option<Agreement>, _) =
         query_contract(&*node, (CONTRACT, "agreement"), &query, params.consistency).await?;
     let agreement = agreement
@@ -441,7 +443,7 @@ pub(crate) async fn compare(
     ApiPath(id): ApiPath<String>,
     ApiJson(form): ApiJson<SuccessorForm>,
 ) -> Result<Json<TermChanges>, ApiError> {
-    let id = bounded("id", &id).map_err(FieldError::parameter)?;
+    let id = check_text_length("id", &id).map_err(FieldError::into_parameter_error)?;
     let terms = form.terms.read()?;
     let old = read_all_agreements(&*node)
         .await?
@@ -512,5 +514,5 @@ pub(crate) async fn grants(
         let reason = decision.map_or_else(|obstacle| obstacle.name(), |_| "granted");
         GrantAnswer { record_type: record_type.name(), reason, agreement, share }
     };
-    Ok(Json(GrantsAnswer { grants: FILED.map(grant).into() }))
+    Ok(Json(GrantsAnswer { grants: FILEABLE_TYPES.map(grant).into() }))
 }

@@ -133,7 +133,7 @@ async fn search(
     };
     if search.to_ms <= search.from_ms {
         let error = ApiError::parameter("to_ms", "must be after `from_ms`");
-        return Err(error.because(Cause::EndsBeforeStart));
+        return Err(error.with_cause(Cause::EndsBeforeStart));
     }
     let mut gaps = state.trail.gaps().to_vec();
     gaps.retain(|gap| gap.from_ms < search.to_ms && search.from_ms <= gap.to_ms);

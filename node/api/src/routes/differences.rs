@@ -13,7 +13,7 @@ use precinto_protocol::{
 use serde::{Deserialize, Serialize};
 use utoipa::{IntoParams, ToSchema};
 
-use super::identities::of_member;
+use super::identities::member_identities;
 use crate::{
     codes,
     error::ApiError,
@@ -76,11 +76,15 @@ pub(crate) async fn list(
     {
         return Err(ApiError::parameter("member", "is not a member of the network"));
     }
-    Ok(Json(DifferencesAnswer { differences: of(&app, &main, &member).await }))
+    Ok(Json(DifferencesAnswer { differences: find_for_member(&app, &main, &member).await }))
 }
 
 /// Returns the changes of a member's keys that the node's additional channels lack.
-pub(super) async fn of(app: &Shared, main: &Shared, member: &str) -> Vec<ChannelDifference> {
+pub(super) async fn find_for_member(
+    app: &Shared,
+    main: &Shared,
+    member: &str,
+) -> Vec<ChannelDifference> {
     let channels = app.additional_channels();
     let mut differences = Vec::new();
     let main = if channels.is_empty() { None } else { Keys::read(main, member).await.ok() };
@@ -117,7 +121,7 @@ impl Keys {
         let genesis: Genesis = cbor::decode(&channel.node.genesis())
             .map_err(|error| ApiError::undecodable("the genesis", error))?;
         Ok(Keys {
-            identities: of_member(&*channel.node, member.to_owned()).await?,
+            identities: member_identities(&*channel.node, member.to_owned()).await?,
             configuration: state.configuration,
             channel_created_ms: genesis.created_ms,
             time_ms: state.time_ms,

@@ -17,7 +17,7 @@ use serde_json::json;
 use utoipa::IntoParams;
 
 use super::{
-    files::digest,
+    files::parse_digest,
     records::{check_reader, read_id, read_type},
 };
 use crate::{
@@ -53,7 +53,7 @@ impl DownloadParams {
                 Err(ApiError::parameter("width", rule))
             }
             (Some(width), None | Some(8 | 16)) => {
-                Ok(Some(PreviewSize { width, deep: self.depth == Some(16) }))
+                Ok(Some(PreviewSize { width, keeps_16_bits: self.depth == Some(16) }))
             }
             (Some(_), Some(_)) => Err(ApiError::parameter("depth", "must be 8 or 16")),
         }
@@ -88,7 +88,7 @@ pub(crate) async fn download(
 ) -> Result<Response, ApiError> {
     let record_type = read_type(&record_type)?;
     let id = read_id(&id)?;
-    let file = digest(&sha256)?;
+    let file = parse_digest(&sha256)?;
     check_reader(&caller, record_type)?;
     let preview_size = params.preview_size()?;
     let width = params.width;
@@ -105,7 +105,10 @@ pub(crate) async fn download(
         }
     };
     audit.record(audit_params, None, 1)?;
-    state.records.report_reads(ReadContext::of(&caller), Content::Attachment, vec![record]).await?;
+    state
+        .records
+        .report_reads(ReadContext::for_caller(&caller), Content::Attachment, vec![record])
+        .await?;
     // Sandbox the response: the file can come from a partner, so a browser must never execute it.
     Ok(([(CONTENT_SECURITY_POLICY, "sandbox; default-src 'none'")], response).into_response())
 }

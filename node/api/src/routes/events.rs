@@ -17,7 +17,7 @@ use axum::{
 };
 use futures::{StreamExt, stream};
 use precinto_protocol::outcome::Event;
-use precinto_records::{NOTARIZED, contract, decode_version};
+use precinto_records::{NOTARIZED_TYPES, contract, decode_version};
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 use tokio::{
@@ -35,10 +35,12 @@ use crate::{
     },
     codes,
     error::ApiError,
-    event_source::{EventSource, is_of_topic},
+    event_source::{EventSource, matches_topic},
     http::{
         extract::ApiQuery,
-        limits::{EVENT_BUFFER, EVENT_PAGE, KEEP_ALIVE, SLOW_CLIENT, STREAM_CHECK},
+        limits::{
+            EVENT_BUFFER, EVENT_PAGE_SIZE, KEEP_ALIVE, SLOW_CLIENT_TIMEOUT, STREAM_CHECK_INTERVAL,
+        },
     },
     ports::port::{Cursor, EventView, NodeError, NodePort},
     routes::{aeo::AeoPayload, topics::Topics},
@@ -115,7 +117,7 @@ struct EventRecord {
 impl EventRecord {
     fn from_event(event: &Event) -> Option<EventRecord> {
         let record_type =
-            NOTARIZED.into_iter().find(|it| contract(*it) == Some(&event.contract))?;
+            NOTARIZED_TYPES.into_iter().find(|it| contract(*it) == Some(&event.contract))?;
         let version = decode_version(record_type, &event.payload).ok()?;
         let id = version.id.to_string();
         let member = version.member;
@@ -176,7 +178,8 @@ pub(crate) async fn follow(
     ApiQuery(params): ApiQuery<EventsParams>,
     headers: HeaderMap,
 ) -> Result<Response, ApiError> {
-    let topics = Topics::of(&*state.node, params.received, params.contract.as_deref()).await?;
+    let topics =
+        Topics::for_source(&*state.node, params.received, params.contract.as_deref()).await?;
     if let Some(topic) = &params.topic {
         topics.check(topic).map_err(|cause| ApiError::parameter("topic", cause))?;
     }
@@ -196,21 +199,21 @@ pub(crate) async fn follow(
         "from": cursor.to_string(), "contract": params.contract, "topic": params.topic,
         "received": params.received,
     });
-    let height = *state.node.heights().borrow();
+    let height = *state.node.watch_height().borrow();
     audit.record(audit_params, height, None)?;
     // The first message has only an id, so that a client that is disconnected before its first
     // event still resumes here.
     let first_message =
         cursor.previous().map(|before| sse::Event::default().id(before.to_string()));
     let (events, buffer) = mpsc::channel(EVENT_BUFFER);
-    let sender = EventSender { filter: params, events, send_timeout: SLOW_CLIENT };
+    let sender = EventSender { filter: params, events, send_timeout: SLOW_CLIENT_TIMEOUT };
     let accounts = state.accounts.clone();
-    let credential = caller.login().by.clone();
+    let credential = caller.login().credential.clone();
     let grace = if state.node.cut_off().is_some() { KEEP_ALIVE } else { Duration::ZERO };
     let node = state.node.clone();
     let outage_grace_end = Instant::now() + grace;
     let task = StreamTask { accounts, credential, node, outage_grace_end, source, cursor, sender };
-    let metrics_guard = state.metrics.stream();
+    let metrics_guard = state.metrics.track_open_stream();
     let task_handle = tokio::spawn(async move {
         let closed_data = task.run().await;
         drop((permit, metrics_guard));
@@ -239,7 +242,7 @@ fn start_position(
     }
     match &params.from {
         Some(from) => from.parse().map_err(|error| ApiError::parameter("from", error)),
-        None => Ok(source.next()),
+        None => Ok(source.end_cursor()),
     }
 }
 
@@ -304,19 +307,19 @@ impl StreamTask {
     }
 
     async fn forward_events(&mut self) -> StreamEnd {
-        let mut heights = self.source.heights();
+        let mut heights = self.source.watch_height();
         loop {
-            if !self.accounts.is_in_force(&self.credential) {
+            if !self.accounts.is_credential_valid(&self.credential) {
                 return StreamEnd::LoggedOut;
             }
             // Mark the height as seen before reading, so that a block applied during the read wakes
             // this task again.
             heights.mark_unchanged();
-            let page = match self.source.events(self.cursor, EVENT_PAGE).await {
+            let page = match self.source.events(self.cursor, EVENT_PAGE_SIZE).await {
                 Ok(page) => page,
                 Err(error) => return StreamEnd::Failed(error),
             };
-            let caught_up = page.len() < EVENT_PAGE;
+            let caught_up = page.len() < EVENT_PAGE_SIZE;
             for view in page {
                 let next_cursor = view.cursor.next();
                 if let Err(end) = self.sender.send_if_wanted(view).await {
@@ -332,7 +335,7 @@ impl StreamTask {
                 tokio::select! {
                     changed = heights.changed() => if changed.is_err() { return StreamEnd::Stopping },
                     () = self.sender.events.closed() => return StreamEnd::Disconnected,
-                    () = sleep(STREAM_CHECK) => {}
+                    () = sleep(STREAM_CHECK_INTERVAL) => {}
                 }
             }
         }
@@ -364,7 +367,7 @@ impl EventSender {
 impl EventsParams {
     fn wants(&self, view: &EventView) -> bool {
         self.contract.as_ref().is_none_or(|contract| view.event.contract == *contract)
-            && self.topic.as_ref().is_none_or(|topic| is_of_topic(view, topic))
+            && self.topic.as_ref().is_none_or(|topic| matches_topic(view, topic))
     }
 }
 

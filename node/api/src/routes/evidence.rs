@@ -15,7 +15,7 @@ use crate::{
     model::{AsOf, AsOfExt},
     ports::{
         port::{EvidenceView, NodePort},
-        proof::download,
+        proof::file_response,
     },
 };
 
@@ -58,8 +58,8 @@ impl From<EvidenceView> for EvidenceItem {
             node: view.node,
             member: view.member,
             misconduct: view.misconduct,
-            noticed_ms: view.noticed_ms,
-            notarized_height: view.notarized,
+            noticed_ms: view.detected_ms,
+            notarized_height: view.notarized_height,
             bytes: view.bytes,
         }
     }
@@ -98,5 +98,5 @@ pub(crate) async fn file(
         || ApiError::new(codes::UNKNOWN_EVIDENCE, format!("this node has no evidence {number}"));
     let file = node.evidence_file(number).await?.ok_or_else(not_found)?;
     audit.record(json!({ "evidence": number }), None, 1)?;
-    Ok(download(&format!("evidence-{number}"), file))
+    Ok(file_response(&format!("evidence-{number}"), file))
 }

@@ -21,7 +21,7 @@ use crate::{
     ports::{
         exchange::{
             AccessReport, ExchangeStatus, Holder, LostRecords, OutstandingErasures, Partner,
-            ReadBy, Recovery,
+            Recovery, ReportedReads,
         },
         records::RecordsPort,
     },
@@ -59,7 +59,7 @@ pub(crate) async fn show(
     State(records): State<Arc<dyn RecordsPort>>,
 ) -> Result<Json<ExchangeAnswer>, ApiError> {
     let ExchangeStatus { partners, erasures, lost, lost_files, recovery } =
-        records.partners().await?;
+        records.exchange_status().await?;
     Ok(Json(ExchangeAnswer { partners, erasures, lost, lost_files, recovery }))
 }
 
@@ -92,10 +92,18 @@ fn reads_answer(reads: Reads) -> ReadsAnswer {
 
 impl From<Holder> for HolderAnswer {
     fn from(holder: Holder) -> HolderAnswer {
-        let Holder { member, node, agreement, given_ms, verified, destroyed_ms, replaced, readers } =
-            holder;
-        let to_answer = |read_by: ReadBy| {
-            let ReadBy { reads, until_ms, transaction } = read_by;
+        let Holder {
+            member,
+            node,
+            agreement,
+            delivered_ms: given_ms,
+            verified,
+            destroyed_ms,
+            replaced_erasure: replaced,
+            readers,
+        } = holder;
+        let to_answer = |read_by: ReportedReads| {
+            let ReportedReads { reads, until_ms, transaction } = read_by;
             ReadByAnswer {
                 reads: reads_answer(reads),
                 until_ms,

@@ -9,7 +9,7 @@ use serde_json::json;
 use utoipa::IntoParams;
 
 use super::{
-    records::{check_reader, search::read},
+    records::{check_reader, search::parse_parameter},
     register::watch,
 };
 use crate::{
@@ -70,19 +70,24 @@ pub(crate) async fn page(
         return Err(ApiError::parameter("wait_ms", rule));
     }
     let types: Vec<_> = params.types.iter().flat_map(|it| it.split(',')).map(str::trim).collect();
-    let purpose = params.purpose.as_deref().map(|text| read("purpose", text)).transpose()?;
+    let purpose =
+        params.purpose.as_deref().map(|text| parse_parameter("purpose", text)).transpose()?;
     let selection = Selection::new(&types, purpose, caller.roles().iter().copied().collect());
     let mut selection = selection.map_err(|rule| ApiError::parameter("types", rule))?;
     // By default, select every type that the caller may read.
     if types.is_empty() {
-        selection.records.retain(|it| check_reader(&caller, *it).is_ok());
-        selection.findings = selection.records.contains(&RecordType::ControlResult);
+        selection.record_types.retain(|it| check_reader(&caller, *it).is_ok());
+        selection.includes_findings = selection.record_types.contains(&RecordType::ControlResult);
     }
     // Findings come from control results, so the caller must be allowed to read that type too.
-    let findings_type = selection.findings.then_some(&RecordType::ControlResult);
-    selection.records.iter().chain(findings_type).try_for_each(|it| check_reader(&caller, *it))?;
-    if selection.findings {
-        selection.watched = watch::operators(&state.watching.read(caller.name())?);
+    let findings_type = selection.includes_findings.then_some(&RecordType::ControlResult);
+    selection
+        .record_types
+        .iter()
+        .chain(findings_type)
+        .try_for_each(|it| check_reader(&caller, *it))?;
+    if selection.includes_findings {
+        selection.watched_operators = watch::watched_tags(&state.watch_lists.read(caller.name())?);
     }
     let page = state.feed.page(&selection, params.after.as_deref(), limit, wait).await?;
     // Check the age of the state again, because an outage may have begun during the wait.

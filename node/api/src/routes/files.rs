@@ -52,13 +52,13 @@ impl From<FileState> for FileAnswer {
 }
 
 /// Parses the path parameter `sha256`.
-pub(super) fn digest(text: &str) -> Result<Hash, ApiError> {
-    hash("sha256", text).map_err(FieldError::parameter)
+pub(super) fn parse_digest(text: &str) -> Result<Hash, ApiError> {
+    hash("sha256", text).map_err(FieldError::into_parameter_error)
 }
 
 /// Checks that the caller has a role that may upload files: images, photos, documents, models or
 /// tables.
-pub(super) fn check_author(caller: &Caller) -> Result<(), ApiError> {
+pub(super) fn check_uploader(caller: &Caller) -> Result<(), ApiError> {
     match [Role::Officer, Role::Inspector, Role::Supervisor, Role::Analyst]
         .iter()
         .any(|role| caller.roles().contains(role))
@@ -81,8 +81,8 @@ pub(crate) async fn show(
     caller: Caller,
     ApiPath(sha256): ApiPath<String>,
 ) -> Result<Json<FileAnswer>, ApiError> {
-    check_author(&caller)?;
-    let state = records_port.file_state(digest(&sha256)?).await?;
+    check_uploader(&caller)?;
+    let state = records_port.file_state(parse_digest(&sha256)?).await?;
     let not_found =
         || ApiError::new(codes::UNKNOWN_FILE, format!("this node has no file {sha256}"));
     state.map(|state| Json(state.into())).ok_or_else(not_found)
@@ -119,8 +119,8 @@ pub(crate) async fn add(
     ApiQuery(params): ApiQuery<ChunkParams>,
     ApiBytes(content): ApiBytes,
 ) -> Result<Json<FileAnswer>, ApiError> {
-    check_author(&caller)?;
-    let digest = digest(&sha256)?;
+    check_uploader(&caller)?;
+    let digest = parse_digest(&sha256)?;
     let state = records_port.add_chunk(digest, params.bytes, chunk, content.into()).await?;
     Ok(Json(state.into()))
 }
@@ -178,7 +178,7 @@ pub(crate) async fn read(
         "type": record_type.name(), "id": id.to_string(), "member": owner, "file": sha256, "chunk": chunk,
     });
     let record = RecordRef { owner, record_type, id };
-    let digest = digest(&sha256)?;
+    let digest = parse_digest(&sha256)?;
     let content = state.records.chunk(record.clone(), digest, chunk).await?;
     audit.record(audit_params, None, 1)?;
     let file_read =
@@ -186,8 +186,11 @@ pub(crate) async fn read(
     // Report one read for each download. A client may start at any chunk, so a later chunk also
     // counts if this account has no download of the file in progress.
     if chunk == 0 || !state.files_read.is_in_progress(&file_read) {
-        let read_context =
-            if params.training { ReadContext::training(&caller) } else { ReadContext::of(&caller) };
+        let read_context = if params.training {
+            ReadContext::for_training(&caller)
+        } else {
+            ReadContext::for_caller(&caller)
+        };
         state.records.report_reads(read_context, Content::Attachment, vec![record]).await?;
     }
     state.files_read.record_chunk_read(file_read);

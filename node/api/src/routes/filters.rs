@@ -13,7 +13,7 @@ use crate::{
 const MAX_LISTED: usize = 20;
 
 /// Returns the ids of the present and the former members.
-pub(super) async fn members(node: &dyn NodePort) -> Result<Vec<MemberId>, ApiError> {
+pub(super) async fn all_member_ids(node: &dyn NodePort) -> Result<Vec<MemberId>, ApiError> {
     let former = node.former_members().await?.into_iter().map(|it| it.member);
     Ok(node.members().await?.into_iter().chain(former).map(|it| it.id).collect())
 }
@@ -25,7 +25,7 @@ pub(super) async fn check_member(
     member: Option<&str>,
 ) -> Result<(), ApiError> {
     let Some(member) = member else { return Ok(()) };
-    check_known(parameter_name, member, "a member of this channel", &members(node).await?)
+    check_known(parameter_name, member, "a member of this channel", &all_member_ids(node).await?)
 }
 
 /// Refuses a proposal with a party that is not a present member, and so could never accept.
@@ -35,8 +35,11 @@ pub(super) async fn check_parties(
 ) -> Result<(), ApiError> {
     let members: Vec<_> = node.members().await?.into_iter().map(|it| it.id).collect();
     let Some(party) = parties.iter().find(|it| !members.contains(it)) else { return Ok(()) };
-    Err(ApiError::field("parties", unknown(party, "a member of this channel", &members))
-        .because(Cause::UnknownValue))
+    Err(ApiError::field(
+        "parties",
+        unknown_value_message(party, "a member of this channel", &members),
+    )
+    .with_cause(Cause::UnknownValue))
 }
 
 /// Refuses a `contract` parameter that is not the name of an installed contract.
@@ -59,14 +62,20 @@ pub(super) fn check_known(
 ) -> Result<(), ApiError> {
     match known.iter().any(|it| it.as_ref() == value) {
         true => Ok(()),
-        false => Err(ApiError::parameter(parameter_name, unknown(value, expected, known))
-            .because(Cause::UnknownValue)),
+        false => {
+            Err(ApiError::parameter(parameter_name, unknown_value_message(value, expected, known))
+                .with_cause(Cause::UnknownValue))
+        }
     }
 }
 
 /// Formats the message for an unknown value. It suggests all known values, or the most similar ones
 /// if there are many.
-pub(super) fn unknown(value: &str, expected: &str, known: &[impl AsRef<str>]) -> String {
+pub(super) fn unknown_value_message(
+    value: &str,
+    expected: &str,
+    known: &[impl AsRef<str>],
+) -> String {
     let value: String = value.chars().take(100).collect();
     let known: Vec<&str> = known.iter().map(AsRef::as_ref).collect();
     let suggestions = if known.len() <= MAX_LISTED { known } else { nearest(&value, &known) };
@@ -83,7 +92,7 @@ pub(super) fn check_range(from: (&str, u64), until: (&str, u64)) -> Result<(), A
     let (until_name, until_time) = until;
     if until_time < from_time {
         return Err(ApiError::parameter(until_name, format!("must not be before `{from_name}`"))
-            .because(Cause::EndsBeforeStart));
+            .with_cause(Cause::EndsBeforeStart));
     }
     Ok(())
 }

@@ -66,16 +66,16 @@ pub(crate) struct Readiness {
 pub(crate) async fn ready(State(app): State<AppState>) -> (StatusCode, Json<Readiness>) {
     let Health {
         leader_known,
-        leader_settled,
+        leader_serves_reads: leader_settled,
         lag,
-        halted,
+        halt_reason: halted,
         disputed,
         convicted,
         disk_full,
-        clock_off,
+        has_clock_skew: clock_off,
         ..
     } = app.node.health();
-    let problems: Vec<_> = problems::known_in_memory(&app)
+    let problems: Vec<_> = problems::detect_without_ledger(&app)
         .into_keys()
         .filter(|it| it.stops_service())
         .map(|it| it.kind().name)
@@ -106,7 +106,9 @@ pub(crate) async fn ready(State(app): State<AppState>) -> (StatusCode, Json<Read
     responses((status = 200, description = "Metrics", body = String, content_type = "text/plain")),
 )]
 pub(crate) async fn metrics(State(state): State<AppState>) -> Result<Response, ApiError> {
-    state.metrics.problems(&Vec::from_iter(problems::all(&state).await.iter().map(|it| it.kind)));
+    state
+        .metrics
+        .problems(&Vec::from_iter(problems::detect_all(&state).await.iter().map(|it| it.kind)));
     let text = TextEncoder::new().encode_to_string(&state.registry.gather()).map_err(|error| {
         ApiError::new(codes::INTERNAL, format!("failed to encode the metrics: {error}"))
     })?;

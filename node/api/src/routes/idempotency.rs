@@ -28,6 +28,6 @@ pub(crate) async fn show(
     // Idempotency keys are remembered both on the ledger and in this node's own store. Report the
     // period that both cover.
     let ledger_since_ms = state.node.keyed_calls(Default::default()).await?.since_ms;
-    let since_ms = state.keys.since_ms().await?.max(ledger_since_ms);
+    let since_ms = state.idempotency_keys.since_ms().await?.max(ledger_since_ms);
     Ok(Json(IdempotencyAnswer { remembered_ms: now_ms().saturating_sub(since_ms) }))
 }

@@ -142,12 +142,12 @@ impl From<Identity> for IdentityAnswer {
 pub(crate) async fn identities(
     State(node): State<Arc<dyn NodePort>>,
 ) -> Result<Json<IdentitiesAnswer>, ApiError> {
-    let identities = of_member(&*node, node.member()).await?;
+    let identities = member_identities(&*node, node.member()).await?;
     Ok(Json(IdentitiesAnswer { identities: identities.into_iter().map(Into::into).collect() }))
 }
 
 /// Returns all identities of a member, sorted by id.
-pub(super) async fn of_member(
+pub(super) async fn member_identities(
     node: &dyn NodePort,
     member: String,
 ) -> Result<Vec<Identity>, ApiError> {

@@ -18,12 +18,12 @@ use serde_json::{Value, json, value::RawValue};
 use tokio::task::spawn_blocking;
 use utoipa::{IntoParams, ToSchema};
 
-use super::imports::{check_importer, check_responsible};
+use super::imports::{check_importer, check_responsible_role};
 use crate::{
     access::{
         audit::{Act, Kind},
         auth::Caller,
-        read_audit::act,
+        read_audit::new_action,
     },
     clock::now_ms,
     codes,
@@ -136,7 +136,7 @@ pub(crate) async fn save(
     parts: Parts,
     ApiJson(form): ApiJson<SaveMappingForm>,
 ) -> Result<Json<MappingsAnswer>, ApiError> {
-    check_responsible(&kind, &caller)?;
+    check_responsible_role(&kind, &caller)?;
     let name = read_name(&form.name)?;
     check_mapping(form.mapping.get())?;
     let mapping_and_author = (form.mapping, caller.name().to_owned());
@@ -170,7 +170,7 @@ pub(crate) async fn delete(
     parts: Parts,
     ApiJson(form): ApiJson<DeleteMappingForm>,
 ) -> Result<Json<MappingsAnswer>, ApiError> {
-    check_responsible(&kind, &caller)?;
+    check_responsible_role(&kind, &caller)?;
     let name = read_name(&form.name)?;
     let expected_version = form.follows;
     let write_audit_entry = audit_writer(&state, &parts, &caller);
@@ -181,14 +181,14 @@ pub(crate) async fn delete(
 }
 
 /// Returns the mappings whose name, keys or values mention a person or a firm.
-pub(super) async fn mentioning(
+pub(super) async fn find_mentions(
     state: AppState,
     query: Mention,
 ) -> Result<Vec<MentioningMapping>, ApiError> {
     let search = move || {
         let directory = &state.mappings.directory;
         let mut matches = Vec::new();
-        let to_api_error = |error| json_file::failure(directory, &error);
+        let to_api_error = |error| json_file::report_failure(directory, &error);
         if !directory.try_exists().map_err(to_api_error)? {
             return Ok(matches);
         }
@@ -198,7 +198,10 @@ pub(super) async fn mentioning(
                 continue;
             };
             for SavedMapping { name, mapping, .. } in state.mappings.read(kind)?.mappings {
-                if !query.places(&json!([name, objects_to_lists(json!(mapping))])).is_empty() {
+                if !query
+                    .matching_pointers(&json!([name, objects_to_lists(json!(mapping))]))
+                    .is_empty()
+                {
                     matches.push(MentioningMapping { kind: kind.into(), name });
                 }
             }
@@ -230,7 +233,7 @@ fn audit_writer(
     caller: &Caller,
 ) -> impl FnOnce(Value) -> Result<(), ApiError> + use<> {
     let trail = state.trail.clone();
-    let act = act(parts, caller, Kind::Account);
+    let act = new_action(parts, caller, Kind::Account);
     move |details| Ok(trail.record(Act { asked: details, ..act })?)
 }
 
@@ -252,14 +255,14 @@ fn read_name(text: &str) -> Result<String, ApiError> {
         _ => return Ok(name.to_owned()),
     };
     let rule = format!("must be one line of 1 to {MAX_NAME_CHARS} characters");
-    Err(ApiError::field("name", rule).because(cause))
+    Err(ApiError::field("name", rule).with_cause(cause))
 }
 
 /// Validates a mapping as far as that is possible without an import file.
 fn check_mapping(json: &str) -> Result<(), ApiError> {
     if json.len() > MAX_JSON_BYTES {
         let rule = format!("exceeds {} KiB; keep it in a mapping file", MAX_JSON_BYTES >> 10);
-        return Err(ApiError::field("mapping", rule).because(Cause::TooLong));
+        return Err(ApiError::field("mapping", rule).with_cause(Cause::TooLong));
     }
     // Require an object explicitly, because serde would also deserialize a struct from an array.
     if !json.starts_with('{') {
@@ -281,7 +284,7 @@ struct MappingsFile {
 }
 
 /// The saved mappings of one channel. A `kind` becomes a file name, so [`check_importer`] or
-/// [`check_responsible`] must have accepted it.
+/// [`check_responsible_role`] must have accepted it.
 pub(crate) struct Mappings {
     directory: PathBuf,
     /// Held from reading a file to replacing it.
@@ -299,7 +302,9 @@ impl Mappings {
 
     fn read(&self, kind: &str) -> Result<MappingsFile, ApiError> {
         let path = self.path(kind);
-        Ok(json_file::read(&path).map_err(|it| json_file::failure(&path, &it))?.unwrap_or_default())
+        Ok(json_file::read(&path)
+            .map_err(|it| json_file::report_failure(&path, &it))?
+            .unwrap_or_default())
     }
 
     /// Replaces the mapping `name`, whose current version must equal `expected_version`. `new` is
@@ -349,7 +354,7 @@ impl Mappings {
         let path = self.path(kind);
         let created = DirBuilder::new().recursive(true).mode(0o700).create(&self.directory);
         let written = created.and_then(|()| json_file::write(&path, &stored));
-        written.map_err(|it| json_file::failure(&path, &it))?;
+        written.map_err(|it| json_file::report_failure(&path, &it))?;
         Ok(stored)
     }
 }

@@ -367,12 +367,12 @@ pub fn openapi() -> utoipa::openapi::OpenApi {
 /// Builds the HTTP API of one node for one channel.
 pub fn router(config: ApiConfig) -> Router {
     let tlog_open = config.tlog_open;
-    router_of(AppState::new(config), tlog_open)
+    build_router(AppState::new(config), tlog_open)
 }
 
 /// Builds the router from a channel's state. If `tlog_open` is true, clients can read the
 /// transparency log without a token.
-pub(crate) fn router_of(state: AppState, tlog_open: bool) -> Router {
+pub(crate) fn build_router(state: AppState, tlog_open: bool) -> Router {
     let (public_tlog, authenticated_tlog, audited_tlog) = match tlog_open {
         true => (tlog::metadata_routes().merge(tlog::tile_routes()), Router::new(), Router::new()),
         false => (Router::new(), tlog::metadata_routes(), tlog::tile_routes()),

@@ -73,7 +73,7 @@ pub(crate) async fn prove_members(
         components: vec![kind.into()],
     };
     let claims = vec![claim_for("member"), claim_for("former-member")];
-    proof::bundle(&*node, ProofParam::Bundle, "members", claims).await
+    proof::bundle_response(&*node, ProofParam::Bundle, "members", claims).await
 }
 
 /// The channel's nodes.
@@ -143,19 +143,19 @@ pub(crate) async fn nodes(
         } else {
             last_checkpoint_ms(view.node.id)
         },
-        version: view.this.then_some(env!("CARGO_PKG_VERSION")),
+        version: view.is_local.then_some(env!("CARGO_PKG_VERSION")),
         id: view.node.id,
         member: view.node.member,
         role: view.node.role.to_string(),
         retired_ms: view.node.retired_ms,
         addresses: view.node.addresses,
         attestation_key: hex::encode(view.node.attestation_key),
-        this: view.this,
+        this: view.is_local,
         connected: view.connected,
-        leader: view.leader,
-        votes: view.votes,
+        leader: view.is_leader,
+        votes: view.is_voter,
         lag: view.lag,
-        refused: view.refused,
+        refused: view.refusal_reason,
         history_from: view.history_from,
     });
     Ok(Json(NodesAnswer { nodes: nodes.collect(), as_of }))
@@ -239,7 +239,7 @@ pub(crate) async fn status(State(app): State<AppState>) -> Result<Json<StatusAns
         log_root: status.log_root.to_hex(),
         state_root: status.state_root.to_hex(),
         protocol_version: status.protocol_version,
-        halted: status.halted,
+        halted: status.halt_reason,
         disputed: status.disputed,
         convicted: status.convicted,
         seal: app.governance.pending_seal(),

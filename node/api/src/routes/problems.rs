@@ -13,7 +13,9 @@ use precinto_protocol::{
 use serde::Serialize;
 use utoipa::ToSchema;
 
-use super::{aeo::guarding::revision, differences, governance::cautions::removal};
+use super::{
+    aeo::guarding::contract_revision, differences, governance::cautions::removal_commands,
+};
 use crate::{
     error::ApiError,
     http::limits::MAX_READY_LAG,
@@ -92,12 +94,12 @@ impl NodeProblem {
     responses((status = 200, description = "The problems", body = ProblemsAnswer)),
 )]
 pub(crate) async fn list(State(app): State<AppState>) -> Json<ProblemsAnswer> {
-    Json(ProblemsAnswer { problems: all(&app).await })
+    Json(ProblemsAnswer { problems: detect_all(&app).await })
 }
 
 /// Returns the problems that can be detected without reading the ledger. Every problem that makes
 /// `/readyz` fail is among them.
-pub(super) fn known_in_memory(channel: &Shared) -> BTreeMap<Code, String> {
+pub(super) fn detect_without_ledger(channel: &Shared) -> BTreeMap<Code, String> {
     let health = channel.node.health();
     let cut_off = channel.node.cut_off();
     let mut problems = health.problems;
@@ -108,10 +110,11 @@ pub(super) fn known_in_memory(channel: &Shared) -> BTreeMap<Code, String> {
     };
     if let Some(CutOff { since_ms, .. }) = cut_off {
         let since = jiff::Timestamp::from_second((since_ms / 1000) as i64).unwrap_or_default();
-        let cause = health.obstacle.as_deref().unwrap_or("it has not caught up with the leader");
+        let cause =
+            health.no_quorum_reason.as_deref().unwrap_or("it has not caught up with the leader");
         add(Code::CutOff, true, format!("this node is cut off since {since}: {cause}"));
     }
-    let has_leader = health.leader_known && health.leader_settled;
+    let has_leader = health.leader_known && health.leader_serves_reads;
     add(
         Code::NoLeader,
         !has_leader && cut_off.is_none(),
@@ -122,7 +125,7 @@ pub(super) fn known_in_memory(channel: &Shared) -> BTreeMap<Code, String> {
         health.lag > MAX_READY_LAG,
         format!("{} blocks await execution", health.lag),
     );
-    add(Code::Halted, health.halted.is_some(), health.halted.unwrap_or_default());
+    add(Code::Halted, health.halt_reason.is_some(), health.halt_reason.unwrap_or_default());
     add(
         Code::Disputed,
         health.disputed,
@@ -130,7 +133,7 @@ pub(super) fn known_in_memory(channel: &Shared) -> BTreeMap<Code, String> {
     );
     add(Code::Convicted, health.convicted, "misconduct is proven for this node".into());
     add(Code::DiskFull, health.disk_full, "a disk has less than its reserve".into());
-    add(Code::Clock, health.clock_off, "this node's clock is wrong".into());
+    add(Code::Clock, health.has_clock_skew, "this node's clock is wrong".into());
     add(
         Code::AuditUnavailable,
         channel.trail.is_failing(),
@@ -158,12 +161,12 @@ pub(super) fn known_in_memory(channel: &Shared) -> BTreeMap<Code, String> {
 }
 
 /// Returns all problems of the request's channel and, in `main`, those of the additional channels.
-pub(super) async fn all(app: &AppState) -> Vec<NodeProblem> {
-    let channel_problems = known_in_memory(app)
+pub(super) async fn detect_all(app: &AppState) -> Vec<NodeProblem> {
+    let channel_problems = detect_without_ledger(app)
         .into_iter()
         .map(|(code, detail)| NodeProblem::new(code, None, detail, Vec::new()));
     let mut problems: Vec<_> = channel_problems.collect();
-    if app.trail.has_restarted() {
+    if app.trail.has_recently_restarted_chain() {
         let detail = "the audit trail began again at line 1".into();
         problems.push(NodeProblem::new(Code::AuditRestarted, None, detail, Vec::new()));
     }
@@ -231,11 +234,11 @@ async fn add_from_ledgers(app: &AppState, problems: &mut Vec<NodeProblem>) -> Re
                 Code::FormerMember,
                 channel_name,
                 detail,
-                removal(&name, &configuration, &former.member.id),
+                removal_commands(&name, &configuration, &former.member.id),
             );
         }
         if is_main {
-            let mut channel_problems = known_in_memory(&channel);
+            let mut channel_problems = detect_without_ledger(&channel);
             channel_problems.remove(&Code::AuditUnavailable);
             channel_problems.extend(
                 unfinished_upgrade(&channel).await?.map(|it| (Code::UpgradeUnfinished, it)),
@@ -251,7 +254,7 @@ async fn add_from_ledgers(app: &AppState, problems: &mut Vec<NodeProblem>) -> Re
         }
     }
     if is_main {
-        let differences = differences::of(app, &main, &app.node.member()).await;
+        let differences = differences::find_for_member(app, &main, &app.node.member()).await;
         for difference in differences.into_iter().filter(|it| it.code != differences::NOT_COMPARED)
         {
             add(
@@ -292,7 +295,7 @@ async fn outdated_contracts(
 ) -> Result<Vec<&'static str>, ApiError> {
     let mut outdated = Vec::new();
     if configuration.contract(aeo::CONTRACT).is_some()
-        && revision(&*channel.node).await? < EXTENDING_REVISION
+        && contract_revision(&*channel.node).await? < EXTENDING_REVISION
     {
         outdated.push(aeo::CONTRACT);
     }

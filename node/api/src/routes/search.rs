@@ -13,7 +13,7 @@ use precinto_protocol::{
     records::{ConsignmentScheme, RecordId},
     transaction::TransactionId,
 };
-use precinto_records::{NOTARIZED, RecordType, Terms};
+use precinto_records::{NOTARIZED_TYPES, RecordType, Terms};
 use precinto_register::Readings;
 use precinto_wire::{
     authorizations::IdentifierAnswer, checks::FlawAnswer, withholdings::WithholdingAnswer,
@@ -25,9 +25,9 @@ use utoipa::{IntoParams, ToSchema};
 use super::{
     aeo::{
         answers::identifier_answer,
-        expiry::date_statuses,
-        list::next_change,
-        names::{Names, key, may_read},
+        expiry::correct_status_times,
+        list::next_change_ms,
+        names::{Names, issuer_and_number, may_read},
     },
     common::calls::{query_aeo, query_contract},
     filters,
@@ -175,10 +175,10 @@ pub(crate) async fn search(
     if !(1..=MAX_LIMIT).contains(&limit) {
         return Err(ApiError::parameter("limit", format!("must be between 1 and {MAX_LIMIT}")));
     }
-    let members = filters::members(&*state.node).await?;
+    let members = filters::all_member_ids(&*state.node).await?;
     let read_ms = AsOf::newest(&*state.node).await?.now_ms();
     let countries: Vec<_> = state.node.members().await?.into_iter().map(|it| it.country).collect();
-    let Readings { identifiers, number, flaw, root: cnpj_root, .. } =
+    let Readings { identifiers, number, flaw, head_office_cnpj: cnpj_root, .. } =
         Readings::of(text, &countries);
     let mut search = Search {
         identifiers: identifiers.concat(),
@@ -206,13 +206,13 @@ pub(crate) async fn search(
         );
     }
     let shown = [&operators[..], &similar].concat();
-    let changes_ms = next_change(&*state.node, &shown, read_ms).await?;
+    let changes_ms = next_change_ms(&*state.node, &shown, read_ms).await?;
     let (transactions, documents) = search.find_by_digest().await?;
     let mut blocks = Vec::new();
-    if let Some(height) = height.filter(|it| it <= &*state.node.heights().borrow()) {
+    if let Some(height) = height.filter(|it| it <= &*state.node.watch_height().borrow()) {
         blocks.extend(state.node.block(height).await?.map(|_| height));
     }
-    let keys: Vec<_> = shown.iter().map(|it| key(&it.authorization)).collect();
+    let keys: Vec<_> = shown.iter().map(|it| issuer_and_number(&it.authorization)).collect();
     // Record the results in the audit trail instead of the search text, which may be a name or an
     // identifier.
     let audit_params = json!({
@@ -222,18 +222,19 @@ pub(crate) async fn search(
     });
     let names = Names::read(&state, &caller, true, keys).await;
     let result_count = shown.len() + records.len() + transactions.len() + documents.len();
-    audit.record(names.audited(audit_params), None, result_count + blocks.len())?;
-    let names = names.reported(&state, &caller).await;
+    audit.record(names.extend_audit_params(audit_params), None, result_count + blocks.len())?;
+    let names = names.report_reads_or_clear(&state, &caller).await;
     for same_type_records in records.chunk_by(|a, b| a.0 == b.0) {
         let (record_type, _) = same_type_records[0];
         let read_records: Vec<_> =
             same_type_records.iter().map(|(_, record)| record.clone()).collect();
-        report_reads(&*state.records, ReadContext::of(&caller), record_type, &read_records).await?;
+        report_reads(&*state.records, ReadContext::for_caller(&caller), record_type, &read_records)
+            .await?;
     }
     // Extending withholdings to linked operators needs the indexes. A search does not wait for
     // them, and uses only the recorded withholdings while they load.
     let removals = match search.indexing {
-        true => state.extender.recorded().await?,
+        true => state.extender.recorded_removals().await?,
         false => state.extender.removals().await?,
     };
     let hit = |it| OperatorHit::new(it, &names, &removals, &state.node.member());
@@ -291,8 +292,8 @@ impl From<(RecordType, StoredRecord)> for RecordHit {
             record_type: record_type.name(),
             member: stored.version.member,
             id: stored.version.id.to_string(),
-            replaces_held: stored.earlier.as_ref().map(|it| it.version),
-            reference: reference.or(stored.earlier.and_then(|it| it.reference)),
+            replaces_held: stored.earlier_copy.as_ref().map(|it| it.version),
+            reference: reference.or(stored.earlier_copy.and_then(|it| it.reference)),
             state: stored.state.name(),
             withdrawn: stored.version.withdrawn.map(|it| it.name()),
             sharing: stored.sharing,
@@ -332,10 +333,10 @@ impl Search<'_> {
         let cnpj_root = self.cnpj_root.clone().map(|it| (Scheme::BrCnpj, it));
         let identifiers = self.identifiers.iter().cloned().chain(cnpj_root).collect();
         let (mut keys, has_names) =
-            firms::authorizations(self.state, self.caller, identifiers).await?;
+            firms::find_authorization_keys(self.state, self.caller, identifiers).await?;
         if may_read(self.state, self.caller, RecordType::Aeo).await {
             let name_matches = self.state.search.find_names(self.text.into(), self.limit).await?;
-            self.more |= name_matches.more;
+            self.more |= name_matches.has_more;
             self.indexing |= name_matches.indexing || !has_names;
             self.similar = name_matches.similar;
             keys.extend(name_matches.authorizations);
@@ -346,7 +347,7 @@ impl Search<'_> {
         for (member, number) in distinct(keys, Clone::clone).into_iter().take(self.limit + 1) {
             authorizations.extend(self.authorization(member, number).await?);
         }
-        Ok(distinct(authorizations, |it| key(&it.authorization)))
+        Ok(distinct(authorizations, |it| issuer_and_number(&it.authorization)))
     }
 
     async fn authorization(
@@ -359,7 +360,8 @@ impl Search<'_> {
             allow_missing_contract(query_aeo(&*self.state.node, "number", &query, Local).await)?;
         let mut authorization: Option<StandingAuthorization> =
             answer.and_then(|(authorization, _)| authorization);
-        date_statuses(&*self.state.node, authorization.iter_mut().collect(), query.as_of).await?;
+        correct_status_times(&*self.state.node, authorization.iter_mut().collect(), query.as_of)
+            .await?;
         Ok(authorization)
     }
 
@@ -367,7 +369,7 @@ impl Search<'_> {
     async fn records(&mut self) -> Result<Vec<(RecordType, StoredRecord)>, ApiError> {
         let mut records = Vec::new();
         if let Ok(id) = self.text.to_ascii_lowercase().parse::<RecordId>() {
-            for record_type in NOTARIZED {
+            for record_type in NOTARIZED_TYPES {
                 if !may_read(self.state, self.caller, record_type).await {
                     continue;
                 }
@@ -434,7 +436,7 @@ impl Search<'_> {
             purpose: None,
             changed_since: None,
             oldest_first: false,
-            withdrawn: true,
+            includes_withdrawn: true,
         };
         let page = match self.state.records.find(searched_type, record_search).await {
             Err(error) if error.code == codes::INDEX_INCOMPLETE => {
@@ -471,7 +473,7 @@ impl Search<'_> {
 fn record_terms(text: &str, operators: &[(Scheme, String)]) -> Vec<Terms> {
     let mut alternatives = Vec::new();
     for reference in distinct(vec![text.to_owned(), text.to_uppercase()], String::clone) {
-        alternatives.push_mut(Terms::default()).reference(&reference);
+        alternatives.push_mut(Terms::default()).add_reference(&reference);
     }
     for scheme in ConsignmentScheme::ALL {
         let scheme_and_value = text
@@ -479,13 +481,13 @@ fn record_terms(text: &str, operators: &[(Scheme, String)]) -> Vec<Terms> {
             .filter(|(prefix, _)| prefix.eq_ignore_ascii_case(scheme.name()));
         for text in [text].into_iter().chain(scheme_and_value.map(|(_, value)| value)) {
             if let Ok(identifier) = scheme.normalize(&unpunctuated(text)) {
-                alternatives.push_mut(Terms::default()).identifier(*scheme, &identifier);
+                alternatives.push_mut(Terms::default()).add_identifier(*scheme, &identifier);
             }
         }
     }
     if !operators.is_empty() {
         let terms = alternatives.push_mut(Terms::default());
-        operators.iter().for_each(|(scheme, it)| terms.operator(*scheme, it));
+        operators.iter().for_each(|(scheme, it)| terms.add_operator(*scheme, it));
     }
     alternatives
 }

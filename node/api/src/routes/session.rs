@@ -11,14 +11,14 @@ use serde_json::json;
 use utoipa::ToSchema;
 use zeroize::Zeroizing;
 
-use super::users::{audited, role_list};
+use super::users::{role_list, run_audited};
 use crate::{
     access::{
         accounts::{AccountError, Credential, Login, NewSession},
         audit::{Act, Kind},
-        auth::{Caller, source},
+        auth::{Caller, client_address},
         cookie,
-        read_audit::anonymous_act,
+        read_audit::new_anonymous_action,
     },
     clock::now_ms,
     codes,
@@ -70,7 +70,7 @@ pub(crate) struct WhoAnswer {
 
 impl WhoAnswer {
     fn new(state: &AppState, login: &Login) -> WhoAnswer {
-        let (credential_kind, remaining) = match &login.by {
+        let (credential_kind, remaining) = match &login.credential {
             Credential::Session { remaining, .. } => ("session", Some(remaining)),
             Credential::Token(_) => ("token", None),
         };
@@ -118,12 +118,17 @@ pub(crate) async fn log_in_with_cookie(
 ) -> Result<Response, ApiError> {
     cookie::check_origin(&parts.method, &parts.headers)?;
     let session = start_session(&state, &parts, form).await?;
-    Ok(with_cookie(&state, &parts, session))
+    Ok(session_cookie_response(&state, &parts, session))
 }
 
 /// Returns the response that stores a new session in the browser.
-pub(super) fn with_cookie(state: &AppState, parts: &Parts, session: NewSession) -> Response {
-    let cookie = [(header::SET_COOKIE, cookie::set(&parts.headers, Some(&session.token)))];
+pub(super) fn session_cookie_response(
+    state: &AppState,
+    parts: &Parts,
+    session: NewSession,
+) -> Response {
+    let cookie =
+        [(header::SET_COOKIE, cookie::session_header(&parts.headers, Some(&session.token)))];
     (cookie, Json(WhoAnswer::new(state, &session.login))).into_response()
 }
 
@@ -136,7 +141,7 @@ pub(super) fn record_login(
     let account = session.login.account.name().to_owned();
     let roles = session.login.roles.clone();
     if let Err(unavailable) = state.trail.record(Act { account, roles, ..audit_entry }) {
-        if let Credential::Session { digest, .. } = &session.login.by {
+        if let Credential::Session { digest, .. } = &session.login.credential {
             state.accounts.log_out(digest);
         }
         return Err(unavailable.into());
@@ -151,11 +156,11 @@ async fn start_session(
     parts: &Parts,
     form: LoginForm,
 ) -> Result<NewSession, ApiError> {
-    let source = source(state, &parts.extensions, &parts.headers);
+    let source = client_address(state, &parts.extensions, &parts.headers);
     let LoginForm { name, password } = form;
     let attempt = state.accounts.log_in(&name, Zeroizing::new(password), source).await;
     let audit_entry =
-        |audit_params| Act { asked: audit_params, ..anonymous_act(parts, Kind::Account) };
+        |audit_params| Act { asked: audit_params, ..new_anonymous_action(parts, Kind::Account) };
     match attempt {
         Ok(session) => record_login(state, session, audit_entry(json!({ "source": source }))),
         Err(AccountError::WrongPassword) => {
@@ -189,16 +194,17 @@ pub(crate) async fn log_out(
     caller: Caller,
     parts: Parts,
 ) -> Result<Response, ApiError> {
-    let Credential::Session { digest, .. } = &caller.login().by else {
+    let Credential::Session { digest, .. } = &caller.login().credential else {
         let detail = "these credentials are a token, not a session";
         return Err(ApiError::new(codes::NO_SESSION, detail));
     };
     // Logging out must succeed even if the audit trail is unavailable.
-    let _ = state.trail.record(crate::access::read_audit::act(&parts, &caller, Kind::Account));
+    let _ =
+        state.trail.record(crate::access::read_audit::new_action(&parts, &caller, Kind::Account));
     state.accounts.log_out(digest);
     let uses_cookie = !parts.headers.contains_key(header::AUTHORIZATION);
     let expired_cookie =
-        uses_cookie.then(|| [(header::SET_COOKIE, cookie::set(&parts.headers, None))]);
+        uses_cookie.then(|| [(header::SET_COOKIE, cookie::session_header(&parts.headers, None))]);
     Ok((StatusCode::NO_CONTENT, expired_cookie, ()).into_response())
 }
 
@@ -227,10 +233,10 @@ pub(crate) async fn change_password(
     parts: Parts,
     ApiJson(form): ApiJson<PasswordForm>,
 ) -> Result<StatusCode, ApiError> {
-    let source = source(&state, &parts.extensions, &parts.headers);
+    let source = client_address(&state, &parts.extensions, &parts.headers);
     let current = Zeroizing::new(form.current);
     let new = Zeroizing::new(form.new);
     let change = state.accounts.change_password(caller.login(), source, current, new);
-    audited(&state, &parts, &caller, json!({}), change).await?;
+    run_audited(&state, &parts, &caller, json!({}), change).await?;
     Ok(StatusCode::NO_CONTENT)
 }

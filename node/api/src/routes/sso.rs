@@ -11,16 +11,16 @@ use serde_json::json;
 use utoipa::ToSchema;
 
 use super::{
-    session::{WhoAnswer, record_login, with_cookie},
+    session::{WhoAnswer, record_login, session_cookie_response},
     users::role_list,
 };
 use crate::{
     access::{
         accounts::{AccountError, NewSession},
         audit::{Act, Kind},
-        auth::source,
+        auth::client_address,
         cookie,
-        read_audit::anonymous_act,
+        read_audit::new_anonymous_action,
         sso::{Failure, Person, Sso},
     },
     codes,
@@ -119,9 +119,9 @@ pub(crate) async fn start(
     parts: Parts,
 ) -> Result<Response, ApiError> {
     let sso = require_sso(&state, &parts)?;
-    let _permit = sso.permit().ok_or(AccountError::Busy)?;
+    let _permit = sso.try_acquire_permit().ok_or(AccountError::Busy)?;
     let (url, attempt) = sso.start().await?;
-    let cookie = [(header::SET_COOKIE, cookie::set_attempt(&parts.headers, Some(&attempt)))];
+    let cookie = [(header::SET_COOKIE, cookie::sso_attempt_header(&parts.headers, Some(&attempt)))];
     Ok((cookie, Json(SsoStartAnswer { url })).into_response())
 }
 
@@ -139,19 +139,20 @@ pub(crate) async fn finish(
     ApiJson(form): ApiJson<SsoFinishForm>,
 ) -> Result<Response, ApiError> {
     let sso = require_sso(&state, &parts)?;
-    let _permit = sso.permit().ok_or(AccountError::Busy)?;
-    let source = source(&state, &parts.extensions, &parts.headers);
-    let attempt_start = state.accounts.throttle_sso(source)?;
+    let _permit = sso.try_acquire_permit().ok_or(AccountError::Busy)?;
+    let source = client_address(&state, &parts.extensions, &parts.headers);
+    let attempt_start = state.accounts.begin_sso_attempt(source)?;
     let audit_params = json!({ "source": source });
-    let mut audit_entry = Act { asked: audit_params, ..anonymous_act(&parts, Kind::Account) };
-    let attempt = cookie::attempt(&parts.headers);
+    let mut audit_entry =
+        Act { asked: audit_params, ..new_anonymous_action(&parts, Kind::Account) };
+    let attempt = cookie::sso_attempt(&parts.headers);
     let person = match &form.error {
-        Some(error) => Err(sso.refusal(attempt, &form.state, error)),
+        Some(error) => Err(sso.handle_redirect_error(attempt, &form.state, error)),
         None => sso.finish(attempt, &form.code, &form.state, form.iss.as_deref()).await,
     };
     let session = match person {
         Ok(person) => {
-            state.accounts.forgive_sso(source, attempt_start);
+            state.accounts.record_sso_success(source, attempt_start);
             log_in_person(&state, sso, &person, &mut audit_entry).await
         }
         Err(failure) => {
@@ -162,9 +163,12 @@ pub(crate) async fn finish(
     };
     match session {
         Ok(session) => {
-            let mut response =
-                with_cookie(&state, &parts, record_login(&state, session, audit_entry)?);
-            let expired_cookie = cookie::set_attempt(&parts.headers, None);
+            let mut response = session_cookie_response(
+                &state,
+                &parts,
+                record_login(&state, session, audit_entry)?,
+            );
+            let expired_cookie = cookie::sso_attempt_header(&parts.headers, None);
             response.headers_mut().append(header::SET_COOKIE, expired_cookie);
             Ok(response)
         }
@@ -194,7 +198,7 @@ async fn log_in_person(
 ) -> Result<NewSession, ApiError> {
     let disabled = || ApiError::new(codes::SSO_ACCOUNT_DISABLED, "your account is disabled");
     audit_entry.asked["subject"] = person.identity.subject.as_str().into();
-    let change = match state.accounts.of_identity(&person.identity) {
+    let change = match state.accounts.find_by_sso_identity(&person.identity) {
         Some(account) => {
             audit_entry.account = account.name().to_owned();
             if account.is_disabled() {
@@ -204,7 +208,7 @@ async fn log_in_person(
         }
         None if person.roles.is_empty() => None,
         None => {
-            audit_entry.account = state.accounts.name_for(person);
+            audit_entry.account = state.accounts.new_account_name(person);
             Some("created")
         }
     };
@@ -216,7 +220,7 @@ async fn log_in_person(
         state.trail.record(change_entry)?;
         state
             .accounts
-            .store_sso(&audit_entry.account, person)
+            .store_sso_account(&audit_entry.account, person)
             .await
             .map_err(account_creation_error)?;
     }
@@ -238,7 +242,7 @@ fn no_role_error(sso: &Sso, person: &Person) -> ApiError {
     let claim = &sso.settings().groups_claim;
     let detail = match person.groups {
         Some(_) => format!("no group in the claim {claim:?} has a role at this node"),
-        None if person.has_overage => format!(
+        None if person.has_group_overage => format!(
             "the identity provider omitted the claim {claim:?} because you are in too many groups \
              (group overage); its administrator must send only the groups assigned to this \
              application, or use application roles"

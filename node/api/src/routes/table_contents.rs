@@ -14,7 +14,7 @@ use utoipa::{IntoParams, ToSchema};
 
 use super::{
     common::calls::query_contract,
-    tables::{first_published, read_owner},
+    tables::{first_published_ms, read_owner},
 };
 use crate::{
     access::{auth::Caller, read_audit::ReadAudit},
@@ -58,7 +58,7 @@ impl VersionPath {
         let version = entry.filter(|it| it.number == *number).ok_or_else(|| {
             ApiError::new(codes::UNKNOWN_TABLE, format!("{owner}/{name} has no version {number}"))
         })?;
-        let published_ms = first_published(node, (owner, name), version.edition.digest).await?;
+        let published_ms = first_published_ms(node, (owner, name), version.edition.digest).await?;
         Ok(TableVersion { published_ms, ..version })
     }
 
@@ -123,8 +123,9 @@ pub(crate) async fn rows(
     if !(1..=MAX_ITEMS).contains(&limit) {
         return Err(ApiError::parameter("limit", format!("must be from 1 to {MAX_ITEMS}")));
     }
-    let contents =
-        records_port.table_contents(ReadContext::of(&caller), path.find(&*node).await?).await?;
+    let contents = records_port
+        .table_contents(ReadContext::for_caller(&caller), path.find(&*node).await?)
+        .await?;
     if first_row > contents.row_count() {
         return Err(bad_cursor());
     }
@@ -214,8 +215,9 @@ pub(crate) async fn correlate(
         ));
     }
     let version = path.find(&*node).await?;
-    let table =
-        records_port.correlation(ReadContext::of(&caller), version, [form.from, form.to]).await?;
+    let table = records_port
+        .correlation(ReadContext::for_caller(&caller), version, [form.from, form.to])
+        .await?;
     // Write the audit entry before converting, because even an error about a code discloses a part
     // of the table.
     path.record_read(audit, form.codes.len())?;
@@ -223,7 +225,7 @@ pub(crate) async fn correlate(
     let mut response_bytes = 0;
     for text in &form.codes {
         let (code, became) = table
-            .of(text)
+            .look_up(text)
             .map_err(|error| ApiError::new(error.code, error.message).with_hint(error.hint))?;
         response_bytes += became.into_iter().flatten().map(|it| json_size_bytes(it)).sum::<usize>();
         if response_bytes > MAX_BYTES {

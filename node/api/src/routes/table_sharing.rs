@@ -8,9 +8,9 @@ use serde::{Deserialize, Serialize};
 use utoipa::{IntoParams, ToSchema};
 
 use super::{
-    common::calls::{CommandResult, run},
-    files::digest,
-    transactions::{missing_result, settle_each},
+    common::calls::{CommandResult, submit_and_wait},
+    files::parse_digest,
+    transactions::{missing_result_error, wait_for_each},
 };
 use crate::{
     access::auth::Caller,
@@ -42,17 +42,18 @@ pub(super) async fn publish(
             let rule = "is that of a private record's file or of a partner's table, which cannot become a common table";
             return Err(ApiError::field("digest", rule));
         }
-        _ => return run(node, officer, wait, call).await,
+        _ => return submit_and_wait(node, officer, wait, call).await,
     }
     // The describing record shares the file, so it must not be created for a rejected publication.
     // The node therefore waits for the outcome, even if the client did not ask to wait.
-    let wait_limit = wait.limit()?.or(Some(Wait { attested: false, within: DEFAULT_WAIT }));
+    let wait_limit = wait.to_wait()?.or(Some(Wait { attested: false, timeout: DEFAULT_WAIT }));
     let await_outcome = async |id| {
-        let view = settle_each(node, vec![Ok(id)], wait_limit)
+        let view = wait_for_each(node, vec![Ok(id)], wait_limit)
             .await
             .pop()
-            .ok_or_else(missing_result)??;
-        ApiError::of_transaction(&view).map_or_else(|| Ok(TransactionAnswer::from(view)), Err)
+            .ok_or_else(missing_result_error)??;
+        ApiError::from_failed_transaction(&view)
+            .map_or_else(|| Ok(TransactionAnswer::from(view)), Err)
     };
     let id = submit_one(node, officer, call, Reply::Custom).await?;
     let publication = await_outcome(id).await;
@@ -105,8 +106,8 @@ pub(crate) async fn receivers(
     ApiPath(sha256): ApiPath<String>,
     ApiQuery(params): ApiQuery<ReceiversParams>,
 ) -> Result<Json<TableReceiversAnswer>, ApiError> {
-    super::files::check_author(&caller)?;
-    let receivers = records_port.table_receivers(digest(&sha256)?, params.common).await?;
+    super::files::check_uploader(&caller)?;
+    let receivers = records_port.table_receivers(parse_digest(&sha256)?, params.common).await?;
     let obstacle = receivers.as_ref().err().copied();
     Ok(Json(TableReceiversAnswer { members: receivers.unwrap_or_default(), obstacle }))
 }

@@ -23,8 +23,8 @@ use serde_json::json;
 use utoipa::{IntoParams, ToSchema};
 
 use super::common::{
-    calls::{CommandResult, Submitted, query_contract, run},
-    fields::{FieldError, bounded, date, hash, named, read_limit},
+    calls::{CommandResult, Submitted, query_contract, submit_and_wait},
+    fields::{FieldError, check_text_length, date, hash, parse_enum, read_limit},
 };
 use crate::{
     access::{auth::Caller, read_audit::ReadAudit},
@@ -99,10 +99,10 @@ pub(crate) async fn publish(
     let officer = caller.acting_as(required_role(form.common), &node.channel())?;
     Layout::split(&form.source).map_err(|it| ApiError::field("source", it.message))?;
     let publish = Publish {
-        name: bounded("name", &form.name)?.into(),
-        kind: named::<TableKind>("kind", &form.kind)?,
+        name: check_text_length("name", &form.name)?.into(),
+        kind: parse_enum::<TableKind>("kind", &form.kind)?,
         edition: Edition {
-            label: bounded("label", &form.label)?.into(),
+            label: check_text_length("label", &form.label)?.into(),
             effective: date("effective", &form.effective)?,
             digest: hash("digest", &form.digest)?,
             rows: form.rows,
@@ -150,8 +150,8 @@ pub(crate) async fn withdraw(
 ) -> CommandResult {
     let officer = caller.acting_as(required_role(form.common), &node.channel())?;
     let WithdrawTableForm { name, number, reason, common } = form;
-    let withdraw = Withdraw { name: bounded("name", &name)?.into(), number, reason };
-    run(&*node, officer, &wait, build_call("withdraw", common, &withdraw)).await
+    let withdraw = Withdraw { name: check_text_length("name", &name)?.into(), number, reason };
+    submit_and_wait(&*node, officer, &wait, build_call("withdraw", common, &withdraw)).await
 }
 
 fn required_role(common: bool) -> Role {
@@ -239,7 +239,11 @@ pub(crate) async fn in_force(
     ApiQuery(params): ApiQuery<InForceParams>,
 ) -> Result<Response, ApiError> {
     let known = params.known.as_deref().map(read_time).transpose();
-    let day = params.day.map(|day| date("day", &day)).transpose().map_err(FieldError::parameter)?;
+    let day = params
+        .day
+        .map(|day| date("day", &day))
+        .transpose()
+        .map_err(FieldError::into_parameter_error)?;
     let query = InForceQuery {
         owner: read_owner(&owner),
         name: name.clone(),
@@ -258,7 +262,7 @@ pub(crate) async fn in_force(
         });
         let file_name = format!("table-{owner}-{name}");
         let subject = precinto_protocol::proof::question::Subject::Table { owner, name };
-        return proof::answer(
+        return proof::query_proof_response(
             &*node,
             (format, recipient),
             &file_name,
@@ -302,10 +306,11 @@ pub(crate) async fn read(
     audit: ReadAudit,
     ApiPath((owner, name, sha256, chunk)): ApiPath<(String, String, String, u32)>,
 ) -> Result<impl IntoResponse, ApiError> {
-    let digest = hash("sha256", &sha256).map_err(FieldError::parameter)?;
-    let published_ms = first_published(&*node, (&owner, &name), digest).await?;
-    let content =
-        records_port.published_chunk(ReadContext::of(&caller), digest, published_ms, chunk).await?;
+    let digest = hash("sha256", &sha256).map_err(FieldError::into_parameter_error)?;
+    let published_ms = first_published_ms(&*node, (&owner, &name), digest).await?;
+    let content = records_port
+        .published_chunk(ReadContext::for_caller(&caller), digest, published_ms, chunk)
+        .await?;
     let audit_params =
         json!({ "owner": owner, "table": name, "file": digest.to_hex(), "chunk": chunk });
     audit.record(audit_params, None, 1)?;
@@ -314,7 +319,7 @@ pub(crate) async fn read(
 
 /// Returns the time at which the file with this `digest` was first published, in any table. Fails
 /// if the file is not a version of the specified table.
-pub(super) async fn first_published(
+pub(super) async fn first_published_ms(
     node: &dyn NodePort,
     (owner, name): (&str, &str),
     digest: Hash,

@@ -1,9 +1,9 @@
 //! The topics that event streams and webhooks can deliver.
 
 use precinto_protocol::host::is_topic;
-use precinto_records::{FILED, contract};
+use precinto_records::{FILEABLE_TYPES, contract};
 
-use super::filters::{check_contract, check_known, unknown};
+use super::filters::{check_contract, check_known, unknown_value_message};
 use crate::{error::ApiError, ports::port::NodePort};
 
 /// The built-in contracts with their events. A topic is `<contract>.<event>`.
@@ -41,14 +41,14 @@ pub(super) struct Topics {
 impl Topics {
     /// Returns the topics of the ledger's events or, if `for_received_records` is set, of received
     /// records. `contract_filter` limits them to one contract.
-    pub(super) async fn of(
+    pub(super) async fn for_source(
         node: &dyn NodePort,
         for_received_records: bool,
         contract_filter: Option<&str>,
     ) -> Result<Topics, ApiError> {
         let is_wanted = |name: &str| contract_filter.is_none_or(|it| it == name);
         if for_received_records {
-            let mut names: Vec<_> = FILED.into_iter().filter_map(contract).collect();
+            let mut names: Vec<_> = FILEABLE_TYPES.into_iter().filter_map(contract).collect();
             if let Some(contract_filter) = contract_filter {
                 check_known("contract", contract_filter, "a contract of shared records", &names)?;
             }
@@ -91,7 +91,7 @@ impl Topics {
         {
             Err(format!("{topic:?} requires the option `received`"))
         } else {
-            Err(unknown(topic, &self.expected, &self.known_topics))
+            Err(unknown_value_message(topic, &self.expected, &self.known_topics))
         }
     }
 }

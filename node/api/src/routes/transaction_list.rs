@@ -13,7 +13,7 @@ use precinto_protocol::{
     outcome::{Event, Outcome},
     tables::{COMMON, TableVersion},
 };
-use precinto_records::{Facts, NOTARIZED, RecordType, contract, decode_version};
+use precinto_records::{Facts, NOTARIZED_TYPES, RecordType, contract, decode_version};
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 use utoipa::{IntoParams, ToSchema};
@@ -177,7 +177,8 @@ impl TransactionSubject {
                 }
             }
             (other, _) => {
-                let record_type = NOTARIZED.into_iter().find(|it| contract(*it) == Some(other))?;
+                let record_type =
+                    NOTARIZED_TYPES.into_iter().find(|it| contract(*it) == Some(other))?;
                 let version = decode_version(record_type, bytes).ok()?;
                 let number = match version.facts {
                     Facts::Details(facts) => Some(facts.number),
@@ -273,8 +274,8 @@ pub(crate) async fn list(
         transactions.iter().filter_map(|it| it.subject.as_ref()?.authorization()).collect();
     let names =
         Names::read(&state, &caller, params.names, authorization_keys.into_iter().collect()).await;
-    audit.record(names.audited(audit_params), None, transactions.len())?;
-    let names = names.reported(&state, &caller).await;
+    audit.record(names.extend_audit_params(audit_params), None, transactions.len())?;
+    let names = names.report_reads_or_clear(&state, &caller).await;
     for subject in transactions.iter_mut().filter_map(|it| it.subject.as_mut()) {
         let details =
             subject.authorization().and_then(|(member, number)| names.get(&member, &number));

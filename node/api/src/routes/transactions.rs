@@ -25,9 +25,9 @@ use crate::{
     error::{ApiError, Problem},
     http::{
         extract::{ApiBytes, ApiPath, ApiQuery},
-        limits::{EVENT_PAGE, MAX_BATCH},
+        limits::{EVENT_PAGE_SIZE, MAX_BATCH},
     },
-    idempotency::{NO_WAIT, is_repetition, remaining},
+    idempotency::{NO_WAIT, is_repetition, remaining_wait},
     model::{TransactionAnswer, WaitFor, WaitParams},
     ports::{
         port::{Cursor, NodePort, ProofOf, TransactionView, Wait},
@@ -63,7 +63,7 @@ pub(crate) enum Endorse {
 
 impl SubmitParams {
     fn wait_limit(&self) -> Result<Option<Wait>, ApiError> {
-        WaitParams { wait: self.wait, timeout_ms: self.timeout_ms }.limit()
+        WaitParams { wait: self.wait, timeout_ms: self.timeout_ms }.to_wait()
     }
 }
 
@@ -178,7 +178,7 @@ pub(crate) async fn submit(
     match read_submission(&headers, &body)? {
         Submission::One(transaction) => {
             let mut results = submit_and_wait(&*node, &caller, vec![transaction], &params).await?;
-            let answer = results.pop().unwrap_or_else(|| Err(missing_result()))?;
+            let answer = results.pop().unwrap_or_else(|| Err(missing_result_error()))?;
             Ok(SubmitAnswer::One(Box::new(answer)))
         }
         Submission::Many(transactions) => {
@@ -272,14 +272,14 @@ async fn submit_and_wait(
         None => node.submit(transactions).await,
     };
     let accepted = accepted.into_iter().map(|item| item.map_err(ApiError::from));
-    let statuses = settle_each(node, accepted.collect(), wait_limit).await.into_iter();
+    let statuses = wait_for_each(node, accepted.collect(), wait_limit).await.into_iter();
     let answers: Answers = statuses.map(|view| view.map(TransactionAnswer::from)).collect();
-    if answers.len() == count { Ok(answers) } else { Err(missing_result()) }
+    if answers.len() == count { Ok(answers) } else { Err(missing_result_error()) }
 }
 
 /// Waits for the accepted transactions as requested. Returns, for each item, its transaction's
 /// status or its original error.
-pub(crate) async fn settle_each(
+pub(crate) async fn wait_for_each(
     node: &dyn NodePort,
     accepted: Vec<Result<TransactionId, ApiError>>,
     wait_limit: Option<Wait>,
@@ -288,7 +288,7 @@ pub(crate) async fn settle_each(
     let mut views = wait_for_statuses(node, ids, wait_limit).await.into_iter();
     let statuses = accepted.into_iter().map(|item| {
         item?;
-        views.next().ok_or_else(missing_result)
+        views.next().ok_or_else(missing_result_error)
     });
     statuses.collect()
 }
@@ -305,7 +305,7 @@ async fn wait_for_statuses(
     // ago.
     let statuses = match wait_limit.or(is_repetition().then_some(NO_WAIT)) {
         Some(wait_limit) if !ids.is_empty() => {
-            node.wait(ids.clone(), remaining(wait_limit)).await.ok()
+            node.wait(ids.clone(), remaining_wait(wait_limit)).await.ok()
         }
         _ => None,
     };
@@ -313,7 +313,7 @@ async fn wait_for_statuses(
 }
 
 /// Returns the internal error for a port that did not return one result for each item.
-pub(crate) fn missing_result() -> ApiError {
+pub(crate) fn missing_result_error() -> ApiError {
     ApiError::new(codes::INTERNAL, "the node did not return a result for every item")
 }
 
@@ -360,7 +360,7 @@ async fn events_of(
     let mut from = Cursor { height, index: 0 };
     let mut events = Vec::new();
     while from.height == height {
-        let page = node.events(from, EVENT_PAGE).await?;
+        let page = node.events(from, EVENT_PAGE_SIZE).await?;
         let Some(last) = page.last() else { break };
         from = last.cursor.next();
         events.extend(page.into_iter().filter(|it| it.transaction == id).map(EventData::from));
@@ -392,10 +392,10 @@ pub(crate) async fn show(
     // Read the first stored height both before and after the lookup. Fetching old blocks or
     // installing a snapshot may change that height in between.
     let first_height = node.first_height().await?;
-    let view = match wait.limit()? {
+    let view = match wait.to_wait()? {
         None => node.transaction(id).await?,
         Some(wait_limit) => {
-            node.wait(vec![id], wait_limit).await?.pop().ok_or_else(missing_result)?
+            node.wait(vec![id], wait_limit).await?.pop().ok_or_else(missing_result_error)?
         }
     };
     let height = view.outcome.as_ref().map(|record| record.height);
@@ -407,12 +407,13 @@ pub(crate) async fn show(
                 None => None,
             };
             let first_height = first_height.max(node.first_height().await?);
-            let transaction = TransactionAnswer::from(view).searched_from(first_height);
+            let transaction =
+                TransactionAnswer::from(view).with_missing_history_notice(first_height);
             Ok(Json(ShownTransaction { transaction, events }).into_response())
         }
         Some(format) => {
             let claims = vec![ProofOf::Transaction(id)];
-            proof::bundle(&*node, format, &id.to_string(), claims).await
+            proof::bundle_response(&*node, format, &id.to_string(), claims).await
         }
     }
 }

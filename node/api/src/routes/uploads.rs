@@ -9,7 +9,7 @@ use utoipa::{IntoParams, ToSchema};
 
 use super::{
     common::fields::{FieldError, hash},
-    files::digest,
+    files::parse_digest,
 };
 use crate::{
     access::auth::Caller,
@@ -75,8 +75,10 @@ pub(crate) async fn list(
     ApiQuery(params): ApiQuery<UploadsParams>,
 ) -> Result<Json<UploadsAnswer>, ApiError> {
     caller.require(Role::Admin)?;
-    let after =
-        params.cursor.map(|it| hash("cursor", &it).map_err(FieldError::parameter)).transpose()?;
+    let after = params
+        .cursor
+        .map(|it| hash("cursor", &it).map_err(FieldError::into_parameter_error))
+        .transpose()?;
     let uploads = records.uploads(after, PAGE_SIZE).await?;
     let next = uploads.get(PAGE_SIZE - 1).map(|it| it.sha256.to_hex());
     Ok(Json(UploadsAnswer { uploads, next }))
@@ -96,7 +98,7 @@ pub(crate) async fn remove(
     ApiPath(sha256): ApiPath<String>,
 ) -> Result<StatusCode, ApiError> {
     caller.require(Role::Admin)?;
-    records.remove_upload(digest(&sha256)?).await?;
+    records.remove_upload(parse_digest(&sha256)?).await?;
     tracing::info!(account = caller.name(), "an admin removed an unfiled upload");
     Ok(StatusCode::NO_CONTENT)
 }

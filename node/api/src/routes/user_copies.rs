@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::json;
 use utoipa::ToSchema;
 
-use super::users::{UserAnswer, audited, role_list};
+use super::users::{UserAnswer, role_list, run_audited};
 use crate::{
     access::{accounts::Account, auth::Caller},
     error::ApiError,
@@ -42,7 +42,7 @@ pub(crate) async fn export(
 ) -> Result<Json<AccountCopy>, ApiError> {
     caller.require(Role::Admin)?;
     let work = async { state.accounts.export(&name) };
-    let account = audited(&state, &parts, &caller, json!({ "user": name }), work).await?;
+    let account = run_audited(&state, &parts, &caller, json!({ "user": name }), work).await?;
     Ok(Json(AccountCopy { member: state.node.member(), account }))
 }
 
@@ -68,6 +68,6 @@ pub(crate) async fn import(
     let name = account.name().to_owned();
     let tokens = account.tokens().iter().map(|it| &it.name);
     let audit_params = json!({ "user": name, "roles": role_list(account.roles()), "tokens": Vec::from_iter(tokens) });
-    audited(&state, &parts, &caller, audit_params, state.accounts.import(account)).await?;
+    run_audited(&state, &parts, &caller, audit_params, state.accounts.import(account)).await?;
     super::users::answer(&state, &name)
 }

@@ -14,7 +14,7 @@ use crate::{
         accounts::{Account, AccountError, ApiToken},
         audit::{Act, Kind},
         auth::Caller,
-        read_audit::act,
+        read_audit::new_action,
     },
     error::ApiError,
     http::extract::{ApiJson, ApiPath},
@@ -110,14 +110,14 @@ fn read_roles(names: &[String]) -> Result<BTreeSet<Role>, ApiError> {
 
 /// Runs `work` and records it in the audit trail. One entry records the attempt, and a second entry
 /// records a failure. If the first entry cannot be written, `work` does not run.
-pub(super) async fn audited<T>(
+pub(super) async fn run_audited<T>(
     state: &AppState,
     parts: &Parts,
     caller: &Caller,
     audit_params: Value,
     work: impl Future<Output = Result<T, AccountError>>,
 ) -> Result<T, ApiError> {
-    let attempt = Act { asked: audit_params, ..act(parts, caller, Kind::Account) };
+    let attempt = Act { asked: audit_params, ..new_action(parts, caller, Kind::Account) };
     state.trail.record(attempt.clone())?;
     let result = work.await.map_err(ApiError::from);
     if let Err(error) = &result {
@@ -186,7 +186,7 @@ pub(crate) async fn add(
     let roles = read_roles(&form.roles)?;
     let audit_params = json!({ "user": form.name, "roles": form.roles });
     let work = state.accounts.add(&form.name, roles, form.password.map(Zeroizing::new));
-    audited(&state, &parts, &caller, audit_params, work).await?;
+    run_audited(&state, &parts, &caller, audit_params, work).await?;
     answer(&state, &form.name)
 }
 
@@ -218,7 +218,7 @@ pub(crate) async fn set_roles(
     let roles = read_roles(&form.roles)?;
     let audit_params = json!({ "user": name, "roles": form.roles });
     let work = state.accounts.set_roles(&name, roles);
-    audited(&state, &parts, &caller, audit_params, work).await?;
+    run_audited(&state, &parts, &caller, audit_params, work).await?;
     answer(&state, &name)
 }
 
@@ -265,7 +265,7 @@ async fn set_disabled(
 ) -> Answer {
     caller.require(Role::Admin)?;
     let work = state.accounts.set_disabled(name, disabled);
-    audited(state, parts, caller, json!({ "user": name }), work).await?;
+    run_audited(state, parts, caller, json!({ "user": name }), work).await?;
     answer(state, name)
 }
 
@@ -295,7 +295,7 @@ pub(crate) async fn reset_password(
 ) -> Answer {
     caller.require(Role::Admin)?;
     let work = state.accounts.reset_password(&name, Zeroizing::new(form.password));
-    audited(&state, &parts, &caller, json!({ "user": name }), work).await?;
+    run_audited(&state, &parts, &caller, json!({ "user": name }), work).await?;
     answer(&state, &name)
 }
 
@@ -369,7 +369,7 @@ pub(crate) async fn add_token(
     let lifetime = form.days.map(|days| Duration::from_secs(u64::from(days) * 24 * 60 * 60));
     let audit_params = json!({ "user": name, "token": form.name, "roles": form.roles, "days": form.days, "monitoring": form.monitoring });
     let work = state.accounts.add_token(&name, &form.name, roles, form.monitoring, lifetime);
-    let (token, metadata) = audited(&state, &parts, &caller, audit_params, work).await?;
+    let (token, metadata) = run_audited(&state, &parts, &caller, audit_params, work).await?;
     Ok(Json(NewTokenAnswer { token, metadata: TokenAnswer::from(&metadata) }))
 }
 
@@ -393,6 +393,6 @@ pub(crate) async fn revoke_token(
     caller.require(Role::Admin)?;
     let audit_params = json!({ "user": name, "token": token });
     let work = state.accounts.revoke_token(&name, &token);
-    audited(&state, &parts, &caller, audit_params, work).await?;
+    run_audited(&state, &parts, &caller, audit_params, work).await?;
     answer(&state, &name)
 }

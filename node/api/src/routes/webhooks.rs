@@ -132,7 +132,7 @@ pub(crate) async fn add(
     } else if form.purpose.is_some() {
         return Err(ApiError::field("purpose", "requires `feed`"));
     } else {
-        let topics = Topics::of(&*state.node, form.received, None).await?;
+        let topics = Topics::for_source(&*state.node, form.received, None).await?;
         for topic in &form.topics {
             topics.check(topic).map_err(|cause| ApiError::field("topics", cause))?;
         }
@@ -225,7 +225,7 @@ pub(crate) async fn rotate(
     }
     let webhook = id.clone();
     let previous_until_ms = now_ms() + u64::from(hours) * 3_600_000;
-    let secret = run_blocking(move || state.webhooks.rotate(&id, previous_until_ms)).await?;
+    let secret = run_blocking(move || state.webhooks.rotate_secret(&id, previous_until_ms)).await?;
     tracing::info!(account = caller.name(), webhook, hours, "rotated the secret of a webhook");
     Ok(Json(WebhookSecretAnswer { secret, previous_until_ms }))
 }

@@ -25,7 +25,7 @@ use crate::{
     },
     codes,
     error::ApiError,
-    routes::router_of,
+    routes::build_router,
     state::AppState,
 };
 
@@ -61,7 +61,7 @@ impl Gate {
             roles: analyst.roles().clone(),
             digest: token_digest(&token),
         };
-        let mut router = router_of(state.clone(), false);
+        let mut router = build_router(state.clone(), false);
         if !prefix.is_empty() {
             router = Router::new().nest_service(prefix, router);
         }
@@ -70,7 +70,7 @@ impl Gate {
     }
 
     /// Returns the line that the child reads: the address and the token.
-    pub(super) fn access(&self) -> Zeroizing<String> {
+    pub(super) fn access_line(&self) -> Zeroizing<String> {
         Zeroizing::new([&self.url, " ", &self.token, "\n"].concat())
     }
 
@@ -101,7 +101,8 @@ impl Delegation {
             ApiError::new(codes::UNAUTHORIZED, format!("account {:?} is disabled", self.account))
         })?;
         let roles = self.roles.intersection(account.roles()).copied().collect();
-        let caller = Caller::from(Login { account, roles, by: Credential::Token(self.digest) });
+        let caller =
+            Caller::from(Login { account, roles, credential: Credential::Token(self.digest) });
         caller.require(Role::Analyst).map(|()| caller)
     }
 }

@@ -166,7 +166,7 @@ pub(crate) async fn start(
     let job = watch::Sender::new(initial_job.clone());
     let cancel = Arc::new(Notify::new());
     *state.trainer.latest.lock() = Some(Handle { job: job.subscribe(), cancel: cancel.clone() });
-    let mut heights = state.node.heights();
+    let mut heights = state.node.watch_height();
     tokio::spawn(async move {
         let cancelled = async {
             cancel.notified().await;
@@ -178,7 +178,7 @@ pub(crate) async fn start(
         };
         let report = |progress| job.send_modify(|it| it.progress = progress);
         let command = child::command(&options);
-        let access_line = gate.access();
+        let access_line = gate.access_line();
         let outcome = tokio::select! {
             outcome = child::run(command, &access_line, TRAINING_TIMEOUT, cancelled, report) => outcome,
             // The condition is never true, so this wait ends only when the sender of heights is

@@ -19,9 +19,9 @@ use crate::{
     access::audit::Trail,
     clock::now_ms,
     codes,
-    event_source::{EventSource, is_of_topic},
+    event_source::{EventSource, matches_topic},
     feed::StateFeed,
-    http::{limits::EVENT_PAGE, outbound::Outbound},
+    http::{limits::EVENT_PAGE_SIZE, outbound::Outbound},
     ports::port::{Cursor, EventView, NodeError},
     routes::EventData,
 };
@@ -56,7 +56,7 @@ pub(crate) struct DeliveryState {
     /// Description of the last of these failures.
     pub(crate) problem: Option<String>,
     /// Time of the first failure caused by the receiver since the last successful delivery.
-    pub(super) refused_since: Option<Instant>,
+    pub(super) receiver_failing_since: Option<Instant>,
 }
 
 /// The delivery state, which the webhook's task writes and handlers read.
@@ -72,16 +72,16 @@ impl Progress {
         *self.0.lock() = DeliveryState { delivered_ms: Some(now_ms()), ..DeliveryState::default() };
     }
 
-    pub(super) fn failed(&self, problem: String) {
+    pub(super) fn record_failure(&self, problem: String) {
         let mut state = self.0.lock();
         state.failures = state.failures.saturating_add(1);
         state.problem = Some(problem);
     }
 
     /// Records a failure of the receiver.
-    pub(super) fn refused(&self, problem: String) {
-        self.failed(problem);
-        self.0.lock().refused_since.get_or_insert_with(Instant::now);
+    pub(super) fn record_receiver_failure(&self, problem: String) {
+        self.record_failure(problem);
+        self.0.lock().receiver_failing_since.get_or_insert_with(Instant::now);
     }
 }
 
@@ -137,7 +137,7 @@ impl Delivery {
     /// Delivers events, or the pages of a feed, until the node stops or the receiver is gone.
     pub(super) async fn run(mut self, feed_and_trail: Option<(Arc<StateFeed>, Trail)>) {
         let result = match feed_and_trail {
-            Some((feed, trail)) => self.post_pages(&feed, &trail, self.source.heights()).await,
+            Some((feed, trail)) => self.post_pages(&feed, &trail, self.source.watch_height()).await,
             None => self.deliver_events().await,
         };
         if let Err(Gone) = result {
@@ -151,14 +151,14 @@ impl Delivery {
     }
 
     async fn deliver_events(&mut self) -> Result<(), Gone> {
-        let mut heights = self.source.heights();
+        let mut heights = self.source.watch_height();
         loop {
             // Mark the height as seen before reading, so that a block applied during the read wakes
             // this task again.
             heights.mark_unchanged();
-            match self.source.events(self.webhook.cursor, EVENT_PAGE).await {
+            match self.source.events(self.webhook.cursor, EVENT_PAGE_SIZE).await {
                 Ok(page) => {
-                    let caught_up = page.len() < EVENT_PAGE;
+                    let caught_up = page.len() < EVENT_PAGE_SIZE;
                     self.deliver_all(page).await?;
                     if caught_up && heights.changed().await.is_err() {
                         return Ok(());
@@ -181,7 +181,7 @@ impl Delivery {
     async fn await_history(&self) -> Result<Option<Cursor>, NodeError> {
         let deadline = Instant::now() + HISTORY_TIMEOUT;
         loop {
-            let first_available = self.source.first().await?;
+            let first_available = self.source.first_cursor().await?;
             if first_available.height <= self.webhook.cursor.height.max(1) {
                 return Ok(None);
             }
@@ -193,7 +193,7 @@ impl Delivery {
     }
 
     async fn record_error_and_pause(&self, error: &NodeError) {
-        self.progress.failed(error.to_string());
+        self.progress.record_failure(error.to_string());
         sleep(LONGEST_PAUSE).await;
     }
 
@@ -253,9 +253,9 @@ impl Delivery {
     /// Stores the webhook's progress. Deliveries wait until that succeeds.
     async fn save(&self) {
         let mut pause = FIRST_PAUSE;
-        while let Err(error) = self.store.update(&self.webhook) {
+        while let Err(error) = self.store.save_progress(&self.webhook) {
             tracing::error!(%error, webhook = self.webhook.id, "failed to store a webhook's progress");
-            self.progress.failed("the node cannot store the webhook's progress".into());
+            self.progress.record_failure("the node cannot store the webhook's progress".into());
             sleep(pause).await;
             pause = (pause * 2).min(LONGEST_PAUSE);
         }
@@ -263,7 +263,7 @@ impl Delivery {
 
     fn is_subscribed_to(&self, view: &EventView) -> bool {
         let topics = &self.webhook.topics;
-        topics.is_empty() || topics.iter().any(|topic| is_of_topic(view, topic))
+        topics.is_empty() || topics.iter().any(|topic| matches_topic(view, topic))
     }
 
     async fn deliver(
@@ -293,7 +293,7 @@ impl Delivery {
             };
             let webhook = &self.webhook.id;
             tracing::warn!(webhook, problem, "failed to deliver to a webhook; retrying");
-            self.progress.refused(problem);
+            self.progress.record_receiver_failure(problem);
             sleep(with_jitter(pause).max(requested_pause.unwrap_or_default())).await;
             pause = (pause * 2).min(LONGEST_PAUSE);
         }

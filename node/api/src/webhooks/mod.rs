@@ -70,7 +70,7 @@ pub struct Webhooks {
     client: Outbound,
     store: Arc<Store>,
     running: Mutex<BTreeMap<String, DeliveryTask>>,
-    /// The feed and the audit trail, once [`Webhooks::follow`] has supplied them.
+    /// The feed and the audit trail, once [`Webhooks::start_feed_deliveries`] has supplied them.
     feed_and_trail: OnceLock<(Arc<StateFeed>, Trail)>,
 }
 
@@ -94,7 +94,8 @@ pub(crate) struct WebhookView {
 impl WebhookView {
     fn problem(&self, now: Instant) -> Option<String> {
         let WebhookView { webhook, state } = self;
-        let is_failing = state.refused_since.is_some_and(|it| now >= it + FAILURE_GRACE_PERIOD);
+        let is_failing =
+            state.receiver_failing_since.is_some_and(|it| now >= it + FAILURE_GRACE_PERIOD);
         let cause = state.problem.as_ref().filter(|_| is_failing || webhook.gone_ms.is_some())?;
         // Show only the URL's origin: every account can read the problems, and the rest of the URL
         // may contain a secret.
@@ -144,7 +145,7 @@ impl Webhooks {
     }
 
     /// Starts the webhooks that deliver the feed. The API calls this after it has created the feed.
-    pub(crate) fn follow(&self, feed: Arc<StateFeed>, trail: Trail) {
+    pub(crate) fn start_feed_deliveries(&self, feed: Arc<StateFeed>, trail: Trail) {
         self.feed_and_trail.get_or_init(|| (feed, trail));
         self.store.all().iter().filter(|it| it.feed.is_some()).for_each(|it| self.start(it));
     }
@@ -165,7 +166,7 @@ impl Webhooks {
             secret: signature::new_secret(),
             previous: None,
             created_ms: now_ms(),
-            cursor: from.unwrap_or_else(|| self.event_source(received).next()),
+            cursor: from.unwrap_or_else(|| self.event_source(received).end_cursor()),
             sending_until: None,
             gone_ms: None,
         };
@@ -188,9 +189,9 @@ impl Webhooks {
 
     /// Returns a new secret for a webhook. Until `until_ms`, deliveries are also signed with the
     /// old secret.
-    pub(crate) fn rotate(&self, id: &str, until_ms: u64) -> Result<String, ApiError> {
+    pub(crate) fn rotate_secret(&self, id: &str, until_ms: u64) -> Result<String, ApiError> {
         let secret = signature::new_secret();
-        let exists = self.store.rotate(id, &secret, until_ms).map_err(storage_error)?;
+        let exists = self.store.rotate_secret(id, &secret, until_ms).map_err(storage_error)?;
         if exists { Ok(secret) } else { Err(unknown_webhook(id)) }
     }
 
@@ -269,9 +270,9 @@ mod tests {
         let progress = Progress::default();
         let problem =
             |now| WebhookView { webhook: webhook(), state: progress.state() }.problem(now);
-        progress.refused("first".into());
+        progress.record_receiver_failure("first".into());
         let after_grace_period = Instant::now() + FAILURE_GRACE_PERIOD;
-        progress.refused("the receiver returned 401".into());
+        progress.record_receiver_failure("the receiver returned 401".into());
         assert_eq!(problem(Instant::now()), None);
         assert_eq!(
             problem(after_grace_period).unwrap(),

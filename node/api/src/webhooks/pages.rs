@@ -47,7 +47,7 @@ impl Delivery {
                     cursor = Some(page.next);
                 }
                 Err(error) => {
-                    self.progress.failed(error.problem().detail);
+                    self.progress.record_failure(error.problem().detail);
                     sleep(RETRY_AFTER).await;
                 }
             }

@@ -143,7 +143,7 @@ impl Store {
 
     /// Replaces a webhook's secret. The old secret also signs until `until_ms`. Returns `false` if
     /// no webhook has this id.
-    pub(super) fn rotate(
+    pub(super) fn rotate_secret(
         &self,
         id: &str,
         new_secret: &str,
@@ -171,7 +171,7 @@ impl Store {
     }
 
     /// Stores the progress of a webhook, unless the webhook was removed.
-    pub(super) fn update(&self, webhook: &Webhook) -> Result<(), StoreError> {
+    pub(super) fn save_progress(&self, webhook: &Webhook) -> Result<(), StoreError> {
         self.persist_change(&mut self.webhooks.lock(), |all| {
             if let Some(stored) = all.get_mut(&webhook.id) {
                 stored.cursor = webhook.cursor;
@@ -213,7 +213,7 @@ fn read(path: &Path, key: Option<&FileKey>) -> Result<BTreeMap<String, Webhook>,
     }
     let damaged = |problem: String| StoreError::Damaged { path: path.into(), problem };
     let stored = fs::read_to_string(path).map_err(io_error)?;
-    let text = FileKey::read(key, &stored).map_err(|it| damaged(it.into()))?;
+    let text = FileKey::decrypt_if_encrypted(key, &stored).map_err(|it| damaged(it.into()))?;
     let webhooks: Vec<Webhook> = serde_json::from_str(&text).map_err(|e| damaged(e.to_string()))?;
     if let Some(bad) = webhooks
         .iter()

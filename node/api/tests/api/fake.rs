@@ -103,7 +103,7 @@ impl FakeNode {
             cut_off: Mutex::default(),
             health: Mutex::new(Health {
                 leader_known: true,
-                leader_settled: true,
+                leader_serves_reads: true,
                 ..Health::default()
             }),
             gate: Semaphore::new(Semaphore::MAX_PERMITS),
@@ -255,7 +255,7 @@ impl NodePort for FakeNode {
         ready(calls.into_iter().map(|call| self.call(officer, [0; 16], call)).collect())
     }
 
-    fn call_own(
+    fn call_as_node(
         &self,
         calls: Vec<OfficerCall>,
     ) -> BoxFuture<'_, Vec<Result<TransactionId, NodeError>>> {
@@ -281,7 +281,11 @@ impl NodePort for FakeNode {
     fn keyed_calls(&self, key: [u8; KEY_BYTES]) -> PortFuture<'_, KeyedCalls> {
         let seen = self.seen();
         let calls = seen.keyed.iter().filter(|it| it.0.starts_with(&key)).map(|it| (*it.0, *it.1));
-        ready(Ok(KeyedCalls { calls: calls.collect(), since_ms: 0, unseen: seen.unseen.clone() }))
+        ready(Ok(KeyedCalls {
+            calls: calls.collect(),
+            since_ms: 0,
+            unsearched_ms: seen.unseen.clone(),
+        }))
     }
 
     fn record_log(
@@ -427,13 +431,13 @@ impl NodePort for FakeNode {
                 retired_ms: None,
                 storage_id: [4; 16],
             },
-            this: true,
+            is_local: true,
             history_from: Some(0),
             connected: true,
-            leader: true,
-            votes: true,
+            is_leader: true,
+            is_voter: true,
             lag: Some(0),
-            refused: None,
+            refusal_reason: None,
         }]))
     }
 
@@ -471,7 +475,7 @@ impl NodePort for FakeNode {
                 log_root: Hash([6; 32]),
                 state_root: Hash([4; 32]),
                 protocol_version: 1,
-                halted: None,
+                halt_reason: None,
                 disputed: false,
                 convicted: Vec::new(),
             })
@@ -496,8 +500,8 @@ impl NodePort for FakeNode {
             node: 4,
             member: "cl-sna".into(),
             misconduct,
-            noticed_ms: TIME_MS,
-            notarized: misconduct.map(|_| HEIGHT),
+            detected_ms: TIME_MS,
+            notarized_height: misconduct.map(|_| HEIGHT),
             bytes: EVIDENCE.len(),
         };
         ready(Ok(vec![exhibit(1, None), exhibit(2, Some("two-histories"))]))
@@ -528,7 +532,7 @@ impl NodePort for FakeNode {
         ready(Ok(self.seen().first_height))
     }
 
-    fn heights(&self) -> watch::Receiver<u64> {
+    fn watch_height(&self) -> watch::Receiver<u64> {
         let heights = self.heights.lock().unwrap();
         heights.as_ref().map_or_else(|| self.closed.clone(), watch::Sender::subscribe)
     }

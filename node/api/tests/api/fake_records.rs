@@ -96,7 +96,7 @@ impl FakeRecords {
             document: Some(document),
             partial: false,
             withheld: Vec::new(),
-            earlier: None,
+            earlier_copy: None,
             lost: false,
             sharing: None,
         };
@@ -167,11 +167,11 @@ impl RecordsPort for FakeRecords {
             let proposed = ProposalRef { id, commitment: version.commitment };
             let withdrawal = Some(reason);
             let pending = PendingChange {
-                proposed,
+                proposal: proposed,
                 withdrawal,
                 erases_replaced: false,
-                newest: Some(version.number),
-                by,
+                newest_version: Some(version.number),
+                proposer: by,
                 proposed_ms: TIME_MS,
                 document,
             };
@@ -197,7 +197,7 @@ impl RecordsPort for FakeRecords {
         Box::pin(async { Ok(0) })
     }
 
-    fn copies_erasure(&self, _: EraseCopies) -> PortFuture<'_, precinto_api::OfficerCall> {
+    fn erase_copies_call(&self, _: EraseCopies) -> PortFuture<'_, precinto_api::OfficerCall> {
         Box::pin(async { Err(NodeError::new("unknown-record", "no partner has a record")) })
     }
 
@@ -222,9 +222,9 @@ impl RecordsPort for FakeRecords {
     ) -> BoxFuture<'_, Vec<Result<AcceptedChange, FilingError>>> {
         let mut pending = self.pending.lock().unwrap();
         let mut approve = |proposed: ProposalRef| {
-            let at = pending.iter().position(|it| it.proposed == proposed);
+            let at = pending.iter().position(|it| it.proposal == proposed);
             let at = at.ok_or_else(|| NodeError::new("unknown-proposal", "nothing of it waits"))?;
-            if pending[at].by.pseudonym == officer.pseudonym {
+            if pending[at].proposer.pseudonym == officer.pseudonym {
                 return Err(NodeError::new("same-person", "another person must approve it").into());
             }
             pending.remove(at);
@@ -236,7 +236,7 @@ impl RecordsPort for FakeRecords {
     }
 
     fn decline(&self, _: RecordType, proposed: ProposalRef) -> PortFuture<'_, ()> {
-        self.pending.lock().unwrap().retain(|it| it.proposed != proposed);
+        self.pending.lock().unwrap().retain(|it| it.proposal != proposed);
         Box::pin(async { Ok(()) })
     }
 
@@ -244,7 +244,7 @@ impl RecordsPort for FakeRecords {
         let wanted = question.terms.into_sorted();
         let fits = |(record, kept): &&(Record, StoredRecord)| {
             let mut has = record.terms();
-            has.member(&kept.version.member);
+            has.add_member(&kept.version.member);
             let has = has.into_sorted();
             record.schema().record_type == record_type
                 && (question.from_ms..=question.until_ms).contains(&record.time_ms())
@@ -253,7 +253,7 @@ impl RecordsPort for FakeRecords {
         let kept = self.kept.lock().unwrap();
         let records =
             kept.iter().filter(fits).take(question.limit).map(|it| it.1.clone()).collect();
-        Box::pin(async { Ok(RecordPage { records, next: None, excluded: 0, resume: None }) })
+        Box::pin(async { Ok(RecordPage { records, next: None, excluded_count: 0, resume: None }) })
     }
 
     fn disclose(
@@ -297,7 +297,11 @@ impl RecordsPort for FakeRecords {
         Box::pin(async { Ok(found) })
     }
 
-    fn show_for(&self, record: RecordRef, _: Purpose) -> PortFuture<'_, Option<StoredRecord>> {
+    fn show_for_purpose(
+        &self,
+        record: RecordRef,
+        _: Purpose,
+    ) -> PortFuture<'_, Option<StoredRecord>> {
         self.show(record, None)
     }
 
@@ -384,7 +388,7 @@ impl RecordsPort for FakeRecords {
         Box::pin(async { Ok(None) })
     }
 
-    fn partners(&self) -> PortFuture<'_, ExchangeStatus> {
+    fn exchange_status(&self) -> PortFuture<'_, ExchangeStatus> {
         let partner = Partner { member: "br-rfb".into(), ..Partner::default() };
         Box::pin(async { Ok(ExchangeStatus { partners: vec![partner], ..Default::default() }) })
     }
@@ -394,16 +398,16 @@ impl RecordsPort for FakeRecords {
             member: "br-rfb".into(),
             node: 2,
             agreement: "pool".into(),
-            given_ms: TIME_MS,
+            delivered_ms: TIME_MS,
             verified: true,
             destroyed_ms: None,
-            replaced: None,
+            replaced_erasure: None,
             readers: Vec::new(),
         };
         Box::pin(async { Ok(vec![holder]) })
     }
 
-    fn received(&self, from: Cursor, _: usize) -> PortFuture<'_, Vec<EventView>> {
+    fn arrival_events(&self, from: Cursor, _: usize) -> PortFuture<'_, Vec<EventView>> {
         let kept = self.kept.lock().unwrap();
         let event = |(height, (_, kept)): (u64, &(Record, StoredRecord))| EventView {
             cursor: Cursor { height, index: 0 },
@@ -421,7 +425,7 @@ impl RecordsPort for FakeRecords {
         Box::pin(async { Ok(events) })
     }
 
-    fn received_heights(&self) -> watch::Receiver<u64> {
+    fn watch_arrival_height(&self) -> watch::Receiver<u64> {
         self.received.subscribe()
     }
 
@@ -440,7 +444,7 @@ impl RecordsPort for FakeRecords {
 
 /// A node without training data and without a model; the cluster tests cover a node that has both.
 impl AnalyticsPort for FakeRecords {
-    fn results(&self, _: ResultsQuery) -> PortFuture<'_, ResultsPage> {
+    fn training_results(&self, _: ResultsQuery) -> PortFuture<'_, ResultsPage> {
         Box::pin(async { Ok(ResultsPage { results: Vec::new(), next: None }) })
     }
 
@@ -448,7 +452,7 @@ impl AnalyticsPort for FakeRecords {
         Box::pin(async { Err(NodeError::new("no-active-model", "uy-dna has no active model")) })
     }
 
-    fn health(&self, _: RecordId) -> PortFuture<'_, precinto_api::ModelHealth> {
+    fn model_health(&self, _: RecordId) -> PortFuture<'_, precinto_api::ModelHealth> {
         Box::pin(async { Err(NodeError::new("unknown-model", "uy-dna has no such model")) })
     }
 
@@ -522,7 +526,7 @@ impl SearchPort for FakeRecords {
         Box::pin(async { Ok(Vec::new()) })
     }
 
-    fn without_alerts(&self) -> PortFuture<'_, Vec<String>> {
+    fn partners_without_alerts(&self) -> PortFuture<'_, Vec<String>> {
         Box::pin(async { Ok(Vec::new()) })
     }
 

@@ -82,11 +82,11 @@ fn set(api: &Api, code: Code, is_present: bool) {
         Code::CutOff => *api.node.cut_off.lock().unwrap() = is_present.then_some(OUTAGE),
         Code::NoLeader => health.leader_known = !is_present,
         Code::ExecutionBehind => health.lag = 1000 * u64::from(is_present),
-        Code::Halted => health.halted = is_present.then(|| "roots differ".into()),
+        Code::Halted => health.halt_reason = is_present.then(|| "roots differ".into()),
         Code::Disputed => health.disputed = is_present,
         Code::Convicted => health.convicted = is_present,
         Code::DiskFull => health.disk_full = is_present,
-        Code::Clock => health.clock_off = is_present,
+        Code::Clock => health.has_clock_skew = is_present,
         Code::Misconduct => health.misconduct = Vec::from_iter(is_present.then_some(4)),
         Code::RecoveryPending => page.state.recovery_pending = is_present,
         Code::UpgradeUnfinished => {

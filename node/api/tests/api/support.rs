@@ -113,7 +113,7 @@ fn start(node: Arc<FakeNode>, directory: TempDir, open: bool, sso: Option<Sso>) 
     let router = router(ApiConfig {
         decoder: &crate::imports::DECODER,
         webhooks: Webhooks::open(&webhooks, node.clone(), records.clone()).unwrap(),
-        saved: directory.path().join("saved"),
+        saved_data_directory: directory.path().join("saved"),
         node: node.clone(),
         tlog: node.clone(),
         records: records.clone(),

@@ -166,11 +166,11 @@ async fn clients_verify_the_certificate_and_name_the_cause_of_a_refusal() {
     let plain = own.request(&format!("http://{}", server.address)).await.unwrap_err();
     assert_eq!((plain.code(), plain.retryable()), (Some("tls-required"), false));
 
-    let trusting = Outbound::trusting(Some(&own.path("ca.pem"))).unwrap();
+    let trusting = Outbound::with_ca_file(Some(&own.path("ca.pem"))).unwrap();
     assert_eq!(trusting.post(&server.url).send().await.unwrap().status(), 200);
     let error = Outbound::new().unwrap().post(&server.url).send().await.unwrap_err();
     assert!(format!("{error:?}").contains("ca_file under [outbound]"), "{error:?}");
-    let error = Outbound::trusting(Some(&own.path("ca.key"))).err().unwrap().to_string();
+    let error = Outbound::with_ca_file(Some(&own.path("ca.key"))).err().unwrap().to_string();
     assert!(error.contains("ca.key: it contains no PEM certificate"), "{error}");
 }
 
@@ -261,7 +261,7 @@ async fn a_certificate_that_clients_refuse_replaces_no_working_one_but_prevents_
         let restarted = Server::start(Some(files)).await;
         if options.ends_with("sha1") {
             assert_refused(own.request(&restarted.url).await, cause);
-            let outbound = Outbound::trusting(Some(&own.path("ca.pem"))).unwrap();
+            let outbound = Outbound::with_ca_file(Some(&own.path("ca.pem"))).unwrap();
             let error = outbound.post(&restarted.url).send().await.unwrap_err();
             assert!(format!("{error:?}").contains(cause), "{error:?}");
         }

@@ -11,14 +11,14 @@ use precinto_protocol::{
     commitment::RecordType,
     records::Category,
 };
-use precinto_records::{FILED, Schema};
+use precinto_records::{FILEABLE_TYPES, Schema};
 use precinto_wire::{additions, agreements::TermChange};
 
-use super::{aeo::args::names, tx};
+use super::{aeo::args::to_names, tx};
 use crate::{
-    WAIT,
+    TRANSACTION_TIMEOUT,
     exit::Failure,
-    members::{known_member, present_member},
+    members::{ensure_known_member, ensure_present_member},
     named::EnumParser,
     output::{
         self, Table,
@@ -148,11 +148,12 @@ pub async fn run(command: AgreementCommand, target: &Target, json: bool) -> anyh
         AgreementCommand::Show { id } => return show(&client, &id, json).await,
         AgreementCommand::List => return list(&client, json).await,
         AgreementCommand::Check { owner, receiver } => {
-            known_member(&client, &owner).await?;
+            ensure_known_member(&client, &owner).await?;
             return check(&client, &owner, receiver.as_deref(), json).await;
         }
     };
-    let outcome = client.change_agreement(&id, change, Some(WAIT)).received().await?;
+    let outcome =
+        client.change_agreement(&id, change, Some(TRANSACTION_TIMEOUT)).keep_json().await?;
     report_change(&client, &id, &outcome, json).await
 }
 
@@ -160,7 +161,7 @@ impl Propose {
     async fn run(self, client: &Client, json: bool) -> anyhow::Result<()> {
         self.check_filters()?;
         for party in &self.parties {
-            present_member(client, party).await?;
+            ensure_present_member(client, party).await?;
         }
         let id = self.id.clone();
         let shares_photos = self.photos;
@@ -172,9 +173,12 @@ impl Propose {
                 share["photos"] = true.into();
             }
         }
-        let wait = [("wait", "committed".to_owned()), ("timeout_ms", WAIT.as_millis().to_string())];
+        let wait = [
+            ("wait", "committed".to_owned()),
+            ("timeout_ms", TRANSACTION_TIMEOUT.as_millis().to_string()),
+        ];
         let outcome =
-            client.call(Request::Signed(&body), &["v1", "agreements"], &wait).received().await?;
+            client.call(Request::Signed(&body), &["v1", "agreements"], &wait).keep_json().await?;
         report_change(client, &id, &outcome, json).await
     }
 
@@ -193,7 +197,7 @@ impl Propose {
             if value_count > 0 && !applicable_types.iter().any(|it| self.shared.contains(it)) {
                 let hint = format!(
                     "this option applies only to --share {}",
-                    names(applicable_types).join(" or ")
+                    to_names(applicable_types).join(" or ")
                 );
                 return Err(Failure::usage(
                     "idle-limit",
@@ -218,11 +222,11 @@ impl Propose {
                 _ => Vec::new(),
             },
             categories: match record_type {
-                RecordType::ControlResult | RecordType::ReferenceData => names(&self.categories),
+                RecordType::ControlResult | RecordType::ReferenceData => to_names(&self.categories),
                 _ => Vec::new(),
             },
-            aeo_types: only_if(is_aeo(record_type), names(&self.types)),
-            aeo_roles: only_if(is_aeo(record_type), names(&self.roles)),
+            aeo_types: only_if(is_aeo(record_type), to_names(&self.types)),
+            aeo_roles: only_if(is_aeo(record_type), to_names(&self.roles)),
         };
         let shares = self.shared.iter().map(share).collect();
         NewAgreement {
@@ -230,7 +234,7 @@ impl Propose {
             parties: self.parties,
             terms: SharingTerms {
                 shares,
-                purposes: names(&self.purposes),
+                purposes: to_names(&self.purposes),
                 valid_from: self.from,
                 valid_until: self.until,
                 text: self.text,
@@ -250,7 +254,8 @@ fn withheld_fields_for(
     shared: &[RecordType],
     target_type: RecordType,
 ) -> Vec<String> {
-    let has_field = |record_type: RecordType, field: &str| Schema::newest(record_type).has(field);
+    let has_field =
+        |record_type: RecordType, field: &str| Schema::newest(record_type).has_field(field);
     let is_known = |field: &str| shared.iter().any(|it| has_field(*it, field));
     fields.iter().filter(|it| has_field(target_type, it) || !is_known(it)).cloned().collect()
 }
@@ -270,7 +275,7 @@ async fn report_change(
 }
 
 async fn show(client: &Client, id: &str, json: bool) -> anyhow::Result<()> {
-    let agreement = client.agreement(id).received().await?;
+    let agreement = client.agreement(id).keep_json().await?;
     if json {
         output::json(&agreement);
         return Ok(());
@@ -386,7 +391,7 @@ fn describe_share(share: &Share, extra_fields: &additions::Share) -> String {
 }
 
 async fn list(client: &Client, json: bool) -> anyhow::Result<()> {
-    let response = client.agreements().received().await?;
+    let response = client.agreements().keep_json().await?;
     if json {
         output::json(&response);
         return Ok(());
@@ -422,7 +427,7 @@ async fn check(
     receiver: Option<&str>,
     json: bool,
 ) -> anyhow::Result<()> {
-    let response = client.grants(owner, receiver).received().await?;
+    let response = client.grants(owner, receiver).keep_json().await?;
     if json {
         output::json(&response);
         return Ok(());

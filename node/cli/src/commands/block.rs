@@ -33,11 +33,11 @@ pub async fn run(command: BlockCommand, target: &Target, json: bool) -> anyhow::
     let client = target.client()?;
     match command {
         BlockCommand::Show { height } => {
-            let detail = client.block(height).received().await?;
+            let detail = client.block(height).keep_json().await?;
             if json { output::json(&detail) } else { print_block(&detail) }
         }
         BlockCommand::List { from, limit } => {
-            let response = client.blocks(from, Some(limit)).received().await?;
+            let response = client.blocks(from, Some(limit)).keep_json().await?;
             if json {
                 output::json(&response);
                 return Ok(());

@@ -113,7 +113,7 @@ pub async fn run(command: ChannelCommand, target: &TargetArgs, json: bool) -> an
 }
 
 fn print_warnings(draft: &Draft) {
-    if let Some(risk) = precinto_api::fault_tolerance_warning(draft.voters()) {
+    if let Some(risk) = precinto_api::fault_tolerance_warning(draft.voter_count()) {
         output::notice(format_args!(
             "warning: {risk}. `channel draft --nodes` sets each member's voters"
         ));
@@ -130,7 +130,7 @@ fn print_join_status(
     json: bool,
 ) {
     let genesis = draft.genesis();
-    let caution = match draft.is_secret() {
+    let caution = match draft.has_plaintext_key() {
         true => " securely: the file contains the channel's secret lookup key",
         false => "",
     };
@@ -167,7 +167,7 @@ fn print_join_status(
 }
 
 async fn list(target: &Target, json: bool) -> anyhow::Result<()> {
-    let additional = target.client()?.channels().received().await?;
+    let additional = target.client()?.channels().keep_json().await?;
     if json {
         output::json(&additional);
         return Ok(());

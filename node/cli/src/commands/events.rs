@@ -42,7 +42,7 @@ pub async fn run(command: EventsCommand, target: &Target, json: bool) -> anyhow:
     }
     let mut events = client.events(EventFilter { from, contract, topic, received });
     while !output::is_closed() {
-        let next = async { events.next().await.transpose() }.received();
+        let next = async { events.next().await.transpose() }.keep_json();
         // Warn during an outage: the node then ends the stream, and reports on each reconnection
         // that it is cut off.
         let received = on_cut_off(warn_of_outage, next).await?;

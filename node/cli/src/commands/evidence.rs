@@ -38,7 +38,7 @@ pub async fn run(args: EvidenceArgs, target: &Target, json: bool) -> anyhow::Res
         }
         return Ok(());
     }
-    let response = client.evidence().received().await?;
+    let response = client.evidence().keep_json().await?;
     if json {
         output::json(&response);
         return Ok(());

@@ -24,7 +24,7 @@ pub enum ExchangeCommand {
 /// Runs an `exchange` subcommand.
 pub async fn run(command: ExchangeCommand, target: &Target, json: bool) -> anyhow::Result<()> {
     let client = target.client()?;
-    let report = DELIVERIES.when_loaded(&client, || client.exchange_report().received()).await?;
+    let report = DELIVERIES.when_loaded(&client, || client.exchange_report().keep_json()).await?;
     match command {
         _ if json => output::json(&report),
         ExchangeCommand::Status => {

@@ -41,7 +41,7 @@ pub struct FsckArgs {
 pub fn run(args: &FsckArgs, json: bool) -> anyhow::Result<()> {
     let node = StoppedNode::new(&args.node_dir).map_err(not_checked_error)?;
     let report = node.examine(args.replay).map_err(not_checked_error)?;
-    let worst_severity = report.worst();
+    let worst_severity = report.highest_severity();
     // With `--json`, only the final report is printed.
     if !(json && args.repair && worst_severity.is_some()) {
         print(&report, None, json);
@@ -61,14 +61,14 @@ pub fn run(args: &FsckArgs, json: bool) -> anyhow::Result<()> {
     }
     let report_after = node.examine(false).map_err(not_checked_error)?;
     print(&report_after, damaged_ledger, json);
-    match report_after.worst() {
+    match report_after.highest_severity() {
         None => ensure_vault_checked(&report_after),
         Some(_) => Err(ProblemsFound.into()),
     }
 }
 
 fn ensure_vault_checked(report: &Report) -> anyhow::Result<()> {
-    let Some(reason) = &report.vault_unchecked else { return Ok(()) };
+    let Some(reason) = &report.vault_skip_reason else { return Ok(()) };
     let hint = "run fsck with the vault key that the node uses (`vault.key` in node.toml)";
     Err(Failure::usage("not-checked", format!("failed to check the vault: {reason}"), hint).into())
 }
@@ -80,7 +80,7 @@ fn repair(
     node: &StoppedNode,
     worst_severity: Severity,
 ) -> anyhow::Result<Option<PathBuf>> {
-    if worst_severity == Severity::Promise {
+    if worst_severity == Severity::Unrecoverable {
         return Err(not_repairable_error(
             args,
             "the Raft log or the record of what this node signed is damaged".into(),
@@ -194,9 +194,9 @@ impl CheckView<'_> {
         CheckView {
             name: check.name,
             rows: check.rows,
-            seconds: check.took.as_secs_f64(),
-            findings: check.count,
-            unchecked: check.unchecked.as_deref(),
+            seconds: check.duration.as_secs_f64(),
+            findings: check.finding_count,
+            unchecked: check.skip_reason.as_deref(),
         }
     }
 }
@@ -226,10 +226,10 @@ fn print(report: &Report, damaged_ledger: Option<PathBuf>, json: bool) {
     }
     output::json(&ReportView {
         node: report.node,
-        clean: report.worst().is_none() && report.vault_unchecked.is_none(),
+        clean: report.highest_severity().is_none() && report.vault_skip_reason.is_none(),
         begins_at: report.first_height,
         height: report.last_height,
-        halted: report.halted.as_deref(),
+        halted: report.halt_reason.as_deref(),
         checks: report.checks.iter().map(CheckView::new).collect(),
         findings: findings(report),
         set_aside: damaged_ledger,
@@ -245,12 +245,12 @@ fn print_tables(report: &Report, damaged_ledger: Option<PathBuf>) {
     }
     let mut table = Table::new(["CHECK", "ROWS", "ROWS/S", "FINDINGS", ""]);
     for check in &report.checks {
-        let note = check.unchecked.as_ref().map(|why| format!("not checked: {why}"));
+        let note = check.skip_reason.as_ref().map(|why| format!("not checked: {why}"));
         table.row([
             check.name.to_owned(),
             check.rows.to_string(),
-            format!("{:.0}", check.rows as f64 / check.took.as_secs_f64().max(1e-6)),
-            check.count.to_string(),
+            format!("{:.0}", check.rows as f64 / check.duration.as_secs_f64().max(1e-6)),
+            check.finding_count.to_string(),
             note.unwrap_or_default(),
         ]);
     }
@@ -266,7 +266,7 @@ fn print_tables(report: &Report, damaged_ledger: Option<PathBuf>) {
         output::line(format_args!(""));
         output::table(&table);
         let unlisted_count =
-            report.checks.iter().map(|it| it.count).sum::<u64>() - findings.len() as u64;
+            report.checks.iter().map(|it| it.finding_count).sum::<u64>() - findings.len() as u64;
         if unlisted_count > 0 {
             output::line(format_args!("... and {unlisted_count} more"));
         }
@@ -279,7 +279,7 @@ fn print_tables(report: &Report, damaged_ledger: Option<PathBuf>) {
     let height = report.last_height.map(|height| format!(", up to block {height}"));
     let node = report.node;
     let height = height.unwrap_or_default();
-    let verdict = match (report.worst(), &report.vault_unchecked) {
+    let verdict = match (report.highest_severity(), &report.vault_skip_reason) {
         (Some(_), _) => "damaged",
         (None, Some(_)) => "the ledger is intact; the vault was not checked",
         (None, None) => "intact",
@@ -290,7 +290,7 @@ fn print_tables(report: &Report, damaged_ledger: Option<PathBuf>) {
             "The ledger starts from a snapshot at block {first_height}; this node has not fetched the earlier history yet"
         ));
     }
-    if let Some(reason) = &report.halted {
+    if let Some(reason) = &report.halt_reason {
         output::line(format_args!(
             "The node halted: {reason}\nCompare its roots with those of the other members before you remove HALTED"
         ));

@@ -163,7 +163,7 @@ pub async fn run(command: IdentityCommand, target: &Target, json: bool) -> anyho
         }
         IdentityCommand::Show { key, member } => {
             let member = member_or_own(&client, member).await?;
-            let identity = find(&client, &member, &key).await?;
+            let identity = find_identity(&client, &member, &key).await?;
             show(&identity, client.status().await?.as_of.time_ms, json);
             Ok(())
         }
@@ -196,7 +196,7 @@ async fn submit_change(
             let admin = admin.open_key(target, &own_member)?;
             let with_passphrase = admin.is_protected() && roles.contains(&Role::Admin);
             let ProvenKey { public_key, possession } =
-                key.open_or_generate(with_passphrase)?.proven(&status)?;
+                key.open_or_generate(with_passphrase)?.proven_key(&status)?;
             let options: String = roles.iter().map(|it| format!(" --role {it}")).collect();
             let enrol = Enrol { public_key, roles, valid_from_ms, valid_until_ms, possession };
             let method = (governance::CONTRACT, "enrol");
@@ -208,7 +208,7 @@ async fn submit_change(
             .await
         }
         IdentityCommand::Rotate { old, key, overlap_days, admin } => {
-            let old = find(client, &own_member, &old).await?;
+            let old = find_identity(client, &own_member, &old).await?;
             let valid_days = admin.valid_days;
             let admin = admin.open_key(target, &own_member)?;
             let new =
@@ -233,7 +233,7 @@ async fn submit_change(
 }
 
 fn report(response: &Received<TransactionAnswer>, json: bool) -> anyhow::Result<()> {
-    tx::committed(response)?;
+    tx::check_committed(response)?;
     if json {
         output::json(response);
     } else {
@@ -262,16 +262,16 @@ impl ProvenKey {
 
 /// A new key. A local key can sign a proof of possession for any channel. A remote key comes with a
 /// proof for the target channel only.
-enum Source {
+enum NewKeySource {
     Local(MemberKey),
     Remote(ProvenKey),
 }
 
-impl Source {
-    fn proven(&self, status: &NodeStatus) -> anyhow::Result<ProvenKey> {
+impl NewKeySource {
+    fn proven_key(&self, status: &NodeStatus) -> anyhow::Result<ProvenKey> {
         match self {
-            Source::Local(key) => ProvenKey::prove(key, status),
-            Source::Remote(proven) => Ok(*proven),
+            NewKeySource::Local(key) => ProvenKey::prove(key, status),
+            NewKeySource::Remote(proven) => Ok(*proven),
         }
     }
 }
@@ -279,15 +279,15 @@ impl Source {
 impl NewKey {
     /// Returns the key that the options specify. With `--new-key`, generates and stores the key
     /// first.
-    fn open_or_generate(&self, with_passphrase: bool) -> anyhow::Result<Source> {
+    fn open_or_generate(&self, with_passphrase: bool) -> anyhow::Result<NewKeySource> {
         if let Some(name) = &self.new_key {
             let key = MemberKey::generate(name)?;
-            return key.store(name, with_passphrase).map(|()| Source::Local(key));
+            return key.store(name, with_passphrase).map(|()| NewKeySource::Local(key));
         }
         if let Some(name) = &self.key {
-            return MemberKey::open(name).map(Source::Local);
+            return MemberKey::open(name).map(NewKeySource::Local);
         }
-        Ok(Source::Remote(ProvenKey {
+        Ok(NewKeySource::Remote(ProvenKey {
             public_key: parse_hex(self.public_key.as_deref(), "public key")?,
             possession: parse_hex(self.proof.as_deref(), "proof")?,
         }))
@@ -330,7 +330,7 @@ impl Admin {
 
 async fn member_or_own(client: &Client, member: Option<String>) -> anyhow::Result<String> {
     match member {
-        Some(member) => crate::members::known_member(client, &member).await.map(|()| member),
+        Some(member) => crate::members::ensure_known_member(client, &member).await.map(|()| member),
         None => Ok(client.status().await?.member),
     }
 }
@@ -354,7 +354,7 @@ pub(crate) async fn identities(client: &Client, member: &str) -> anyhow::Result<
 }
 
 /// Finds a member's key by its id, or by a unique prefix of its id.
-async fn find(client: &Client, member: &str, key: &str) -> anyhow::Result<Identity> {
+async fn find_identity(client: &Client, member: &str, key: &str) -> anyhow::Result<Identity> {
     let failure = |problem: &str| {
         let hint = format!("run `precinto identity list --member {member}` to see all keys");
         Failure::failed("unknown-identity", format!("key id {key:?} of {member} {problem}"), hint)

@@ -47,8 +47,9 @@ pub fn session_file(url: &str) -> anyhow::Result<PathBuf> {
 /// Logs in, and stores the session token.
 pub async fn log_in(args: LoginArgs, target: &Target, json: bool) -> anyhow::Result<()> {
     let url = target.url();
-    let client = target.trusting(Client::anonymous(url)?)?;
-    let password = password(&format!("Password for {} at {url}", args.name), args.password_stdin)?;
+    let client = target.apply_ca_file(Client::anonymous(url)?)?;
+    let password =
+        read_password(&format!("Password for {} at {url}", args.name), args.password_stdin)?;
     let session = client.log_in(&args.name, &password).await?;
     let file = session_file(url)?;
     if let Some(directory) = file.parent() {
@@ -77,7 +78,7 @@ pub async fn log_out(target: &Target, json: bool) -> anyhow::Result<()> {
     }
     let token = keyfile::read(&file)?;
     let logout_result =
-        target.trusting(Client::new(target.url(), &hex::encode(*token))?)?.log_out().await;
+        target.apply_ca_file(Client::new(target.url(), &hex::encode(*token))?)?.log_out().await;
     fs::remove_file(&file)?;
     match logout_result {
         // The session has already expired.
@@ -94,7 +95,7 @@ pub async fn log_out(target: &Target, json: bool) -> anyhow::Result<()> {
 }
 
 /// Asks for a password without showing it, or reads a line of standard input.
-pub fn password(prompt: &str, from_stdin: bool) -> anyhow::Result<Zeroizing<String>> {
+pub fn read_password(prompt: &str, from_stdin: bool) -> anyhow::Result<Zeroizing<String>> {
     if !from_stdin {
         let typed = rpassword::prompt_password(format!("{prompt}: "));
         let typed = typed
@@ -108,10 +109,10 @@ pub fn password(prompt: &str, from_stdin: bool) -> anyhow::Result<Zeroizing<Stri
     Ok(Zeroizing::new(password.strip_suffix('\r').unwrap_or(password).to_owned()))
 }
 
-/// Reads a new password like [`password`]. On a terminal, prompts twice to catch typing errors.
-pub fn new_password(prompt: &str, from_stdin: bool) -> anyhow::Result<Zeroizing<String>> {
-    let first = password(prompt, from_stdin)?;
-    if !from_stdin && *password("Repeat the password", false)? != *first {
+/// Reads a new password like [`read_password`]. On a terminal, prompts twice to catch typing errors.
+pub fn read_new_password(prompt: &str, from_stdin: bool) -> anyhow::Result<Zeroizing<String>> {
+    let first = read_password(prompt, from_stdin)?;
+    if !from_stdin && *read_password("Repeat the password", false)? != *first {
         bail!("the passwords do not match; nothing was changed");
     }
     Ok(first)

@@ -102,8 +102,8 @@ pub enum NetworkCommand {
 pub async fn run(command: NetworkCommand, target: &TargetArgs, json: bool) -> anyhow::Result<()> {
     match command {
         NetworkCommand::Init(sources) => {
-            let genesis =
-                sources.with(|config, contracts| init::init(config, contracts, &target.dir))?;
+            let genesis = sources
+                .with_paths(|config, contracts| init::init(config, contracts, &target.dir))?;
             let name = &genesis.name;
             let dir = target.dir.display();
             let channel = genesis.hash().to_hex();
@@ -122,7 +122,7 @@ pub async fn run(command: NetworkCommand, target: &TargetArgs, json: bool) -> an
         }
         NetworkCommand::Template { name } => embedded::print_template(name.as_deref(), json),
         NetworkCommand::Draft { sources, to } => {
-            sources.with(|config, contracts| founding::draft(config, contracts, &to, json))
+            sources.with_paths(|config, contracts| founding::draft(config, contracts, &to, json))
         }
         NetworkCommand::Join { file, options } => {
             founding::join(&file, &options, &target.dir, json)
@@ -153,15 +153,15 @@ pub fn print_as_of(as_of: &AsOf) {
     let time = output::time(as_of.time_ms);
     let age_ms = as_of.age_ms as f64;
     output::line(format_args!("As of height {height}, {time} UTC ({:.1} s ago)", age_ms / 1000.0));
-    crate::cut_off::print();
+    crate::cut_off::print_warning();
 }
 
 /// Shows the network's members and contracts.
 pub async fn show(target: &Target, json: bool) -> anyhow::Result<()> {
     let client = target.client()?;
     let status = client.status().await?;
-    let members = client.members().received().await?;
-    let contracts = client.contracts().received().await?;
+    let members = client.members().keep_json().await?;
+    let contracts = client.contracts().keep_json().await?;
     if json {
         output::json(&json!({
             "network": status.network,
@@ -194,7 +194,7 @@ pub async fn show(target: &Target, json: bool) -> anyhow::Result<()> {
 }
 
 /// Shows the status of the target node.
-pub async fn node(target: &Target, json: bool) -> anyhow::Result<()> {
+pub async fn show_node(target: &Target, json: bool) -> anyhow::Result<()> {
     let state = NodeState::read(&target.client()?).await?;
     if json {
         output::json(&state);
@@ -234,7 +234,7 @@ struct NodeState {
 
 impl NodeState {
     async fn read(client: &Client) -> anyhow::Result<Received<NodeState>> {
-        let Received { value: status, json } = client.status().received().await?;
+        let Received { value: status, json } = client.status().keep_json().await?;
         let integrity = Integrity::deserialize(&json)?;
         Ok(Received { value: NodeState { status, integrity }, json })
     }
@@ -340,8 +340,8 @@ pub async fn status(target: &Target, check: bool, json: bool) -> anyhow::Result<
     } else {
         Ok(())
     };
-    let nodes = client.nodes().received().await?;
-    let checkpoints = client.checkpoints().received().await?;
+    let nodes = client.nodes().keep_json().await?;
+    let checkpoints = client.checkpoints().keep_json().await?;
     let state = NodeState::read(&client).await?;
     let mut history_from = client.history_holders().await?;
     history_from
@@ -409,7 +409,7 @@ pub async fn status(target: &Target, check: bool, json: bool) -> anyhow::Result<
         }
         None => {
             state.print_warnings();
-            reach::print(&channel_differences);
+            reach::print_differences(&channel_differences);
         }
     }
     print_as_of(&node.as_of);

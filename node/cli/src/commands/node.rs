@@ -163,7 +163,7 @@ pub async fn run(
             }
             Ok(tls_check?)
         }
-        NodeCommand::Show => network::node(&Target::from_args(target)?, json).await,
+        NodeCommand::Show => network::show_node(&Target::from_args(target)?, json).await,
         NodeCommand::RotateKey => {
             Target::from_args(target)?.client()?.rotate_vault_key().await?;
             output::result(
@@ -189,7 +189,9 @@ pub async fn run(
                      the files in tokens/, and secrets outside the node's directory are unchanged"
                 ));
             }
-            for file in node_config::NodeConfig::read(&node_dir.join(NODE_FILE))?.exposed_files() {
+            for file in
+                node_config::NodeConfig::read(&node_dir.join(NODE_FILE))?.unencrypted_secret_files()
+            {
                 let file = file.display();
                 output::notice(format_args!(
                     "warning: {file} is a plaintext key: move it out of the node's directory"
@@ -219,7 +221,10 @@ pub async fn run(
         }
         NodeCommand::Move { node, address, admin_key } => {
             let client = Target::from_args(target)?.client()?;
-            check_addresses(&address, nodes(&client).await?.iter().filter(|it| it.id != node))?;
+            check_addresses(
+                &address,
+                registered_nodes(&client).await?.iter().filter(|it| it.id != node),
+            )?;
             let args = cbor::encode(&MoveNode { node, addresses: address.clone() });
             submit_as_admin(&client, "move-node", args, &admin_key).await?;
             output::result(
@@ -266,13 +271,13 @@ async fn replace(
     let new = args.successor.id;
     let old = args.successor.replaces;
     let dir = request.parent().filter(|it| !it.as_os_str().is_empty()).unwrap_or(Path::new("."));
-    let nodes_before = nodes(client).await?;
+    let nodes_before = registered_nodes(client).await?;
     if !nodes_before.iter().any(|node| node.storage_id == args.successor.storage_id) {
         check_addresses(&args.successor.addresses, nodes_before.iter().filter(|it| it.id != old))?;
         preflight(client, dir, old, force).await?;
         submit_as_admin(client, "replace-node", bytes, admin_key).await?;
     }
-    let nodes_after = nodes(client).await?;
+    let nodes_after = registered_nodes(client).await?;
     let epoch = client.status().await?.epoch;
     write_contacts(dir, &nodes_after, epoch)?;
     let dir_name = dir.display();
@@ -325,7 +330,7 @@ async fn preflight(client: &Client, dir: &Path, old: NodeId, force: bool) -> any
 
 /// Returns the registered nodes from a linearizable read. Retries, because the remaining voters may
 /// still be electing a leader after the loss of a voter.
-pub(crate) async fn nodes(client: &Client) -> anyhow::Result<Vec<Node>> {
+pub(crate) async fn registered_nodes(client: &Client) -> anyhow::Result<Vec<Node>> {
     let args = cbor::encode(&());
     let consistency = Consistency::Linearizable;
     let deadline = Instant::now() + ELECTION_TIMEOUT;

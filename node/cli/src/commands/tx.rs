@@ -18,7 +18,7 @@ use precinto_protocol::{
 };
 
 use crate::{
-    WAIT,
+    TRANSACTION_TIMEOUT,
     exit::Failure,
     input,
     output::{
@@ -75,7 +75,7 @@ pub async fn run(command: TxCommand, target: &Target, json: bool) -> anyhow::Res
     let client = target.client()?;
     match command {
         TxCommand::Show { id, proof } => {
-            let response = client.transaction(id).received().await?;
+            let response = client.transaction(id).keep_json().await?;
             print(&response, json);
             if let (Status::Unknown, Some(message)) = (response.status, &response.message) {
                 let hint = "repeat the command later, or at a node that has the whole history: see `precinto status`";
@@ -91,19 +91,21 @@ pub async fn run(command: TxCommand, target: &Target, json: bool) -> anyhow::Res
         }
         TxCommand::Submit { file, no_wait } => {
             let transaction = read_transaction(&file)?;
-            let response =
-                client.submit(&transaction, (!no_wait).then_some(WAIT)).received().await?;
+            let response = client
+                .submit(&transaction, (!no_wait).then_some(TRANSACTION_TIMEOUT))
+                .keep_json()
+                .await?;
             print(&response, json);
-            if no_wait { Ok(()) } else { committed(&response) }
+            if no_wait { Ok(()) } else { check_committed(&response) }
         }
         TxCommand::Wait { id, timeout, attested } => {
             let timeout = Duration::from_secs(timeout);
             let response = match attested {
-                true => client.wait_attested(id, timeout).received().await?,
-                false => client.wait(id, timeout).received().await?,
+                true => client.wait_attested(id, timeout).keep_json().await?,
+                false => client.wait(id, timeout).keep_json().await?,
             };
             print(&response, json);
-            committed(&response)?;
+            check_committed(&response)?;
             if attested && response.attested != Some(true) {
                 let message = format!("too few members have signed transaction {id} yet");
                 let hint = "try again, or run `precinto status` to see which nodes are signing";
@@ -133,7 +135,7 @@ fn read_transaction(file: &Path) -> anyhow::Result<Transaction> {
 ///
 /// # Errors
 /// If the transaction was rejected, has expired, or is not final yet.
-pub fn committed(response: &TransactionAnswer) -> anyhow::Result<()> {
+pub fn check_committed(response: &TransactionAnswer) -> anyhow::Result<()> {
     let id = response.id;
     let status = response.status;
     match status {
@@ -149,7 +151,7 @@ pub fn committed(response: &TransactionAnswer) -> anyhow::Result<()> {
             let message = format!("transaction {id} expired before it was executed");
             Err(Failure::failed("expired", message, "sign it again with a later expiry").into())
         }
-        Status::Unknown | Status::Pending => Err(pending(id, status).into()),
+        Status::Unknown | Status::Pending => Err(not_final_failure(id, status).into()),
     }
 }
 
@@ -161,7 +163,7 @@ pub fn committed(response: &TransactionAnswer) -> anyhow::Result<()> {
 pub fn check_final(transaction: &TransactionAnswer) -> anyhow::Result<()> {
     match transaction.height {
         Some(_) => Ok(()),
-        None => Err(pending(transaction.id, transaction.status).into()),
+        None => Err(not_final_failure(transaction.id, transaction.status).into()),
     }
 }
 
@@ -183,12 +185,12 @@ pub fn report(transaction: &Received<TransactionAnswer>, json: bool) -> anyhow::
             ));
             Ok(())
         }
-        None => Err(pending(transaction.id, transaction.status).into()),
+        None => Err(not_final_failure(transaction.id, transaction.status).into()),
     }
 }
 
 /// Builds the failure for a transaction that did not become final in time.
-pub fn pending(id: TransactionId, status: Status) -> Failure {
+pub fn not_final_failure(id: TransactionId, status: Status) -> Failure {
     let message = format!("transaction {id} is {status}");
     Failure::retry("not-final", message, format!("to keep waiting, run: precinto tx wait {id}"))
 }

@@ -10,7 +10,7 @@ use precinto_server::keyfile;
 use precinto_wire::additions;
 use serde_json::Value;
 
-use super::login::{new_password, password};
+use super::login::{read_new_password, read_password};
 use crate::{
     input,
     output::{
@@ -145,32 +145,35 @@ pub async fn run(command: UserCommand, target: &Target, json: bool) -> anyhow::R
     let other_node_ids = if may_restrict_access { other_nodes(&client).await? } else { Vec::new() };
     let user = match command {
         UserCommand::List => {
-            let response = client.users().received().await?;
+            let response = client.users().keep_json().await?;
             return print_users(&response.part("users", |it| it.users.clone()), json);
         }
         UserCommand::Add { name, roles, no_password, from: password_input } => {
             let password = match no_password {
                 true => None,
-                false => Some(new_password(
+                false => Some(read_new_password(
                     &format!("Password for {name}"),
                     password_input.password_stdin,
                 )?),
             };
-            client.add_user(&name, &roles, password.as_ref().map(|p| p.as_str())).received().await?
+            client
+                .add_user(&name, &roles, password.as_ref().map(|p| p.as_str()))
+                .keep_json()
+                .await?
         }
         UserCommand::SetRoles { name, roles } => {
-            client.set_user_roles(&name, &roles).received().await?
+            client.set_user_roles(&name, &roles).keep_json().await?
         }
-        UserCommand::Disable { name } => client.set_user_disabled(&name, true).received().await?,
-        UserCommand::Enable { name } => client.set_user_disabled(&name, false).received().await?,
+        UserCommand::Disable { name } => client.set_user_disabled(&name, true).keep_json().await?,
+        UserCommand::Enable { name } => client.set_user_disabled(&name, false).keep_json().await?,
         UserCommand::Passwd { name: Some(name), from: password_input } => {
             let password =
-                new_password(&format!("Password for {name}"), password_input.password_stdin)?;
-            client.reset_user_password(&name, &password).received().await?
+                read_new_password(&format!("Password for {name}"), password_input.password_stdin)?;
+            client.reset_user_password(&name, &password).keep_json().await?
         }
         UserCommand::Passwd { name: None, from: password_input } => {
-            let current = password("Current password", password_input.password_stdin)?;
-            let new = new_password("New password", password_input.password_stdin)?;
+            let current = read_password("Current password", password_input.password_stdin)?;
+            let new = read_new_password("New password", password_input.password_stdin)?;
             client.change_password(&current, &new).await?;
             let text = format_args!("Password changed; your other sessions have ended");
             output::result(json, &serde_json::json!({ "password_changed": true }), text);
@@ -193,22 +196,22 @@ pub async fn run(command: UserCommand, target: &Target, json: bool) -> anyhow::R
                     .with_context(|| format!("{} is not a copy of an account", file.display()))?;
             client
                 .call(Request::Post(&exported_account), &["v1", "user-copies"], &())
-                .received()
+                .keep_json()
                 .await?
         }
         UserCommand::Token(TokenCommand::Add { user, name, roles, restore, monitoring, days }) => {
             let created = match restore {
                 true => {
-                    client.add_restore_token(&user, &name, days.unwrap_or(1)).received().await?
+                    client.add_restore_token(&user, &name, days.unwrap_or(1)).keep_json().await?
                 }
                 false if monitoring => {
                     let body = serde_json::json!({ "name": name, "roles": [], "days": days, "monitoring": true });
                     client
                         .call(Request::Post(&body), &["v1", "users", &user, "tokens"], &())
-                        .received()
+                        .keep_json()
                         .await?
                 }
-                false => client.add_user_token(&user, &name, &roles, days).received().await?,
+                false => client.add_user_token(&user, &name, &roles, days).keep_json().await?,
             };
             if json {
                 output::json(&created);
@@ -218,7 +221,7 @@ pub async fn run(command: UserCommand, target: &Target, json: bool) -> anyhow::R
             return Ok(());
         }
         UserCommand::Token(TokenCommand::Revoke { user, name }) => {
-            client.revoke_user_token(&user, &name).received().await?
+            client.revoke_user_token(&user, &name).keep_json().await?
         }
     };
     if !other_node_ids.is_empty() {
@@ -228,7 +231,7 @@ pub async fn run(command: UserCommand, target: &Target, json: bool) -> anyhow::R
             other_node_ids.join(", ")
         ));
     }
-    let mut users = Received::list();
+    let mut users = Received::empty_list();
     users.push(user);
     print_users(&users, json)
 }

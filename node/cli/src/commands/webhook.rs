@@ -59,10 +59,10 @@ pub async fn run(command: WebhookCommand, target: &Target, json: bool) -> anyhow
     match command {
         WebhookCommand::Add { address, topics, received, feed, purpose, from } => {
             let new_webhook = if feed {
-                client.add_feed_webhook(&address, &topics, purpose.as_deref()).received().await?
+                client.add_feed_webhook(&address, &topics, purpose.as_deref()).keep_json().await?
             } else {
                 let filter = WebhookFilter { topics, received };
-                client.add_webhook(&address, &filter, from.as_deref()).received().await?
+                client.add_webhook(&address, &filter, from.as_deref()).keep_json().await?
             };
             if json {
                 output::json(&new_webhook);
@@ -79,7 +79,7 @@ pub async fn run(command: WebhookCommand, target: &Target, json: bool) -> anyhow
             ));
         }
         WebhookCommand::List => {
-            let response = client.webhooks().received().await?;
+            let response = client.webhooks().keep_json().await?;
             if json {
                 output::json(&response);
                 return Ok(());
@@ -106,7 +106,7 @@ pub async fn run(command: WebhookCommand, target: &Target, json: bool) -> anyhow
             output::table(&table);
         }
         WebhookCommand::Rotate { id, overlap_hours } => {
-            let rotated = client.rotate_webhook_secret(&id, overlap_hours).received().await?;
+            let rotated = client.rotate_webhook_secret(&id, overlap_hours).keep_json().await?;
             if json {
                 output::json(&rotated);
                 return Ok(());

@@ -28,7 +28,7 @@ pub(crate) struct Index(&'static [(&'static str, &'static str)]);
 
 pub(crate) const CONTROL_RESULTS: Index = Index(&[("control-results", "Loading control results")]);
 pub(crate) const DELIVERIES: Index = Index(&[("deliveries", "Loading deliveries")]);
-pub(crate) const OPERATORS: Index = Index(&[
+pub(crate) const OPERATOR_INDEX: Index = Index(&[
     ("register", "Loading operators"),
     ("names", "Loading names"),
     ("findings", "Loading findings"),
@@ -154,7 +154,8 @@ mod tests {
                 ClientError::from(Box::<Problem>::new(serde_json::from_value(problem).unwrap()))
             }))
         };
-        let outcome = OPERATORS.when_complete(&client, request, |it| it.starts_with("part")).await;
+        let outcome =
+            OPERATOR_INDEX.when_complete(&client, request, |it| it.starts_with("part")).await;
         outcome.map_or_else(|error| error.code().unwrap().into(), String::from)
     }
 

@@ -49,14 +49,14 @@ impl Progress {
         let bar = ProgressBar::with_draw_target(None, target).with_style(style(COUNTER_TEMPLATE));
         let mut progress = Progress { bar: bar.with_prefix(label), last_report: None };
         if let Some(total) = total {
-            progress.expect(total);
+            progress.set_total(total);
         }
         progress.report();
         progress
     }
 
     /// Sets the total.
-    pub fn expect(&mut self, total: usize) {
+    pub fn set_total(&mut self, total: usize) {
         if self.bar.length().is_none() {
             self.bar.set_style(style(BAR_WITH_RATE_TEMPLATE));
         }

@@ -24,7 +24,7 @@ pub struct Received<T> {
 /// JSON.
 pub trait Receive<T>: Future<Output = Result<T, ClientError>> + Sized {
     /// Awaits the call, and retains the node's JSON.
-    fn received(self) -> impl Future<Output = Result<Received<T>, ClientError>> {
+    fn keep_json(self) -> impl Future<Output = Result<Received<T>, ClientError>> {
         async { with_json(self).await.map(|(value, json)| Received { value, json }) }
     }
 }
@@ -57,13 +57,13 @@ impl<T> Received<T> {
 
 impl<T> Received<Vec<T>> {
     /// Creates an empty list.
-    pub fn list() -> Received<Vec<T>> {
+    pub fn empty_list() -> Received<Vec<T>> {
         Received { value: Vec::new(), json: Value::Array(Vec::new()) }
     }
 
     /// Moves the items of a page into this list, and returns the rest of the page. `field` is the
     /// name of the items in the page's JSON.
-    pub fn gather<P>(
+    pub fn append_page<P>(
         &mut self,
         mut page: Received<P>,
         field: &str,
@@ -155,9 +155,9 @@ mod tests {
 
     #[test]
     fn the_items_of_several_pages_keep_their_own_fields() {
-        let mut all = Received::list();
+        let mut all = Received::empty_list();
         for items in [json!([{ "id": 1 }, { "id": 2, "new": 2 }]), json!([{ "id": 3, "new": 3 }])] {
-            all.gather(page(json!({ "items": items })), "items", |it| &mut it.items);
+            all.append_page(page(json!({ "items": items })), "items", |it| &mut it.items);
         }
         assert_eq!(json!(all), json!([{ "id": 1 }, { "id": 2, "new": 2 }, { "id": 3, "new": 3 }]));
     }

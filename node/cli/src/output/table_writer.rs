@@ -101,7 +101,7 @@ impl<W: Write + Send> TableWriter<W> {
             .into_iter()
             .map(|(heading, is_number)| (heading.to_owned(), is_number))
             .collect();
-        let cut_off = cut_off::since();
+        let cut_off = cut_off::column_value();
         columns.extend(cut_off.as_ref().map(|_| (cut_off::COLUMN.to_owned(), false)));
         if xlsx {
             return Ok(TableWriter {

@@ -194,7 +194,7 @@ impl Run {
                 node.status(),
                 node.alarms.last(),
             );
-            assert!(cluster.node(id).reads.last().is_some_and(|read| read.ready));
+            assert!(cluster.node(id).reads.last().is_some_and(|read| read.is_ready));
         }
         assert_eq!(cluster.node(leader).transactions().last(), Some(&last));
     }

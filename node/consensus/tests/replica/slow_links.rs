@@ -118,7 +118,7 @@ fn a_leader_stays_while_responses_wait_behind_its_followers_bulk_data() {
     cluster.deliver_late(false);
     cluster.settle();
     assert_eq!(cluster.node(leader).transactions(), ["late"]);
-    assert!(cluster.node(leader).reads[0].ready);
+    assert!(cluster.node(leader).reads[0].is_ready);
 }
 
 #[test]

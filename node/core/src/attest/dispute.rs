@@ -25,15 +25,15 @@ use precinto_protocol::{
 };
 use precinto_storage::{LedgerView, StorageError};
 
-use super::{Attestation, Notice, store::unless_writes_disabled, strength};
+use super::{Attestation, Notice, evidence_strength, store::unless_writes_disabled};
 use crate::{
-    boundary::{first_block, root_at},
+    boundary::{first_block_where, root_at},
     compare::{EvidenceStrength, Verdict},
     evidence,
 };
 
 /// A contradicting node is expected to send its block header within this many calls of
-/// [`Attestation::review`].
+/// [`Attestation::review_disputes`].
 const GRACE_REVIEWS: u8 = 3;
 
 /// A message that nodes send only after their histories have diverged.
@@ -72,7 +72,7 @@ pub enum Dispute {
 pub(super) struct Disputes {
     peers: BTreeMap<NodeId, PeerDispute>,
     /// Whether dispute messages are due.
-    pub(super) due: bool,
+    pub(super) messages_due: bool,
     /// Whether [`Notice::LostBlocks`] was already reported.
     lost_blocks_reported: bool,
 }
@@ -84,7 +84,7 @@ struct PeerDispute {
     /// Whether that header arrived after the grace period, so that it cannot be older than the
     /// contradiction.
     header_is_current: bool,
-    /// Number of calls of [`Attestation::review`] since the peer first contradicted this node.
+    /// Number of calls of [`Attestation::review_disputes`] since the peer first contradicted this node.
     review_count: u8,
     /// Whether the peer reported that it lacks this node's block.
     lacks_block: bool,
@@ -109,7 +109,7 @@ impl Attestation {
     ///
     /// # Errors
     /// Any storage error.
-    pub fn signed_block(&self) -> Result<Option<SignedHeader>, StorageError> {
+    pub fn last_signed_header(&self) -> Result<Option<SignedHeader>, StorageError> {
         let view = self.attester.ledger.view();
         match self.newest.map(|signed| signed.checkpoint) {
             Some(local_checkpoint)
@@ -153,8 +153,8 @@ impl Attestation {
     ///
     /// # Errors
     /// Any storage error, after which the node must stop.
-    pub fn review(&mut self) -> Result<(), StorageError> {
-        self.disputes.due = true;
+    pub fn review_disputes(&mut self) -> Result<(), StorageError> {
+        self.disputes.messages_due = true;
         for signed in self.comparison.unproven_contradictions(self.attester.node, u64::MAX) {
             let peer_dispute = self.disputes.peers.entry(signed.node).or_default();
             peer_dispute.review_count = peer_dispute.review_count.saturating_add(1);
@@ -169,7 +169,7 @@ impl Attestation {
     /// Any storage error.
     pub fn take_disputes(&mut self) -> Result<Vec<(NodeId, Dispute)>, StorageError> {
         let mut messages = Vec::new();
-        if !mem::take(&mut self.disputes.due) {
+        if !mem::take(&mut self.disputes.messages_due) {
             return Ok(messages);
         }
         let view = self.attester.ledger.view();
@@ -184,13 +184,12 @@ impl Attestation {
                 self.divergence_message(&view, opponent, size)?.map(|message| (opponent, message)),
             );
         }
-        if self
-            .keys
-            .keys()
-            .any(|node| self.comparison.strength(*node) == Some(EvidenceStrength::Equivocated))
-        {
+        if self.keys.keys().any(|node| {
+            self.comparison.evidence_strength(*node) == Some(EvidenceStrength::Equivocated)
+        }) {
             for stored in evidence::load_all(&view)? {
-                let recorded = evidence::notarized(&view, stored.node, stored.misconduct.code());
+                let recorded =
+                    evidence::report_height(&view, stored.node, stored.misconduct.code());
                 if self.is_equivocation(&stored) && !matches!(recorded, Ok(Some(_))) {
                     messages.extend(peers().map(|to| (to, Dispute::Proven(stored.clone().into()))));
                 }
@@ -217,13 +216,13 @@ impl Attestation {
                     && differs(Checkpoint { size, root, ..signed.checkpoint })
                 {
                     self.disputes.peers.entry(from).or_default().lacks_block = lacks_block;
-                    self.disputes.due |= self.comparison.record_divergence(from, size);
+                    self.disputes.messages_due |= self.comparison.record_divergence(from, size);
                     self.apply_verdict();
                 }
                 return self.explain_halt();
             }
             Dispute::Signed(signed) if self.is_valid_checkpoint(&signed) => {
-                evidence::against(&view, &signed, &self.nodes, false)?
+                evidence::build_against_signer(&view, &signed, &self.nodes, false)?
             }
             Dispute::Signed(_) => None,
             Dispute::Proven(evidence) => Some(*evidence),
@@ -276,9 +275,9 @@ impl Attestation {
             voter.role == NodeRole::Voter
                 && signed.verify_with(&voter.identity_key, &verify_signature)
         };
-        Ok(match first_block(view, |block| block.raft_index >= index)? {
+        Ok(match first_block_where(view, |block| block.raft_index >= index)? {
             Some(local_block)
-                if (local_block.raft_index, local_block.raft_term, local_block.content)
+                if (local_block.raft_index, local_block.raft_term, local_block.content_hash)
                     == (index, signed.header.term, content) =>
             {
                 PeerBlock::Same(local_block.log_size)
@@ -301,7 +300,7 @@ impl Attestation {
         let local_checkpoint = signed.checkpoint;
         let size = size.min(signed.checkpoint.size);
         let Some(root) = root_at(view, size)? else { return Ok(None) };
-        let path = evidence::path(
+        let path = evidence::build_consistency_path(
             view,
             &Checkpoint { size, root, ..local_checkpoint },
             local_checkpoint.size,
@@ -312,7 +311,7 @@ impl Attestation {
 
     /// Whether an active node signed the checkpoint, for this ledger and epoch.
     fn is_valid_checkpoint(&self, signed: &SignedCheckpoint) -> bool {
-        self.is_ours(&signed.checkpoint)
+        self.matches_origin(&signed.checkpoint)
             && self.keys.get(&signed.node).is_some_and(|key| signed.verify(key))
     }
 
@@ -320,7 +319,7 @@ impl Attestation {
     fn is_equivocation(&self, evidence: &Evidence) -> bool {
         matches!(evidence.misconduct, Misconduct::TwoHistories { .. })
             && self.keys.contains_key(&evidence.node)
-            && strength(evidence, &self.attester.origin.channel, &self.nodes)
+            && evidence_strength(evidence, &self.attester.origin.channel, &self.nodes)
                 == EvidenceStrength::Equivocated
     }
 
@@ -355,7 +354,7 @@ fn agreed_in_this_term(view: &LedgerView, node: NodeId) -> Result<bool, StorageE
     let (Some(agreed), Some(head)) = (view.last_checkpoint(node)?, view.head()?) else {
         return Ok(false);
     };
-    let block = first_block(view, |block| block.log_size >= agreed.size)?;
+    let block = first_block_where(view, |block| block.log_size >= agreed.size)?;
     Ok(block.is_some_and(|block| {
         block.log_root == agreed.root && block.raft_term == head.block.raft_term
     }))

@@ -3,7 +3,7 @@
 use precinto_protocol::{cbor, checkpoint::SignedCheckpoint, evidence::Misconduct, registry::Node};
 use precinto_storage::{Ledger, StorageError, StoredCheckpoint};
 
-use super::{Attester, strength};
+use super::{Attester, evidence_strength};
 use crate::{
     boundary::{Boundary, boundary},
     compare::PeerComparison,
@@ -41,9 +41,9 @@ pub(super) fn load_stored(
                 comparison.record_contradiction(*checkpoint);
             }
         }
-        let strength = strength(&evidence, &attester.origin.channel, nodes);
-        if comparison.strength(evidence.node) < Some(strength) {
-            comparison.set_strength(evidence.node, strength);
+        let strength = evidence_strength(&evidence, &attester.origin.channel, nodes);
+        if comparison.evidence_strength(evidence.node) < Some(strength) {
+            comparison.set_evidence_strength(evidence.node, strength);
         }
         attester.distrust(evidence.node)?;
     }
@@ -52,7 +52,7 @@ pub(super) fn load_stored(
         let Some(stored) = view.last_checkpoint(node.id)? else { continue };
         let signed: Option<SignedCheckpoint> = cbor::decode(&stored.bytes).ok();
         if let Some(signed) = &signed {
-            attester.provable.cosigned(signed)?;
+            attester.provable.add_cosignature(signed)?;
         }
         match node.id == attester.node {
             true => last_signed = signed,
@@ -77,7 +77,7 @@ pub(super) fn unless_writes_disabled<T>(
 }
 
 /// Converts a signed checkpoint to its stored format.
-pub fn stored(signed: &SignedCheckpoint) -> StoredCheckpoint {
+pub fn to_stored_checkpoint(signed: &SignedCheckpoint) -> StoredCheckpoint {
     StoredCheckpoint {
         node: signed.node,
         size: signed.checkpoint.size,

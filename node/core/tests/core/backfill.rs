@@ -90,7 +90,7 @@ impl Node {
             LogBatch { snapshot: Some(manifest.applied), sync: true, ..LogBatch::default() };
         let mut install = self.directory.begin_install(identity(), manifest).unwrap();
         chunks.iter().for_each(|chunk| install.loader().put_chunk(chunk).unwrap());
-        let (staged, _) = open::verify(install, &genesis(), &self.tools).unwrap();
+        let (staged, _) = open::verify_snapshot(install, &genesis(), &self.tools).unwrap();
         self.ledger = staged.activate(&self.raft_log, &self.ledger).unwrap();
         self.raft_log.append(&[reset]).unwrap();
         self.directory.remove_leftovers().unwrap();
@@ -106,7 +106,7 @@ impl Node {
     /// complete.
     fn run(&mut self, peers: &[&Ledger], steps: usize) -> bool {
         let histories =
-            (0..).zip(peers.iter().map(|it| it.view().history_from().unwrap())).collect();
+            (0..).zip(peers.iter().map(|it| it.view().history_start_height().unwrap())).collect();
         for _ in 0..steps {
             match self.backfill.step(&self.ledger, &histories, &|| true) {
                 Ok(Step::Complete) => return true,
@@ -148,12 +148,16 @@ fn the_ledger_is_intact_after_every_extension() {
     assert!(matches!(cramped, Step::Waiting(_)) && node.directory.segments().unwrap().is_empty());
     for _ in 0..600 {
         node.run(&[&complete], 1);
-        let base = node.ledger.view().base().unwrap();
+        let base = node.ledger.view().base_height().unwrap();
         if !bases.contains(&base) {
             bases.push(base);
             let mut examination = Examination::open(&node.directory, 1, &genesis().hash()).unwrap();
             for checked in Check::ALL.map(|check| examination.run(check)) {
-                assert_eq!((checked.findings, checked.unchecked), (vec![], None), "base {base}");
+                assert_eq!(
+                    (checked.findings, checked.incomplete_reason),
+                    (vec![], None),
+                    "base {base}"
+                );
             }
         }
     }
@@ -172,7 +176,7 @@ fn false_histories_and_silent_peers_are_passed_over() {
         let malicious = founder(&continued(&blocks[..1], height), &tools);
         let mut node = Node::new(&tools).install(&complete);
         assert!(!node.run(&[&silent, &malicious], 30));
-        assert_eq!(node.ledger.view().base().unwrap(), 5);
+        assert_eq!(node.ledger.view().base_height().unwrap(), 5);
         node.becomes(&complete, &[&silent, &malicious, &complete]);
         let names_liar = |it: &BackfillError| matches!(it, BackfillError::OtherHistory(it) if it == &[Source::Peer(1)]);
         assert!(node.errors.iter().any(names_liar), "{:?}", node.errors);

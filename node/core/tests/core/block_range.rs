@@ -93,7 +93,7 @@ fn a_ledger_that_came_by_a_snapshot_says_where_it_begins() {
     for chunk in &chunks {
         install.loader().put_chunk(chunk).unwrap();
     }
-    let (staged, _) = open::verify(install, &genesis(), &tools).unwrap();
+    let (staged, _) = open::verify_snapshot(install, &genesis(), &tools).unwrap();
     let ledger = staged.activate(&raft_log, &old).unwrap();
     execute(&ledger, newer, &tools);
 

@@ -92,7 +92,7 @@ impl Group {
             let (applier, steps) = self.nodes.get_mut(id).unwrap();
             for _ in 0..blocks {
                 let head = applier.ledger().head().unwrap().block;
-                let previous = if head.height == 0 { Hash::ZERO } else { head.content };
+                let previous = if head.height == 0 { Hash::ZERO } else { head.content_hash };
                 let raft_index = head.raft_index + 1;
                 let place = BlockPlace { origin: self.origin, term, raft_index, previous };
                 let content =
@@ -104,7 +104,7 @@ impl Group {
                 );
             }
             let saved = steps.draft(true, 1).unwrap().unwrap().save();
-            steps.saved(saved).unwrap();
+            steps.handle_save_result(saved).unwrap();
         }
     }
 
@@ -113,9 +113,9 @@ impl Group {
     fn gossip(&mut self, ids: &[u64]) {
         for &from in ids.iter().cycle().take(5 * ids.len()) {
             let sender = self.at(from);
-            sender.review().unwrap();
+            sender.review_disputes().unwrap();
             let signed = *sender.newest().unwrap();
-            let block = sender.signed_block().unwrap();
+            let block = sender.last_signed_header().unwrap();
             let disputes = sender.take_disputes().unwrap();
             for &to in ids.iter().filter(|it| **it != from) {
                 self.at(to).receive_checkpoint(signed, from).unwrap();
@@ -205,7 +205,7 @@ fn a_wrong_root_from_the_same_blocks_is_outvoted() {
         group.commit(&[1, 2, 3], (1, term), 1);
         group.commit(&[1, 2], (1, term), 1);
         let wrong = group.falsified(3, surplus);
-        let block = group.at(3).signed_block().unwrap();
+        let block = group.at(3).last_signed_header().unwrap();
         for _ in 0..2 {
             group.at(1).receive_checkpoint(wrong, 3).unwrap();
             if shows_block {

@@ -40,7 +40,7 @@ fn only_a_newer_signed_list_of_nodes_is_accepted() {
     let checkpoint =
         Checkpoint { genesis: origin.channel, epoch: 0, size: log.size(), root: log.root() };
     let by = |seed| SignedCheckpoint::sign(checkpoint, 1, 1, &key(seed));
-    provable.cosigned(&by(ATTESTER)).unwrap();
+    provable.add_cosignature(&by(ATTESTER)).unwrap();
     let mut signed = provable.proven().unwrap();
 
     let good = build(&signed).unwrap();

@@ -43,8 +43,11 @@ fn a_missing_module_changes_nothing_and_the_job_is_applied_when_it_arrives() {
     let folder = tempfile::tempdir().unwrap();
     let cache = ModuleCache::open(Arc::new(Engine::new().unwrap()), folder.path()).unwrap();
     let runtime = Arc::new(Runtime::new(cache, Box::new(Modules(modules.clone()))));
-    let tools =
-        Tools { runtime, keys: Arc::new(KeyCache::new()), build: precinto_execution::one_by_one };
+    let tools = Tools {
+        runtime,
+        keys: Arc::new(KeyCache::new()),
+        build_parts: precinto_execution::build_sequentially,
+    };
 
     // The test contract stands in for governance, and writes the registry.
     let mut genesis = genesis();

@@ -26,13 +26,13 @@ fn summary(height: u64) -> BlockSummary {
         height,
         raft_index: height,
         raft_term: 1,
-        content: Hash::ZERO,
+        content_hash: Hash::ZERO,
         time_ms: height * SLOT_MS,
         state_root: Hash::ZERO,
         log_size: height,
         log_root: Hash::ZERO,
-        outcomes: 0,
-        events: 0,
+        outcome_count: 0,
+        event_count: 0,
     }
 }
 
@@ -77,13 +77,13 @@ impl World {
     }
 
     fn executed(&self, heights: impl IntoIterator<Item = u64>) {
-        heights.into_iter().for_each(|height| self.provable.executed(self.version(height), 0));
+        heights.into_iter().for_each(|height| self.provable.add_version(self.version(height), 0));
     }
 
     fn signed(&self, node: u64, size: u64) {
         let checkpoint = Checkpoint { genesis: Hash::ZERO, epoch: 0, size, root: Hash::ZERO };
         let signed = SignedCheckpoint { checkpoint, node, time_s: 1, signature: [0; 64] };
-        self.provable.cosigned(&signed).unwrap();
+        self.provable.add_cosignature(&signed).unwrap();
     }
 
     /// Returns the height and the signers of the newest provable state.
@@ -130,7 +130,7 @@ fn the_last_block_of_a_slot_is_kept_if_it_is_signed() {
     world.executed([1]);
     let mut late = world.version(2);
     late.block.time_ms = SLOT_MS + 1;
-    world.provable.executed(late, 0);
+    world.provable.add_version(late, 0);
     world.signed(1, 2);
     world.signed(2, 2);
     assert_eq!(world.proven(), Some((2, vec![1, 2])));
@@ -178,7 +178,7 @@ fn waiting_versions_are_bounded_by_the_memory_that_they_hold() {
         for height in 1..=60 {
             world
                 .provable
-                .executed(Version { trie: trie.clone(), ..world.version(height) }, writes);
+                .add_version(Version { trie: trie.clone(), ..world.version(height) }, writes);
             versions.push(Arc::downgrade(&world.provable.newest().unwrap()));
         }
         versions.iter().filter_map(|it| Some(it.upgrade()?.block.height)).collect::<Vec<_>>()
@@ -193,7 +193,7 @@ fn another_ledger_begins_anew() {
     world.executed([1]);
     world.signed(1, 1);
     world.signed(2, 1);
-    world.provable.replaced(world.version(7));
+    world.provable.reset_to(world.version(7));
     assert_eq!(world.proven(), None);
     world.signed(1, 7);
     world.signed(2, 7);

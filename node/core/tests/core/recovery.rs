@@ -124,10 +124,10 @@ impl<'a> Storage<'a> {
     /// Appends the ledger's next block to the Raft log only.
     fn append(&self, transaction: &Transaction) -> Block {
         let replay = self.replay();
-        let index = replay.entry().index + 1;
-        let term = replay.entry().term.max(1);
+        let index = replay.last_raft_entry().index + 1;
+        let term = replay.last_raft_entry().term.max(1);
         let origin = replay.origin();
-        let previous = replay.content();
+        let previous = replay.last_content_hash();
         let content = BlockContent::new(self.head().time_ms + STEP_MS, vec![transaction.encode()]);
         let place = BlockPlace { origin, term, raft_index: index, previous };
         let block = Block::sign(&content, place, &key(NODE));

@@ -203,6 +203,6 @@ pub(crate) fn new_tools(engine: &Arc<Engine>, compiled: &Path) -> Tools {
     Tools {
         runtime: Arc::new(Runtime::new(modules, Box::new(Code))),
         keys: Arc::new(KeyCache::new()),
-        build: precinto_execution::one_by_one,
+        build_parts: precinto_execution::build_sequentially,
     }
 }

@@ -59,11 +59,12 @@ impl<'a, L: Ledger, S: Store> ExchangeRules<'a, L, S> {
         receiver: &MemberId,
         &VersionRef { record_type, id, commitment }: &VersionRef,
     ) -> Result<Deliverable<'a, L::Facts>, L::Error> {
-        let newest = self.ledger.version(&RecordRef { owner: owner.clone(), record_type, id })?;
+        let newest =
+            self.ledger.newest_version(&RecordRef { owner: owner.clone(), record_type, id })?;
         let Some(version) = newest.filter(|it| it.commitment == commitment) else {
             return Ok(Err(SUPERSEDED));
         };
-        let state = self.ledger.state(receiver, (record_type, &version), None)?;
+        let state = self.ledger.copy_state(receiver, (record_type, &version), None)?;
         Ok(match self.grant_to(receiver, record_type, &version)? {
             Ok(grant) if state.is_usable() => Ok((version, grant)),
             Err(obstacle) if state != CopyState::Withdrawn => Err(obstacle.name()),

@@ -45,9 +45,9 @@ pub enum VerifiedContent {
 #[derive(Debug)]
 pub struct ReceiveOutcome {
     /// One acknowledgement per checked record: accepted, or rejected with an error code.
-    pub checked: Vec<DeliveryAck>,
+    pub check_results: Vec<DeliveryAck>,
     /// Records that need not be requested again.
-    pub done: Vec<VersionRef>,
+    pub finished_records: Vec<VersionRef>,
     /// Whether the reply made progress. If not, the next request would be the same.
     pub made_progress: bool,
     /// The new acknowledgements to send to the owner. `None` if one of the owner's nodes did not
@@ -65,7 +65,7 @@ impl<L: Ledger, S: Store> ExchangeRules<'_, L, S> {
         record_type: RecordType,
         version: &Version<L::Facts>,
     ) -> Result<RequiredAction, L::Error> {
-        let state = self.ledger.state(self.member, (record_type, version), None)?;
+        let state = self.ledger.copy_state(self.member, (record_type, version), None)?;
         if !state.is_usable() {
             return Ok(if state.is_readable() {
                 RequiredAction::Nothing
@@ -122,20 +122,20 @@ impl<L: Ledger, S: Store> ExchangeRules<'_, L, S> {
             };
             let fault = entry_or_code.as_ref().err().map(|code| (*code).to_owned());
             entries.extend(entry_or_code);
-            checked.push(DeliveryAck { record: *requested, fault });
+            checked.push(DeliveryAck { record: *requested, error_code: fault });
         }
         // Nodes of the same member send each other no acknowledgements.
         let acks = if owner == self.member { Vec::new() } else { checked.clone() };
         // Delete the sent acknowledgements first: a new one for a later version of the same record
         // is stored under the same key.
         if all_replied {
-            self.store.remove_acks(owner, &request.receipts)?;
+            self.store.remove_acks(owner, &request.acks)?;
         }
         self.store.store_received(owner, &entries, &acks, self.now_ms)?;
         let made_progress = all_replied && (request.records.is_empty() || !done.is_empty());
         Ok(ReceiveOutcome {
-            checked,
-            done,
+            check_results: checked,
+            finished_records: done,
             made_progress,
             pending_acks: all_replied.then_some(acks),
         })

@@ -93,12 +93,13 @@ impl<L: Ledger, S: Store> ExchangeRules<'_, L, S> {
             (&entry.member, &*entry.kind, entry.id) == (owner, record_type.name(), id)
         };
         let Some(entry) = entry.filter(is_match) else { return Ok(None) };
-        let newest = self.ledger.version(&RecordRef { owner: owner.clone(), record_type, id })?;
+        let newest =
+            self.ledger.newest_version(&RecordRef { owner: owner.clone(), record_type, id })?;
         let copy_state =
-            |newest| self.ledger.state(self.member, (record_type, &newest), Some(&entry));
+            |newest| self.ledger.copy_state(self.member, (record_type, &newest), Some(&entry));
         let may_return =
             newest.map(copy_state).transpose()?.is_none_or(|state| state.is_readable())
-                && !entry.is_over(self.now_ms);
+                && !entry.is_expired(self.now_ms);
         Ok(Some((entry, may_return)))
     }
 }

@@ -65,7 +65,7 @@ pub struct Delivery {
     /// One reply per record, in the order of the request.
     pub replies: Vec<RecordReply>,
     /// Number of delivered records, excluding those that must be fetched in chunks.
-    pub records: usize,
+    pub record_count: usize,
     /// Total size of the delivered records, in bytes.
     pub bytes: usize,
     /// Records that the receiver is entitled to, but that this node failed to read, each with its
@@ -88,11 +88,11 @@ impl<'a, L: Ledger, S: Store> ExchangeRules<'a, L, S> {
     ) -> Result<Delivery, L::Error> {
         // Accept only error codes: text of unlimited length could fill this node's disk.
         let has_valid_code =
-            |ack: &DeliveryAck| ack.fault.as_ref().is_none_or(|code| is_code(code.as_bytes()));
-        let acks = request.receipts.into_iter().filter(has_valid_code).collect();
+            |ack: &DeliveryAck| ack.error_code.as_ref().is_none_or(|code| is_code(code.as_bytes()));
+        let acks = request.acks.into_iter().filter(has_valid_code).collect();
         let unmatched_acks = self.store.record_acks((member, node), acks, self.now_ms)?;
         let mut delivery =
-            Delivery { replies: Vec::new(), records: 0, bytes: 0, unreadable: Vec::new() };
+            Delivery { replies: Vec::new(), record_count: 0, bytes: 0, unreadable: Vec::new() };
         let mut log_entries = self.entries_for_acks((member, node), unmatched_acks)?;
         let mut built_bytes = 0;
         for record in request.records {
@@ -102,7 +102,7 @@ impl<'a, L: Ledger, S: Store> ExchangeRules<'a, L, S> {
                 continue;
             }
             let (reply, grant) = match self.grant_for(member, &record)? {
-                Ok(grant) => match self.content(member, &record, grant.map(|it| it.share)) {
+                Ok(grant) => match self.shared_content(member, &record, grant.map(|it| it.share)) {
                     Ok(reply) => (reply, grant),
                     // Do not block the other records. Another node of this member may have a
                     // readable copy.
@@ -117,7 +117,7 @@ impl<'a, L: Ledger, S: Store> ExchangeRules<'a, L, S> {
                 delivery.replies.push(reply);
                 continue;
             }
-            log_entries.push(self.release(record, (member, node), grant));
+            log_entries.push(self.delivery_entry(record, (member, node), grant));
             let size = cbor::encode(&reply).len();
             // A record that will be sent in chunks counts too, because building it took time.
             built_bytes += size;
@@ -126,7 +126,7 @@ impl<'a, L: Ledger, S: Store> ExchangeRules<'a, L, S> {
                 continue;
             }
             delivery.bytes += size;
-            delivery.records += 1;
+            delivery.record_count += 1;
             delivery.replies.push(reply);
         }
         self.store.record_deliveries(&log_entries)?;
@@ -143,17 +143,19 @@ impl<'a, L: Ledger, S: Store> ExchangeRules<'a, L, S> {
         acks: Vec<DeliveryAck>,
     ) -> Result<Vec<DeliveryEntry>, L::Error> {
         let mut log_entries = Vec::new();
-        for DeliveryAck { record, fault } in acks {
+        for DeliveryAck { record, error_code: fault } in acks {
             let Ok(grant) = self.grant_for(member, &record)? else { continue };
-            let answer = Some(ReceivedAck { fault, received_ms: self.now_ms });
-            log_entries
-                .push(DeliveryEntry { answer, ..self.release(record, (member, node), grant) });
+            let answer = Some(ReceivedAck { error_code: fault, received_ms: self.now_ms });
+            log_entries.push(DeliveryEntry {
+                ack: answer,
+                ..self.delivery_entry(record, (member, node), grant)
+            });
         }
         Ok(log_entries)
     }
 
     /// Builds the log entry for the delivery of a record.
-    pub fn release(
+    pub fn delivery_entry(
         &self,
         record: VersionRef,
         (member, node): (&MemberId, NodeId),
@@ -164,8 +166,8 @@ impl<'a, L: Ledger, S: Store> ExchangeRules<'a, L, S> {
             member: member.clone(),
             node,
             agreement: grant.map(|it| it.agreement.id.clone()).unwrap_or_default(),
-            given_ms: self.now_ms,
-            answer: None,
+            delivered_ms: self.now_ms,
+            ack: None,
         }
     }
 
@@ -187,7 +189,7 @@ impl<'a, L: Ledger, S: Store> ExchangeRules<'a, L, S> {
     ///
     /// # Errors
     /// Any error of the store.
-    pub fn content(
+    pub fn shared_content(
         &self,
         receiver: &str,
         requested: &VersionRef,

@@ -27,7 +27,7 @@ impl Ledger for TestLedger {
     type Facts = ();
     type Error = VaultError;
 
-    fn version(&self, record: &RecordRef) -> Result<Option<Version<()>>, VaultError> {
+    fn newest_version(&self, record: &RecordRef) -> Result<Option<Version<()>>, VaultError> {
         let is_match = |it: &&Version<()>| (&it.member, it.id) == (&record.owner, record.id);
         Ok(self.versions.iter().rev().find(is_match).cloned())
     }
@@ -139,8 +139,8 @@ fn rules<'a>(
 
 /// Builds a request from `br`, with its pending acknowledgements.
 fn request(records: Vec<VersionRef>, br: &MemoryStore) -> FetchRequest {
-    let receipts = br.receipts(&"uy".into(), 9).unwrap();
-    FetchRequest { records, receipts, height: 0 }
+    let receipts = br.pending_acks(&"uy".into(), 9).unwrap();
+    FetchRequest { records, acks: receipts, height: 0 }
 }
 
 /// Runs one request from node 2 of `br` to `uy`. The sender decides by `sender_ledger`, and the
@@ -170,9 +170,9 @@ fn each_received_version_is_acknowledged_to_the_owner() {
         let version_ref = ledger.file_version(&uy, text);
         // The request for the second version carries the acknowledgement of the first.
         let outcome = transfer(vec![version_ref], (&ledger, &ledger), (&uy, &br));
-        assert_eq!(outcome.checked, [DeliveryAck { record: version_ref, fault: None }]);
-        assert_eq!(br.receipts(&"uy".into(), 9).unwrap(), outcome.checked);
-        assert_eq!(outcome.pending_acks, Some(outcome.checked));
+        assert_eq!(outcome.check_results, [DeliveryAck { record: version_ref, error_code: None }]);
+        assert_eq!(br.pending_acks(&"uy".into(), 9).unwrap(), outcome.check_results);
+        assert_eq!(outcome.pending_acks, Some(outcome.check_results));
     }
     transfer(Vec::new(), (&ledger, &ledger), (&uy, &br));
     let holders = uy.holders(TYPE, &RecordId([1; 16]));
@@ -193,7 +193,7 @@ fn another_owner_node_records_an_ack_only_under_an_agreement() {
         let other_node_store = MemoryStore::default();
         let rules = rules(&uy_member, ledger, &other_node_store);
         let delivery = rules.deliver((&br_member, 2), request(Vec::new(), &br), true).unwrap();
-        assert_eq!(delivery.records, 0);
+        assert_eq!(delivery.record_count, 0);
         other_node_store.holders(TYPE, &version_ref.id)
     };
     let holders = holders_after_acks(&ledger);
@@ -217,7 +217,7 @@ fn an_ack_stays_pending_until_every_owner_node_replies() {
     round.add_reply(None);
     let outcome =
         rules(&member, &ledger, &br).receive(&owner, round.end().unwrap(), to_entry).unwrap();
-    assert_eq!((outcome.pending_acks, br.receipts(&owner, 9).unwrap().len()), (None, 1));
+    assert_eq!((outcome.pending_acks, br.pending_acks(&owner, 9).unwrap().len()), (None, 1));
 }
 
 #[test]
@@ -253,7 +253,7 @@ fn a_record_is_dropped_if_its_agreement_is_suspended_during_the_transfer() {
         TestLedger { agreements: ledger.agreements.clone(), versions: ledger.versions.clone() };
     later_ledger.agreements[0].parties[1].suspended_ms = Some(2);
     let outcome = transfer(vec![version_ref], (&ledger, &later_ledger), (&uy, &br));
-    assert_eq!((outcome.checked, outcome.done), (Vec::new(), vec![version_ref]));
+    assert_eq!((outcome.check_results, outcome.finished_records), (Vec::new(), vec![version_ref]));
     assert!(br.get(&version_ref.commitment).unwrap().is_none());
 }
 
@@ -276,9 +276,9 @@ fn records_over_the_reply_size_or_the_quota_are_deferred() {
     assert!(
         matches!(&delivery.replies[..], [RecordReply::Whole { .. }, RecordReply::Nothing(code)] if code == LATER)
     );
-    assert_eq!(delivery.records, 1);
+    assert_eq!(delivery.record_count, 1);
     let delivery = deliver(false);
-    assert!(delivery.replies.iter().all(RecordReply::is_retryable) && delivery.records == 0);
+    assert!(delivery.replies.iter().all(RecordReply::is_retryable) && delivery.record_count == 0);
     assert_eq!(delivery.replies.len(), 2);
 }
 
@@ -297,7 +297,7 @@ fn a_record_that_cannot_be_read_does_not_stop_the_others() {
         rules.deliver((&br_member, 2), request(vec![version_ref; 2], &br), true).unwrap();
     let not_held = |it: &RecordReply| matches!(it, RecordReply::Nothing(code) if code == NOT_HELD);
     assert!(delivery.replies.len() == 2 && delivery.replies.iter().all(not_held));
-    assert_eq!((delivery.records, delivery.unreadable.len()), (0, 2));
+    assert_eq!((delivery.record_count, delivery.unreadable.len()), (0, 2));
 }
 
 #[test]
@@ -311,10 +311,10 @@ fn only_valid_error_codes_of_acks_are_stored() {
     let uy_member = "uy".into();
     let br_member = "br".into();
     let stored_error_code = |fault: &str| {
-        let receipts = vec![DeliveryAck { record: version_ref, fault: Some(fault.into()) }];
-        let request = FetchRequest { records: Vec::new(), receipts, height: 0 };
+        let receipts = vec![DeliveryAck { record: version_ref, error_code: Some(fault.into()) }];
+        let request = FetchRequest { records: Vec::new(), acks: receipts, height: 0 };
         rules(&uy_member, &ledger, &uy).deliver((&br_member, 2), request, true).unwrap();
-        uy.holders(TYPE, &version_ref.id).remove(0).answer.and_then(|it| it.fault)
+        uy.holders(TYPE, &version_ref.id).remove(0).ack.and_then(|it| it.error_code)
     };
     assert_eq!(stored_error_code(&"It was in the mail. ".repeat(9)), None);
     assert_eq!(stored_error_code("invalid-record").as_deref(), Some("invalid-record"));
@@ -343,7 +343,7 @@ fn the_vault_and_the_memory_store_record_deliveries_alike() {
     let directory = tempdir().unwrap();
     let vault = Vault::open(directory.path(), &[7; 32]).unwrap();
     let memory = MemoryStore::default();
-    check_delivery_bookkeeping(&vault, |id| vault.holders(TYPE, id).unwrap());
+    check_delivery_bookkeeping(&vault, |id| vault.deliveries_of(TYPE, id).unwrap());
     check_delivery_bookkeeping(&memory, |id| memory.holders(TYPE, id));
 }
 
@@ -362,13 +362,13 @@ fn check_delivery_bookkeeping(
         record,
         member: member.clone(),
         agreement: "a".into(),
-        given_ms: 1,
-        answer: None,
+        delivered_ms: 1,
+        ack: None,
         node: 2,
     };
-    let ack = |record| DeliveryAck { record, fault: None };
+    let ack = |record| DeliveryAck { record, error_code: None };
     let received_acks = || -> Vec<Option<ReceivedAck>> {
-        holders(&version(1).id).into_iter().map(|it| it.answer).collect()
+        holders(&version(1).id).into_iter().map(|it| it.ack).collect()
     };
     let acknowledge = |record| store.record_acks((&member, 2), vec![ack(record)], 5).unwrap();
 
@@ -383,7 +383,7 @@ fn check_delivery_bookkeeping(
     store.record_deliveries(&[delivery(version(1))]).unwrap();
     assert_eq!(
         received_acks(),
-        [Some(ReceivedAck { fault: None, received_ms: 5 })],
+        [Some(ReceivedAck { error_code: None, received_ms: 5 })],
         "a repeated delivery of the same version keeps its ack"
     );
     store.record_deliveries(&[delivery(version(2))]).unwrap();
@@ -400,12 +400,12 @@ fn check_delivery_bookkeeping(
     assert_eq!(store.get(&version(1).commitment).unwrap(), Some(part));
     store.store_received(&owner, &[], &[ack(version(2))], 5).unwrap();
     assert_eq!(
-        store.receipts(&owner, 9).unwrap(),
+        store.pending_acks(&owner, 9).unwrap(),
         [ack(version(2))],
         "only the newest ack of a record is pending"
     );
     store.remove_acks(&owner, &[ack(version(2))]).unwrap();
-    assert_eq!(store.receipts(&owner, 9).unwrap(), []);
+    assert_eq!(store.pending_acks(&owner, 9).unwrap(), []);
 }
 
 #[test]

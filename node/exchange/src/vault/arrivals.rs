@@ -31,7 +31,7 @@ pub struct Arrival {
 }
 
 /// Reads the newest arrival's sequence number from the database; 0 if there is none.
-pub(super) fn newest(db: &DB) -> Result<u64, VaultError> {
+pub(super) fn newest_number(db: &DB) -> Result<u64, VaultError> {
     let table = db.cf_handle(ARRIVALS).expect("the vault is opened with all of its tables");
     let last = db.iterator_cf(table, IteratorMode::End).next().transpose()?;
     let Some((key, _)) = last else { return Ok(0) };

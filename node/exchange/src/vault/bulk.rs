@@ -14,7 +14,7 @@ const STEPS_PER_SEEK: usize = 8;
 
 /// Returns read options that do not fill the block cache. Records are stored under random keys, so
 /// a cached block would hardly ever be read again.
-pub(super) fn uncached() -> ReadOptions {
+pub(super) fn uncached_read_options() -> ReadOptions {
     // Disable RocksDB's performance counters, which count every key comparison on this thread.
     set_perf_stats(PerfStatsLevel::Disable);
     let mut options = ReadOptions::default();
@@ -26,7 +26,7 @@ impl Vault {
     /// Returns the records at the positions that [`Vault::positions`] found, in order. A record
     /// that cannot be read yields the error of [`Vault::get`].
     pub fn entries_at(&self, positions: &[IndexPosition]) -> Vec<Result<Entry, VaultError>> {
-        let options = uncached();
+        let options = uncached_read_options();
         let mut wrapped_keys = self.db.raw_iterator_cf(self.table(KEYS));
         let mut entries = Vec::with_capacity(positions.len());
         for position in positions {
@@ -50,7 +50,7 @@ impl Vault {
     /// one there. Returns `None` otherwise.
     fn only_entry_at(
         &self,
-        IndexPosition { head, .. }: &IndexPosition,
+        IndexPosition { commitment_prefix: head, .. }: &IndexPosition,
         wrapped_keys: &mut DBRawIterator<'_>,
         options: &ReadOptions,
     ) -> Option<Entry> {
@@ -58,7 +58,7 @@ impl Vault {
         let entry = {
             let (row_key, wrapped_key) =
                 wrapped_keys.item().filter(|(row_key, _)| row_key.starts_with(head))?;
-            let record_key = self.ring.read().unwrap(row_key, wrapped_key)?;
+            let record_key = self.ring.read().unwrap_key(row_key, wrapped_key)?;
             // Bypass the iterator's snapshot, so that a record erased meanwhile is not returned.
             let encrypted =
                 self.db.get_pinned_cf_opt(self.table(RECORDS), row_key, options).ok()??;

@@ -8,10 +8,11 @@ use rocksdb::IteratorMode;
 use sha2::{Digest, Sha256};
 
 use super::{
-    ARRIVALS, Arrival, DELIVERIES, DESTROYED, EXPIRIES, FILES, KEYS, PARTS, PENDING_ACKS,
-    PROPOSALS, Proposal, READERS, READS, RECEIVED_REPORTS, RECORDS, REFERENCES, REPORT_PROGRESS,
-    REPORTS, ReadBy, ReceivedReport, ReportProgress, TABLES, TERMS, Vault, VaultError, decode,
-    index, parse_expiry_key, reads::UnreportedReads, reference,
+    ARRIVALS, Arrival, DELIVERIES, EXPIRIES, FILES, KEYS, PENDING_ACKS, PROPOSALS, Proposal,
+    READERS, READS, RECEIVED_REPORTS, RECORDS, REFERENCES, REPORT_PROGRESS, REPORTS,
+    ReceivedReport, ReportProgress, ReportedReads, TABLES, TERMS, UNDECLARED_ERASURES, Vault,
+    VaultError, WITHHELD_FIELDS, decode, index, parse_expiry_key, reads::UnreportedReads,
+    reference_key,
 };
 use crate::{DeliveryAck, DeliveryEntry};
 
@@ -99,7 +100,7 @@ impl Vault {
             REFERENCES => require_valid_key(key.len() == 64),
             DELIVERIES => decode::<DeliveryEntry>(table, value).map(drop),
             PENDING_ACKS => decode::<DeliveryAck>(table, value).map(drop),
-            DESTROYED => decode::<(RecordRef, Option<u64>)>(table, value).map(drop),
+            UNDECLARED_ERASURES => decode::<(RecordRef, Option<u64>)>(table, value).map(drop),
             READS => decode::<UnreportedReads>(table, value).map(drop),
             // A key of 8 bytes is the end time of a period, and its value is the root hash of that
             // period. A longer key holds the access report for one owner.
@@ -107,8 +108,8 @@ impl Vault {
             REPORTS => decode::<ToldList>(table, value).map(drop),
             REPORT_PROGRESS => decode::<ReportProgress>(table, value).map(drop),
             RECEIVED_REPORTS => decode::<ReceivedReport>(table, value).map(drop),
-            READERS => decode::<ReadBy>(table, value).map(drop),
-            PARTS => decode::<Vec<String>>(table, value).map(drop),
+            READERS => decode::<ReportedReads>(table, value).map(drop),
+            WITHHELD_FIELDS => decode::<Vec<String>>(table, value).map(drop),
             ARRIVALS => decode::<Arrival>(table, value).map(drop),
             PROPOSALS => decode::<Proposal>(table, value).map(drop),
             other => unreachable!("the table {other} has no check"),
@@ -120,14 +121,14 @@ impl Vault {
             return Err(RowDefect(DefectKind::Missing, "the key of this record is missing".into()));
         };
         let name = format!("{} {} of {}", entry.kind, entry.id, entry.member);
-        let is_authentic = entry.commitment == *commitment && entry.opens_commitment();
+        let is_authentic = entry.commitment == *commitment && entry.matches_commitment();
         ensure(
             is_authentic,
             DefectKind::Damaged,
             &format!("{name} does not match its commitment"),
         )?;
         let index_rows = self.index_keys(&entry).map(|key| (TERMS, key));
-        let files = entry.files.iter().map(|file| (REFERENCES, reference(file, commitment)));
+        let files = entry.files.iter().map(|file| (REFERENCES, reference_key(file, commitment)));
         let expiries =
             entry.keep_until_ms.map(|end_ms| (EXPIRIES, super::expiry_key(end_ms, commitment)));
         for (table, key) in index_rows.chain(files).chain(expiries) {
@@ -146,7 +147,7 @@ impl Vault {
             hasher.update(chunk);
             index += 1;
         }
-        let is_partial = self.file(digest)?.is_none_or(|it| !it.complete);
+        let is_partial = self.file_state(digest)?.is_none_or(|it| !it.complete);
         let matches = is_partial || hasher.finalize()[..] == digest.as_bytes()[..];
         ensure(matches, DefectKind::Damaged, "the file does not match its digest")
     }

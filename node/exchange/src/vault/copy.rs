@@ -15,7 +15,9 @@ use rustix::{
     io::Errno,
 };
 
-use super::{CONTENTS, FILES, Vault, VaultError, database::Database, decode, files::Row};
+use super::{
+    CONTENTS_DIRECTORY, FILES, Vault, VaultError, database::Database, decode, files::FileRow,
+};
 
 impl Vault {
     /// Returns the directory in which the vault was opened.
@@ -35,7 +37,7 @@ impl Vault {
         // the file is linked.
         let _guard = self.references.lock();
         Checkpoint::new(&*self.db)?.create_checkpoint(destination)?;
-        fs::create_dir(destination.join(CONTENTS))?;
+        fs::create_dir(destination.join(CONTENTS_DIRECTORY))?;
         check_headers(destination)?;
         let copy = Database::open_read_only(destination)?;
         let table = copy.cf_handle(FILES).expect("the copy is opened with all of its tables");
@@ -44,9 +46,11 @@ impl Vault {
             let digest = key[..].try_into().map_err(|_| VaultError::Undecodable(FILES))?;
             let name = Hash(digest).to_hex();
             // Link only complete files, because incomplete ones still change.
-            if decode::<Row>(FILES, &value)?.complete {
-                match fs::hard_link(self.files.join(&name), destination.join(CONTENTS).join(&name))
-                {
+            if decode::<FileRow>(FILES, &value)?.complete {
+                match fs::hard_link(
+                    self.contents_directory.join(&name),
+                    destination.join(CONTENTS_DIRECTORY).join(&name),
+                ) {
                     // Content missing from the vault is missing from the copy too, and `check`
                     // reports it in both.
                     Err(error) if error.kind() == io::ErrorKind::NotFound => {}

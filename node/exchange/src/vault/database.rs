@@ -6,7 +6,7 @@
 
 use std::{ops::Deref, path::Path};
 
-use precinto_durability::{Watermark, portable_blocks};
+use precinto_durability::{Watermark, portable_table_options};
 use rocksdb::{
     AsColumnFamilyRef, BlockBasedOptions, DB, DBCompressionType, DEFAULT_COLUMN_FAMILY_NAME,
     LogLevel, Options, WriteBatch,
@@ -14,7 +14,7 @@ use rocksdb::{
 };
 use rustix::fs::statvfs;
 
-use super::{DELIVERIES, KEYS, PARTS, RECORDS, TABLES, TERMS, VaultError};
+use super::{DELIVERIES, KEYS, RECORDS, TABLES, TERMS, VaultError, WITHHELD_FIELDS};
 
 /// Free disk space that must remain before a write starts, in bytes. It is far more than any write
 /// needs. A node stops accepting records while more space than this is free, so the vault can still
@@ -102,8 +102,8 @@ fn table_options(blocks: &BlockBasedOptions) -> Options {
 fn tables() -> [(&'static str, Options); TABLES.len()] {
     TABLES.map(|name| {
         let is_encrypted = [KEYS, RECORDS].contains(&name);
-        let mut blocks = portable_blocks();
-        if is_encrypted || [PARTS, DELIVERIES].contains(&name) {
+        let mut blocks = portable_table_options();
+        if is_encrypted || [WITHHELD_FIELDS, DELIVERIES].contains(&name) {
             // Commitments and ids are random, so a file's key range never excludes a key. Only a
             // Bloom filter lets a lookup skip the file.
             blocks.set_bloom_filter(BLOOM_BITS_PER_KEY, false);
@@ -113,7 +113,7 @@ fn tables() -> [(&'static str, Options); TABLES.len()] {
         let compression =
             if is_encrypted { DBCompressionType::None } else { DBCompressionType::Lz4 };
         table.set_compression_type(compression);
-        if is_encrypted || [PARTS, TERMS].contains(&name) {
+        if is_encrypted || [WITHHELD_FIELDS, TERMS].contains(&name) {
             table.set_level_zero_file_num_compaction_trigger(LEVEL_ZERO_FILES);
         }
         (name, table)
@@ -127,7 +127,7 @@ impl Database {
         let mut options = options();
         options.create_if_missing(true);
         options.create_missing_column_families(true);
-        let default = (DEFAULT_COLUMN_FAMILY_NAME, table_options(&portable_blocks()));
+        let default = (DEFAULT_COLUMN_FAMILY_NAME, table_options(&portable_table_options()));
         let tables = tables().into_iter().chain([default]);
         let db = DB::open_cf_with_opts(&options, path, tables)?;
         Ok(Database { watermark: Some(Watermark::open(&db)), db })

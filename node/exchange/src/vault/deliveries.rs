@@ -13,7 +13,8 @@ use precinto_protocol::{
 use rocksdb::{Direction, IteratorMode, WriteBatch};
 
 use super::{
-    Arrival, CborRow, DELIVERIES, DESTROYED, Entry, PENDING_ACKS, Synced, Vault, VaultError, decode,
+    Arrival, CborRow, DELIVERIES, Entry, PENDING_ACKS, Synced, UNDECLARED_ERASURES, Vault,
+    VaultError, decode,
 };
 use crate::messages::{DeliveryAck, DeliveryEntry, ReceivedAck, VersionRef};
 
@@ -35,9 +36,9 @@ impl Vault {
         for delivery in deliveries {
             let DeliveryEntry { record, member, node, .. } = delivery;
             let key = delivery_key(record.record_type, &record.id, (member, *node));
-            let answer = self.find_delivery(&key, record)?.and_then(|previous| previous.answer);
-            let answer = answer.or_else(|| delivery.answer.clone());
-            let delivery = DeliveryEntry { answer, ..delivery.clone() };
+            let answer = self.find_delivery(&key, record)?.and_then(|previous| previous.ack);
+            let answer = answer.or_else(|| delivery.ack.clone());
+            let delivery = DeliveryEntry { ack: answer, ..delivery.clone() };
             batch.put_cf(self.table(DELIVERIES), key, cbor::encode(&delivery));
         }
         Ok(self.db.write_opt(batch, Synced)?)
@@ -56,14 +57,16 @@ impl Vault {
     ) -> Result<Vec<DeliveryAck>, VaultError> {
         let mut batch = WriteBatch::default();
         let mut unmatched_acks = Vec::new();
-        for DeliveryAck { record, fault } in acks {
+        for DeliveryAck { record, error_code: fault } in acks {
             let key = delivery_key(record.record_type, &record.id, node);
             let Some(delivery) = self.find_delivery(&key, &record)? else {
-                unmatched_acks.push(DeliveryAck { record, fault });
+                unmatched_acks.push(DeliveryAck { record, error_code: fault });
                 continue;
             };
-            let delivery =
-                DeliveryEntry { answer: Some(ReceivedAck { fault, received_ms }), ..delivery };
+            let delivery = DeliveryEntry {
+                ack: Some(ReceivedAck { error_code: fault, received_ms }),
+                ..delivery
+            };
             batch.put_cf(self.table(DELIVERIES), key, cbor::encode(&delivery));
         }
         self.db.write(batch)?;
@@ -83,7 +86,7 @@ impl Vault {
     ///
     /// # Errors
     /// [`VaultError::Storage`].
-    pub fn holders(
+    pub fn deliveries_of(
         &self,
         record_type: RecordType,
         id: &RecordId,
@@ -108,7 +111,8 @@ impl Vault {
         for ack in acks {
             batch.put_cf(self.table(PENDING_ACKS), ack_key(owner, ack), cbor::encode(ack));
         }
-        let accepted_records = acks.iter().filter(|it| it.fault.is_none()).map(|it| &it.record);
+        let accepted_records =
+            acks.iter().filter(|it| it.error_code.is_none()).map(|it| &it.record);
         let arrival_guard = self.log_arrivals(owner, accepted_records, now_ms, &mut batch);
         self.write(entries, batch)?;
         arrival_guard.commit();
@@ -119,7 +123,11 @@ impl Vault {
     ///
     /// # Errors
     /// [`VaultError::Storage`].
-    pub fn receipts(&self, owner: &MemberId, limit: usize) -> Result<Vec<DeliveryAck>, VaultError> {
+    pub fn pending_acks(
+        &self,
+        owner: &MemberId,
+        limit: usize,
+    ) -> Result<Vec<DeliveryAck>, VaultError> {
         self.rows_with_prefix(PENDING_ACKS, &owner_key(owner), limit)
     }
 
@@ -142,7 +150,7 @@ impl Vault {
             let mut batch = WriteBatch::default();
             for Arrival { owner, record, .. } in arrivals {
                 if self.has(&record.commitment)? {
-                    let ack = DeliveryAck { record, fault: None };
+                    let ack = DeliveryAck { record, error_code: None };
                     let key = ack_key(&owner, &ack);
                     batch.put_cf(self.table(PENDING_ACKS), key, cbor::encode(&ack));
                 }
@@ -178,7 +186,11 @@ impl Vault {
     pub fn record_erasures(&self, records: &[(RecordRef, Option<u64>)]) -> Result<(), VaultError> {
         let mut batch = WriteBatch::default();
         for erasure in records {
-            batch.put_cf(self.table(DESTROYED), cbor::encode(&erasure.0), cbor::encode(erasure));
+            batch.put_cf(
+                self.table(UNDECLARED_ERASURES),
+                cbor::encode(&erasure.0),
+                cbor::encode(erasure),
+            );
         }
         Ok(self.db.write_opt(batch, Synced)?)
     }
@@ -188,24 +200,24 @@ impl Vault {
     ///
     /// # Errors
     /// [`VaultError::Storage`].
-    pub fn undeclared(&self) -> Result<Vec<(RecordRef, Option<u64>)>, VaultError> {
-        self.rows_with_prefix(DESTROYED, &[], usize::MAX)
+    pub fn undeclared_erasures(&self) -> Result<Vec<(RecordRef, Option<u64>)>, VaultError> {
+        self.rows_with_prefix(UNDECLARED_ERASURES, &[], usize::MAX)
     }
 
     /// Whether a record was erased, and the erasure is not declared yet.
     ///
     /// # Errors
     /// [`VaultError::Storage`].
-    pub fn is_undeclared(&self, record: &RecordRef) -> Result<bool, VaultError> {
-        Ok(self.db.get_pinned_cf(self.table(DESTROYED), cbor::encode(record))?.is_some())
+    pub fn has_undeclared_erasure(&self, record: &RecordRef) -> Result<bool, VaultError> {
+        Ok(self.db.get_pinned_cf(self.table(UNDECLARED_ERASURES), cbor::encode(record))?.is_some())
     }
 
     /// Removes a pending erasure once it is declared.
     ///
     /// # Errors
     /// [`VaultError::Storage`].
-    pub fn remove_declared(&self, record: &RecordRef) -> Result<(), VaultError> {
-        Ok(self.db.delete_cf(self.table(DESTROYED), cbor::encode(record))?)
+    pub fn remove_declared_erasure(&self, record: &RecordRef) -> Result<(), VaultError> {
+        Ok(self.db.delete_cf(self.table(UNDECLARED_ERASURES), cbor::encode(record))?)
     }
 
     /// Decodes at most `limit` rows of a table whose keys start with `prefix`.

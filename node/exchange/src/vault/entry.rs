@@ -79,13 +79,13 @@ impl std::fmt::Debug for Entry {
 impl Entry {
     /// Whether the retention period has ended. The copy is then about to be erased, and must not be
     /// read any more.
-    pub fn is_over(&self, now_ms: u64) -> bool {
+    pub fn is_expired(&self, now_ms: u64) -> bool {
         self.keep_until_ms.is_some_and(|end_ms| end_ms <= now_ms)
     }
 
     /// Whether the document, or its disclosed part, is the one that the commitment was computed
     /// from.
-    pub(super) fn opens_commitment(&self) -> bool {
+    pub(super) fn matches_commitment(&self) -> bool {
         match (&self.opening, self.kind.parse()) {
             (Opening::Secret(secret), Ok(kind)) => Record::read(kind, self.schema, &self.text)
                 .is_ok_and(|it| it.commit(&Secret::new(*secret)) == self.commitment),

@@ -1,7 +1,7 @@
 //! Erasure: deleting records, and wiping their keys and search tokens from the database files.
 //!
 //! A deleted row stays in the write-ahead log and in table files until RocksDB rewrites them.
-//! Erasure therefore has two steps. [`Vault::destroy_all`] deletes the rows and, in the same batch,
+//! Erasure therefore has two steps. [`Vault::erase_all`] deletes the rows and, in the same batch,
 //! the marker `wiped`. [`Vault::wipe`] rewrites the files and then restores the marker. A vault
 //! without the marker needs a wipe: either an erasure was interrupted, or an earlier release wrote
 //! the vault.
@@ -20,8 +20,8 @@ use rocksdb::{
 };
 
 use super::{
-    EXPIRIES, FILES, KEYS, PARTS, RECORDS, REFERENCES, Synced, TABLES, TERMS, Vault, VaultError,
-    expiry_key, index, reference,
+    EXPIRIES, FILES, KEYS, RECORDS, REFERENCES, Synced, TABLES, TERMS, Vault, VaultError,
+    WITHHELD_FIELDS, expiry_key, index, reference_key,
 };
 
 /// A key in the default table. It is present while no database file contains an erased key or
@@ -40,12 +40,12 @@ const SECRET_TABLES: [&str; 3] = [DEFAULT_COLUMN_FAMILY_NAME, KEYS, TERMS];
 const DELETE_TIMEOUT: Duration = Duration::from_secs(30);
 
 impl Vault {
-    /// Deletes one record as [`Vault::destroy_all`] does. Returns whether the vault had it.
+    /// Deletes one record as [`Vault::erase_all`] does. Returns whether the vault had it.
     ///
     /// # Errors
     /// [`VaultError::Storage`], [`VaultError::File`].
-    pub fn destroy(&self, commitment: &Hash) -> Result<bool, VaultError> {
-        Ok(self.destroy_all(std::slice::from_ref(commitment))? > 0)
+    pub fn erase(&self, commitment: &Hash) -> Result<bool, VaultError> {
+        Ok(self.erase_all(std::slice::from_ref(commitment))? > 0)
     }
 
     /// Deletes records, and the files that belong to no other record. Returns how many records the
@@ -53,7 +53,7 @@ impl Vault {
     ///
     /// # Errors
     /// [`VaultError::Storage`], [`VaultError::File`].
-    pub fn destroy_all(&self, commitments: &[Hash]) -> Result<usize, VaultError> {
+    pub fn erase_all(&self, commitments: &[Hash]) -> Result<usize, VaultError> {
         let _guard = self.references.lock();
         let mut batch = WriteBatch::default();
         let mut count = 0;
@@ -93,7 +93,7 @@ impl Vault {
         commitment: &Hash,
         batch: &mut WriteBatch,
     ) -> Result<Vec<Hash>, VaultError> {
-        for table in [KEYS, RECORDS, PARTS] {
+        for table in [KEYS, RECORDS, WITHHELD_FIELDS] {
             batch.delete_cf(self.table(table), commitment.as_bytes());
         }
         let files = match self.get(commitment) {
@@ -113,7 +113,7 @@ impl Vault {
             Err(error) => return Err(error),
         };
         for file in &files {
-            batch.delete_cf(self.table(REFERENCES), reference(file, commitment));
+            batch.delete_cf(self.table(REFERENCES), reference_key(file, commitment));
         }
         Ok(files)
     }
@@ -121,7 +121,7 @@ impl Vault {
     /// Finds a record's files by scanning all references. Used when the record itself cannot be
     /// read.
     fn files_of(&self, commitment: &Hash) -> Result<Vec<Hash>, VaultError> {
-        let references = self.references(&(Hash::ZERO, Hash::ZERO));
+        let references = self.references_after(&(Hash::ZERO, Hash::ZERO));
         let mut files = Vec::new();
         for row in references {
             let (file, record) = row?;
@@ -135,7 +135,7 @@ impl Vault {
     /// Writes a batch that deletes or replaces secrets. The caller holds the ring's lock.
     pub(super) fn write_erasure(&self, mut batch: WriteBatch) -> Result<(), VaultError> {
         batch.delete(WIPED);
-        self.erasures.fetch_add(1, Ordering::SeqCst);
+        self.erasure_count.fetch_add(1, Ordering::SeqCst);
         Ok(self.db.write_opt(batch, Synced)?)
     }
 
@@ -147,14 +147,14 @@ impl Vault {
     /// [`VaultError::NotWiped`], [`VaultError::Full`], [`VaultError::Storage`]. The next call
     /// starts again.
     pub fn wipe(&self) -> Result<(), VaultError> {
-        let _wiping = self.wiping.lock();
+        let _wiping = self.wipe_lock.lock();
         if self.db.get(WIPED)?.is_some() {
             return Ok(());
         }
         let erasures_at_start = {
             // While the ring is locked exclusively, every counted erasure has finished its write.
             let _ring = self.ring.write();
-            self.erasures.load(Ordering::SeqCst)
+            self.erasure_count.load(Ordering::SeqCst)
         };
         self.delete_stray_tokens()?;
         let mut obsolete_files = self.files_named(|name| name.ends_with(".log"))?;
@@ -168,7 +168,7 @@ impl Vault {
         self.wait_until_deleted(obsolete_files)?;
         let _ring = self.ring.write();
         // An erasure during this wipe needs another wipe, so the marker then stays absent.
-        if self.erasures.load(Ordering::SeqCst) == erasures_at_start {
+        if self.erasure_count.load(Ordering::SeqCst) == erasures_at_start {
             self.db.put_opt(WIPED, [], Synced)?;
         }
         Ok(())
@@ -185,7 +185,7 @@ impl Vault {
         for row in tokens {
             let (key, _) = row?;
             let position = index::position(&key)?;
-            if commitment_prefixes.binary_search(&position.head).is_err() {
+            if commitment_prefixes.binary_search(&position.commitment_prefix).is_err() {
                 // Check again under the lock: the record may have arrived since the keys were
                 // listed.
                 let _ring = self.ring.write();

@@ -21,7 +21,7 @@ use sha2::{Digest, Sha256};
 use super::{
     FILES, KEYS, REFERENCES, Synced, Vault, VaultError,
     cipher::{Cipher, OVERHEAD_BYTES, random},
-    reference,
+    reference_key,
 };
 
 /// Size of a chunk's content, in bytes. The last chunk of a file may be shorter. Chunks are small
@@ -33,7 +33,7 @@ pub const MAX_FILE_BYTES: u64 = 16 * 1024 * 1024 * 1024;
 
 /// Key prefix in the default table, followed by a file's digest. The key is present if this node
 /// received the file as a common table, which is a reference table published to all members (see
-/// [`Vault::mark_common`]).
+/// [`Vault::mark_common_table`]).
 const COMMON: &[u8] = b"common/";
 
 /// The digest of a file, and the commitment of a record that refers to it.
@@ -52,7 +52,7 @@ pub struct FileState {
 
 /// A file's metadata, as stored in the `files` table.
 #[derive(Encode, Decode)]
-pub(super) struct Row {
+pub(super) struct FileRow {
     #[n(0)]
     bytes: u64,
     #[n(1)]
@@ -63,7 +63,7 @@ pub(super) struct Row {
     origin: Option<String>,
 }
 
-impl Row {
+impl FileRow {
     /// Returns the number of chunks in the whole file.
     fn chunks(&self) -> u32 {
         chunk_count(self.bytes)
@@ -99,12 +99,12 @@ impl Vault {
     ///
     /// # Errors
     /// [`VaultError::Storage`], [`VaultError::File`].
-    pub fn file(&self, digest: &Hash) -> Result<Option<FileState>, VaultError> {
+    pub fn file_state(&self, digest: &Hash) -> Result<Option<FileState>, VaultError> {
         let Some(row) = self.row(digest)? else { return Ok(None) };
         if self.is_content_lost(digest, &row) {
             return Ok(Some(FileState { bytes: row.bytes, chunks: 0, complete: false }));
         }
-        let length = fs::metadata(self.path(digest)).map_or(0, |it| it.len());
+        let length = fs::metadata(self.content_path(digest)).map_or(0, |it| it.len());
         let chunks = match row.complete {
             true => row.chunks(),
             // Never count the last chunk: if the node stopped before it verified the digest, that
@@ -144,12 +144,12 @@ impl Vault {
         if !(1..=MAX_FILE_BYTES).contains(&bytes) {
             return Err(VaultError::Chunk("a file's size must be between 1 byte and 16 GiB"));
         }
-        if let Some(state) = self.file(digest)?.filter(|state| state.complete) {
+        if let Some(state) = self.file_state(digest)?.filter(|state| state.complete) {
             return Ok(state);
         }
         self.db.check_space()?;
         let writer = {
-            let mut open_writers = self.unfinished.0.lock();
+            let mut open_writers = self.open_writers.0.lock();
             open_writers.entry(*digest).or_default().clone()
         };
         // A concurrent writer of the same file waits here, and then finds the chunk already stored.
@@ -210,11 +210,11 @@ impl Vault {
         if self.row(digest)?.is_some_and(|row| self.is_content_lost(digest, &row)) {
             return Err(mark_damaged());
         }
-        let Some(state) = self.file(digest)?.filter(|state| index < state.chunks) else {
+        let Some(state) = self.file_state(digest)?.filter(|state| index < state.chunks) else {
             return Ok(None);
         };
         let cipher = self.file_cipher(digest)?;
-        let mut file = File::open(self.path(digest))?;
+        let mut file = File::open(self.content_path(digest))?;
         let offset = u64::from(index) * CHUNK_BYTES as u64;
         let length = (state.bytes - offset).min(CHUNK_BYTES as u64) as usize;
         file.seek(SeekFrom::Start(u64::from(index) * (CHUNK_BYTES + OVERHEAD_BYTES) as u64))?;
@@ -230,10 +230,10 @@ impl Vault {
 
     /// Whether the content of a file was found damaged, or was complete and now has the wrong
     /// length.
-    fn is_content_lost(&self, digest: &Hash, row: &Row) -> bool {
+    fn is_content_lost(&self, digest: &Hash, row: &FileRow) -> bool {
         let length = row.bytes + u64::from(row.chunks()) * OVERHEAD_BYTES as u64;
         let has_expected_length =
-            || fs::metadata(self.path(digest)).is_ok_and(|it| it.len() == length);
+            || fs::metadata(self.content_path(digest)).is_ok_and(|it| it.len() == length);
         self.is_damaged(digest) || (row.complete && !has_expected_length())
     }
 
@@ -242,7 +242,7 @@ impl Vault {
     ///
     /// # Errors
     /// As [`Vault::add_chunk`].
-    pub fn add_fetched(
+    pub fn add_fetched_chunk(
         &self,
         digest: &Hash,
         owner: &str,
@@ -262,7 +262,7 @@ impl Vault {
     ///
     /// # Errors
     /// [`VaultError::Storage`].
-    pub fn came_from(&self, digest: &Hash, owner: &str) -> Result<bool, VaultError> {
+    pub fn was_delivered_by(&self, digest: &Hash, owner: &str) -> Result<bool, VaultError> {
         Ok(self.row(digest)?.is_some_and(|it| it.complete && it.origin.as_deref() == Some(owner)))
     }
 
@@ -271,15 +271,15 @@ impl Vault {
     ///
     /// # Errors
     /// [`VaultError::Storage`].
-    pub fn mark_common(&self, digest: &Hash) -> Result<(), VaultError> {
+    pub fn mark_common_table(&self, digest: &Hash) -> Result<(), VaultError> {
         Ok(self.db.put_opt([COMMON, digest.as_bytes()].concat(), [], Synced)?)
     }
 
-    /// Whether [`Vault::mark_common`] was called for a file.
+    /// Whether [`Vault::mark_common_table`] was called for a file.
     ///
     /// # Errors
     /// [`VaultError::Storage`].
-    pub fn is_common(&self, digest: &Hash) -> Result<bool, VaultError> {
+    pub fn is_common_table(&self, digest: &Hash) -> Result<bool, VaultError> {
         Ok(self.db.get([COMMON, digest.as_bytes()].concat())?.is_some())
     }
 
@@ -310,11 +310,11 @@ impl Vault {
 
     /// Returns the references that are greater than the specified one, in ascending order. An item
     /// may be a [`VaultError::Storage`].
-    pub fn references(
+    pub fn references_after(
         &self,
         (file, commitment): &Reference,
     ) -> impl Iterator<Item = Result<Reference, VaultError>> + use<'_> {
-        self.references_from(&[&reference(file, commitment)[..], &[0]].concat())
+        self.references_from(&[&reference_key(file, commitment)[..], &[0]].concat())
     }
 
     fn references_from(
@@ -333,7 +333,7 @@ impl Vault {
 
     /// Removes the content of a file whose row is deleted. A concurrent writer must start again.
     pub(super) fn remove_content(&self, digest: &Hash) -> Result<(), VaultError> {
-        let writer = self.unfinished.0.lock().remove(digest);
+        let writer = self.open_writers.0.lock().remove(digest);
         let mut writer = writer.as_ref().map(|it| it.lock());
         if let Some(writer) = &mut writer {
             **writer = None;
@@ -343,10 +343,10 @@ impl Vault {
 
     /// Removes content files that have no database row. A crash can leave such files behind.
     pub(super) fn remove_orphans(&self) -> Result<(), VaultError> {
-        if !self.files.exists() {
+        if !self.contents_directory.exists() {
             return Ok(());
         }
-        for file in fs::read_dir(&self.files)? {
+        for file in fs::read_dir(&self.contents_directory)? {
             let name = file?.file_name();
             let digest = name.to_str().and_then(|name| name.parse::<Hash>().ok());
             if let Some(digest) = digest
@@ -359,7 +359,7 @@ impl Vault {
     }
 
     fn unlink(&self, digest: &Hash) -> Result<(), VaultError> {
-        match fs::remove_file(self.path(digest)) {
+        match fs::remove_file(self.content_path(digest)) {
             Err(error) if error.kind() != io::ErrorKind::NotFound => Err(error.into()),
             _ => Ok(()),
         }
@@ -373,7 +373,7 @@ impl Vault {
         origin: Option<&str>,
         bytes: u64,
         writer: &mut Option<FileWriter>,
-    ) -> Result<Row, VaultError> {
+    ) -> Result<FileRow, VaultError> {
         match self.row(digest)? {
             Some(row) if row.bytes == bytes && !self.is_content_lost(digest, &row) => Ok(row),
             // Either the content is lost, or two senders disagree about the size. The digest will
@@ -392,13 +392,13 @@ impl Vault {
         digest: &Hash,
         origin: Option<&str>,
         bytes: u64,
-    ) -> Result<Row, VaultError> {
-        fs::create_dir_all(&self.files)?;
+    ) -> Result<FileRow, VaultError> {
+        fs::create_dir_all(&self.contents_directory)?;
         let name = digest.as_bytes();
-        let row = Row { bytes, complete: false, origin: origin.map(Into::into) };
+        let row = FileRow { bytes, complete: false, origin: origin.map(Into::into) };
         let ring = self.ring.read();
         let mut batch = WriteBatch::default();
-        batch.put_cf(self.table(KEYS), name, ring.wrap(name, &random()));
+        batch.put_cf(self.table(KEYS), name, ring.wrap_key(name, &random()));
         batch.put_cf(self.table(FILES), name, cbor::encode(&row));
         self.db.write(batch)?;
         self.damaged.lock().remove(digest);
@@ -409,8 +409,8 @@ impl Vault {
     fn reopen_file(&self, digest: &Hash, cipher: &Cipher) -> Result<FileWriter, VaultError> {
         // Create the directory: a restored vault may lack it, but still have the row of an
         // unfinished file.
-        fs::create_dir_all(&self.files)?;
-        let path = self.path(digest);
+        fs::create_dir_all(&self.contents_directory)?;
+        let path = self.content_path(digest);
         let file =
             OpenOptions::new().create(true).truncate(false).read(true).write(true).open(path)?;
         let mut writer = FileWriter { file, chunks: 0, digest: Sha256::new() };
@@ -432,10 +432,10 @@ impl Vault {
     fn verify_and_complete(
         &self,
         digest: &Hash,
-        row: Row,
+        row: FileRow,
         writer: FileWriter,
     ) -> Result<(), VaultError> {
-        let mut open_writers = self.unfinished.0.lock();
+        let mut open_writers = self.open_writers.0.lock();
         open_writers.remove(digest);
         let actual_digest: [u8; 32] = writer.digest.finalize().into();
         if actual_digest != *digest.as_bytes() {
@@ -449,21 +449,21 @@ impl Vault {
             return Err(VaultError::Digest(*digest));
         }
         writer.file.sync_all()?;
-        File::open(&self.files)?.sync_all()?;
-        let row = Row { complete: true, ..row };
+        File::open(&self.contents_directory)?.sync_all()?;
+        let row = FileRow { complete: true, ..row };
         Ok(self.db.put_cf_opt(self.table(FILES), digest.as_bytes(), cbor::encode(&row), Synced)?)
     }
 
-    fn row(&self, digest: &Hash) -> Result<Option<Row>, VaultError> {
+    fn row(&self, digest: &Hash) -> Result<Option<FileRow>, VaultError> {
         self.read(FILES, digest.as_bytes())
     }
 
     fn file_cipher(&self, digest: &Hash) -> Result<Cipher, VaultError> {
-        self.key(digest)?.ok_or(VaultError::Damaged(*digest))
+        self.cipher_for(digest)?.ok_or(VaultError::Damaged(*digest))
     }
 
-    pub(super) fn path(&self, digest: &Hash) -> PathBuf {
-        self.files.join(digest.to_hex())
+    pub(super) fn content_path(&self, digest: &Hash) -> PathBuf {
+        self.contents_directory.join(digest.to_hex())
     }
 }
 

@@ -77,7 +77,7 @@ fn check_version(db: &DB) -> Result<(), VaultError> {
 }
 
 /// Writes the marker if the vault has none, or an older one.
-pub(super) fn mark(db: &Database) -> Result<(), VaultError> {
+pub(super) fn write_marker(db: &Database) -> Result<(), VaultError> {
     if db.get(MARKER)?.is_some_and(|it| it == VERSION.to_be_bytes()) {
         return Ok(());
     }

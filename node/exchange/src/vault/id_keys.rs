@@ -17,7 +17,7 @@ impl Vault {
     /// Returns the id key that is derived from the vault's first encryption key. `node` and
     /// `now_ms` record which node introduced the id key, and when.
     pub fn own_id_key(&self, node: NodeId, now_ms: u64) -> IdKeys {
-        IdKeys::new(node, now_ms, *self.ring.read().ids)
+        IdKeys::new(node, now_ms, *self.ring.read().id_key)
     }
 
     /// Returns the stored keys; `None` for a vault of an earlier release, which used
@@ -53,7 +53,7 @@ impl Vault {
     }
 
     fn id_cipher(&self) -> Cipher {
-        Cipher::new(&derive(&self.ring.read().ids, "precinto/id-keys"))
+        Cipher::new(&derive(&self.ring.read().id_key, "precinto/id-keys"))
     }
 }
 

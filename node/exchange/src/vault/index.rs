@@ -34,13 +34,16 @@ pub struct IndexPosition {
     /// Time of the record, as Unix time in milliseconds.
     pub time_ms: u64,
     /// The first 8 bytes of its commitment.
-    pub head: [u8; 8],
+    pub commitment_prefix: [u8; 8],
 }
 
 impl IndexPosition {
     pub(super) fn new(time_ms: u64, commitment: &Hash) -> IndexPosition {
         let head = commitment.as_bytes().first_chunk();
-        IndexPosition { time_ms, head: *head.expect("a commitment has more than 8 bytes") }
+        IndexPosition {
+            time_ms,
+            commitment_prefix: *head.expect("a commitment has more than 8 bytes"),
+        }
     }
 }
 
@@ -97,7 +100,7 @@ pub(super) fn key(token: &[u8; TOKEN_BYTES], position: &IndexPosition) -> [u8; K
     let mut key = [0; KEY_BYTES];
     key[..TOKEN_BYTES].copy_from_slice(token);
     key[TOKEN_BYTES..][..TIME_BYTES].copy_from_slice(&inverted_time[8 - TIME_BYTES..]);
-    key[TOKEN_BYTES + TIME_BYTES..].copy_from_slice(&position.head);
+    key[TOKEN_BYTES + TIME_BYTES..].copy_from_slice(&position.commitment_prefix);
     key
 }
 
@@ -113,5 +116,5 @@ pub(super) fn position(key: &[u8]) -> Result<IndexPosition, VaultError> {
     let inverted_time = rest[TOKEN_BYTES..]
         .iter()
         .fold(0, |inverted_time, byte| inverted_time << 8 | u64::from(*byte));
-    Ok(IndexPosition { time_ms: MAX_TIME_MS - inverted_time, head: *head })
+    Ok(IndexPosition { time_ms: MAX_TIME_MS - inverted_time, commitment_prefix: *head })
 }

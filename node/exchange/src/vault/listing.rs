@@ -30,7 +30,7 @@ impl Vault {
     /// [`VaultError::Storage`], [`VaultError::Damaged`].
     pub fn get_verified(&self, commitment: &Hash) -> Result<Option<Entry>, VaultError> {
         match self.get(commitment)? {
-            Some(entry) if entry.commitment != *commitment || !entry.opens_commitment() => {
+            Some(entry) if entry.commitment != *commitment || !entry.matches_commitment() => {
                 Err(VaultError::Damaged(*commitment))
             }
             result => Ok(result),

@@ -64,7 +64,7 @@ impl Vault {
     }
 
     /// Passes the marked records to `visit`, sorted by owner.
-    pub fn each_lost(&self, visit: impl FnMut(&RecordRef)) {
+    pub fn for_each_lost(&self, visit: impl FnMut(&RecordRef)) {
         self.losses.lock().keys().for_each(visit);
     }
 

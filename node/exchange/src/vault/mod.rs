@@ -39,7 +39,7 @@ use std::{
 
 use minicbor::{Decode, Encode};
 use parking_lot::{Mutex, RwLock};
-use precinto_durability::mark_headers;
+use precinto_durability::mark_damaged_headers;
 use precinto_protocol::{agreements::RecordRef, cbor, hash::Hash};
 use rocksdb::{ColumnFamily, ErrorKind, IteratorMode, WriteBatch};
 use zeroize::Zeroize;
@@ -53,8 +53,8 @@ pub use self::{
     format::VERSION as VAULT_FORMAT,
     index::IndexPosition,
     proposals::Proposal,
-    readers::{ReadBy, ReceivedReport, ReportProgress},
-    search::{MAX_FOUND, Search, SearchPage},
+    readers::{ReceivedReport, ReportProgress, ReportedReads},
+    search::{MAX_PAGE_RECORDS, Search, SearchPage},
 };
 use self::{
     cipher::random,
@@ -79,7 +79,7 @@ const DELIVERIES: &str = "releases";
 /// [`crate::DeliveryAck`]s that the owners have not received yet.
 const PENDING_ACKS: &str = "receipts";
 /// Erased records whose erasure is not declared yet.
-const DESTROYED: &str = "destroyed";
+const UNDECLARED_ERASURES: &str = "destroyed";
 /// Files by digest: [`files`].
 const FILES: &str = "files";
 /// The references from records to files. A key is a file's digest followed by a record's
@@ -93,11 +93,11 @@ const REPORTS: &str = "lists";
 const REPORT_PROGRESS: &str = "tellers";
 /// [`ReceivedReport`] by transaction.
 const RECEIVED_REPORTS: &str = "heard";
-/// [`ReadBy`] rows: reads of this member's records at other members. They are keyed like
+/// [`ReportedReads`] rows: reads of this member's records at other members. They are keyed like
 /// [`crate::DeliveryEntry`]s, then newest first.
 const READERS: &str = "readers";
 /// [`Entry::withheld`] of partially delivered records, by commitment.
-const PARTS: &str = "parts";
+const WITHHELD_FIELDS: &str = "parts";
 /// The ends of retention periods. A key is [`Entry::keep_until_ms`] followed by the commitment, and
 /// has no value.
 const EXPIRIES: &str = "ends";
@@ -111,7 +111,7 @@ const TABLES: [&str; 17] = [
     TERMS,
     DELIVERIES,
     PENDING_ACKS,
-    DESTROYED,
+    UNDECLARED_ERASURES,
     FILES,
     REFERENCES,
     READS,
@@ -119,14 +119,14 @@ const TABLES: [&str; 17] = [
     REPORT_PROGRESS,
     RECEIVED_REPORTS,
     READERS,
-    PARTS,
+    WITHHELD_FIELDS,
     EXPIRIES,
     ARRIVALS,
     PROPOSALS,
 ];
 
 /// Subdirectory of the vault that holds the contents of files.
-const CONTENTS: &str = "files";
+const CONTENTS_DIRECTORY: &str = "files";
 
 /// An error of a vault operation.
 #[derive(Debug, thiserror::Error)]
@@ -210,21 +210,21 @@ pub struct Vault {
     ring: RwLock<Ring>,
     index: Index,
     /// Directory of the files' contents.
-    files: PathBuf,
-    unfinished: OpenWriters,
+    contents_directory: PathBuf,
+    open_writers: OpenWriters,
     /// Held while records with files are added and while records are erased, so that a file is
     /// never removed while a record refers to it.
     references: Mutex<()>,
     /// Number of writes that deleted or replaced secrets, and so require a wipe.
-    erasures: AtomicU64,
+    erasure_count: AtomicU64,
     /// Held during a wipe.
-    wiping: Mutex<()>,
+    wipe_lock: Mutex<()>,
     /// Records and files that were found damaged since the start and are not replaced yet.
     damaged: Mutex<BTreeSet<Hash>>,
     /// Maps each lost record to the commitment of its lost version; see [`losses`].
     losses: Mutex<BTreeMap<RecordRef, Hash>>,
     /// Held while reads are counted or compiled into access reports.
-    reading: Mutex<()>,
+    reads_lock: Mutex<()>,
     /// Sequence number of the newest arrival.
     last_arrival: Mutex<u64>,
 }
@@ -237,10 +237,10 @@ impl Vault {
     /// [`VaultError::DamagedDatabase`]; [`VaultError::Storage`], also while another process has the
     /// vault open.
     pub fn open(directory: &Path, key: &[u8; 32]) -> Result<Vault, VaultError> {
-        mark_headers(directory)?;
+        mark_damaged_headers(directory)?;
         format::check(directory)?;
         let vault = Vault::from_database(Database::open(directory)?, key)?;
-        format::mark(&vault.db)?;
+        format::write_marker(&vault.db)?;
         vault.remove_orphans()?;
         vault.load_losses()?;
         Ok(vault)
@@ -261,8 +261,8 @@ impl Vault {
     ///
     /// # Errors
     /// [`VaultError::Storage`] if the database is damaged in another way.
-    pub fn accept_loss(directory: &Path) -> Result<bool, VaultError> {
-        mark_headers(directory)?;
+    pub fn accept_lost_writes(directory: &Path) -> Result<bool, VaultError> {
+        mark_damaged_headers(directory)?;
         let has_lost_writes = format::has_lost_writes(directory)?;
         if has_lost_writes {
             Database::open(directory)?;
@@ -273,18 +273,18 @@ impl Vault {
     fn from_database(db: Database, key: &[u8; 32]) -> Result<Vault, VaultError> {
         let ring = ring::open(&db, key)?;
         Ok(Vault {
-            last_arrival: Mutex::new(arrivals::newest(&db)?),
-            files: db.path().join(CONTENTS),
+            last_arrival: Mutex::new(arrivals::newest_number(&db)?),
+            contents_directory: db.path().join(CONTENTS_DIRECTORY),
             db,
-            index: Index::new(ring.terms()),
+            index: Index::new(ring.search_term_key()),
             ring: RwLock::new(ring),
-            unfinished: OpenWriters::default(),
+            open_writers: OpenWriters::default(),
             references: Mutex::default(),
-            erasures: AtomicU64::default(),
-            wiping: Mutex::default(),
+            erasure_count: AtomicU64::default(),
+            wipe_lock: Mutex::default(),
             damaged: Mutex::default(),
             losses: Mutex::default(),
-            reading: Mutex::default(),
+            reads_lock: Mutex::default(),
         })
     }
 
@@ -322,15 +322,19 @@ impl Vault {
             );
             let row_key = entry.commitment.as_bytes();
             let mut key = random::<32>();
-            batch.put_cf(self.table(KEYS), row_key, ring.wrap(row_key, &key));
+            batch.put_cf(self.table(KEYS), row_key, ring.wrap_key(row_key, &key));
             let encrypted = Cipher::new(&key).encrypt(row_key, &packer.pack(entry));
             batch.put_cf(self.table(RECORDS), row_key, encrypted);
             for file in &entry.files {
-                batch.put_cf(self.table(REFERENCES), reference(file, &entry.commitment), []);
+                batch.put_cf(self.table(REFERENCES), reference_key(file, &entry.commitment), []);
             }
             match entry.withheld.is_empty() {
-                true => batch.delete_cf(self.table(PARTS), row_key),
-                false => batch.put_cf(self.table(PARTS), row_key, cbor::encode(&entry.withheld)),
+                true => batch.delete_cf(self.table(WITHHELD_FIELDS), row_key),
+                false => batch.put_cf(
+                    self.table(WITHHELD_FIELDS),
+                    row_key,
+                    cbor::encode(&entry.withheld),
+                ),
             }
             if let Some(end_ms) = entry.keep_until_ms {
                 batch.put_cf(self.table(EXPIRIES), expiry_key(end_ms, &entry.commitment), []);
@@ -357,8 +361,8 @@ impl Vault {
     ///
     /// # Errors
     /// [`VaultError::Storage`].
-    pub fn withheld(&self, commitment: &Hash) -> Result<Vec<String>, VaultError> {
-        Ok(self.read(PARTS, commitment.as_bytes())?.unwrap_or_default())
+    pub fn withheld_fields(&self, commitment: &Hash) -> Result<Vec<String>, VaultError> {
+        Ok(self.read(WITHHELD_FIELDS, commitment.as_bytes())?.unwrap_or_default())
     }
 
     /// Calls `visit` for at most `limit` records whose retention period has ended. The caller must
@@ -366,7 +370,7 @@ impl Vault {
     ///
     /// # Errors
     /// [`VaultError::Storage`], [`VaultError::File`].
-    pub fn each_expired(
+    pub fn for_each_expired(
         &self,
         now_ms: u64,
         limit: usize,
@@ -388,7 +392,7 @@ impl Vault {
                 }
                 // Stale row: the record is gone, or was stored again with a different end time.
                 Ok(_) => {}
-                Err(VaultError::Damaged(_)) => drop(self.destroy(&commitment)?),
+                Err(VaultError::Damaged(_)) => drop(self.erase(&commitment)?),
                 Err(error) => return Err(error),
             }
             self.db.delete_cf(self.table(EXPIRIES), key)?;
@@ -411,8 +415,8 @@ impl Vault {
 
     fn decrypt_record(&self, commitment: &Hash) -> Result<Option<Entry>, VaultError> {
         let row_key = commitment.as_bytes();
-        let uncached = bulk::uncached();
-        let Some(cipher) = self.key(commitment)? else { return Ok(None) };
+        let uncached = bulk::uncached_read_options();
+        let Some(cipher) = self.cipher_for(commitment)? else { return Ok(None) };
         let encrypted = self.db.get_pinned_cf_opt(self.table(RECORDS), row_key, &uncached)?;
         let decrypt = || Entry::unpack(&cipher.decrypt(row_key, &encrypted?)?);
         decrypt().map(Some).ok_or(VaultError::Damaged(*commitment))
@@ -452,7 +456,7 @@ fn parse_expiry_key(key: &[u8]) -> Option<(u64, Hash)> {
     Some((u64::from_be_bytes(*end_ms), Hash(commitment.try_into().ok()?)))
 }
 
-fn reference(file: &Hash, commitment: &Hash) -> Vec<u8> {
+fn reference_key(file: &Hash, commitment: &Hash) -> Vec<u8> {
     [*file.as_bytes(), *commitment.as_bytes()].concat()
 }
 

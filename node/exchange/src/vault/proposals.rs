@@ -26,7 +26,7 @@ pub struct Proposal {
     pub withdrawal: Option<WithdrawalReason>,
     /// The person who requests the change.
     #[n(2)]
-    pub by: OnBehalf,
+    pub proposer: OnBehalf,
     /// Time of the request by the node's clock, as Unix time in milliseconds.
     #[n(3)]
     pub proposed_ms: u64,
@@ -36,7 +36,7 @@ pub struct Proposal {
     /// The version on which the change is based, 0 for a new record; `None` if the change applies
     /// to any version.
     #[n(5)]
-    pub follows: Option<u32>,
+    pub base_version: Option<u32>,
     /// If set, the proposal is to erase the record's versions below this version number.
     #[n(6)]
     pub erases_before: Option<u32>,
@@ -44,7 +44,7 @@ pub struct Proposal {
 
 impl Proposal {
     /// Whether the proposal is a filing, as opposed to a withdrawal or an erasure.
-    pub fn files(&self) -> bool {
+    pub fn is_filing(&self) -> bool {
         self.withdrawal.is_none() && self.erases_before.is_none()
     }
 }
@@ -54,7 +54,7 @@ impl Vault {
     ///
     /// # Errors
     /// [`VaultError::Storage`].
-    pub fn propose(&self, proposals: &[Proposal]) -> Result<(), VaultError> {
+    pub fn store_proposals(&self, proposals: &[Proposal]) -> Result<(), VaultError> {
         if proposals.is_empty() {
             return Ok(());
         }
@@ -107,7 +107,7 @@ impl Vault {
     ///
     /// # Errors
     /// [`VaultError::Storage`].
-    pub fn forget_proposal(
+    pub fn remove_proposal(
         &self,
         record_type: RecordType,
         id: &RecordId,

@@ -34,15 +34,15 @@ const USUAL_TRAINING_RUNS: u32 = 50;
 pub struct ReportProgress {
     /// Number of the node's notarized periods that need no further request.
     #[n(0)]
-    pub requested: u64,
+    pub requested_periods: u64,
     /// Number of requested periods for which the node had no report, or a report that differs from
     /// the notarized one.
     #[n(1)]
-    pub unreported: u64,
+    pub unreported_periods: u64,
     /// End of the last reported period, in ledger time (Unix time in milliseconds); 0 before the
     /// first report.
     #[n(2)]
-    pub reported_ms: u64,
+    pub reported_until_ms: u64,
     /// Moving average of the reads per period, excluding reads for model training.
     #[n(3)]
     usual_reads: u64,
@@ -52,7 +52,7 @@ impl ReportProgress {
     /// Starts tracking a node that has already notarized `notarized` periods. Only the reports of
     /// later periods are requested.
     pub fn new(notarized: u64) -> ReportProgress {
-        ReportProgress { requested: notarized, ..ReportProgress::default() }
+        ReportProgress { requested_periods: notarized, ..ReportProgress::default() }
     }
 
     /// Records the report of a period. Returns whether it has far more reads than usual.
@@ -61,8 +61,8 @@ impl ReportProgress {
         let count: u64 = ordinary.map(|it| u64::from(it.count)).sum();
         let is_unusual = count > ALARM_FACTOR * self.usual_reads.max(MIN_USUAL_READS)
             || reads.iter().any(|it| it.is_training() && it.count > USUAL_TRAINING_RUNS);
-        self.requested += 1;
-        self.reported_ms = until_ms;
+        self.requested_periods += 1;
+        self.reported_until_ms = until_ms;
         self.usual_reads = (7 * self.usual_reads + count) / 8;
         is_unusual
     }
@@ -70,8 +70,8 @@ impl ReportProgress {
     /// Records a period for which the node had no report, or a report that differs from the
     /// notarized one.
     pub fn add_missing_report(&mut self) {
-        self.requested += 1;
-        self.unreported += 1;
+        self.requested_periods += 1;
+        self.unreported_periods += 1;
     }
 }
 
@@ -95,7 +95,7 @@ pub struct ReceivedReport {
 
 /// Reads of one of this member's records at another member's node.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
-pub struct ReadBy {
+pub struct ReportedReads {
     /// The roles of the readers, their purposes and the number of reads.
     #[n(0)]
     pub reads: Reads,
@@ -151,14 +151,14 @@ impl Vault {
         batch.put_cf(self.table(REPORT_PROGRESS), node.to_be_bytes(), cbor::encode(progress));
         batch.put_cf(self.table(RECEIVED_REPORTS), transaction.0.as_bytes(), cbor::encode(report));
         for reads in report_entries {
-            let deliveries = self.holders(reads.record_type, &reads.id)?;
+            let deliveries = self.deliveries_of(reads.record_type, &reads.id)?;
             if !deliveries.iter().any(|it| it.member == *member) {
                 continue;
             }
             let key_prefix = delivery_key(reads.record_type, &reads.id, (member, node));
             // The time is inverted, so that the newest period sorts first.
             let key = [key_prefix, (!until_ms).to_be_bytes().into(), cbor::encode(&reads)].concat();
-            let read_by = ReadBy { reads, until_ms, transaction: *transaction };
+            let read_by = ReportedReads { reads, until_ms, transaction: *transaction };
             batch.put_cf(self.table(READERS), key, cbor::encode(&read_by));
         }
         Ok(self.db.write_opt(batch, Synced)?)
@@ -180,12 +180,12 @@ impl Vault {
     ///
     /// # Errors
     /// [`VaultError::Storage`].
-    pub fn readers(
+    pub fn reported_reads(
         &self,
         record_type: RecordType,
         id: &RecordId,
         node: (&MemberId, NodeId),
-    ) -> Result<Vec<ReadBy>, VaultError> {
+    ) -> Result<Vec<ReportedReads>, VaultError> {
         self.rows_with_prefix(READERS, &delivery_key(record_type, id, node), MAX_RETURNED_ENTRIES)
     }
 }

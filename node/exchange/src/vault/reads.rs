@@ -44,7 +44,7 @@ impl Vault {
         new_reads: &[(MemberId, Reads)],
         now_ms: u64,
     ) -> Result<(), VaultError> {
-        let _guard = self.reading.lock();
+        let _guard = self.reads_lock.lock();
         let mut batch = WriteBatch::default();
         for (owner, reads) in new_reads {
             let key = unreported_key(owner, reads);
@@ -70,7 +70,7 @@ impl Vault {
         until_ms: u64,
         owners: &BTreeSet<MemberId>,
     ) -> Result<Hash, VaultError> {
-        let _guard = self.reading.lock();
+        let _guard = self.reads_lock.lock();
         let mut batch = WriteBatch::default();
         let mut lists = BTreeMap::new();
         for owner in owners {

@@ -60,7 +60,8 @@ impl Vault {
                 };
             // Skip keys that belong to files, and skip damaged records. A damaged record gets its
             // terms when it is replaced.
-            let Some((key, encrypted)) = ring.unwrap(&row_key, &wrapped_key).zip(encrypted) else {
+            let Some((key, encrypted)) = ring.unwrap_key(&row_key, &wrapped_key).zip(encrypted)
+            else {
                 continue;
             };
             let cipher = Cipher::new(&key);

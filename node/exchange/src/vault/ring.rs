@@ -3,7 +3,7 @@
 //! ```text
 //! the node's key --encrypts--> ring --wraps--> key of a record or file --encrypts--> its content
 //! ```
-//! Replacing the node's key takes one write ([`Vault::rotate`]), which also adds a new wrapping key
+//! Replacing the node's key takes one write ([`Vault::rotate_key`]), which also adds a new wrapping key
 //! to the ring. [`Vault::rewrap`] then re-wraps all keys with it. The old key and an old copy of
 //! the disk therefore cannot decrypt anything that is stored later.
 
@@ -35,7 +35,7 @@ pub(super) struct Ring {
     /// The previous wrapping key, retained until all keys are re-wrapped.
     previous_wrapping_key: Option<Key>,
     search_term_key: Key,
-    pub(super) ids: Key,
+    pub(super) id_key: Key,
 }
 
 impl Ring {
@@ -48,7 +48,7 @@ impl Ring {
             wrapping_key: derive(key, "precinto/vault-keys"),
             previous_wrapping_key: None,
             search_term_key: derive(key, "precinto/vault-terms"),
-            ids: derive(key, "precinto/record-ids"),
+            id_key: derive(key, "precinto/record-ids"),
         }
     }
 
@@ -68,12 +68,12 @@ impl Ring {
             wrapping_key: copy_key(wrapping_key),
             previous_wrapping_key,
             search_term_key: copy_key(search_term_key),
-            ids: copy_key(ids),
+            id_key: copy_key(ids),
         })
     }
 
     fn encrypted(&self) -> Vec<u8> {
-        let keys = [&self.wrapping_key, &self.search_term_key, &self.ids]
+        let keys = [&self.wrapping_key, &self.search_term_key, &self.id_key]
             .into_iter()
             .chain(&self.previous_wrapping_key);
         let keys: Zeroizing<Vec<u8>> =
@@ -82,12 +82,12 @@ impl Ring {
     }
 
     /// Wraps the key of a record or file. `name` is the record's commitment or the file's digest.
-    pub(super) fn wrap(&self, name: &[u8], key: &[u8; 32]) -> Vec<u8> {
+    pub(super) fn wrap_key(&self, name: &[u8], key: &[u8; 32]) -> Vec<u8> {
         Cipher::new(&self.wrapping_key).encrypt(name, key)
     }
 
     /// Unwraps the key of a record or file; `None` if the wrapped key is damaged.
-    pub(super) fn unwrap(&self, name: &[u8], wrapped: &[u8]) -> Option<Key> {
+    pub(super) fn unwrap_key(&self, name: &[u8], wrapped: &[u8]) -> Option<Key> {
         let open = |key: &Key| Cipher::new(key).decrypt(name, wrapped);
         let key = open(&self.wrapping_key)
             .or_else(|| self.previous_wrapping_key.as_ref().and_then(open))?;
@@ -95,7 +95,7 @@ impl Ring {
     }
 
     /// Returns the key that hashes search terms into tokens.
-    pub(super) fn terms(&self) -> Key {
+    pub(super) fn search_term_key(&self) -> Key {
         self.search_term_key.clone()
     }
 }
@@ -125,7 +125,7 @@ impl Vault {
     ///
     /// # Errors
     /// [`VaultError::SameKey`], [`VaultError::Rewrapping`], [`VaultError::Storage`].
-    pub fn rotate(&self, key: &[u8; 32]) -> Result<(), VaultError> {
+    pub fn rotate_key(&self, key: &[u8; 32]) -> Result<(), VaultError> {
         let mut ring = self.ring.write();
         if Ring::open(key, &ring.encrypted()).is_some() {
             return Err(VaultError::SameKey);
@@ -138,7 +138,7 @@ impl Vault {
             wrapping_key: Zeroizing::new(random()),
             previous_wrapping_key: Some(ring.wrapping_key.clone()),
             search_term_key: ring.search_term_key.clone(),
-            ids: ring.ids.clone(),
+            id_key: ring.id_key.clone(),
         };
         self.db.put_opt(RING, new_ring.encrypted(), Synced)?;
         *ring = new_ring;
@@ -187,9 +187,9 @@ impl Vault {
             // Read the key again, so that a key erased meanwhile is not restored. A damaged key
             // stays unchanged.
             let wrapped = self.db.get_cf(self.table(KEYS), name)?;
-            let key = wrapped.and_then(|wrapped| ring.unwrap(name, &wrapped));
+            let key = wrapped.and_then(|wrapped| ring.unwrap_key(name, &wrapped));
             if let Some(key) = key {
-                batch.put_cf(self.table(KEYS), name, ring.wrap(name, &key));
+                batch.put_cf(self.table(KEYS), name, ring.wrap_key(name, &key));
             }
         }
         Ok(self.db.write(batch)?)
@@ -197,12 +197,12 @@ impl Vault {
 
     /// Returns the cipher of a record or file; `None` if no key is stored under this commitment or
     /// digest.
-    pub(super) fn key(&self, name: &Hash) -> Result<Option<Cipher>, VaultError> {
+    pub(super) fn cipher_for(&self, name: &Hash) -> Result<Option<Cipher>, VaultError> {
         let ring = self.ring.read();
         let Some(wrapped) = self.db.get_cf(self.table(KEYS), name.as_bytes())? else {
             return Ok(None);
         };
-        let key = ring.unwrap(name.as_bytes(), &wrapped).ok_or(VaultError::Damaged(*name))?;
+        let key = ring.unwrap_key(name.as_bytes(), &wrapped).ok_or(VaultError::Damaged(*name))?;
         Ok(Some(Cipher::new(&key)))
     }
 }

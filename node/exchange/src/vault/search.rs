@@ -9,7 +9,7 @@ use super::{
 };
 
 /// Maximum number of records in one page of results.
-pub const MAX_FOUND: usize = 1000;
+pub const MAX_PAGE_RECORDS: usize = 1000;
 
 /// Maximum number of index rows that one search scans, which takes about a tenth of a second.
 /// Without the limit, a rare combination of frequent terms would block a thread for a long time.
@@ -29,7 +29,7 @@ pub struct Search {
     pub until_ms: u64,
     /// Cursor: the search continues after this position.
     pub after: Option<IndexPosition>,
-    /// Maximum number of results: 1 to [`MAX_FOUND`].
+    /// Maximum number of results: 1 to [`MAX_PAGE_RECORDS`].
     pub limit: usize,
     /// Whether to return the oldest records first instead of the newest.
     pub oldest_first: bool,
@@ -120,8 +120,8 @@ impl Vault {
     ) -> Result<(Vec<IndexPosition>, Option<IndexPosition>), VaultError> {
         // `!` inverts the bits of a number, which reverses its sort order.
         let sort_key = |position: &IndexPosition| match search.oldest_first {
-            true => (position.time_ms, !u64::from_be_bytes(position.head)),
-            false => (!position.time_ms, u64::from_be_bytes(position.head)),
+            true => (position.time_ms, !u64::from_be_bytes(position.commitment_prefix)),
+            false => (!position.time_ms, u64::from_be_bytes(position.commitment_prefix)),
         };
         let mut positions = Vec::new();
         let mut stop_positions = Vec::new();
@@ -135,7 +135,7 @@ impl Vault {
         positions.dedup();
         // End the page at the result limit, or at the earliest position where a lookup stopped,
         // whichever comes first.
-        stop_positions.extend(positions.get(search.limit.clamp(1, MAX_FOUND) - 1).copied());
+        stop_positions.extend(positions.get(search.limit.clamp(1, MAX_PAGE_RECORDS) - 1).copied());
         let next = stop_positions.into_iter().min_by_key(sort_key);
         positions.retain(|position| next.is_none_or(|end| sort_key(position) <= sort_key(&end)));
         Ok((positions, next))
@@ -155,8 +155,8 @@ impl Vault {
         }
         let (first_token, other_tokens) =
             tokens.split_first().expect("a search has at least one token");
-        let newest = IndexPosition { time_ms: search.until_ms, head: [0; 8] };
-        let oldest = IndexPosition { time_ms: search.from_ms, head: [0xff; 8] };
+        let newest = IndexPosition { time_ms: search.until_ms, commitment_prefix: [0; 8] };
+        let oldest = IndexPosition { time_ms: search.from_ms, commitment_prefix: [0xff; 8] };
         let rows = match (search.oldest_first, search.after) {
             (false, Some(after)) => self.scan(first_token, &index::key_after(first_token, &after)),
             (false, None) => self.scan(first_token, &index::key(first_token, &newest)),
@@ -181,7 +181,7 @@ impl Vault {
                     has_all_terms && self.db.get_pinned_cf(self.table(TERMS), key)?.is_some();
             }
             let is_page_full =
-                has_all_terms && visit(position)? >= search.limit.clamp(1, MAX_FOUND);
+                has_all_terms && visit(position)? >= search.limit.clamp(1, MAX_PAGE_RECORDS);
             if is_page_full || step + 1 >= MAX_SCANNED_ROWS {
                 return Ok(Some(position));
             }
@@ -193,7 +193,7 @@ impl Vault {
     /// describes.
     pub(super) fn commitments_at(
         &self,
-        IndexPosition { head, .. }: IndexPosition,
+        IndexPosition { commitment_prefix: head, .. }: IndexPosition,
     ) -> Result<Vec<Hash>, VaultError> {
         let from = IteratorMode::From(&head, Direction::Forward);
         let mut commitments = Vec::new();
@@ -224,7 +224,7 @@ impl Vault {
     /// Iterates over a token's index rows, starting at the key `from`.
     fn scan(&self, token: &[u8; TOKEN_BYTES], from: &[u8]) -> DBIterator<'_> {
         let mut options = ReadOptions::default();
-        let last = IndexPosition { time_ms: 0, head: [0xff; 8] };
+        let last = IndexPosition { time_ms: 0, commitment_prefix: [0xff; 8] };
         options.set_iterate_upper_bound(index::key_after(token, &last));
         let mode = IteratorMode::From(from, Direction::Forward);
         self.db.iterator_cf_opt(self.table(TERMS), options, mode)

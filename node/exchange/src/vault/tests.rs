@@ -92,18 +92,18 @@ fn the_latest_proposal_per_record_persists_until_it_is_removed() {
         Proposal {
             record,
             withdrawal: None,
-            by,
+            proposer: by,
             proposed_ms: 5,
             approved_ms: None,
-            follows: Some(1),
+            base_version: Some(1),
             erases_before: None,
         }
     };
     let results = [1, 2, 3].map(|id| proposal(RecordType::ControlResult, id, id));
     let other_type = proposal(RecordType::ReferenceData, 0, 9);
-    vault.propose(&results).unwrap();
+    vault.store_proposals(&results).unwrap();
     let newer = proposal(RecordType::ControlResult, 2, 7);
-    vault.propose(&[other_type, newer.clone()]).unwrap();
+    vault.store_proposals(&[other_type, newer.clone()]).unwrap();
     drop(vault);
     let vault = Vault::open(directory.path(), &KEY).unwrap();
     let pending = |after: Option<u8>, limit| {
@@ -114,7 +114,7 @@ fn the_latest_proposal_per_record_persists_until_it_is_removed() {
     assert_eq!(pending(None, 9), [first.clone(), newer.clone(), third.clone()]);
     assert_eq!((pending(None, 1), pending(Some(1), 1)), (vec![first], vec![newer.clone()]));
 
-    vault.forget_proposal(RecordType::ControlResult, &newer.record.id).unwrap();
+    vault.remove_proposal(RecordType::ControlResult, &newer.record.id).unwrap();
     assert_eq!(vault.proposal(RecordType::ControlResult, &newer.record.id).unwrap(), None);
     assert_eq!(pending(Some(1), 9), [third]);
 }
@@ -146,8 +146,8 @@ fn no_plaintext_is_on_disk_and_erasure_wipes_the_record_key() {
         // The commitment (32 bytes of value 2) is public, and is a key in the tables.
         assert_eq!(on_disk(directory.path(), private), private[0] == 2);
     }
-    assert!(vault.destroy(&Hash([2; 32])).unwrap());
-    assert!(!vault.destroy(&Hash([2; 32])).unwrap());
+    assert!(vault.erase(&Hash([2; 32])).unwrap());
+    assert!(!vault.erase(&Hash([2; 32])).unwrap());
     assert_eq!(vault.get(&Hash([2; 32])).unwrap(), None);
     assert_eq!(vault.find(&search(&["drugs"])).unwrap().commitments, [retained_entry.commitment]);
     vault.wipe().unwrap();
@@ -223,8 +223,8 @@ fn deliveries_and_acks_are_listed_per_node() {
         member: member.into(),
         node: 2,
         agreement: "pool".into(),
-        given_ms: 1,
-        answer: None,
+        delivered_ms: 1,
+        ack: None,
     };
     let mut deliveries = [delivery(1, "br-rfb"), delivery(1, "br-rfb"), delivery(2, "br-rfb")];
     // Another node of the same member has its own copy, and acknowledges it separately.
@@ -232,22 +232,22 @@ fn deliveries_and_acks_are_listed_per_node() {
     vault.record_deliveries(&deliveries).unwrap();
     let ack = |number, fault: Option<&str>| DeliveryAck {
         record: version_ref(number),
-        fault: fault.map(str::to_owned),
+        error_code: fault.map(str::to_owned),
     };
     // Acknowledgements of an undelivered record and of an older version have no effect.
     let older = DeliveryAck {
         record: VersionRef { commitment: Hash::ZERO, ..version_ref(2) },
-        fault: None,
+        error_code: None,
     };
     let acks = vec![ack(1, Some("wrong-commitment")), ack(3, None), older];
     vault.record_acks((&"br-rfb".into(), 2), acks, 5).unwrap();
 
     let fault = Some("wrong-commitment".to_owned());
     let acknowledged = DeliveryEntry {
-        answer: Some(ReceivedAck { fault, received_ms: 5 }),
+        ack: Some(ReceivedAck { error_code: fault, received_ms: 5 }),
         ..deliveries[0].clone()
     };
-    let holders = vault.holders(RecordType::ControlResult, &RecordId([1; 16])).unwrap();
+    let holders = vault.deliveries_of(RecordType::ControlResult, &RecordId([1; 16])).unwrap();
     assert_eq!(holders, [acknowledged, deliveries[1].clone()]);
 }
 
@@ -257,17 +257,17 @@ fn received_records_queue_acks_per_owner_and_are_listed_as_arrivals() {
     let owner = "br".to_owned();
     let other = "br-rfb".to_owned();
     let fault = |number| (number == 2).then(|| "wrong-commitment".to_owned());
-    let acks = [1, 2].map(|it| DeliveryAck { record: version_ref(it), fault: fault(it) });
+    let acks = [1, 2].map(|it| DeliveryAck { record: version_ref(it), error_code: fault(it) });
     let entry = Entry { member: owner.clone(), ..entry(1, 5, &[]) };
     vault.store_received(&owner, std::slice::from_ref(&entry), &acks, 7).unwrap();
     vault
-        .store_received(&other, &[], &[DeliveryAck { record: version_ref(3), fault: None }], 8)
+        .store_received(&other, &[], &[DeliveryAck { record: version_ref(3), error_code: None }], 8)
         .unwrap();
     assert!(vault.has(&entry.commitment).unwrap());
-    assert_eq!(vault.receipts(&owner, 1).unwrap(), acks[..1]);
-    assert_eq!(vault.receipts(&other, 9).unwrap().len(), 1);
+    assert_eq!(vault.pending_acks(&owner, 1).unwrap(), acks[..1]);
+    assert_eq!(vault.pending_acks(&other, 9).unwrap().len(), 1);
     vault.remove_acks(&owner, &acks[..1]).unwrap();
-    assert_eq!(vault.receipts(&owner, 9).unwrap(), acks[1..]);
+    assert_eq!(vault.pending_acks(&owner, 9).unwrap(), acks[1..]);
     let arrived = |from| -> Vec<_> {
         let arrivals = vault.arrivals(from, 9).unwrap();
         arrivals.into_iter().map(|it| (it.number, it.record, it.arrived_ms)).collect()
@@ -286,11 +286,11 @@ fn received_records_queue_acks_per_owner_and_are_listed_as_arrivals() {
 fn acks_of_stored_records_are_queued_again_for_a_new_node_id() {
     let (_directory, vault) = new_vault();
     let owner = "br-rfb".to_owned();
-    let acks = [1, 2].map(|it| DeliveryAck { record: version_ref(it), fault: None });
+    let acks = [1, 2].map(|it| DeliveryAck { record: version_ref(it), error_code: None });
     vault.store_received(&owner, &[entry(1, 5, &[])], &acks, 7).unwrap();
     let queue_and_take_acks = |node| {
         vault.queue_all_acks(node).unwrap();
-        let pending_acks = vault.receipts(&owner, 9).unwrap();
+        let pending_acks = vault.pending_acks(&owner, 9).unwrap();
         vault.remove_acks(&owner, &pending_acks).unwrap();
         pending_acks
     };
@@ -342,7 +342,7 @@ fn a_file_left_unverified_by_a_crash_completes_when_its_last_chunk_is_resent() {
     vault.db.put_cf(vault.table(FILES), digest.as_bytes(), incomplete_row).unwrap();
     drop(vault);
     let vault = Vault::open(directory.path(), &KEY).unwrap();
-    let state = vault.file(&digest).unwrap().unwrap();
+    let state = vault.file_state(&digest).unwrap().unwrap();
     assert_eq!((state.chunks, state.complete), (1, false));
     assert!(vault.add_chunk(&digest, size, 1, &content[1]).unwrap().complete);
     assert_eq!(vault.chunk(&digest, 1).unwrap().as_ref(), Some(&content[1]));
@@ -353,7 +353,7 @@ fn a_file_with_a_wrong_digest_is_not_stored() {
     let (_directory, vault) = new_vault();
     let digest = Hash([7; 32]);
     assert!(matches!(vault.add_chunk(&digest, 3, 0, b"abc"), Err(VaultError::Digest(_))));
-    assert_eq!(vault.file(&digest).unwrap(), None);
+    assert_eq!(vault.file_state(&digest).unwrap(), None);
 }
 
 #[test]
@@ -363,10 +363,10 @@ fn a_file_is_erased_with_the_last_record_that_references_it() {
     vault.add_chunk(&digest, 3, 0, b"abc").unwrap();
     let with_file = |number| Entry { files: vec![digest], ..entry(number, 5, &[]) };
     vault.put(&[with_file(1), with_file(2)]).unwrap();
-    vault.destroy(&Hash([1; 32])).unwrap();
-    assert!(vault.file(&digest).unwrap().is_some());
-    vault.destroy(&Hash([2; 32])).unwrap();
-    assert_eq!(vault.file(&digest).unwrap(), None);
+    vault.erase(&Hash([1; 32])).unwrap();
+    assert!(vault.file_state(&digest).unwrap().is_some());
+    vault.erase(&Hash([2; 32])).unwrap();
+    assert_eq!(vault.file_state(&digest).unwrap(), None);
     assert!(!directory.path().join("files").join(digest.to_hex()).exists());
 }
 
@@ -382,7 +382,7 @@ fn file_references_are_listed_in_order_from_a_cursor() {
         .unwrap();
     let mut all = Vec::new();
     let mut after = (Hash::ZERO, Hash::ZERO);
-    while let Some(next) = vault.references(&after).next() {
+    while let Some(next) = vault.references_after(&after).next() {
         after = next.unwrap();
         all.push(after);
     }
@@ -448,8 +448,8 @@ fn access_reports_list_readers_only_for_delivered_records() {
         member: member.clone(),
         node,
         agreement: "pool".into(),
-        given_ms: 1,
-        answer: None,
+        delivered_ms: 1,
+        ack: None,
     };
     vault.record_deliveries(&[delivery]).unwrap();
     let mut progress = ReportProgress::new(4);
@@ -469,10 +469,13 @@ fn access_reports_list_readers_only_for_delivered_records() {
         assert_eq!(vault.received_report(&report.transaction).unwrap(), Some(report));
     }
     let progress = vault.report_progress(node).unwrap().unwrap();
-    assert_eq!((progress.requested, progress.unreported, progress.reported_ms), (6, 0, 2_000));
+    assert_eq!(
+        (progress.requested_periods, progress.unreported_periods, progress.reported_until_ms),
+        (6, 0, 2_000)
+    );
     let readers = |record, node| -> Vec<_> {
         let id = RecordId([record; 16]);
-        let rows = vault.readers(RecordType::ControlResult, &id, (&member, node)).unwrap();
+        let rows = vault.reported_reads(RecordType::ControlResult, &id, (&member, node)).unwrap();
         rows.into_iter().map(|it| (it.until_ms, it.reads.count)).collect()
     };
     assert_eq!(readers(1, 7), [(2_000, 3), (1_000, 3)]);
@@ -504,7 +507,7 @@ fn all_stored_versions_are_found_and_copies_expire() {
     assert_eq!(versions(), [first.commitment, expiring_version.commitment]);
     let expired = |now_ms| {
         let mut expired = Vec::new();
-        vault.each_expired(now_ms, 9, |it| expired.push(it.commitment)).unwrap();
+        vault.for_each_expired(now_ms, 9, |it| expired.push(it.commitment)).unwrap();
         expired
     };
     assert_eq!(expired(8), []);
@@ -513,7 +516,7 @@ fn all_stored_versions_are_found_and_copies_expire() {
     vault.put(&[Entry { keep_until_ms: Some(20), ..expiring_version.clone() }]).unwrap();
     assert_eq!(expired(19), []);
     assert_eq!(expired(20), [expiring_version.commitment]);
-    vault.destroy(&expiring_version.commitment).unwrap();
+    vault.erase(&expiring_version.commitment).unwrap();
     assert_eq!((versions(), expired(20)), (vec![first.commitment], vec![]));
 }
 
@@ -526,12 +529,12 @@ fn an_upload_restarts_after_a_wrong_size_and_orphan_files_are_removed() {
     for (index, chunk) in (0..).zip(content.chunks(CHUNK_BYTES)) {
         vault.add_chunk(&digest, size, index, chunk).unwrap();
     }
-    assert!(vault.file(&digest).unwrap().unwrap().complete);
+    assert!(vault.file_state(&digest).unwrap().unwrap().complete);
     drop(vault);
     let orphan = directory.path().join("files").join(Hash([5; 32]).to_hex());
     fs::write(&orphan, "left").unwrap();
     let vault = Vault::open(directory.path(), &KEY).unwrap();
-    assert!(!orphan.exists() && vault.file(&digest).unwrap().is_some());
+    assert!(!orphan.exists() && vault.file_state(&digest).unwrap().is_some());
 }
 
 #[test]
@@ -545,10 +548,10 @@ fn key_rotation_allows_writes_and_rewrapping_resumes_after_a_restart() {
     vault.add_chunk(&digest, 3, 0, b"abc").unwrap();
     let wrapped = |vault: &Vault| vault.db.get_cf(vault.table(KEYS), [1; 32]).unwrap().unwrap();
     let before = wrapped(&vault);
-    assert!(matches!(vault.rotate(&KEY), Err(VaultError::SameKey)));
-    vault.rotate(&NEXT).unwrap();
-    assert!(matches!(vault.rotate(&[9; 32]), Err(VaultError::Rewrapping)));
-    vault.destroy(&Hash([2; 32])).unwrap();
+    assert!(matches!(vault.rotate_key(&KEY), Err(VaultError::SameKey)));
+    vault.rotate_key(&NEXT).unwrap();
+    assert!(matches!(vault.rotate_key(&[9; 32]), Err(VaultError::Rewrapping)));
+    vault.erase(&Hash([2; 32])).unwrap();
     vault.put(&[entry(3, 7, &[])]).unwrap();
     assert_eq!(vault.get(&retained_entry.commitment).unwrap().as_ref(), Some(&retained_entry));
     drop(vault);

@@ -34,8 +34,9 @@ impl Vault {
     /// Returns the time of a file's last upload, as Unix time in milliseconds; 0 if its content is
     /// missing.
     pub fn uploaded_ms(&self, file: &Hash) -> u64 {
-        let modified =
-            fs::metadata(self.path(file)).and_then(|it| it.modified()).unwrap_or(UNIX_EPOCH);
+        let modified = fs::metadata(self.content_path(file))
+            .and_then(|it| it.modified())
+            .unwrap_or(UNIX_EPOCH);
         modified.duration_since(UNIX_EPOCH).map_or(0, |it| it.as_millis() as u64)
     }
 
@@ -43,7 +44,8 @@ impl Vault {
     pub fn renew_upload(&self, file: &Hash) {
         if matches!(self.is_referred_to(file, &[]), Ok(false)) {
             // Ignore a failure: the file usually does not exist yet.
-            let _ = File::open(self.path(file)).and_then(|it| it.set_modified(SystemTime::now()));
+            let _ = File::open(self.content_path(file))
+                .and_then(|it| it.set_modified(SystemTime::now()));
         }
     }
 
@@ -53,7 +55,7 @@ impl Vault {
     ///
     /// # Errors
     /// [`VaultError::Storage`], [`VaultError::Full`].
-    pub fn uploads_expire_since(&self, now_ms: u64) -> Result<u64, VaultError> {
+    pub fn enable_upload_expiry(&self, now_ms: u64) -> Result<u64, VaultError> {
         if let Some(Ok(since)) = self.db.get(EXPIRING_SINCE)?.map(TryInto::try_into) {
             return Ok(u64::from_be_bytes(since));
         }
@@ -66,9 +68,9 @@ impl Vault {
     ///
     /// # Errors
     /// [`VaultError::Storage`], [`VaultError::File`].
-    pub fn remove_unreferenced(&self, file: &Hash) -> Result<bool, VaultError> {
+    pub fn remove_file_if_unreferenced(&self, file: &Hash) -> Result<bool, VaultError> {
         let _guard = self.references.lock();
-        if self.is_referred_to(file, &[])? || self.file(file)?.is_none() {
+        if self.is_referred_to(file, &[])? || self.file_state(file)?.is_none() {
             return Ok(false);
         }
         let mut batch = WriteBatch::default();

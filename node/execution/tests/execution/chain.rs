@@ -271,7 +271,7 @@ impl Chain {
             &self.view,
             runtime(),
             Arc::clone(&keys),
-            precinto_execution::one_by_one,
+            precinto_execution::build_sequentially,
         )
         .expect("sound");
         Chain { ledger, view: self.view.clone(), keys, ..*self }

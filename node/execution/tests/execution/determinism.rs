@@ -218,7 +218,7 @@ fn restore(
         view as &dyn StateView,
         runtime,
         Arc::default(),
-        precinto_execution::one_by_one,
+        precinto_execution::build_sequentially,
     )?;
     Ok(ledger.trie().root())
 }

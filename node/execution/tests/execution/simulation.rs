@@ -2,7 +2,7 @@
 //! missing.
 
 use precinto_execution::{
-    AdmissionError, Proposal, QueryAt, Simulation, SimulationError, StateView,
+    AdmissionError, QueryAt, SimulatedTransaction, Simulation, SimulationError, StateView,
 };
 use precinto_protocol::outcome::{Outcome, VoidReason};
 
@@ -15,7 +15,7 @@ fn with_simulation<T>(chain: &Chain, run: impl FnOnce(Simulation<'_>) -> T) -> T
     run(Simulation::new(&chain.view, &chain.keys, &runtime, chain.channel, at).expect("a state"))
 }
 
-fn simulated(chain: &Chain, item: &[u8]) -> Result<Proposal, SimulationError> {
+fn simulated(chain: &Chain, item: &[u8]) -> Result<SimulatedTransaction, SimulationError> {
     with_simulation(chain, |mut simulation| simulation.run(item))
 }
 

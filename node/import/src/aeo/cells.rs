@@ -15,9 +15,9 @@ use precinto_tabular::{Cell, Misread, Remedy, fold};
 
 use super::{
     columns::{Columns, OPERATOR, OWN_STATUS_COLUMNS, STATUS_COLUMNS, suggestion},
-    details::{Address, plain},
+    details::{Address, normalize_text},
     labels,
-    remarks::{marks_name, marks_number},
+    remarks::{name_contains_status, number_contains_status},
     row::{ListedTerms, Omissions, Row},
     status::{Since, StatedStatus, Status},
 };
@@ -31,7 +31,8 @@ const FORMAT_AS_TEXT_HINT: &str =
 const CHANGED_BY_SPREADSHEET: &str = "changed-by-spreadsheet";
 
 /// Hint for an irregular RFC: a Mexican tax id whose check digit is wrong.
-pub(super) const IRREGULAR_RFC: &str = "check the RFC, and accept it if it was issued like this";
+pub(super) const IRREGULAR_RFC_HINT: &str =
+    "check the RFC, and accept it if it was issued like this";
 
 /// Maximum number of digits that a spreadsheet stores without rounding.
 const MAX_EXACT_DIGITS: usize = 15;
@@ -45,7 +46,7 @@ pub(super) struct Checker {
     statuses: BTreeSet<Arc<Status>>,
     addresses: BTreeSet<Arc<Address>>,
     /// Line numbers of the valid rows that have a name but an incomplete address.
-    pub(super) unaddressed: Vec<u64>,
+    pub(super) incomplete_address_lines: Vec<u64>,
 }
 
 impl Checker {
@@ -56,7 +57,7 @@ impl Checker {
             terms: BTreeSet::new(),
             statuses: BTreeSet::new(),
             addresses: BTreeSet::new(),
-            unaddressed: Vec::new(),
+            incomplete_address_lines: Vec::new(),
         }
     }
 
@@ -73,15 +74,15 @@ impl Checker {
         let omissions = Omissions {
             consent: fields.heading("consent").is_none(),
             publish: fields.heading("publish").is_none(),
-            end_of_name: fields.checker.columns.is_message,
+            end_of_name: fields.checker.columns.is_xml_message,
         };
         let consent = if omissions.consent { Some(false) } else { fields.boolean("consent") };
         let publish = if omissions.publish { Some(false) } else { fields.boolean("publish") };
         let status = fields.status();
         let since = fields.since();
         if status.is_none() {
-            fields.check_no_status("number", marks_number);
-            fields.check_no_status("name", marks_name);
+            fields.check_no_status("number", number_contains_status);
+            fields.check_no_status("name", name_contains_status);
         }
         let name = fields.normalized_text("name");
         let city = fields.normalized_text("city");
@@ -98,7 +99,7 @@ impl Checker {
                 Some(Address { city, country })
             }
             _ => {
-                self.unaddressed.push(place.line);
+                self.incomplete_address_lines.push(place.line);
                 None
             }
         };
@@ -151,12 +152,19 @@ impl<'a> Fields<'a> {
     /// Returns the field's first non-empty cell.
     fn get(&self, field: &str) -> Option<&'a Cell> {
         let cells = self.cells;
-        self.checker.columns.places(field).map(|index| &cells[index]).find(|it| !it.is_empty())
+        self.checker
+            .columns
+            .cell_indexes(field)
+            .map(|index| &cells[index])
+            .find(|it| !it.is_empty())
     }
 
     fn heading(&self, field: &str) -> Option<&'a str> {
         let columns: &'a Columns = &self.checker.columns;
-        columns.places(field).next().map(|index| columns.binding.fields[index].column.as_str())
+        columns
+            .cell_indexes(field)
+            .next()
+            .map(|index| columns.binding.fields[index].column.as_str())
     }
 
     /// Records an error about a field's value, and returns `None`.
@@ -168,7 +176,7 @@ impl<'a> Fields<'a> {
         hint: &str,
     ) -> Option<T> {
         let value = self.get(field).map_or("", Cell::text);
-        self.reject_value(field, value, Misread::new(reason, hint).coded(code))
+        self.reject_value(field, value, Misread::new(reason, hint).with_code(code))
     }
 
     fn reject_value<T>(&mut self, field: &str, value: &str, misread: Misread) -> Option<T> {
@@ -177,7 +185,7 @@ impl<'a> Fields<'a> {
         let prefers_heading =
             |heading: &&str| field == "status" || !fold(heading).starts_with(&fold(field));
         let column = self.heading(field).filter(prefers_heading).unwrap_or(field);
-        self.errors.push(RowError::of_cell(self.place, column, value, misread));
+        self.errors.push(RowError::for_cell(self.place, column, value, misread));
         None
     }
 
@@ -187,7 +195,7 @@ impl<'a> Fields<'a> {
 
     /// Reads a text field and normalizes its whitespace. Rejects invisible characters.
     fn normalized_text(&mut self, field: &str) -> Option<String> {
-        let text = plain(self.get(field)?.text());
+        let text = normalize_text(self.get(field)?.text());
         let Some(character) = first_invisible(&text) else { return Some(text) };
         let reason = format!("contains the invisible character {character:?}");
         self.reject(field, "invisible", &reason, "retype the value")
@@ -198,7 +206,9 @@ impl<'a> Fields<'a> {
     fn code(&mut self, field: &str, hint: &str) -> Option<&'a str> {
         match self.required(field, hint)? {
             Cell::Text(text) => Some(text.as_str()),
-            Cell::Shown(shown) if is_digits(&shown.value) && shown.scale == 0 => Some(&shown.text),
+            Cell::Formatted(shown) if is_digits(&shown.value) && shown.scale == 0 => {
+                Some(&shown.text)
+            }
             Cell::Number(text) if is_digits(text) && text.len() <= MAX_EXACT_DIGITS => {
                 Some(text.as_str())
             }
@@ -226,8 +236,12 @@ impl<'a> Fields<'a> {
         }
         let Some(listed) = StatedStatus::read(text) else {
             let hint = "write valid, suspended, expired or revoked, or ignore the column if it is not a status";
-            let misread = Misread::new("is not a known status", hint).coded("unknown-value");
-            return self.reject_value(field, text, misread.with(Remedy::new("ignore", &[column])));
+            let misread = Misread::new("is not a known status", hint).with_code("unknown-value");
+            return self.reject_value(
+                field,
+                text,
+                misread.with_remedy(Remedy::new("ignore", &[column])),
+            );
         };
         let main_status = self.get("status").map(Cell::text).filter(|it| *it != text);
         if main_status.is_some_and(|it| it != ISSUER_LEFT && StatedStatus::read(it) != Some(listed))
@@ -288,7 +302,7 @@ impl<'a> Fields<'a> {
             );
         }
         let full_identifier = self.with_check_digit(scheme, written)?;
-        let may_be_export = has_tag || self.checker.columns.is_message;
+        let may_be_export = has_tag || self.checker.columns.is_xml_message;
         let normalized = match self.checker.accept_irregular_rfc || may_be_export {
             true => scheme.normalize_lenient(&full_identifier),
             false => scheme.normalize(&full_identifier),
@@ -300,18 +314,18 @@ impl<'a> Fields<'a> {
         };
         let is_irregular = scheme.normalize_lenient(&full_identifier).is_ok();
         let hint = if is_irregular {
-            IRREGULAR_RFC
+            IRREGULAR_RFC_HINT
         } else if is_number || written.contains("E+") || written.contains("e+") {
             FORMAT_AS_TEXT_HINT
         } else {
             "correct the identifier; the import never guesses one"
         };
         let reason = error.strip_prefix(&format!("{full_identifier:?} ")).unwrap_or(&error);
-        let remedy = is_irregular.then(|| Remedy::open("accept_irregular_rfc"));
+        let remedy = is_irregular.then(|| Remedy::without_choices("accept_irregular_rfc"));
         self.reject_value(
             "identifier",
             &full_identifier,
-            Misread { remedy, ..Misread::new(reason, hint).coded(code) },
+            Misread { remedy, ..Misread::new(reason, hint).with_code(code) },
         )
     }
 
@@ -342,11 +356,11 @@ impl<'a> Fields<'a> {
         if digit.len() > width || !digit.bytes().all(|it| it.is_ascii_alphanumeric()) {
             let hint =
                 "write the check digit alone, or ignore the column if it holds something else";
-            let misread = Misread::new("is not a check digit", hint).coded("wrong-form");
+            let misread = Misread::new("is not a check digit", hint).with_code("wrong-form");
             return self.reject_value(
                 FIELD,
                 digit,
-                misread.with(Remedy::new("ignore", &[self.heading(FIELD)?])),
+                misread.with_remedy(Remedy::new("ignore", &[self.heading(FIELD)?])),
             );
         }
         let digit = format!("{digit:0>width$}");
@@ -414,7 +428,7 @@ impl<'a> Fields<'a> {
     ) -> Option<Vec<T>> {
         let cells = self.cells;
         let checker = self.checker;
-        let texts = checker.columns.places(field).map(|index| cells[index].text());
+        let texts = checker.columns.cell_indexes(field).map(|index| cells[index].text());
         let names = texts.flat_map(|it| it.split(['+', ',', ';', '/', '|', '\n'])).map(str::trim);
         let mut set = Vec::new();
         for name in names.filter(|it| !it.is_empty()) {
@@ -485,7 +499,7 @@ impl<'a> Fields<'a> {
 }
 
 fn unknown_value(hint: &str) -> Misread {
-    Misread::new("is unknown", hint).coded("unknown-value")
+    Misread::new("is unknown", hint).with_code("unknown-value")
 }
 
 fn is_digits(text: &str) -> bool {

@@ -8,7 +8,7 @@ use precinto_tabular::{Cell, Format, Head, Remedy, Row, fold};
 
 use super::{
     labels, status,
-    unread::{UnreadColumn, is_adverse, status_error},
+    unread::{UnreadColumn, status_error, suggests_not_valid},
     vocabulary::words,
 };
 use crate::{Binding, Error, Mapping, RowError, sheets, steps::Class};
@@ -171,13 +171,13 @@ pub(super) fn suggestion(word: &str, known_names: &[&str]) -> String {
 pub(super) struct Columns {
     pub(super) binding: Binding,
     /// Headings of the columns that are not read.
-    pub(super) unread: Vec<String>,
+    pub(super) unread_headings: Vec<String>,
     /// Whether the rows are JSON objects, which may leave fields out.
     pub(super) is_json: bool,
     /// Whether the rows come from an XML message, which has no `consent` or `publish` field.
-    pub(super) is_message: bool,
+    pub(super) is_xml_message: bool,
     /// The unread columns to scan for statuses. Columns that the user chose to ignore are excluded.
-    pub(super) watched: Vec<UnreadColumn>,
+    pub(super) scanned_columns: Vec<UnreadColumn>,
 }
 
 impl AsMut<Binding> for Columns {
@@ -200,7 +200,7 @@ fn class(field: &str) -> Class {
 impl Columns {
     /// Binds the columns, and reports all missing ones in one error.
     pub(super) fn bind(head: &Head, mapping: &Mapping) -> Result<Columns, Error> {
-        sheets::check(head, mapping.sheet.is_some(), is_adverse)?;
+        sheets::check(head, mapping.sheet.is_some(), suggests_not_valid)?;
         let headings = head
             .headings
             .iter()
@@ -239,8 +239,14 @@ impl Columns {
         let watched =
             binding.unread.iter().map(|(index, _)| UnreadColumn::new(head, *index)).collect();
         let is_message = head.format == Format::Xml;
-        let columns = Columns { binding, unread, is_json, is_message, watched };
-        columns.check().map_err(|error| error.at(head.line))?;
+        let columns = Columns {
+            binding,
+            unread_headings: unread,
+            is_json,
+            is_xml_message: is_message,
+            scanned_columns: watched,
+        };
+        columns.check().map_err(|error| error.at_line(head.line))?;
 
         Ok(columns)
     }
@@ -249,8 +255,8 @@ impl Columns {
         let optional = ["scheme", "identifier", "valid_until"];
         let is_missing = |name: &&str| {
             let may_be_absent = (self.is_json && optional.contains(name))
-                || (self.is_message && ["consent", "publish"].contains(name));
-            !may_be_absent && self.places(name).next().is_none()
+                || (self.is_xml_message && ["consent", "publish"].contains(name));
+            !may_be_absent && self.cell_indexes(name).next().is_none()
         };
         let missing: Vec<&str> = COLUMNS.into_iter().filter(is_missing).collect();
         let unread_headings = self.binding.unread.iter().map(|(_, heading)| heading.as_str());
@@ -264,11 +270,11 @@ impl Columns {
             );
             let hint = "add or rename the columns, or assign columns and constants to the fields in a mapping";
             return Err(Error::new("bad-columns", problems.join("; "), hint)
-                .with(Remedy::new("fields", &missing)));
+                .with_remedy(Remedy::new("fields", &missing)));
         }
         self.check_ambiguous(&AMBIGUOUS_NAME)?;
         let mut status_headings =
-            unread_headings.filter(|it| status::is_heading(it) || status::is_mark(it));
+            unread_headings.filter(|it| status::is_heading(it) || status::is_flag_heading(it));
         match status_headings.next() {
             Some(heading) if !self.is_json => Err(status_error(heading, "looks like a status")),
             _ => Ok(()),
@@ -276,7 +282,7 @@ impl Columns {
     }
 
     /// Returns the positions of a field among the bound cells; a JSON array has several.
-    pub(super) fn places(&self, name: &str) -> impl Iterator<Item = usize> {
+    pub(super) fn cell_indexes(&self, name: &str) -> impl Iterator<Item = usize> {
         let is_match = move |bound: &str| {
             bound.strip_prefix(name).is_some_and(|rest| rest.is_empty() || rest.starts_with('/'))
         };
@@ -290,7 +296,8 @@ impl Columns {
         &self,
         AmbiguousHeadings { field, vague_headings, competing_words }: &AmbiguousHeadings,
     ) -> Result<(), Error> {
-        let bound = self.binding.fields.iter().find(|it| it.name == *field && it.is_guessed());
+        let bound =
+            self.binding.fields.iter().find(|it| it.name == *field && it.is_matched_by_heading());
         let column = bound
             .map(|it| &it.column)
             .filter(|it| vague_headings.split(' ').any(|word| word == fold(it)));
@@ -305,7 +312,7 @@ impl Columns {
         );
         let hint = "choose the field's column in a mapping, or ignore the other column";
         Err(Error::new("bad-columns", message, hint)
-            .with(Remedy::new("ignore", &[competing_heading])))
+            .with_remedy(Remedy::new("ignore", &[competing_heading])))
     }
 
     /// Refuses the unknown fields of a JSON object: a misspelt `valid_until` would otherwise grant
@@ -319,7 +326,7 @@ impl Columns {
         let error = |(_, heading): &(usize, String)| {
             let name_hint = suggestion(heading, &FIELDS.map(|(name, _)| name));
             let hint = format!("correct the name ({name_hint}), or ignore the field");
-            let error = RowError::of_row(self.binding.place(row), "is an unknown field", hint)
+            let error = RowError::for_row(self.binding.place(row), "is an unknown field", hint)
                 .coded("unknown-field")
                 .with(Remedy::new("ignore", &[heading]));
             RowError { field: heading.clone(), ..error }
@@ -331,16 +338,20 @@ impl Columns {
     /// Refuses a former member's row that lacks `own_status`, because the authorization may be
     /// suspended. A mapping cannot supply the missing status, so the check finds `issuer-left` even
     /// in an ignored or translated cell.
-    pub(super) fn check_former(&self, row: &Row, cells: &[Cell]) -> Result<(), Vec<RowError>> {
+    pub(super) fn check_former_member_row(
+        &self,
+        row: &Row,
+        cells: &[Cell],
+    ) -> Result<(), Vec<RowError>> {
         let [own_status, _] = OWN_STATUS_COLUMNS;
         if row.cells.iter().all(|it| it.text() != ISSUER_LEFT)
-            || self.places(own_status).any(|index| !cells[index].is_empty())
+            || self.cell_indexes(own_status).any(|index| !cells[index].is_empty())
         {
             return Ok(());
         }
         let hint = "export the list again with precinto 0.4 or later, which adds the column own_status, and keep that column";
         let reason = "does not say whether the authorization is suspended";
-        let error = RowError::of_row(self.binding.place(row), reason, hint).coded("no-own-status");
+        let error = RowError::for_row(self.binding.place(row), reason, hint).coded("no-own-status");
         Err(vec![RowError { field: "status".into(), value: ISSUER_LEFT.into(), ..error }])
     }
 
@@ -349,8 +360,9 @@ impl Columns {
     /// # Errors
     /// If such a cell may hold a status that the import would lose.
     pub(super) fn check_unread(&mut self, row: &Row) -> Result<(), Error> {
-        let check =
-            |column: &mut UnreadColumn| column.check(&row.cells[column.at], &self.binding.spelling);
-        self.watched.iter_mut().try_for_each(check).map_err(|error| error.at(row.line))
+        let check = |column: &mut UnreadColumn| {
+            column.check(&row.cells[column.index], &self.binding.spelling)
+        };
+        self.scanned_columns.iter_mut().try_for_each(check).map_err(|error| error.at_line(row.line))
     }
 }

@@ -35,8 +35,8 @@ pub struct Holder {
 
 impl Holder {
     /// Reads an `aeo` record.
-    pub fn of(record: &Value) -> Holder {
-        let text = |value: &Value| plain(value.as_str().unwrap_or_default());
+    pub fn from_record(record: &Value) -> Holder {
+        let text = |value: &Value| normalize_text(value.as_str().unwrap_or_default());
         let entries = |name: &str| record[name].as_array().into_iter().flatten();
         let address = entries("addresses").find(|it| it["kind"] == "registered");
         let address_field = |name: &str| address.map(|it| text(&it[name])).unwrap_or_default();
@@ -56,7 +56,7 @@ impl Holder {
 }
 
 /// Normalizes a text: composes Unicode accents, and leaves a single space between words.
-pub(super) fn plain(text: &str) -> String {
+pub(super) fn normalize_text(text: &str) -> String {
     normalize_nfc(text).split_whitespace().collect::<Vec<_>>().join(" ")
 }
 
@@ -88,9 +88,9 @@ pub(super) fn with_legal_name(
 ) -> Option<Value> {
     let mut record = existing.clone();
     let legal_name = record.pointer_mut("/names/0/name")?;
-    let recorded_name = plain(legal_name.as_str().unwrap_or_default());
+    let recorded_name = normalize_text(legal_name.as_str().unwrap_or_default());
     if recorded_name == name
-        || (may_be_truncated && wco::cut(&recorded_name, wco::MAX_NAME) == name)
+        || (may_be_truncated && wco::truncate_chars(&recorded_name, wco::MAX_NAME_CHARS) == name)
     {
         return None;
     }

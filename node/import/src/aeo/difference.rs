@@ -10,7 +10,7 @@ use serde::Serialize;
 
 use super::{
     Ledger,
-    cells::IRREGULAR_RFC,
+    cells::IRREGULAR_RFC_HINT,
     row::{ListedTerms, Row},
     status::StatedStatus,
 };
@@ -25,7 +25,7 @@ pub struct RecordedAuthorization {
     /// The current terms.
     pub terms: ListedTerms,
     /// The first day and the terms of the last amendment, if it has not taken effect yet.
-    pub later: Option<(Date, ListedTerms)>,
+    pub pending_amendment: Option<(Date, ListedTerms)>,
     /// The first day and the terms of each version, oldest first. Needed only for a row that would
     /// amend the authorization.
     pub versions: Vec<(Date, ListedTerms)>,
@@ -55,7 +55,7 @@ impl From<&StandingAuthorization> for RecordedAuthorization {
             operator: authorization.operator,
             valid_from: authorization.valid_from,
             terms: terms.into(),
-            later: None,
+            pending_amendment: None,
             versions: Vec::new(),
             record: terms.record.map(|it| it.to_string()),
             standing: standing.standing,
@@ -91,7 +91,7 @@ pub enum Amendment {
     /// The terms change from now on.
     Terms,
     /// The terms change for a period that has not begun.
-    Ahead,
+    FuturePeriod,
     /// An expired authorization gets a later last day.
     Extension,
     /// A new period with its own first day.
@@ -106,7 +106,7 @@ pub enum Amendment {
 /// The user's choice of how to interpret a changed `valid_from`, if the row is not clearly a
 /// renewal.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub enum FirstDay {
+pub enum FirstDayChoice {
     /// A new period begins on that day.
     Renew,
     /// The first day on the ledger was mistyped.
@@ -118,7 +118,7 @@ impl Amendment {
     /// terms.
     pub fn name(self) -> Option<&'static str> {
         match self {
-            Amendment::Terms | Amendment::Ahead => None,
+            Amendment::Terms | Amendment::FuturePeriod => None,
             Amendment::Extension => Some("extension"),
             Amendment::Renewal => Some("renewal"),
             Amendment::Correction => Some("correction"),
@@ -129,8 +129,10 @@ impl Amendment {
 
 impl RecordedAuthorization {
     /// Returns the first day and the terms that were recorded last.
-    pub(super) fn last(&self) -> (Date, &ListedTerms) {
-        self.later.as_ref().map_or((self.valid_from, &self.terms), |(day, terms)| (*day, terms))
+    pub(super) fn latest_version(&self) -> (Date, &ListedTerms) {
+        self.pending_amendment
+            .as_ref()
+            .map_or((self.valid_from, &self.terms), |(day, terms)| (*day, terms))
     }
 }
 
@@ -151,11 +153,11 @@ impl Verdict {
     }
 
     /// Compares a row with the ledger. `tag` is the lookup tag of the row's identifier.
-    pub fn of(
+    pub fn for_row(
         row: &Row,
         tag: Option<Hash>,
         ledger: &Ledger,
-        first_day: Option<FirstDay>,
+        first_day: Option<FirstDayChoice>,
     ) -> Verdict {
         let operator = match (tag, row.operator) {
             (Some(tag), Some(stated_tag)) if tag != stated_tag => {
@@ -184,7 +186,7 @@ impl Verdict {
                     && !row.accepts_irregular_rfc
                     && scheme.normalize(identifier).is_err()
                 {
-                    let hint = IRREGULAR_RFC;
+                    let hint = IRREGULAR_RFC_HINT;
                     return Verdict::conflict(
                         "irregular-rfc",
                         "the RFC has a wrong check digit",
@@ -210,13 +212,14 @@ impl Verdict {
     fn compare_recorded(
         row: &Row,
         recorded: &RecordedAuthorization,
-        first_day: Option<FirstDay>,
+        first_day: Option<FirstDayChoice>,
     ) -> Verdict {
         let differences = |(valid_from, terms): (Date, &ListedTerms)| {
-            changes((row.valid_from, &row.terms_over(terms)), (valid_from, terms))
+            changes((row.valid_from, &row.terms_with_fallback(terms)), (valid_from, terms))
         };
         let consent_withdrawal = || {
-            let is_withdrawn = recorded.terms.consent && !row.terms_over(&recorded.terms).consent;
+            let is_withdrawn =
+                recorded.terms.consent && !row.terms_with_fallback(&recorded.terms).consent;
             let change = Change { field: "consent", from: "yes".into(), to: "no".into() };
             is_withdrawn.then(|| Verdict::Amend(vec![change], Amendment::Consent))
         };
@@ -234,7 +237,7 @@ impl Verdict {
                 }
             });
         }
-        let (latest_from, latest_terms) = recorded.last();
+        let (latest_from, latest_terms) = recorded.latest_version();
         // A withdrawal of consent applies immediately, even if a future period is recorded. The
         // next import applies the row's other changes.
         if let Some(consent_withdrawal) =
@@ -266,10 +269,12 @@ impl Verdict {
             )
         };
         let amendment = match (row.valid_from.cmp(&latest_from), first_day) {
-            (Ordering::Equal, _) if latest_from != recorded.valid_from => Amendment::Ahead,
+            (Ordering::Equal, _) if latest_from != recorded.valid_from => Amendment::FuturePeriod,
             // An amendment made now would replace the pending amendment, so a renewal would be
             // lost.
-            (Ordering::Equal, _) if recorded.later.is_some() => return later_amendment(),
+            (Ordering::Equal, _) if recorded.pending_amendment.is_some() => {
+                return later_amendment();
+            }
             (Ordering::Equal, _) if is_unexpired => Amendment::Terms,
             (Ordering::Equal, _) if is_extended => Amendment::Extension,
             (Ordering::Equal, _) => {
@@ -289,7 +294,7 @@ impl Verdict {
             // Accept a correction if the new first day is in the first half of the recorded period,
             // which is too early for a renewal. This holds even if the last day is later: the
             // typing error may have shifted both dates.
-            (Ordering::Greater, Some(FirstDay::Correct))
+            (Ordering::Greater, Some(FirstDayChoice::Correct))
                 if row.valid_from.0 - latest_from.0
                     < (last_day(latest_terms).0 - latest_from.0) / 2 =>
             {
@@ -298,13 +303,13 @@ impl Verdict {
             // A period that has not begun cannot be renewed.
             (Ordering::Greater, _)
                 if is_extended
-                    && recorded.later.is_none()
+                    && recorded.pending_amendment.is_none()
                     && recorded.standing != Standing::NotYetValid =>
             {
                 Amendment::Renewal
             }
-            (Ordering::Greater, Some(FirstDay::Renew)) => Amendment::Renewal,
-            (_, Some(FirstDay::Correct)) => Amendment::Correction,
+            (Ordering::Greater, Some(FirstDayChoice::Renew)) => Amendment::Renewal,
+            (_, Some(FirstDayChoice::Correct)) => Amendment::Correction,
             (order, _) => {
                 let hint = match order {
                     Ordering::Greater => {
@@ -351,7 +356,7 @@ fn field_names(changes: &[Change]) -> String {
 fn column_values(
     (valid_from, terms): (Date, &ListedTerms),
 ) -> impl Iterator<Item = (&'static str, String)> + use<> {
-    [("valid_from", valid_from.to_string())].into_iter().chain(texts(terms))
+    [("valid_from", valid_from.to_string())].into_iter().chain(format_terms(terms))
 }
 
 fn changes(listed: (Date, &ListedTerms), recorded: (Date, &ListedTerms)) -> Vec<Change> {
@@ -361,7 +366,7 @@ fn changes(listed: (Date, &ListedTerms), recorded: (Date, &ListedTerms)) -> Vec<
 }
 
 /// Formats the terms as in an import file, each with its column name.
-pub(super) fn texts(terms: &ListedTerms) -> [(&'static str, String); 5] {
+pub(super) fn format_terms(terms: &ListedTerms) -> [(&'static str, String); 5] {
     let yes_no = |flag: bool| if flag { "yes" } else { "no" }.to_owned();
     [
         ("types", join_with_plus(&terms.types)),
@@ -396,7 +401,7 @@ mod tests {
             operator: TAG,
             valid_from,
             terms,
-            later: None,
+            pending_amendment: None,
             versions: Vec::new(),
             record: None,
             standing,
@@ -404,13 +409,13 @@ mod tests {
     }
 
     fn verdict(row: &Row, recorded: RecordedAuthorization) -> Verdict {
-        Verdict::of(row, Some(TAG), &Ledger::from_iter([(row.number.clone(), recorded)]), None)
+        Verdict::for_row(row, Some(TAG), &Ledger::from_iter([(row.number.clone(), recorded)]), None)
     }
 
     #[test]
     fn an_unknown_number_is_new_and_identical_terms_are_unchanged() {
         let row = row();
-        assert_eq!(Verdict::of(&row, Some(TAG), &Ledger::new(), None), Verdict::New);
+        assert_eq!(Verdict::for_row(&row, Some(TAG), &Ledger::new(), None), Verdict::New);
         for standing in
             [Standing::NotYetValid, Standing::Valid, Standing::Suspended, Standing::Expired]
         {
@@ -459,7 +464,7 @@ mod tests {
     fn a_new_first_day_renews_only_with_a_later_last_day_unless_the_user_decides() {
         use {
             Amendment::*,
-            FirstDay::*,
+            FirstDayChoice::*,
             Standing::{Expired, NotYetValid, Revoked, Valid},
         };
         let period = |from: u32, until: u32, consent: bool| {
@@ -491,7 +496,7 @@ mod tests {
                 row.number.clone(),
                 RecordedAuthorization { versions, ..recorded(&second, standing) },
             )]);
-            let actual = match Verdict::of(&row, Some(TAG), &ledger, choice) {
+            let actual = match Verdict::for_row(&row, Some(TAG), &ledger, choice) {
                 Verdict::Amend(_, amendment) => Ok(amendment),
                 Verdict::Conflict { cause, .. } => Err(cause),
                 other => panic!("{other:?}"),
@@ -511,7 +516,7 @@ mod tests {
                 &row,
                 RecordedAuthorization {
                     terms: until("2027-01-01"),
-                    later: Some((row.valid_from, later)),
+                    pending_amendment: Some((row.valid_from, later)),
                     ..present
                 },
             )
@@ -547,9 +552,12 @@ mod tests {
         row.operator = Some(TAG);
         let on_ledger = recorded(&row, Standing::Valid);
         let ledger = Ledger::from_iter([(row.number.clone(), on_ledger)]);
-        assert_eq!(Verdict::of(&row, None, &ledger, None), Verdict::Unchanged);
-        assert!(matches!(Verdict::of(&row, None, &Ledger::new(), None), Verdict::Conflict { .. }));
+        assert_eq!(Verdict::for_row(&row, None, &ledger, None), Verdict::Unchanged);
+        assert!(matches!(
+            Verdict::for_row(&row, None, &Ledger::new(), None),
+            Verdict::Conflict { .. }
+        ));
         Arc::make_mut(&mut row.terms).consent = false;
-        assert!(matches!(Verdict::of(&row, None, &ledger, None), Verdict::Conflict { .. }));
+        assert!(matches!(Verdict::for_row(&row, None, &ledger, None), Verdict::Conflict { .. }));
     }
 }

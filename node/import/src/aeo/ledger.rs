@@ -24,7 +24,7 @@ impl Ledger {
 
     /// Adds an authorization.
     pub fn insert(&mut self, number: String, recorded: RecordedAuthorization) {
-        if let Cow::Owned(unpadded) = without_zeros(&number) {
+        if let Cow::Owned(unpadded) = without_leading_zeros(&number) {
             self.zero_padded_numbers.insert((recorded.operator, unpadded), number.clone());
         }
         self.by_number.insert(number, recorded);
@@ -38,7 +38,7 @@ impl Ledger {
     /// Finds an authorization of `operator` whose number is nearly `number`. The two may differ by
     /// leading zeros, or by a prefix that a spreadsheet's display format added.
     pub(super) fn similar_number(&self, operator: Hash, number: &str) -> Option<&String> {
-        let unpadded = without_zeros(number);
+        let unpadded = without_leading_zeros(number);
         let unprefixed = unpadded.trim_start_matches(|it: char| !it.is_ascii_digit());
         let mut candidates =
             [&*unpadded, unprefixed].into_iter().filter_map(|it| self.by_number.get_key_value(it));
@@ -66,7 +66,7 @@ impl FromIterator<(String, RecordedAuthorization)> for Ledger {
 }
 
 /// Removes the leading zeros of each run of digits. The result is borrowed if there are none.
-pub(super) fn without_zeros(number: &str) -> Cow<'_, str> {
+pub(super) fn without_leading_zeros(number: &str) -> Cow<'_, str> {
     let mut unpadded = String::new();
     let mut rest = number.chars().peekable();
     while let Some(next) = rest.next() {

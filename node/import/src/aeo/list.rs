@@ -12,10 +12,10 @@ use super::{
     StatedStatus,
     cells::Checker,
     columns::{AMBIGUOUS_NUMBER, Columns, field},
-    ledger::without_zeros,
+    ledger::without_leading_zeros,
     remarks::Remarks,
     row::Row,
-    unread::{UnknownColumn, is_adverse},
+    unread::{UnknownColumn, suggests_not_valid},
     wco::Message,
 };
 use crate::{
@@ -39,12 +39,12 @@ pub struct List {
     /// Headings of the columns that are not read.
     pub unread: Vec<String>,
     /// The unread columns that the user should review before authorizations are granted.
-    pub unknown: Vec<UnknownColumn>,
+    pub unknown_columns: Vec<UnknownColumn>,
     /// Notices about how the file was read, which the user should check.
     pub notices: Vec<Notice>,
     /// Numbers of the lines that have a name but an incomplete address. Their city and country are
     /// ignored.
-    pub unaddressed: Vec<u64>,
+    pub incomplete_address_lines: Vec<u64>,
     /// The sender of an XML message.
     pub sender: Option<String>,
     /// Whether the file is an XML message with only additions or changes.
@@ -62,12 +62,12 @@ impl List {
         mapping: &Mapping,
         accept_irregular_rfc: bool,
     ) -> Result<List, Error> {
-        List::read_as(&mut input, mapping, accept_irregular_rfc, false)
+        List::read_with_options(&mut input, mapping, accept_irregular_rfc, false)
     }
 
     /// Reads a file. `is_trial` is set when a draft mapping is being tested. The unread columns are
     /// then checked in invalid rows too, because those rows may become valid in a later run.
-    pub(super) fn read_as(
+    pub(super) fn read_with_options(
         mut input: impl Read + Seek,
         mapping: &Mapping,
         accept_irregular_rfc: bool,
@@ -78,20 +78,23 @@ impl List {
         let message = Message::read(&mut input, mapping)?;
         let mapping = message.as_ref().map_or(mapping, |it| &it.mapping);
         let parsed = message.as_ref().map(|it| (&it.head, &it.rows[..]));
-        let mut table = Table { input, mapping, field: &field, parsed };
+        let mut table = Table { input, mapping, field_for_heading: &field, parsed };
         let (head, columns, mut notices) = table.survey(|head| Columns::bind(head, mapping))?;
         if let Some(message) = &message {
             errors.extend_from_slice(&message.errors);
             notices.extend_from_slice(&message.notices);
         }
-        let mut remarks = Remarks::new(&head, mapping, columns.places("status").next().is_some());
+        let mut remarks =
+            Remarks::new(&head, mapping, columns.cell_indexes("status").next().is_some());
         let mut checker = Checker::new(columns, accept_irregular_rfc);
         // Collect, by line, the cell comments which suggest that an authorization is not valid.
-        let status_comments =
-            head.comments.iter().filter(|(line, text)| *line > head.line && is_adverse(text));
+        let status_comments = head
+            .comments
+            .iter()
+            .filter(|(line, text)| *line > head.line && suggests_not_valid(text));
         let mut comments = BTreeMap::<u64, Vec<&str>>::new();
         status_comments.for_each(|(line, text)| comments.entry(*line).or_default().push(text));
-        table.rows(&head, |row| {
+        table.for_each_row(&head, |row| {
             let columns = &checker.columns;
             let place = checker.columns.binding.place(&row);
             if columns.binding.skips(&row) {
@@ -103,12 +106,12 @@ impl List {
                 return Ok(());
             }
             let mut row_comments = comments.remove(&row.line).unwrap_or_default();
-            let number = row_comments
-                .first()
-                .and_then(|_| columns.binding.cell(&row, columns.places("number").next()?).ok());
+            let number = row_comments.first().and_then(|_| {
+                columns.binding.cell(&row, columns.cell_indexes("number").next()?).ok()
+            });
             let cells = columns.binding.cells(&row).and_then(|cells| {
                 columns.check_keys(&row)?;
-                columns.check_former(&row, &cells).map(|()| cells)
+                columns.check_former_member_row(&row, &cells).map(|()| cells)
             });
             match cells.and_then(|cells| checker.check(place, &cells)) {
                 Ok(valid_row) => {
@@ -122,7 +125,7 @@ impl List {
                     rows.push(valid_row);
                 }
                 Err(row_errors) => {
-                    if !checker.columns.is_json && !checker.columns.is_message {
+                    if !checker.columns.is_json && !checker.columns.is_xml_message {
                         remarks.add_row(&row);
                     }
                     if is_trial && !is_remark(&row) && row.problem.is_none() {
@@ -152,12 +155,15 @@ impl List {
             checker
                 .columns
                 .check_ambiguous(&AMBIGUOUS_NUMBER)
-                .map_err(|error| error.at(head.line))?;
+                .map_err(|error| error.at_line(head.line))?;
         }
         notices.extend(remove_repeated(&mut rows, &mut errors)?);
         errors.sort_by_key(RowError::place);
-        let Checker { columns: Columns { binding, mut unread, watched, .. }, unaddressed, .. } =
-            checker;
+        let Checker {
+            columns: Columns { binding, unread_headings: mut unread, scanned_columns: watched, .. },
+            incomplete_address_lines: unaddressed,
+            ..
+        } = checker;
         let mut columns: Vec<(String, String)> =
             binding.fields.into_iter().map(|it| (it.name, it.column)).collect();
         if columns.iter().all(|(field, _)| field != "name") {
@@ -171,7 +177,7 @@ impl List {
         let mut unknown = Vec::new();
         for unread_column in watched {
             unread.extend(
-                head.headings[unread_column.at]
+                head.headings[unread_column.index]
                     .is_empty()
                     .then(|| unread_column.column.heading.clone()),
             );
@@ -189,16 +195,16 @@ impl List {
             rows,
             errors,
             unread,
-            unknown,
+            unknown_columns: unknown,
             notices,
-            unaddressed,
+            incomplete_address_lines: unaddressed,
             sender,
             is_partial,
         })
     }
 
     /// Returns the number of invalid rows.
-    pub fn bad(&self) -> usize {
+    pub fn invalid_row_count(&self) -> usize {
         self.errors.chunk_by(|one, next| one.place() == next.place()).count()
     }
 }
@@ -234,7 +240,8 @@ fn remove_repeated(
     {
         let mut first_by_number = HashMap::new();
         for &index in operator_rows {
-            let first = *first_by_number.entry(without_zeros(&rows[index].number)).or_insert(index);
+            let first =
+                *first_by_number.entry(without_leading_zeros(&rows[index].number)).or_insert(index);
             equivalent_rows.extend((first != index).then_some((index, first)));
         }
     }
@@ -267,7 +274,7 @@ fn remove_repeated(
             && (Row { place: *place, number: number.clone(), ..row.clone() }) != rows[first]
         {
             keep_row[first] = false;
-            let error = RowError::of_row(
+            let error = RowError::for_row(
                 *place,
                 format!("is also on line {}, with other values", row.place),
                 hint,
@@ -278,7 +285,7 @@ fn remove_repeated(
                 ..error.coded("repeated-number")
             });
         }
-        let error = RowError::of_row(row.place, reason, hint).coded("repeated-number");
+        let error = RowError::for_row(row.place, reason, hint).coded("repeated-number");
         errors.push(RowError { field: "number".into(), value: row.number.clone(), ..error });
         check_error_limit(errors)?;
     }

@@ -7,7 +7,7 @@ use precinto_tabular::{Error, Remedy};
 use serde_json::{Value, json};
 
 use super::{
-    ledger::without_zeros,
+    ledger::without_leading_zeros,
     succession::{is_in_force, successor},
 };
 
@@ -27,9 +27,9 @@ const MISSING_SHARE_DIVISOR: usize = 10;
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Completeness {
     /// The reason to record when suspending the missing authorizations; `None` suspends nothing.
-    pub suspend: Option<ReasonClass>,
+    pub suspension_reason: Option<ReasonClass>,
     /// The number of suspensions that the user has confirmed.
-    pub expected: Option<usize>,
+    pub confirmed_count: Option<usize>,
     /// Number of rows that could not be read, so that their authorization numbers are unknown.
     pub unread_rows: usize,
     /// Whether the file says that it has only additions or changes.
@@ -44,7 +44,7 @@ pub struct MissingAuthorizations {
     /// if it is to be suspended.
     pub authorizations: Vec<(StandingAuthorization, Option<Value>)>,
     /// Number of the member's authorizations that are in force, or will be.
-    pub in_force: usize,
+    pub in_force_count: usize,
     /// The reason why the requested suspensions are refused.
     pub refusal: Option<Error>,
 }
@@ -52,7 +52,7 @@ pub struct MissingAuthorizations {
 impl MissingAuthorizations {
     /// Compares the numbers in an import file with the member's authorizations. `issued` yields
     /// each authorization with its count of versions.
-    pub fn of<'a>(
+    pub fn find<'a>(
         numbers: &[String],
         issued: impl Iterator<Item = (&'a StandingAuthorization, usize)>,
         completeness: Completeness,
@@ -87,20 +87,21 @@ impl MissingAuthorizations {
         absent.retain(|(missing, _)| unlisted.contains_key(missing.authorization.number.as_str()));
         // Do not suspend an authorization whose number matches a row except for leading zeros. A
         // spreadsheet may have dropped the zeros, and only the user can confirm that.
-        let unpadded: BTreeSet<_> = unmatched_numbers.into_iter().map(without_zeros).collect();
+        let unpadded: BTreeSet<_> =
+            unmatched_numbers.into_iter().map(without_leading_zeros).collect();
         let should_suspend = |missing: &StandingAuthorization| {
             counts_as_in_force(missing)
-                && !unpadded.contains(&without_zeros(&missing.authorization.number))
+                && !unpadded.contains(&without_leading_zeros(&missing.authorization.number))
         };
         absent.sort_by_key(|it| &it.0.authorization.number);
         let suspension_count = absent.iter().filter(|it| should_suspend(it.0)).count();
         let refusal = completeness
-            .suspend
+            .suspension_reason
             .filter(|_| suspension_count > 0)
             .and_then(|_| completeness.refusal(suspension_count, in_force));
         let suspension = |(missing, version_count): (&StandingAuthorization, usize)| {
             let request = completeness
-                .suspend
+                .suspension_reason
                 .filter(|_| should_suspend(missing) && refusal.is_none())
                 .map(|reason| {
                     json!({
@@ -115,7 +116,7 @@ impl MissingAuthorizations {
         };
         MissingAuthorizations {
             authorizations: absent.into_iter().map(suspension).collect(),
-            in_force,
+            in_force_count: in_force,
             refusal,
         }
     }
@@ -140,10 +141,10 @@ impl Completeness {
             || suspension_count * 2 > in_force;
         // A lower count than the user confirmed is fine: another import may have made some of the
         // suspensions in the meantime.
-        (is_suspiciously_many && self.expected.is_none_or(|it| it < suspension_count)).then(|| {
+        (is_suspiciously_many && self.confirmed_count.is_none_or(|it| it < suspension_count)).then(|| {
             let message = format!("the file lacks {suspension_count} of the {in_force} authorizations in force, and may be truncated");
             Error::new("truncated-list", message, "check that the file is complete, and then confirm that number")
-                .with(Remedy::new("expect_missing", &[suspension_count.to_string()]))
+                .with_remedy(Remedy::new("expect_missing", &[suspension_count.to_string()]))
         })
     }
 }

@@ -1,7 +1,7 @@
 //! Import files of AEO authorizations (*lists*): their columns, the checks of each row, and the
 //! comparison with the ledger.
 //!
-//! [`List::read`] checks a whole file and retains only the checked [`Row`]s. [`Plan::of`] then
+//! [`List::read`] checks a whole file and retains only the checked [`Row`]s. [`Plan::for_row`] then
 //! decides what each row does, from the [`Facts`] that the node supplies. Clients only show plans
 //! and send their requests.
 
@@ -33,7 +33,7 @@ pub use columns::{
     field, fields, likely_field,
 };
 pub use details::{Address, Holder};
-pub use difference::{Amendment, Change, FirstDay, RecordedAuthorization, Verdict};
+pub use difference::{Amendment, Change, FirstDayChoice, RecordedAuthorization, Verdict};
 pub use ledger::Ledger;
 pub use list::List;
 pub use missing::{Completeness, MissingAuthorizations};
@@ -41,7 +41,7 @@ pub use naming::{DetailsRecordState, NameRefusal, Naming};
 pub use plan::{Facts, Plan, PlanOptions, Refusal};
 pub(crate) use proposing::AuthorizationTarget;
 pub use row::{ListedTerms, Omissions, Row};
-pub use status::{Decision, Since, StatedStatus, Status, disagreement};
-pub use transition::{StatusChange, Statuses, Timeline};
+pub use status::{Decision, Since, StatedStatus, Status, status_mismatch_error};
+pub use transition::{StatusChange, StatusRules, Timeline};
 pub use unread::UnknownColumn;
 pub use wire::ListedRow;

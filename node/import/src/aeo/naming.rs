@@ -58,7 +58,7 @@ impl Naming {
     ///
     /// # Errors
     /// If filing the name is impossible, or could overwrite another change.
-    pub fn of(row: &Row, record: DetailsRecordState<'_>) -> Result<Naming, NameRefusal> {
+    pub fn for_row(row: &Row, record: DetailsRecordState<'_>) -> Result<Naming, NameRefusal> {
         let Some(name) = &row.name else { return Ok(Naming::Unchanged) };
         let may_be_truncated = row.omissions.end_of_name;
         let refuse = |code: &str, reason: &str, hint| {
@@ -105,7 +105,7 @@ impl Naming {
         identifiers: &[(Scheme, String)],
     ) -> Naming {
         let add_identifiers = |document: &mut Value| {
-            let existing_identifiers = Holder::of(document).identifiers;
+            let existing_identifiers = Holder::from_record(document).identifiers;
             let new_identifiers =
                 identifiers.iter().filter(|it| !existing_identifiers.contains(it));
             if let Some(entries) = document["identifiers"].as_array_mut() {
@@ -134,7 +134,7 @@ impl Naming {
 
 impl NameRefusal {
     /// Builds a refusal from the JSON pointer and the hint of the record's first validation error.
-    pub fn of_invalid(pointer: &str, hint: &str) -> NameRefusal {
+    pub fn from_validation_error(pointer: &str, hint: &str) -> NameRefusal {
         let (reason, hint) = match pointer {
             "/addresses" => (
                 "this network files records under the schema aeo/1, which requires an address"

@@ -15,8 +15,8 @@ use precinto_tabular::Remedy;
 use serde_json::Value;
 
 use super::{
-    Amendment, Change, FirstDay, Ledger, RecordedAuthorization, Row, Since, StatedStatus,
-    StatusChange, Statuses, Timeline, Verdict, disagreement, missing::NOT_LISTED,
+    Amendment, Change, FirstDayChoice, Ledger, RecordedAuthorization, Row, Since, StatedStatus,
+    StatusChange, StatusRules, Timeline, Verdict, missing::NOT_LISTED, status_mismatch_error,
     transition::FROM_LIST,
 };
 use crate::RowError;
@@ -26,14 +26,14 @@ use crate::RowError;
 pub struct PlanOptions {
     /// The reason to record when the file's statuses are applied. If it is `None`, a row whose
     /// status differs from the ledger is invalid.
-    pub statuses: Option<ReasonClass>,
+    pub status_reason: Option<ReasonClass>,
     /// Whether a row may return to the terms of an earlier version.
     pub restore: bool,
     /// Whether to only report changed terms and names, without applying them.
     pub no_amend: bool,
     /// The interpretation of a changed `valid_from` that is not clearly a renewal. If `None`, such
     /// a row is a conflict.
-    pub first_day: Option<FirstDay>,
+    pub first_day: Option<FirstDayChoice>,
     /// The reason to record when suspending authorizations that the file lacks, and when
     /// reinstating those that it lists again.
     pub suspend_missing: Option<ReasonClass>,
@@ -51,7 +51,7 @@ pub struct Facts {
     /// it.
     pub identifier: Option<(Scheme, String)>,
     /// The operators for which the member has declared the row's identifier as an alias.
-    pub(super) aliased: Vec<Hash>,
+    pub(super) aliased_operators: Vec<Hash>,
     /// Whether the authorization was annulled as a correction, and had no manual suspension at that
     /// time.
     pub(super) was_mistyped: bool,
@@ -68,7 +68,7 @@ pub struct Facts {
     /// The current date, by ledger time.
     pub today: Date,
     /// Whether the channel's `aeo` contract supports renewals.
-    pub renews: bool,
+    pub supports_renewals: bool,
     /// Another member that has granted the row's number to the row's operator.
     pub partner: Option<MemberId>,
 }
@@ -80,14 +80,14 @@ impl Facts {
             number,
             operator: None,
             identifier: None,
-            aliased: Vec::new(),
+            aliased_operators: Vec::new(),
             was_mistyped: false,
             tag,
             ledger: Ledger::new(),
             timeline: None,
             history: Vec::new(),
             today: Date::of_ms(now_ms),
-            renews,
+            supports_renewals: renews,
             partner: None,
         }
     }
@@ -111,7 +111,7 @@ impl Facts {
         let versions = history.iter().map(|it| &it.transition.authorization);
         recorded.versions = versions.map(|it| (it.valid_from, (&it.terms).into())).collect();
         let last = &recorded.versions[deciding_at(&moments, u64::MAX).terms];
-        recorded.later = Some(last.clone())
+        recorded.pending_amendment = Some(last.clone())
             .filter(|(day, terms)| (*day, terms) != (recorded.valid_from, &recorded.terms));
         let status =
             &history[deciding_at(&moments, now_ms.max(moments[0].effective_ms)).status].transition;
@@ -129,8 +129,8 @@ impl Facts {
             now_ms,
             has_proposal,
             was_missing: is_suspended_as_missing && manual_start_ms.is_none(),
-            is_manual: manual_start_ms.is_some(),
-            displaced_ms: manual_start_ms
+            has_manual_suspension: manual_start_ms.is_some(),
+            replaced_suspension_ms: manual_start_ms
                 .filter(|_| is_suspended_as_missing || is_suspended_as(FROM_LIST)),
         });
         self.history = history.to_vec();
@@ -141,7 +141,7 @@ impl Facts {
     /// after that day whose status would stay unchanged, because backdating is limited.
     fn unchanged_periods_after(&self, last_day: Date) -> Vec<KeptStatus> {
         let Some(Timeline { moments, now_ms, .. }) = &self.timeline else { return Vec::new() };
-        let max_backdating_ms = if self.renews { MAX_EFFECTIVE_DISTANCE_MS } else { 0 };
+        let max_backdating_ms = if self.supports_renewals { MAX_EFFECTIVE_DISTANCE_MS } else { 0 };
         let mut amendment = self.history[deciding_at(moments, *now_ms).terms].clone();
         amendment.recorded_ms = *now_ms;
         amendment.transition.action = aeo::Action::Amend;
@@ -156,7 +156,7 @@ impl Facts {
     /// [`Facts::add_history`].
     pub fn add_operators(&mut self, member: &str, row: &Row, operators: &[FoundOperator]) {
         let aliased = operators.iter().filter(|it| it.via.iter().any(|via| via.member == member));
-        self.aliased = aliased.map(|it| it.operator).collect();
+        self.aliased_operators = aliased.map(|it| it.operator).collect();
         for candidate in operators.iter().flat_map(|it| &it.authorizations) {
             match (
                 candidate.authorization.member == member,
@@ -182,8 +182,9 @@ impl Facts {
         authorization: &StandingAuthorization,
     ) -> RecordedAuthorization {
         let recorded = RecordedAuthorization::from(authorization);
-        let alias =
-            self.row_operator_tag(row).filter(|_| self.aliased.contains(&recorded.operator));
+        let alias = self
+            .row_operator_tag(row)
+            .filter(|_| self.aliased_operators.contains(&recorded.operator));
         RecordedAuthorization { operator: alias.unwrap_or(recorded.operator), ..recorded }
     }
 }
@@ -224,7 +225,7 @@ pub struct Plan {
     pub amendment: Option<Amendment>,
     /// The periods after the row's last day that keep their old status, because the amendment
     /// cannot be backdated that far.
-    pub kept: Vec<KeptStatus>,
+    pub unchanged_periods: Vec<KeptStatus>,
     /// For a grant: another member that has granted this number to this operator.
     pub partner: Option<MemberId>,
     /// The batch request entry that grants or amends the authorization.
@@ -256,7 +257,7 @@ impl Refusal {
     /// Returns the refusal of a row whose first request failed in a simulation, with the error's
     /// code, cause and hint.
     pub fn rejected(row: &Row, code: String, reason: String, hint: String) -> Refusal {
-        let error = RowError::of_row(row.place, reason, hint);
+        let error = RowError::for_row(row.place, reason, hint);
         let error = RowError {
             field: "number".into(),
             value: row.number.clone(),
@@ -268,13 +269,13 @@ impl Refusal {
 
     fn conflict(row: &Row, cause: &'static str, reason: String, hint: &str) -> Refusal {
         let remedy = match cause {
-            "earlier-terms" => Some(Remedy::open("restore")),
-            "irregular-rfc" => Some(Remedy::open("accept_irregular_rfc")),
+            "earlier-terms" => Some(Remedy::without_choices("restore")),
+            "irregular-rfc" => Some(Remedy::without_choices("accept_irregular_rfc")),
             "other-start" => Some(Remedy::new("first_day", &["renew", "correct"])),
             _ => None,
         };
         let error =
-            RowError { remedy, ..RowError::of_row(row.place, reason, hint).coded("conflict") };
+            RowError { remedy, ..RowError::for_row(row.place, reason, hint).coded("conflict") };
         Refusal { error, cause: Some(cause), status: None }
     }
 
@@ -288,11 +289,13 @@ impl Refusal {
             .status
             .as_ref()
             .is_some_and(|it| matches!(it.listed, StatedStatus::Suspended | StatedStatus::Ended));
-        let Some(reason) = options.statuses.filter(|_| is_suspended_or_ended && existing.is_some())
+        let Some(reason) =
+            options.status_reason.filter(|_| is_suspended_or_ended && existing.is_some())
         else {
             return self;
         };
-        let rules = Statuses { reason, today: facts.today, renews: facts.renews };
+        let rules =
+            StatusRules { reason, today: facts.today, supports_renewals: facts.supports_renewals };
         let mut row = Row { number: number.clone(), ..row.clone() };
         let mut decision = rules.decide(&row, existing, false);
         // If the row's date is unusable, retry without it. The suspension then takes effect when it
@@ -324,8 +327,8 @@ impl Plan {
     /// # Errors
     /// If the row's status or terms contradict the ledger. A suspension that the row states still
     /// applies, and is in [`Refusal::status`].
-    pub fn of(row: &Row, facts: &Facts, options: PlanOptions) -> Result<Plan, Refusal> {
-        let mut plan = Plan::compare(&facts.row(row), facts, options)
+    pub fn for_row(row: &Row, facts: &Facts, options: PlanOptions) -> Result<Plan, Refusal> {
+        let mut plan = Plan::compare(&facts.with_resolved_number(row), facts, options)
             .map_err(|it| it.with_suspension(row, facts, options))?;
         if facts.number != row.number && plan.first_request().is_some() {
             let to = facts.number.clone();
@@ -341,7 +344,7 @@ impl Plan {
     }
 
     fn compare(row: &Row, facts: &Facts, options: PlanOptions) -> Result<Plan, Refusal> {
-        let Facts { tag, today, renews, .. } = *facts;
+        let Facts { tag, today, supports_renewals: renews, .. } = *facts;
         let existing = facts.ledger.get(&row.number).zip(facts.timeline.as_ref());
         // Dropping the earlier versions disables the check that a row would undo an amendment.
         let without_versions =
@@ -351,7 +354,7 @@ impl Plan {
                     RecordedAuthorization { versions: Vec::new(), ..recorded.clone() },
                 )])
             });
-        let verdict = Verdict::of(
+        let verdict = Verdict::for_row(
             row,
             tag,
             without_versions.as_ref().unwrap_or(&facts.ledger),
@@ -362,7 +365,7 @@ impl Plan {
         let applied_amendment = amendment.filter(|_| !options.no_amend);
         let last_day = match existing {
             Some((recorded, _)) if matches!(applied_amendment, None | Some(Amendment::Consent)) => {
-                recorded.last().1.valid_until
+                recorded.latest_version().1.valid_until
             }
             _ => row.terms.valid_until,
         };
@@ -376,15 +379,17 @@ impl Plan {
         });
         let is_listed_again = existing.is_some_and(|(_, timeline)| timeline.was_missing)
             && row.status.as_ref().is_none_or(|it| it.listed == StatedStatus::Valid);
-        let reason = options.statuses.or(options.suspend_missing.filter(|_| is_listed_again));
-        if let Some(error) = disagreement(row, standing, today).filter(|_| reason.is_none()) {
+        let reason = options.status_reason.or(options.suspend_missing.filter(|_| is_listed_again));
+        if let Some(error) =
+            status_mismatch_error(row, standing, today).filter(|_| reason.is_none())
+        {
             return Err(error.into());
         }
         let conflict = |cause, reason, hint: &str| Refusal::conflict(row, cause, reason, hint);
         let (verdict, mut changes) = match verdict {
             Verdict::Conflict { cause, reason, hint } => return Err(conflict(cause, reason, hint)),
             Verdict::OtherOperator => {
-                let (reason, hint) = facts.other_operator(row);
+                let (reason, hint) = facts.explain_operator_mismatch(row);
                 return Err(conflict("number-taken", reason, &hint));
             }
             Verdict::Amend(..)
@@ -398,7 +403,7 @@ impl Plan {
             Verdict::New => ("new", Vec::new()),
             Verdict::Unchanged => ("unchanged", Vec::new()),
         };
-        let rules = reason.map(|reason| Statuses { reason, today, renews });
+        let rules = reason.map(|reason| StatusRules { reason, today, supports_renewals: renews });
         let status = rules
             .map(|it| it.decide(row, existing, applied_amendment.is_some()))
             .transpose()?
@@ -419,7 +424,7 @@ impl Plan {
             .span_ms()
             .filter(|_| is_valid && rules.is_some())
             .map_or(0, |(start_ms, _)| start_ms);
-        let resumed_ms = since_ms.max(super::transition::earliest_ms(today));
+        let resumed_ms = since_ms.max(super::transition::backdating_limit_ms(today));
         if let Some(request) =
             request.as_mut().filter(|_| old_end.is_some_and(|it| it.end_ms() < resumed_ms))
         {
@@ -432,7 +437,7 @@ impl Plan {
         }
         let valid_from = existing
             .filter(|_| applied_amendment.is_none())
-            .map_or(row.valid_from, |(recorded, _)| recorded.last().0);
+            .map_or(row.valid_from, |(recorded, _)| recorded.latest_version().0);
         let applies_now = |change: &&StatusChange| {
             change.request.is_some()
                 && change.effective_ms.is_none_or(|it| it < today.end_ms().max(valid_from.end_ms()))
@@ -467,7 +472,9 @@ impl Plan {
             },
             changes,
             amendment,
-            kept: past_last_day.map(|it| facts.unchanged_periods_after(it)).unwrap_or_default(),
+            unchanged_periods: past_last_day
+                .map(|it| facts.unchanged_periods_after(it))
+                .unwrap_or_default(),
             partner: facts.partner.clone().filter(|_| request.is_some()),
             request,
             status,

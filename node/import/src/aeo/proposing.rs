@@ -72,9 +72,10 @@ fn is_understood(field: &str, text: &str) -> Option<bool> {
 /// schemes match, a heading such as `RUT` decides.
 fn infer_scheme(column: &Column, check_digits: Option<&Column>) -> Option<Scheme> {
     let fits = |scheme: &Scheme, check_digits: Option<&Column>| {
-        let rows = column.first.iter().enumerate().filter(|it| !it.1.is_empty());
-        let identifiers =
-            rows.map(|(index, text)| text.clone() + check_digits.map_or("", |it| &it.first[index]));
+        let rows = column.first_texts.iter().enumerate().filter(|it| !it.1.is_empty());
+        let identifiers = rows.map(|(index, text)| {
+            text.clone() + check_digits.map_or("", |it| &it.first_texts[index])
+        });
         let (valid, invalid): (Vec<_>, Vec<_>) =
             identifiers.partition(|it| scheme.normalize(it).is_ok());
         BTreeSet::from_iter(&valid).len() >= MIN_VALID_IDENTIFIERS
@@ -96,22 +97,30 @@ impl ImportTarget for AuthorizationTarget {
     fn propose(&self, sources: &mut Sources<'_>) {
         let head = sources.head;
         for field in ["valid_from", "valid_until"] {
-            sources
-                .find(field, |it| labels::date(head, &it.heading) == Some(field) && it.has_dates());
+            sources.assign_unique_match(field, |it| {
+                labels::date(head, &it.heading) == Some(field) && it.has_dates()
+            });
         }
         let check_digits = sources.fields.get("check_digit").and_then(|it| it.column);
-        sources.find("identifier", |it| content(&it.heading) == Some(Content::Identifier));
-        sources.find("number", |column| {
+        sources.assign_unique_match("identifier", |it| {
+            content(&it.heading) == Some(Content::Identifier)
+        });
+        sources.assign_unique_match("number", |column| {
             content(&column.heading) == Some(Content::Number)
-                && !column.counts_rows()
+                && !column.is_row_counter()
                 && !column.has_dates()
         });
-        sources.find("identifier", |it| infer_scheme(it, check_digits).is_some());
+        sources.assign_unique_match("identifier", |it| infer_scheme(it, check_digits).is_some());
         let identifiers = sources.fields.get("identifier").and_then(|it| it.column);
         if let Some(scheme) = identifiers.and_then(|it| infer_scheme(it, check_digits)) {
-            sources.set("scheme", Rule { value: Some(scheme.name().into()), ..Rule::default() });
+            sources.set_if_absent(
+                "scheme",
+                Rule { value: Some(scheme.name().into()), ..Rule::default() },
+            );
         }
-        sources.find("name", |it| content(&it.heading) == Some(Content::Name) && !it.has_numbers());
+        sources.assign_unique_match("name", |it| {
+            content(&it.heading) == Some(Content::Name) && !it.has_numbers()
+        });
     }
 
     fn required(
@@ -183,7 +192,7 @@ impl ImportTarget for AuthorizationTarget {
         mapping: &Mapping,
         visit: &mut dyn FnMut(RowError),
     ) -> Result<Vec<Notice>, Error> {
-        let list = List::read_as(input, mapping, true, true)?;
+        let list = List::read_with_options(input, mapping, true, true)?;
         list.errors.into_iter().for_each(visit);
         Ok(list.notices)
     }

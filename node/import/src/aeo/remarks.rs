@@ -5,7 +5,7 @@ use precinto_tabular::{Head, Remedy, Row, RowKind};
 
 use super::{
     StatedStatus,
-    unread::is_adverse,
+    unread::suggests_not_valid,
     vocabulary::{ADVERSE, DOUBTFUL, FILLERS, LEGAL_FORMS, SINCE, words},
 };
 use crate::{
@@ -45,7 +45,7 @@ impl<'a> Remarks<'a> {
             let texts = sheet
                 .chain(titles)
                 .chain(comments.map(|(line, text)| ("comment", Some(*line), text)));
-            for (kind, line, text) in texts.filter(|(_, _, text)| is_adverse(text)) {
+            for (kind, line, text) in texts.filter(|(_, _, text)| suggests_not_valid(text)) {
                 remarks.add(kind, line, text, None);
             }
         }
@@ -55,7 +55,7 @@ impl<'a> Remarks<'a> {
     /// Checks a note or an invalid row for status words. Such a row may apply to other rows, as a
     /// subheading "Suspended" does. Skipping it would import those rows as valid.
     pub(super) fn add_row(&mut self, row: &Row) {
-        if is_remark(row) && row.cells.iter().any(|it| is_adverse(it.text())) {
+        if is_remark(row) && row.cells.iter().any(|it| suggests_not_valid(it.text())) {
             let kind = if row.kind == RowKind::Note { "note" } else { "subheading" };
             self.add(kind, Some(row.line), &row.text(), None);
         }
@@ -94,16 +94,16 @@ impl<'a> Remarks<'a> {
         Err(Error {
             line,
             ..Error::new("bad-columns", message, hint)
-                .with(Remedy::new("harmless", &self.unresolved))
+                .with_remedy(Remedy::new("harmless", &self.unresolved))
         })
     }
 }
 
 /// Whether an authorization number contains a status word. Ambiguous words count only if the number
 /// has a space: in `BAJA-7`, `BAJA` may be a region.
-pub(super) fn marks_number(number: &str) -> bool {
+pub(super) fn number_contains_status(number: &str) -> bool {
     if number.contains(' ') {
-        is_adverse(number)
+        suggests_not_valid(number)
     } else {
         words(number).any(|it| ADVERSE.occurs_in(&it))
     }
@@ -111,7 +111,7 @@ pub(super) fn marks_number(number: &str) -> bool {
 
 /// Whether a company name contains a status, as in `Acme (suspended)`. The status must be set apart
 /// by punctuation or capital letters, or come after a legal form such as `Ltd`.
-pub(super) fn marks_name(name: &str) -> bool {
+pub(super) fn name_contains_status(name: &str) -> bool {
     let name = name.replace('.', "");
     let all_words = words(&name).collect::<Vec<_>>().join(" ");
     if !ADVERSE.occurs_in(&all_words) && !DOUBTFUL.occurs_in(&all_words) {
@@ -123,8 +123,9 @@ pub(super) fn marks_name(name: &str) -> bool {
             all_words.iter().rposition(|it| LEGAL_FORMS.occurs_in(it)).map_or(0, |it| it + 1);
         let rest = &all_words[legal_form_end..];
         let rest = &rest[rest.iter().take_while(|it| FILLERS.occurs_in(it)).count()..];
-        let status_length =
-            ADVERSE.leading(rest).or_else(|| DOUBTFUL.leading(rest).filter(|_| clause_index > 0));
+        let status_length = ADVERSE
+            .leading_match_len(rest)
+            .or_else(|| DOUBTFUL.leading_match_len(rest).filter(|_| clause_index > 0));
         status_length.is_some_and(|word_count| {
             rest[word_count..]
                 .iter()

@@ -11,7 +11,7 @@ use serde_json::{Value, json};
 
 use super::{
     details::Address,
-    difference::{Amendment, RecordedAuthorization, texts},
+    difference::{Amendment, RecordedAuthorization, format_terms},
     status::{Decision, Since, Status},
     wire::ListedRow,
 };
@@ -80,7 +80,7 @@ pub struct Row {
 impl Row {
     /// Returns the row's terms. Fields that the file's format cannot express are taken from
     /// `recorded`.
-    pub(super) fn terms_over(&self, recorded: &ListedTerms) -> Cow<'_, ListedTerms> {
+    pub(super) fn terms_with_fallback(&self, recorded: &ListedTerms) -> Cow<'_, ListedTerms> {
         let Omissions { consent, publish, .. } = self.omissions;
         let mut terms = Cow::Borrowed(&*self.terms);
         if consent {
@@ -100,7 +100,7 @@ impl Row {
             Some((recorded, Amendment::Consent)) => {
                 Cow::Owned(ListedTerms { consent: false, ..recorded.terms.clone() })
             }
-            Some((recorded, _)) => self.terms_over(recorded.last().1),
+            Some((recorded, _)) => self.terms_with_fallback(recorded.latest_version().1),
         };
         let mut request = json!({
             "action": if amends.is_some() { "amend" } else { "certify" },
@@ -120,7 +120,7 @@ impl Row {
         match amends {
             Some((RecordedAuthorization { record, versions, .. }, amendment)) => {
                 let date_field = match amendment {
-                    Amendment::Ahead => Some("effective"),
+                    Amendment::FuturePeriod => Some("effective"),
                     Amendment::Renewal => Some("renew_from"),
                     Amendment::Correction => Some("correct_from"),
                     Amendment::Terms | Amendment::Extension | Amendment::Consent => None,
@@ -165,7 +165,7 @@ impl Row {
             (field == "consent" && self.omissions.consent)
                 || (field == "publish" && self.omissions.publish)
         };
-        let all_fields = basic_fields.chain(texts(&self.terms));
+        let all_fields = basic_fields.chain(format_terms(&self.terms));
         all_fields.filter(|(field, text)| !text.is_empty() && !is_omitted(field)).collect()
     }
 }

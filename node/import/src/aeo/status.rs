@@ -76,7 +76,7 @@ impl Decision {
     ///
     /// # Errors
     /// If a number matches no row, or its row already has the opposite decision.
-    pub fn set(self, rows: &mut [Row], numbers: &[String]) -> Result<(), String> {
+    pub fn apply_to_rows(self, rows: &mut [Row], numbers: &[String]) -> Result<(), String> {
         let normalize = |it: &String| normalize_number(it).unwrap_or_else(|| shortened(it));
         let mut unmatched: BTreeSet<String> = numbers.iter().map(normalize).collect();
         for row in rows.iter_mut().filter(|it| unmatched.remove(&it.number)) {
@@ -110,7 +110,7 @@ pub(super) fn is_heading(heading: &str) -> bool {
 
 /// Whether this is the heading of a status flag or a status date, such as `Suspended` or
 /// `Revoked on`.
-pub(super) fn is_mark(heading: &str) -> bool {
+pub(super) fn is_flag_heading(heading: &str) -> bool {
     let is_status_word = |word: String| {
         FLAG_PREFIXES.split(' ').any(|it| word.starts_with(it)) || is_in(FLAG_WORDS, &word)
     };
@@ -136,7 +136,11 @@ impl StatedStatus {
 
 /// Returns an error if the row's status disagrees with `standing`, the status on the ledger. If
 /// `standing` is `None`, compares the row with the status that a new grant would have.
-pub fn disagreement(row: &Row, standing: Option<Standing>, today: Date) -> Option<RowError> {
+pub fn status_mismatch_error(
+    row: &Row,
+    standing: Option<Standing>,
+    today: Date,
+) -> Option<RowError> {
     use Standing::{Annulled, Expired, NotYetValid, Revoked, Suspended, Valid, Withdrawn};
     let listed = row.status.as_ref()?.listed;
     let has_expired = row.terms.valid_until.is_some_and(|last| last < today);
@@ -170,7 +174,7 @@ pub fn disagreement(row: &Row, standing: Option<Standing>, today: Date) -> Optio
     };
     let can_apply_status = listed != StatedStatus::Expired
         && !matches!(standing, Some(Revoked | Withdrawn | Annulled));
-    let remedy = can_apply_status.then(|| Remedy::open("statuses"));
+    let remedy = can_apply_status.then(|| Remedy::without_choices("statuses"));
     Some(RowError { remedy, ..status_error(row, "status-differs", reason, hint) })
 }
 
@@ -183,7 +187,7 @@ pub(super) fn status_error(
 ) -> RowError {
     let cell = row.status.as_ref().map(|it| (it.column.clone(), shortened(&it.text)));
     let (field, value) = cell.unwrap_or_default();
-    RowError { field, value, ..RowError::of_row(row.place, reason, hint).coded(code) }
+    RowError { field, value, ..RowError::for_row(row.place, reason, hint).coded(code) }
 }
 
 #[cfg(test)]
@@ -204,10 +208,10 @@ mod tests {
             assert!(is_heading(heading), "{heading}");
         }
         for heading in ["Suspended", "Fecha de revocación", "Ativo", "date_annulation"] {
-            assert!(is_mark(heading) && !is_heading(heading), "{heading}");
+            assert!(is_flag_heading(heading) && !is_heading(heading), "{heading}");
         }
         for heading in ["Razón social", "Actividad", "Statement", "País"] {
-            assert!(!is_mark(heading) && !is_heading(heading), "{heading}");
+            assert!(!is_flag_heading(heading) && !is_heading(heading), "{heading}");
         }
         let texts = [
             "Vigente",

@@ -37,7 +37,7 @@ fn has_ended(standing: Standing) -> bool {
 
 impl Facts {
     /// Returns the row with its authorization number replaced by [`Facts::number`].
-    pub fn row<'a>(&self, row: &'a Row) -> Cow<'a, Row> {
+    pub fn with_resolved_number<'a>(&self, row: &'a Row) -> Cow<'a, Row> {
         if row.number == self.number {
             return Cow::Borrowed(row);
         }
@@ -51,7 +51,7 @@ impl Facts {
 
     /// Whether the row's identifier is an alias of the authorization's operator.
     pub fn is_merged(&self) -> bool {
-        self.operator.is_some_and(|it| self.aliased.contains(&it))
+        self.operator.is_some_and(|it| self.aliased_operators.contains(&it))
     }
 
     fn is_same_operator(&self, row: &Row) -> bool {
@@ -86,7 +86,7 @@ impl Facts {
     }
 
     /// Returns the reason and the hint for a row whose number belongs to another operator.
-    pub(super) fn other_operator(&self, row: &Row) -> (String, String) {
+    pub(super) fn explain_operator_mismatch(&self, row: &Row) -> (String, String) {
         let describe_tag = |tag: Option<Hash>| {
             let tag = tag.map(|it| it.to_hex()).unwrap_or_default();
             format!("the identifier with the lookup tag {tag}")

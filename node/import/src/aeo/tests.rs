@@ -109,7 +109,7 @@ fn every_wrong_field_is_reported_with_a_hint() {
     let list = read(&csv("", "rut,1,UY#1,AEOX,,2026-02-30,never,maybe,perhaps")).unwrap();
     let fields: Vec<&str> = list.errors.iter().map(|it| it.field.as_str()).collect();
     let expected: Vec<&str> = COLUMNS.into_iter().filter(|it| *it != "identifier").collect();
-    assert_eq!((fields, list.bad()), (expected, 1));
+    assert_eq!((fields, list.invalid_row_count()), (expected, 1));
     assert!(list.errors.iter().all(|it| it.line == 2 && !it.hint.is_empty()));
     assert_eq!(list.errors[0].hint, "did you mean \"cl-rut\" or \"uy-rut\"?");
     let list =
@@ -213,10 +213,10 @@ fn a_name_is_not_filed_while_a_change_awaits_approval_or_the_node_is_behind() {
     let mut row = only_row(&csv(",Name", &format!("{GOOD},Lanas SA")));
     let same = row.details().unwrap();
     let other = json!({ "names": [{ "name": "Hilos SA" }] });
-    let reason = |row: &Row, record| Naming::of(row, record).unwrap_err().reason;
+    let reason = |row: &Row, record| Naming::for_row(row, record).unwrap_err().reason;
     let absent = DetailsRecordState::Absent { is_behind: false };
-    assert_eq!(Naming::of(&row, absent), Ok(Naming::New(same.clone())));
-    assert_eq!(Naming::of(&row, DetailsRecordState::Proposed(&same)), Ok(Naming::Proposed));
+    assert_eq!(Naming::for_row(&row, absent), Ok(Naming::New(same.clone())));
+    assert_eq!(Naming::for_row(&row, DetailsRecordState::Proposed(&same)), Ok(Naming::Proposed));
     assert!(reason(&row, DetailsRecordState::Proposed(&other)).contains("awaits approval"));
     assert!(reason(&row, DetailsRecordState::Withdrawing).contains("awaits approval"));
     row.identifier = None;
@@ -240,12 +240,12 @@ fn a_company_name_creates_a_record_or_changes_only_the_name_in_it() {
     let decomposed = only_row(&csv(",Name", &format!("{GOOD},Pen\u{303}a")));
     assert_eq!(decomposed.name.as_deref(), Some("Peña"));
     assert_eq!(
-        Naming::of(&only_row(&text), DetailsRecordState::Filed(&record)),
+        Naming::for_row(&only_row(&text), DetailsRecordState::Filed(&record)),
         Ok(Naming::Unchanged)
     );
     let other = only_row(&csv(",Name", &format!("{GOOD},Lanas SA")));
     let Ok(Naming::Renamed { from, document: changed }) =
-        Naming::of(&other, DetailsRecordState::Filed(&record))
+        Naming::for_row(&other, DetailsRecordState::Filed(&record))
     else {
         panic!("the name is not changed")
     };
@@ -254,7 +254,7 @@ fn a_company_name_creates_a_record_or_changes_only_the_name_in_it() {
     assert_eq!(changed["addresses"], record["addresses"]);
 
     let list = read(&text.replace(",uy\n", ",Uruguay\n")).unwrap();
-    assert_eq!((list.unread, list.unaddressed), (vec!["Grupo".to_owned()], vec![2]));
+    assert_eq!((list.unread, list.incomplete_address_lines), (vec!["Grupo".to_owned()], vec![2]));
     assert_eq!(list.rows[0].details().unwrap().get("addresses"), None);
     assert_eq!(row(GOOD).details(), None);
 }
@@ -265,22 +265,24 @@ fn the_record_of_a_merged_operator_keeps_both_identifiers() {
     let filed = old.details().unwrap();
     let new = Row { identifier: Some((Scheme::Duns, "150483782".into())), ..old.clone() };
     let both = [old.identifier.unwrap(), new.identifier.clone().unwrap()];
-    let naming = |record| Naming::of(&new, record).unwrap().with_merged_identifiers(record, &both);
+    let naming =
+        |record| Naming::for_row(&new, record).unwrap().with_merged_identifiers(record, &both);
     let Naming::Merged(merged) = naming(DetailsRecordState::Filed(&filed)) else {
         panic!("not merged")
     };
-    assert_eq!(Holder::of(&merged).identifiers, both);
+    assert_eq!(Holder::from_record(&merged).identifiers, both);
     assert_eq!(naming(DetailsRecordState::Filed(&merged)), Naming::Unchanged);
     let Naming::New(first) = naming(DetailsRecordState::Absent { is_behind: false }) else {
         panic!("not new")
     };
-    assert_eq!(Holder::of(&first).identifiers.len(), 2);
+    assert_eq!(Holder::from_record(&first).identifiers.len(), 2);
 }
 
 #[test]
 fn a_decision_fails_for_an_unknown_number_or_after_the_opposite_decision() {
     let mut rows = [row(GOOD)];
-    let mut set = |decision: Decision, number: &str| decision.set(&mut rows, &[number.into()]);
+    let mut set =
+        |decision: Decision, number: &str| decision.apply_to_rows(&mut rows, &[number.into()]);
     assert!(set(Decision::Reinstate, "UY-2").unwrap_err().contains("no valid row"));
     assert_eq!(set(Decision::Reinstate, "uy 1"), Ok(()));
     assert!(set(Decision::KeepSuspended, "UY-1").unwrap_err().contains("both"));
@@ -300,7 +302,7 @@ proptest! {
         let valid_until = days.map(|days| Date(from + days));
         let terms = ListedTerms { types, roles, valid_until, consent, publish };
         let from = Date(from).to_string();
-        let [types, roles, until, consent, publish] = difference::texts(&terms).map(|(_, text)| text);
+        let [types, roles, until, consent, publish] = difference::format_terms(&terms).map(|(_, text)| text);
         let cells = ["duns", "15-048-3782", "N-1", &types, &roles, &from, &until, &consent, &publish];
         let text = [COLUMNS, cells].map(|line| line.map(|it| format!("\"{it}\"")).join(separator));
         let row = only_row(&text.join(&end));

@@ -14,7 +14,7 @@ use serde_json::{Value, json};
 
 use super::{
     RecordedAuthorization, Row,
-    status::{Decision, Since, StatedStatus, disagreement, status_error},
+    status::{Decision, Since, StatedStatus, status_error, status_mismatch_error},
 };
 use crate::RowError;
 
@@ -37,10 +37,10 @@ pub struct Timeline {
     pub was_missing: bool,
     /// Whether the current suspension, or a scheduled one, was made manually instead of by an
     /// import.
-    pub is_manual: bool,
+    pub has_manual_suspension: bool,
     /// If an import's suspension replaced a manually scheduled one, the time when the manual
     /// suspension was to start.
-    pub displaced_ms: Option<u64>,
+    pub replaced_suspension_ms: Option<u64>,
 }
 
 /// The action that an import takes for a row whose status differs from the ledger.
@@ -66,13 +66,13 @@ pub struct StatusChange {
 
 /// The user's decision to apply the statuses in an import file.
 #[derive(Clone, Copy, Debug)]
-pub struct Statuses {
+pub struct StatusRules {
     /// The reason that every change records.
     pub reason: ReasonClass,
     /// The current date, by ledger time.
     pub today: Date,
     /// Whether the channel's `aeo` contract supports renewals.
-    pub renews: bool,
+    pub supports_renewals: bool,
 }
 
 impl Timeline {
@@ -121,11 +121,11 @@ impl StatusChange {
 
 /// Returns the earliest time to which a change can be backdated, even if its request is sent as
 /// late as the end of tomorrow.
-pub(super) fn earliest_ms(today: Date) -> u64 {
+pub(super) fn backdating_limit_ms(today: Date) -> u64 {
     (today.end_ms() + DAY_MS).saturating_sub(MAX_EFFECTIVE_DISTANCE_MS)
 }
 
-impl Statuses {
+impl StatusRules {
     /// Decides the status change for a row. Returns `None` if the row's status agrees with the
     /// ledger.
     ///
@@ -142,7 +142,7 @@ impl Statuses {
         amends: bool,
     ) -> Result<Option<StatusChange>, RowError> {
         let last_day = match existing {
-            Some((recorded, _)) if !amends => recorded.last().1.valid_until,
+            Some((recorded, _)) if !amends => recorded.latest_version().1.valid_until,
             _ => row.terms.valid_until,
         };
         let has_expired = last_day.is_some_and(|last| last < self.today);
@@ -157,7 +157,7 @@ impl Statuses {
         let is_listed_again = row.status.is_none()
             && existing.is_some_and(|(_, timeline)| timeline.was_missing)
             && !has_expired;
-        let mismatch_error = match disagreement(row, standing, self.today) {
+        let mismatch_error = match status_mismatch_error(row, standing, self.today) {
             Some(mismatch_error) => mismatch_error,
             None if is_listed_again => status_error(
                 row,
@@ -176,7 +176,8 @@ impl Statuses {
         // expiry.
         let began_before_expiry = |last: Date| {
             row.since.span_ms().is_some_and(|(since_ms, _)| {
-                self.renews && since_ms.max(earliest_ms(self.today)) < last.end_ms()
+                self.supports_renewals
+                    && since_ms.max(backdating_limit_ms(self.today)) < last.end_ms()
             })
         };
         let change = match existing {
@@ -314,7 +315,7 @@ impl Statuses {
                 Action::Suspend,
                 "to suspend until the pending proposal is approved".into(),
             ),
-            (StatedStatus::Ended, None, _) if !self.renews && !counts_as_suspended => {
+            (StatedStatus::Ended, None, _) if !self.supports_renewals && !counts_as_suspended => {
                 let detail = "to suspend; until the channel's aeo contract is upgraded, only a second import proposes the revocation";
                 with_request("suspend", Action::Suspend, detail.into())
             }
@@ -331,7 +332,8 @@ impl Statuses {
                     return Err(status_error(row, "status-scheduled", reason, hint));
                 }
                 let listed_ms = row.since.span_ms().map_or(timeline.now_ms, |(_, end_ms)| end_ms);
-                if let Some(start_ms) = timeline.displaced_ms.filter(|it| listed_ms < *it) {
+                if let Some(start_ms) = timeline.replaced_suspension_ms.filter(|it| listed_ms < *it)
+                {
                     let reason = format!(
                         "would also end the suspension that a person scheduled for {}",
                         Date::of_ms(start_ms)
@@ -339,8 +341,11 @@ impl Statuses {
                     let hint = "reinstate the authorization separately, and schedule that suspension again";
                     return Err(status_error(row, "status-scheduled", reason, hint));
                 }
-                let start_date = timeline.displaced_ms.map_or(start_date, Date::of_ms);
-                if timeline.is_manual && row.since == Since::Unstated && row.decision.is_none() {
+                let start_date = timeline.replaced_suspension_ms.map_or(start_date, Date::of_ms);
+                if timeline.has_manual_suspension
+                    && row.since == Since::Unstated
+                    && row.decision.is_none()
+                {
                     let reason = format!(
                         "has no date, and would end the suspension of {start_date}, which is not marked as an import's"
                     );
@@ -390,7 +395,7 @@ impl Statuses {
                 "correct the date, which is more than a year ahead",
             ));
         }
-        Ok(Some(since_ms.max(floor_ms).max(earliest_ms(self.today))))
+        Ok(Some(since_ms.max(floor_ms).max(backdating_limit_ms(self.today))))
     }
 
     /// Adds the request to a change.
@@ -408,7 +413,7 @@ impl Statuses {
             "reference": FROM_LIST,
             "follows": version_count,
         });
-        if action == Action::Revoke && self.renews {
+        if action == Action::Revoke && self.supports_renewals {
             request["suspend"] = true.into();
         }
         if let Some((time_ms, (since_ms, _))) = effective_ms.zip(row.since.span_ms()) {

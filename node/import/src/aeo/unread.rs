@@ -36,7 +36,7 @@ enum ColumnKind {
 
 /// A column that is not imported, but is scanned for statuses.
 pub(super) struct UnreadColumn {
-    pub at: usize,
+    pub index: usize,
     pub column: UnknownColumn,
     kind: ColumnKind,
     has_empty_cell: bool,
@@ -46,7 +46,10 @@ impl UnreadColumn {
     pub(super) fn new(head: &Head, at: usize) -> UnreadColumn {
         let heading = head.headings[at].as_str();
         let group = head.groups.get(at).map_or("", String::as_str);
-        let kind = if [heading, group].into_iter().any(|it| is_adverse(it) || status::is_mark(it)) {
+        let kind = if [heading, group]
+            .into_iter()
+            .any(|it| suggests_not_valid(it) || status::is_flag_heading(it))
+        {
             ColumnKind::Flag
         } else if has_only_words_from(&HEADINGS, words(heading)) {
             ColumnKind::Status
@@ -56,7 +59,7 @@ impl UnreadColumn {
             ColumnKind::Other
         };
         UnreadColumn {
-            at,
+            index: at,
             column: UnknownColumn { heading: label(at, heading), samples: Vec::new() },
             kind,
             has_empty_cell: false,
@@ -87,7 +90,7 @@ impl UnreadColumn {
                 spelling.boolean(cell) != Ok(false) && text != "-" && !is_marker(text)
             }
             ColumnKind::Level if fold(text) == "baja" => false,
-            ColumnKind::Level | ColumnKind::Other => is_adverse(text),
+            ColumnKind::Level | ColumnKind::Other => suggests_not_valid(text),
         };
         if may_be_status {
             return Err(status_error(
@@ -103,7 +106,7 @@ impl UnreadColumn {
 }
 
 /// Whether a text suggests that an authorization is not valid.
-pub(super) fn is_adverse(text: &str) -> bool {
+pub(super) fn suggests_not_valid(text: &str) -> bool {
     let normalized = words(text).collect::<Vec<_>>().join(" ");
     let is_status = |clause: &str| {
         has_only_words_from(&DOUBTFUL, words(clause).take_while(|it| !SINCE.occurs_in(it)))
@@ -124,5 +127,5 @@ fn has_only_words_from(list: &Phrases, words: impl Iterator<Item = String>) -> b
 pub(super) fn status_error(heading: &str, problem: &str) -> Error {
     let hint = "assign one column with all statuses to the field status; without it, every row counts as valid, also if you ignore this column";
     Error::new("bad-columns", format!("the column {heading:?} {problem}"), hint)
-        .with(Remedy::new("ignore", &[heading]))
+        .with_remedy(Remedy::new("ignore", &[heading]))
 }

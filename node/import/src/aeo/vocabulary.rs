@@ -167,7 +167,7 @@ impl Phrases {
     }
 
     /// Returns the length, in words, of the longest entry that matches at the start of `words`.
-    pub(super) fn leading(&self, words: &[String]) -> Option<usize> {
+    pub(super) fn leading_match_len(&self, words: &[String]) -> Option<usize> {
         let first = words.first()?;
         let text = format!(" {} ", words.join(" "));
         let matches = self.0.find_overlapping_iter(&text).filter(|it| it.start() <= first.len());

@@ -9,7 +9,7 @@ use precinto_tabular::{Cell, DayOrder, DecimalSign, Error, Format, Head, RowKind
 
 use crate::{
     Mapping,
-    mapping::{is_same, label},
+    mapping::{eq_folded, label},
 };
 
 /// Maximum number of columns to examine. The draft mapping ignores any further columns.
@@ -34,37 +34,37 @@ pub(crate) struct Column {
     /// it.
     pub values: Vec<(Cell, u64)>,
     /// The column's text in the first rows, for comparing columns row by row.
-    pub first: Vec<String>,
+    pub first_texts: Vec<String>,
     /// Whether the column has values that are not stored in `values`.
     pub has_more_values: bool,
     /// Whether the column is empty in any row.
-    pub has_gaps: bool,
+    pub has_empty_cells: bool,
     value_indexes: BTreeMap<String, usize>,
 }
 
 impl Column {
     fn new(head: &Head, index: usize) -> Column {
         let heading = head.headings[index].clone();
-        let is_unique = head.headings.iter().filter(|it| is_same(it, &heading)).count() == 1;
+        let is_unique = head.headings.iter().filter(|it| eq_folded(it, &heading)).count() == 1;
         let name = label(index, if is_unique { &heading } else { "" });
         Column {
             index,
             heading,
             name,
             values: Vec::new(),
-            first: Vec::new(),
+            first_texts: Vec::new(),
             has_more_values: false,
-            has_gaps: false,
+            has_empty_cells: false,
             value_indexes: BTreeMap::new(),
         }
     }
 
     fn add(&mut self, cell: Cell) {
-        if self.first.len() < MAX_VALUES {
-            self.first.push(cell.text().chars().take(MAX_VALUE_BYTES).collect());
+        if self.first_texts.len() < MAX_VALUES {
+            self.first_texts.push(cell.text().chars().take(MAX_VALUE_BYTES).collect());
         }
         if cell.is_empty() {
-            self.has_gaps = true;
+            self.has_empty_cells = true;
         } else if let Some(&index) = self.value_indexes.get(cell.text()) {
             self.values[index].1 += 1;
         } else if self.values.len() < MAX_VALUES && cell.text().len() <= MAX_VALUE_BYTES {
@@ -76,7 +76,7 @@ impl Column {
     }
 
     /// Returns the share of rows whose value passes `test`, among the rows counted in `values`.
-    pub(crate) fn share(&self, test: impl Fn(&Cell) -> bool) -> f64 {
+    pub(crate) fn fraction_matching(&self, test: impl Fn(&Cell) -> bool) -> f64 {
         let total: u64 = self.values.iter().map(|(_, count)| count).sum();
         let passed: u64 =
             self.values.iter().filter(|(cell, _)| test(cell)).map(|(_, count)| count).sum();
@@ -85,7 +85,7 @@ impl Column {
 
     /// Whether more than half of the values pass a test.
     pub(crate) fn is_mostly(&self, test: impl Fn(&str) -> bool) -> bool {
-        self.share(|it| test(it.text())) > 0.5
+        self.fraction_matching(|it| test(it.text())) > 0.5
     }
 
     /// Whether each stored value occurs in exactly one row.
@@ -94,7 +94,7 @@ impl Column {
     }
 
     /// Whether the values are 1, 2, 3 and so on.
-    pub(crate) fn counts_rows(&self) -> bool {
+    pub(crate) fn is_row_counter(&self) -> bool {
         self.values
             .iter()
             .zip(1_u64..)
@@ -108,13 +108,13 @@ impl Column {
             let means_not_a_date = |code| matches!(code, "bad-date" | "bad-time" | "serial-date");
             spelling.time(cell).err().is_none_or(|it| !means_not_a_date(it.code))
         };
-        self.share(is_date) > 0.5
+        self.fraction_matching(is_date) > 0.5
     }
 
     /// Whether most values are numbers, with either a decimal point or a decimal comma.
     pub(crate) fn has_numbers(&self) -> bool {
         let spellings = [DecimalSign::Point, DecimalSign::Comma].map(|it| spelling(Some(it)));
-        self.share(|cell| spellings.iter().any(|it| it.decimal(cell).is_ok())) > 0.5
+        self.fraction_matching(|cell| spellings.iter().any(|it| it.decimal(cell).is_ok())) > 0.5
     }
 }
 

@@ -62,14 +62,14 @@ impl Labels {
     }
 
     /// Returns the longest list whose codes are all in `codes`.
-    pub(crate) fn of_codes(codes: &[&str]) -> Option<&'static Labels> {
+    pub(crate) fn for_codes(codes: &[&str]) -> Option<&'static Labels> {
         let matching_lists =
             LISTS.values().filter(|list| list.codes.iter().all(|it| codes.contains(&it.0)));
         matching_lists.max_by_key(|it| it.codes.len())
     }
 
     /// Returns all codes with this name.
-    pub(crate) fn all(&self, name: &str) -> &[&'static str] {
+    pub(crate) fn codes_with_label(&self, name: &str) -> &[&'static str] {
         self.by_name.get(&fold(name)).map_or(&[], Vec::as_slice)
     }
 
@@ -78,7 +78,7 @@ impl Labels {
     pub(crate) fn code(&self, name: &str) -> Option<&'static str> {
         let forms =
             [name.to_owned(), format!("{name}s"), name.trim_end_matches(['s', 'S']).to_owned()];
-        match forms.iter().map(|it| self.all(it)).find(|it| !it.is_empty())? {
+        match forms.iter().map(|it| self.codes_with_label(it)).find(|it| !it.is_empty())? {
             [only] => Some(only),
             _ => None,
         }
@@ -92,14 +92,14 @@ pub fn country(text: &str) -> Option<&'static str> {
     let by_code = countries.codes.iter().map(|it| it.0).find(|it| it.eq_ignore_ascii_case(text));
     let names = [text.to_owned(), text.replace(" and ", " & ").replace("Saint ", "St ")];
     by_code.or_else(|| {
-        names
-            .iter()
-            .find_map(|name| if let [only] = countries.all(name) { Some(*only) } else { None })
+        names.iter().find_map(|name| {
+            if let [only] = countries.codes_with_label(name) { Some(*only) } else { None }
+        })
     })
 }
 
 /// Looks up `text` in a code list, such as `drug-types`. Returns the codes that have this label in
 /// English, Spanish, Portuguese or French.
 pub fn codes_named(list: &str, text: &str) -> &'static [&'static str] {
-    Labels::named(list).map_or(&[], |it| it.all(text))
+    Labels::named(list).map_or(&[], |it| it.codes_with_label(text))
 }

@@ -26,7 +26,7 @@ use self::{columns::Column, questions::Questions};
 use crate::{
     Mapping, Notice, RowError, Rule, Source,
     aeo::AuthorizationTarget,
-    mapping::{code_key, is_same},
+    mapping::{code_key, eq_folded},
     placeholder::is_placeholder,
     records::{self, RecordTarget},
 };
@@ -129,7 +129,7 @@ pub struct DraftField {
     /// the related field as its [`Rule::when`].
     pub when: Option<String>,
     /// Suggested sources for a field that has none, the most likely first.
-    pub offers: Vec<Rule>,
+    pub suggested_sources: Vec<Rule>,
     /// A human-readable rule that the value must meet.
     pub note: Option<&'static str>,
 }
@@ -204,7 +204,7 @@ impl FieldSource<'_> {
     /// If the field is a digest, adds any of `columns` that it lacks. The import refuses a digest
     /// that omits an imported column.
     pub(crate) fn extend_digest(&mut self, mut columns: Vec<String>) {
-        columns.retain(|it| !self.rule.digest.iter().any(|name| is_same(name, it)));
+        columns.retain(|it| !self.rule.digest.iter().any(|name| eq_folded(name, it)));
         if !self.rule.digest.is_empty() && !columns.is_empty() {
             self.rule.digest.extend(columns);
             self.state = State::Proposed;
@@ -218,7 +218,7 @@ pub(crate) struct Sources<'a> {
     pub columns: &'a [Column],
     pub fields: BTreeMap<String, FieldSource<'a>>,
     /// The columns that are still available: non-empty, unassigned and not ignored.
-    pub free: Vec<&'a Column>,
+    pub free_columns: Vec<&'a Column>,
 }
 
 impl<'a> Sources<'a> {
@@ -240,8 +240,10 @@ impl<'a> Sources<'a> {
         for bound in &binding.fields {
             let column = if let [index] = bound.columns() { columns.get(*index) } else { None };
             let matches_field = |heading: &str| target.field(heading).as_ref() == Some(&bound.name);
-            let user_entry =
-                mapping.fields.iter().find(|it| !bound.is_guessed() && matches_field(it.0));
+            let user_entry = mapping
+                .fields
+                .iter()
+                .find(|it| !bound.is_matched_by_heading() && matches_field(it.0));
             let has_competing_column = free.iter().any(|it| matches_field(&it.heading));
             let (rule, state, key) = match (user_entry, column) {
                 (Some((key, Source(rule))), _) => (rule.clone(), State::Given, Some(key.clone())),
@@ -256,7 +258,7 @@ impl<'a> Sources<'a> {
                 FieldSource { rule, column, positions: bound.columns().to_vec(), state, key };
             fields.insert(bound.name.clone(), source);
         }
-        Ok(Sources { head, columns, fields, free })
+        Ok(Sources { head, columns, fields, free_columns: free })
     }
 
     pub(crate) fn has(&self, field: &str) -> bool {
@@ -269,8 +271,8 @@ impl<'a> Sources<'a> {
         if self.has(field) {
             return None;
         }
-        self.free.retain(|it| it.index != column.index);
-        self.set(field, rule_of(column));
+        self.free_columns.retain(|it| it.index != column.index);
+        self.set_if_absent(field, rule_of(column));
         self.fields.get_mut(field).map(|source| {
             source.column = Some(column);
             source.positions = vec![column.index];
@@ -279,14 +281,15 @@ impl<'a> Sources<'a> {
     }
 
     /// Proposes a column for a field, if exactly one free column passes `test`.
-    pub(crate) fn find(&mut self, field: &str, test: impl Fn(&Column) -> bool) {
-        if let [only] = Vec::from_iter(self.free.iter().copied().filter(|it| test(it)))[..] {
+    pub(crate) fn assign_unique_match(&mut self, field: &str, test: impl Fn(&Column) -> bool) {
+        if let [only] = Vec::from_iter(self.free_columns.iter().copied().filter(|it| test(it)))[..]
+        {
             self.assign(field, only);
         }
     }
 
     /// Proposes a rule for a field, unless the field has a source.
-    pub(crate) fn set(&mut self, field: &str, rule: Rule) {
+    pub(crate) fn set_if_absent(&mut self, field: &str, rule: Rule) {
         let key = Some(field.to_owned());
         self.fields.entry(field.into()).or_insert(FieldSource {
             rule,
@@ -429,7 +432,8 @@ impl Draft {
         };
         let (head, columns) = loop {
             match columns::read(&mut input, &questions.answers, &|it| target.field(it)) {
-                Err(error) if Question::of_file(&error).is_some_and(|it| questions.add(it)) => {}
+                Err(error)
+                    if Question::from_file_error(&error).is_some_and(|it| questions.add(it)) => {}
                 read => break read?,
             }
         };
@@ -477,7 +481,7 @@ impl Draft {
         questions.answers.fields.clone_from(&mapping.fields);
         let required =
             fields.iter().filter(|it| it.state == State::Required).map(|it| it.name.as_str());
-        let notices = questions.find(&mut input, target, required);
+        let notices = questions.run_trial_imports(&mut input, target, required);
         // Record the detected conventions in the mapping, because the next file may lack the values
         // that reveal them.
         for cause in notices.iter().filter(|it| it.remedy.is_none()).filter_map(|it| it.cause) {
@@ -492,7 +496,7 @@ impl Draft {
         let unassigned_fields = optional.iter().chain(&fields).map(|it| it.name.as_str());
         let unassigned_fields: Vec<&str> =
             unassigned_fields.filter(|it| !sources.has(it)).collect();
-        let is_read = |it: &Column| sources.free.iter().all(|free| free.index != it.index);
+        let is_read = |it: &Column| sources.free_columns.iter().all(|free| free.index != it.index);
         let column = |file_column: &Column| DraftColumn {
             name: file_column.name.clone(),
             is_read: is_read(file_column),

@@ -50,7 +50,7 @@ pub struct Question {
 
 impl Question {
     /// Converts a file error into a question, if a mapping option can resolve the error.
-    pub(super) fn of_file(error: &Error) -> Option<Question> {
+    pub(super) fn from_file_error(error: &Error) -> Option<Question> {
         let remedy = error
             .remedy
             .as_deref()
@@ -64,7 +64,7 @@ impl Question {
         })
     }
 
-    fn of_row(error: RowError) -> Option<Question> {
+    fn from_row_error(error: RowError) -> Option<Question> {
         let place = error.place();
         let RowError { field, value, reason, hint, code, remedy, .. } = error;
         let remedy = *remedy.filter(|_| CODES_NEEDING_DECISION.contains(&&*code))?;
@@ -121,7 +121,7 @@ impl Questions {
 
     /// Tries the import until it raises no further question. `required` are the fields that still
     /// have no source. Returns the notices of the last trial.
-    pub(super) fn find<'a>(
+    pub(super) fn run_trial_imports<'a>(
         &mut self,
         input: &mut (impl Read + Seek),
         target: &dyn ImportTarget,
@@ -142,20 +142,21 @@ impl Questions {
                     code: "no-zone".into(),
                     detail: "a date, or a time without an offset, needs a time zone".into(),
                     hint: "name the zone, such as America/Montevideo".into(),
-                    remedy: *Remedy::open("zone"),
+                    remedy: *Remedy::without_choices("zone"),
                 });
             }
         }
         for _ in 0..MAX_TRIALS {
             let mapping = self.answers.clone();
             let mut has_new_question = false;
-            let mut visit =
-                |error| has_new_question |= Question::of_row(error).is_some_and(|it| self.add(it));
+            let mut visit = |error| {
+                has_new_question |= Question::from_row_error(error).is_some_and(|it| self.add(it))
+            };
             match target.try_reading(input, &mapping, &mut visit) {
                 Ok(notices) if !has_new_question => return notices,
                 Ok(_) => {}
                 Err(error) => {
-                    if !Question::of_file(&error).is_some_and(|it| self.add(it)) {
+                    if !Question::from_file_error(&error).is_some_and(|it| self.add(it)) {
                         break;
                     }
                 }

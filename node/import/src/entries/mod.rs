@@ -13,7 +13,7 @@ use std::{
 };
 
 use precinto_protocol::aeo::SupplyChainRole;
-use precinto_tabular::{Cell, Error, Format, Head, Options, Remedy, ascii};
+use precinto_tabular::{Cell, Error, Format, Head, Options, Remedy, normalize_to_ascii};
 use serde::{Deserialize, Serialize};
 
 pub(crate) use self::headings::{Content, content};
@@ -21,7 +21,7 @@ pub use self::parties::Party;
 use self::{headings::is_country, parties::with_check_digit};
 use crate::{
     Notice,
-    mapping::{is_same, label},
+    mapping::{eq_folded, label},
     problem::{Examples, shortened},
     sheets,
 };
@@ -86,7 +86,7 @@ pub fn read(file: &[u8], column: Option<&str>) -> Result<Entries, Error> {
 
 /// Whether a text is a code with many digits, and so cannot be a heading or a part of a name.
 fn is_code(text: &str) -> bool {
-    let text = ascii(text);
+    let text = normalize_to_ascii(text);
     let digits = text.bytes().filter(u8::is_ascii_digit).count();
     digits >= 5
         && digits >= text.bytes().filter(u8::is_ascii_alphabetic).count()
@@ -156,7 +156,7 @@ impl Sheet {
     fn load(file: &[u8], column: Option<&str>, options: &Options) -> Result<Sheet, Error> {
         let mut lines = Vec::new();
         let is_known = |it: &str| {
-            content(it).is_some() || column.is_some_and(|requested| is_same(requested, it))
+            content(it).is_some() || column.is_some_and(|requested| eq_folded(requested, it))
         };
         let add = |number: u64, cells: Vec<Cell>| {
             let filled = cells.iter().rposition(|it| !it.is_empty()).map_or(0, |it| it + 1);
@@ -167,7 +167,7 @@ impl Sheet {
                 let message = format!("the row has more than {MAX_COLUMNS} columns");
                 let hint =
                     "write one entry on each line, and remove the columns that are not needed";
-                return Err(Error::new("too-large", message, hint).at(number));
+                return Err(Error::new("too-large", message, hint).at_line(number));
             }
             let texts = cells[..filled].iter().map(|it| it.text().to_owned()).collect();
             lines.push(Line { number, cells: texts, width: cells.len() });
@@ -231,7 +231,7 @@ impl Sheet {
             let message =
                 format!("the row has {count} cells, but line {} has {expected}", first.number);
             let hint = "put quotes around a cell that contains the separator";
-            return Err(Error::new("bad-rows", message, hint).at(wide_row.number));
+            return Err(Error::new("bad-rows", message, hint).at_line(wide_row.number));
         }
         match rows.len() {
             0 => Err(no_rows()),
@@ -261,7 +261,7 @@ impl Sheet {
     ) -> Result<Entries, Error> {
         let requested = PARTS[..3].iter().filter_map(|it| parts.get(*it)).find(|it| !it.is_empty());
         let requested = self.requested_column.as_ref().or(requested).map(String::as_str);
-        let column_parties = self.owners();
+        let column_parties = self.party_by_column();
         let chosen_party = if requested.is_some() { None } else { self.choose_party(role)? };
         let column = self.choose_column(requested, |index| {
             chosen_party.is_none_or(|it| column_parties[index] == Some(it.word))
@@ -283,7 +283,7 @@ impl Sheet {
             columns.iter().find(|(part, _)| *part == PARTS[0]).map(|(_, index)| *index);
         let check_digit_columns = identifiers
             .filter(|index| self.values(*index).any(is_code))
-            .and_then(|index| Some((index, self.check_digits(index)?)));
+            .and_then(|index| Some((index, self.check_digit_column(index)?)));
         let entry = |row: &Line| {
             let value = |index: usize| match check_digit_columns.filter(|it| it.0 == index) {
                 Some((_, digits)) => with_check_digit(row.cell(index), row.cell(digits)),
@@ -326,7 +326,7 @@ impl Sheet {
                     "unclear-columns",
                     "did not compare columns that may describe another party",
                 )
-                .map(|it| Notice { remedy: Some(Remedy::open("parts")), ..it }),
+                .map(|it| Notice { remedy: Some(Remedy::without_choices("parts")), ..it }),
         ];
         Ok(Entries {
             entries,
@@ -371,7 +371,7 @@ impl Sheet {
         }
         let recognized_columns: Vec<usize> =
             (0..headings.len()).filter(|column_index| part_of(*column_index).is_some()).collect();
-        let column_parties = self.owners();
+        let column_parties = self.party_by_column();
         let parties: BTreeSet<&str> = recognized_columns
             .iter()
             .filter_map(|column_index| column_parties[*column_index])
@@ -429,14 +429,14 @@ impl Sheet {
         match content(heading) {
             _ if is_country(heading) => Some("country"),
             Some(Content::Identifier) => Some("identifier"),
-            Some(Content::Number) if !self.counts_rows(column_index) => Some("number"),
+            Some(Content::Number) if !self.is_row_counter(column_index) => Some("number"),
             Some(Content::Name) => Some("name"),
             _ => None,
         }
     }
 
     /// Whether a column is a row counter (1, 2, 3 and so on), or is empty.
-    fn counts_rows(&self, column_index: usize) -> bool {
+    fn is_row_counter(&self, column_index: usize) -> bool {
         self.values(column_index)
             .zip(1_u64..)
             .all(|(text, row_number)| text == row_number.to_string())
@@ -455,7 +455,7 @@ impl Sheet {
             Some(requested) => {
                 let is_match = |column_index: &usize| match position(requested) {
                     Some(index) => index == *column_index,
-                    None => is_same(requested, &headings[*column_index]),
+                    None => eq_folded(requested, &headings[*column_index]),
                 };
                 let cause = format!("{:?} does not name exactly one column", shortened(requested));
                 (used.iter().copied().filter(is_match).collect(), cause)
@@ -466,7 +466,7 @@ impl Sheet {
                     content(&headings[column_index]).filter(|it| {
                         *it != Content::Vague
                             && eligible(column_index)
-                            && !self.counts_rows(column_index)
+                            && !self.is_row_counter(column_index)
                     })
                 };
                 let best = used.iter().filter_map(|column_index| rank(*column_index)).min();
@@ -491,7 +491,7 @@ impl Sheet {
         let choices: Vec<String> = used.iter().take(MAX_LISTED_COLUMNS).map(choice).collect();
         let message = format!("{cause}; the columns are {}", choices.join(", "));
         Err(Error::new("bad-columns", message, "choose a column by its heading or its position")
-            .with(Remedy::open("column")))
+            .with_remedy(Remedy::without_choices("column")))
     }
 }
 
@@ -516,7 +516,7 @@ fn heading_row(lines: &[Line], requested: Option<&str>) -> Option<usize> {
             content(line.cell(column_index)).is_some()
                 && next.is_none_or(|it| content(it.cell(column_index)).is_none())
         };
-        line.values().any(|it| requested.is_some_and(|requested| is_same(requested, it)))
+        line.values().any(|it| requested.is_some_and(|requested| eq_folded(requested, it)))
             || (!line.values().any(is_code) && (0..line.cells.len()).any(is_known))
     };
     let value_count = |line: &Line| line.values().count();

@@ -33,7 +33,7 @@ impl Sheet {
     /// Returns the parties that have a column for an identifier, an authorization number or a name.
     pub fn parties(&self) -> Vec<Party> {
         let mut parties: Vec<Party> = Vec::new();
-        for (column, party_word) in self.owners().into_iter().enumerate() {
+        for (column, party_word) in self.party_by_column().into_iter().enumerate() {
             if let Some(word) =
                 party_word.filter(|it| parties.iter().all(|party| party.word != *it))
                 && self.part_of(column).is_some_and(|it| it != "country")
@@ -45,7 +45,7 @@ impl Sheet {
     }
 
     /// Returns the party that each column describes, where the headings show it.
-    pub(super) fn owners(&self) -> Vec<Option<&'static str>> {
+    pub(super) fn party_by_column(&self) -> Vec<Option<&'static str>> {
         let mut column_parties: Vec<_> = self.head.headings.iter().map(|it| party(it)).collect();
         let parts: Vec<_> = (0..column_parties.len()).map(|index| self.part_of(index)).collect();
         let recognized = (0..column_parties.len()).filter(|index| parts[*index].is_some());
@@ -111,15 +111,15 @@ impl Sheet {
             _ => Remedy::new("column", &Vec::from_iter(parties.iter().map(heading))),
         };
         let message = format!("the file describes several parties: {names}");
-        Err(Error::new("bad-columns", message, "choose the party to check").with(remedy))
+        Err(Error::new("bad-columns", message, "choose the party to check").with_remedy(remedy))
     }
 
     /// Finds the check digit column for the identifiers in `column`. Searches to the right first,
     /// up to the next identifier or party. Otherwise, looks for a check digit heading that mentions
     /// the same party.
-    pub(super) fn check_digits(&self, column: usize) -> Option<usize> {
+    pub(super) fn check_digit_column(&self, column: usize) -> Option<usize> {
         let headings = &self.head.headings;
-        let column_parties = self.owners();
+        let column_parties = self.party_by_column();
         let is_check_digit_column =
             |index: &usize| aeo::likely_field(&headings[*index]).as_deref() == Some("check_digit");
         let may_be_same_party = |index: &usize| {

@@ -65,7 +65,7 @@ impl ReferenceGenerator {
     /// Appends the reference to a row, as its last cell.
     pub(super) fn append(&mut self, binding: &Binding, row: &mut Row) {
         let values: Vec<String> =
-            self.columns.iter().map(|index| binding.canonical(row, *index)).collect();
+            self.columns.iter().map(|index| binding.canonical_text(row, *index)).collect();
         let digest = sha256(&[serde_json::json!(values).to_string().as_bytes()]);
         let count = self
             .rows_per_digest

@@ -8,7 +8,7 @@ use precinto_tabular::{Cell, Format, Head};
 use serde_json::{Value, json};
 
 use super::{
-    layout::key_of,
+    layout::key_field_of,
     shape::{Shape, Step},
     tree::LINES,
     value::Kind,
@@ -37,7 +37,7 @@ pub struct Export {
 impl Export {
     /// Starts a table without rows.
     pub fn new(record_type: RecordType) -> Export {
-        let columns = [(key_of(record_type).into(), false)].into();
+        let columns = [(key_field_of(record_type).into(), false)].into();
         Export { record_type, shape: Shape::of(record_type), columns }
     }
 
@@ -60,7 +60,7 @@ impl Export {
         let mut columns: Vec<_> =
             self.columns.iter().map(|(name, it)| (name.as_str(), *it)).collect();
         columns.sort_by_cached_key(|(name, _)| {
-            (*name != key_of(self.record_type), name.contains('/'), path(name))
+            (*name != key_field_of(self.record_type), name.contains('/'), path(name))
         });
         columns.push((MARKER, false));
         columns
@@ -146,7 +146,7 @@ pub(super) fn value(cell: &Cell, kind: &Kind, is_exact: bool) -> Option<Value> {
             quoted.or_else(|| is_exact.then(|| text.as_str().into()))
         }
         (Cell::Number(text), Kind::Decimal(_)) if is_exact => Some(text.as_str().into()),
-        (Cell::Shown(it), Kind::Decimal(_)) if is_exact && it.scale == 0 => {
+        (Cell::Formatted(it), Kind::Decimal(_)) if is_exact && it.scale == 0 => {
             Some(it.value.as_str().into())
         }
         _ => None,
@@ -154,7 +154,7 @@ pub(super) fn value(cell: &Cell, kind: &Kind, is_exact: bool) -> Option<Value> {
 }
 
 /// Parses a cell of the [`MARKER`] column into the empty arrays and objects that it lists. Returns
-/// `None` if the cell holds anything else. `names` comes from [`Shape::names`].
+/// `None` if the cell holds anything else. `names` comes from [`Shape::field_names`].
 pub(super) fn empty_fields(cell: &Cell, names: &[String]) -> Option<Vec<(Vec<Step>, Value)>> {
     let text = if cell.is_empty() { "{}" } else { cell.text() };
     let fields: BTreeMap<String, Value> = serde_json::from_str(text).ok()?;

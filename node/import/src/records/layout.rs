@@ -7,7 +7,7 @@ use serde_json::Value;
 use super::{
     derived,
     exported::{self, MARKER},
-    shape::{Shape, Step, name},
+    shape::{Shape, Step, field_name},
     tree::{Origin, Source, Tree},
     units,
     value::Kind,
@@ -26,7 +26,7 @@ pub(super) struct Layout {
     /// Path and type of each bound field.
     fields: Vec<(Vec<Step>, Kind)>,
     /// Index of the field that identifies a record.
-    pub key: usize,
+    pub key_index: usize,
     /// Set only if the table is an export.
     export: Option<ExportLayout>,
     /// Whether the rows are declarations for scoring, as opposed to records that will be stored.
@@ -48,7 +48,7 @@ impl AsMut<Binding> for Layout {
 }
 
 /// Returns the name of the identifying field for this record type.
-pub(super) fn key_of(record_type: RecordType) -> &'static str {
+pub(super) fn key_field_of(record_type: RecordType) -> &'static str {
     match record_type {
         RecordType::Aeo => "number",
         RecordType::Document | RecordType::ReferenceTable => "file/sha256",
@@ -60,7 +60,7 @@ pub(super) fn key_of(record_type: RecordType) -> &'static str {
 /// fills in.
 pub(super) fn missing(record_type: RecordType, shape: &Shape, present: &[&[Step]]) -> Vec<String> {
     let mut missing = Vec::new();
-    shape.missing(&[], present, &mut missing);
+    shape.collect_missing_fields(&[], present, &mut missing);
     let has_hs = present.iter().any(|path| path.contains(&Step::Name("hs".into())));
     let may_be_absent = |name: &str| match name {
         "entered" | "author/pseudonym" => true,
@@ -98,12 +98,12 @@ fn paths(shape: &Shape, binding: &Binding) -> Vec<(Vec<Step>, Kind)> {
 impl Layout {
     /// Returns the layout for a declaration table. There, a column without a heading is reported as
     /// unread instead of causing errors.
-    pub(super) fn of_declarations(shape: &Shape, mut binding: Binding, key: usize) -> Layout {
+    pub(super) fn for_declarations(shape: &Shape, mut binding: Binding, key: usize) -> Layout {
         binding.unread.iter_mut().for_each(|(index, heading)| *heading = label(*index, heading));
         Layout {
             fields: paths(shape, &binding),
             binding,
-            key,
+            key_index: key,
             export: None,
             has_declarations: true,
         }
@@ -116,10 +116,10 @@ impl Layout {
         head: &Head,
     ) -> Result<Layout, Error> {
         sheets::check(head, mapping.sheet.is_some(), |_| false)?;
-        let key = key_of(record_type);
+        let key = key_field_of(record_type);
         let class = |name: &str| class(shape, key, name);
         let mut binding =
-            mapping.bind(head, |it| shape.find(it).map(|(path, _)| name(&path)), class)?;
+            mapping.bind(head, |it| shape.find(it).map(|(path, _)| field_name(&path)), class)?;
         let marker = head.headings.iter().position(|it| it == MARKER);
         binding.unread.retain(|(index, _)| Some(*index) != marker);
         binding.is_exact = marker.is_some() && exported::is_exact(head, mapping);
@@ -128,7 +128,7 @@ impl Layout {
         // would be lost.
         let unknown =
             binding.unread.iter().filter(|it| mapping.fields.is_empty() && !it.1.is_empty());
-        let names = shape.names();
+        let names = shape.field_names();
         let unknown: Vec<_> = unknown
             .map(|(_, heading)| unknown_column(heading, &names))
             .take(MAX_LISTED_COLUMNS)
@@ -149,7 +149,7 @@ impl Layout {
             Some(key) if problems.is_empty() => {
                 let export =
                     marker.map(|marker_index| ExportLayout { marker_index, field_names: names });
-                Ok(Layout { binding, fields, key, export, has_declarations: false })
+                Ok(Layout { binding, fields, key_index: key, export, has_declarations: false })
             }
             _ if exported::is_for_analysis(head) => {
                 let problem =
@@ -159,15 +159,15 @@ impl Layout {
             }
             _ => {
                 let hint = "rename the columns, or assign or ignore them in a mapping";
-                Err(bad_columns(head, problems, hint).with(Remedy::new("fields", &missing)))
+                Err(bad_columns(head, problems, hint).with_remedy(Remedy::new("fields", &missing)))
             }
         }
     }
 
     /// Returns the text that identifies a row's record, even if the row is invalid.
     pub(super) fn reference(&self, row: &Row) -> Option<String> {
-        let cell = self.binding.cell(row, self.key).ok().filter(|it| !it.is_empty())?;
-        Some(self.value(&self.fields[self.key].1, &cell).ok()?.as_str()?.into())
+        let cell = self.binding.cell(row, self.key_index).ok().filter(|it| !it.is_empty())?;
+        Some(self.value(&self.fields[self.key_index].1, &cell).ok()?.as_str()?.into())
     }
 
     fn value(&self, kind: &Kind, cell: &Cell) -> Result<Value, Misread> {
@@ -189,8 +189,10 @@ impl Layout {
             let (path, kind) = &self.fields[field];
             let source = match self.binding.fields[field].columns() {
                 [] => Source::Constant,
-                columns if columns.iter().all(|index| row.copies.contains(index)) => Source::Copy,
-                _ => Source::Own,
+                columns if columns.iter().all(|index| row.copied_columns.contains(index)) => {
+                    Source::MergedCell
+                }
+                _ => Source::OwnCell,
             };
             let is_amount = matches!(kind, Kind::Decimal(Class::Number));
             let bound = &self.binding.fields[field];
@@ -204,16 +206,24 @@ impl Layout {
                 _ => Ok(()),
             };
             match unit_check.and_then(|()| self.value(kind, cell)) {
-                Ok(value) => tree.insert(path, value, Origin { place, field, source, is_amount }),
+                Ok(value) => tree.insert(
+                    path,
+                    value,
+                    Origin { place, field_index: field, source, is_amount },
+                ),
                 Err(misread) => {
                     let column = &self.binding.fields[field].column;
-                    errors.push(RowError::of_cell(place, column, cell.text(), misread));
+                    errors.push(RowError::for_cell(place, column, cell.text(), misread));
                 }
             }
         }
         if let Some(ExportLayout { marker_index, field_names }) = &self.export {
-            let origin =
-                Origin { place, field: self.key, source: Source::Constant, is_amount: false };
+            let origin = Origin {
+                place,
+                field_index: self.key_index,
+                source: Source::Constant,
+                is_amount: false,
+            };
             match exported::empty_fields(&row.cells[*marker_index], field_names) {
                 Some(empty_values) => {
                     empty_values.into_iter().for_each(|(path, it)| tree.insert(&path, it, origin))
@@ -221,7 +231,7 @@ impl Layout {
                 None => {
                     let error =
                         misread("is not what an export writes", "restore or clear the cell");
-                    errors.push(RowError::of_cell(
+                    errors.push(RowError::for_cell(
                         place,
                         MARKER,
                         row.cells[*marker_index].text(),
@@ -233,7 +243,7 @@ impl Layout {
         let without_heading = self.binding.unread.iter().filter(|(_, heading)| heading.is_empty());
         for (index, _) in without_heading.filter(|(index, _)| !row.cells[*index].is_empty()) {
             let reason = format!("column {} has a value but no heading", index + 1);
-            let error = RowError::of_row(place, reason, "give the column a heading, or ignore it")
+            let error = RowError::for_row(place, reason, "give the column a heading, or ignore it")
                 .coded("no-heading");
             errors.push(error.with(Remedy::new("ignore", &[label(*index, "")])));
         }

@@ -10,7 +10,7 @@ use precinto_tabular::{Error, Format, Head, MAX_FILE_BYTES, MAX_ROW_BYTES, json_
 use serde::{Deserialize, de::IgnoredAny};
 use serde_json::value::RawValue;
 
-use super::{Record, RecordType, RefusedRecord, Summary, rivals, tree::Tree};
+use super::{Record, RecordType, RefusedRecord, Summary, find_conflicts, tree::Tree};
 use crate::{Place, RowError};
 
 /// One line of an export.
@@ -40,7 +40,7 @@ impl ExportLine {
     /// fields.
     pub fn document(&self, place: Place, member: Option<&str>) -> Result<&str, RowError> {
         let refuse = |code, reason: &str| {
-            Err(RowError::of_row(place, reason, "remove the line, or skip bad rows").coded(code))
+            Err(RowError::for_row(place, reason, "remove the line, or skip bad rows").coded(code))
         };
         member.map_or(Ok(()), |it| check_owner(place, &self.member, it))?;
         match &self.record {
@@ -63,7 +63,7 @@ pub(super) fn check_owner(place: Place, owner: &str, member: &str) -> Result<(),
     let reason = format!(
         "the exported record belongs to {owner:?}, and would be filed as a record of {member}"
     );
-    Err(RowError::of_row(place, reason, "export only your own member's records")
+    Err(RowError::for_row(place, reason, "export only your own member's records")
         .coded("other-member"))
 }
 
@@ -114,14 +114,14 @@ pub(super) fn read<E>(
         let owned_documents = parsed_lines.iter().filter_map(|(place, line)| {
             Some((*place, line.as_ref()?.document(*place, Some(owner)).ok()?))
         });
-        rivals(record_type, owned_documents)
+        find_conflicts(record_type, owned_documents)
     };
     let conflicts: std::collections::BTreeMap<Place, Place> =
         owners.into_iter().flat_map(conflicts_for_owner).collect();
     for (place, line) in &parsed_lines {
         let record = || {
             let invalid = || {
-                RowError::of_row(
+                RowError::for_row(
                     *place,
                     "the line is not a record of an export",
                     "export the records again",
@@ -130,7 +130,7 @@ pub(super) fn read<E>(
             if let Some(other) = conflicts.get(place) {
                 let reason =
                     format!("the different document on line {other} has the same reference");
-                return Err(RowError::of_row(*place, reason, "keep only one of the lines")
+                return Err(RowError::for_row(*place, reason, "keep only one of the lines")
                     .coded("contradiction"));
             }
             let line = line.as_ref().ok_or_else(invalid)?;
@@ -147,7 +147,7 @@ pub(super) fn read<E>(
                 columns: [].into(),
             })
         };
-        visit(record().map_err(RefusedRecord::of))?;
+        visit(record().map_err(RefusedRecord::from_error))?;
     }
     Ok(Summary {
         head: Head { format: Format::JsonLines, line: 1, ..Head::default() },

@@ -21,9 +21,9 @@ const MAX_ROWS: usize = 2_000;
 #[derive(Default)]
 pub(super) struct Repeats {
     /// Rows whose repeated values count once.
-    pub once: Examples,
+    pub counted_once: Examples,
     /// Rows that were counted as an additional declaration line by default.
-    pub further: Examples,
+    pub additional_lines: Examples,
 }
 
 /// The rows of one record that have been read so far.
@@ -53,7 +53,7 @@ impl Group {
             _ if self.lines.len() == MAX_ROWS + 1 => {
                 let reason =
                     format!("more than {MAX_ROWS} rows have the reference of line {}", self.place);
-                self.errors.push(RowError::of_row(
+                self.errors.push(RowError::for_row(
                     place,
                     reason,
                     "check the column of the reference",
@@ -74,43 +74,43 @@ impl Group {
         repeats: &mut Repeats,
     ) -> Result<Record, RefusedRecord> {
         self.remove_copies(columns);
-        self.number_lines(equal_rows, &mut repeats.further);
+        self.number_lines(equal_rows, &mut repeats.additional_lines);
         let mut rows = std::mem::take(&mut self.trees).into_iter();
         let mut tree = rows.next().unwrap_or_else(Tree::new);
         let mut conflicts = Vec::new();
         for row in rows {
-            let row_origin = row.find(&|it| it.source == Source::Own);
+            let row_origin = row.find_origin(&|it| it.source == Source::OwnCell);
             let mut merge =
                 Merge { counts_repeats: equal_rows == Some(Decision::Read), ..Merge::default() };
             tree.merge(row, false, &mut merge);
-            let is_duplicate = !merge.has_added && merge.conflicts.is_empty();
+            let is_duplicate = !merge.has_added_value && merge.conflicts.is_empty();
             conflicts.append(&mut merge.conflicts);
             let Some(Origin { place, .. }) = row_origin else { continue };
-            if is_duplicate && merge.has_dropped && equal_rows.is_none() {
+            if is_duplicate && merge.has_dropped_amount && equal_rows.is_none() {
                 let reason =
                     format!("the row repeats an amount of the record on line {}", self.place);
                 let hint = "read such rows to count each, or skip them to count only the first";
                 self.errors.push(
-                    RowError::of_row(place, reason, hint)
+                    RowError::for_row(place, reason, hint)
                         .coded("equal-row")
                         .with(Decision::remedy("equal_rows")),
                 );
-            } else if is_duplicate || merge.has_dropped {
-                repeats.once.add(place);
+            } else if is_duplicate || merge.has_dropped_amount {
+                repeats.counted_once.add(place);
             }
         }
-        for [(first, earlier), (second, Origin { place, field, .. })] in conflicts {
+        for [(first, earlier), (second, Origin { place, field_index: field, .. })] in conflicts {
             let reason = format!(
                 "differs from {first} on line {}, which has the same reference",
                 earlier.place
             );
             let hint = "rows with one reference are one record: give them the same value, or different references";
             let value = second.as_str().map_or_else(|| second.to_string(), Into::into);
-            self.errors.push(RowError::of_cell(
+            self.errors.push(RowError::for_cell(
                 place,
                 &columns[field],
                 &value,
-                misread(reason, hint).coded("contradiction"),
+                misread(reason, hint).with_code("contradiction"),
             ));
         }
         if !self.errors.is_empty() {
@@ -141,18 +141,19 @@ impl Group {
         let mut shared_amounts = Vec::new();
         while let Some((row, earlier)) = rows.split_last_mut() {
             if let Some(previous) = earlier.last() {
-                row.remove_copies(previous, false, &mut shared_amounts);
+                row.remove_repeated_amounts(previous, false, &mut shared_amounts);
             } else {
                 // This is the record's first row, so a merged amount that continues here is shared
                 // with the previous record.
-                shared_amounts.extend(row.find(&|it| it.is_amount && it.source == Source::Copy));
+                shared_amounts
+                    .extend(row.find_origin(&|it| it.is_amount && it.source == Source::MergedCell));
             }
             rows = earlier;
         }
-        for Origin { place, field, .. } in shared_amounts {
+        for Origin { place, field_index: field, .. } in shared_amounts {
             let reason = "is one merged amount for rows that differ";
             let error = misread(reason, "unmerge the cell, and write the amount of each row");
-            self.errors.push(RowError::of_cell(place, &columns[field], "", error));
+            self.errors.push(RowError::for_cell(place, &columns[field], "", error));
         }
     }
 
@@ -190,13 +191,13 @@ impl Group {
                         Some(Decision::Skip) => number = first_number.clone(),
                         // Let the user decide: a database export repeats a line once per finding,
                         // so this may be the same line again.
-                        None if has_finding && entry.find(&|it| it.is_amount).is_some() => {
+                        None if has_finding && entry.find_origin(&|it| it.is_amount).is_some() => {
                             let reason = format!(
                                 "the row repeats an amount of the declaration line on line {place}"
                             );
                             let hint = "number the lines in a column, read such rows to count the line again, or skip them to count it once";
                             self.errors.push(
-                                RowError::of_row(origin.place, reason, hint)
+                                RowError::for_row(origin.place, reason, hint)
                                     .coded("equal-row")
                                     .with(Decision::remedy("equal_rows")),
                             );
@@ -214,7 +215,7 @@ impl Group {
                     let reason = format!(
                         "declaration line {number} is also on line {first_place}, with other values"
                     );
-                    self.errors.push(RowError::of_row(
+                    self.errors.push(RowError::for_row(
                         origin.place,
                         reason,
                         "give each declaration line its own number",

@@ -40,7 +40,7 @@ use self::{
 pub use self::{
     exported::{Export, ExportedRow},
     listing::ExportLine,
-    rivals::rivals,
+    rivals::find_conflicts,
 };
 use crate::{
     Decision, Mapping, Notice, Place, RowError,
@@ -71,17 +71,17 @@ impl Record {
     ///
     /// # Errors
     /// If the record belongs to another member.
-    pub fn of_member(self, member: &str) -> Result<Record, RefusedRecord> {
+    pub fn require_owner(self, member: &str) -> Result<Record, RefusedRecord> {
         let checked =
             self.owner.as_ref().map_or(Ok(()), |it| listing::check_owner(self.place, it, member));
-        checked.map(|()| self).map_err(RefusedRecord::of)
+        checked.map(|()| self).map_err(RefusedRecord::from_error)
     }
 
     /// Returns the cells from which the document's values come.
     pub fn origins(&self) -> Origins {
         let mut cells = Vec::new();
-        self.tree.each_origin(String::new(), &mut |pointer, origin| {
-            cells.push((pointer, origin.place, self.columns[origin.field].clone()));
+        self.tree.visit_origins(String::new(), &mut |pointer, origin| {
+            cells.push((pointer, origin.place, self.columns[origin.field_index].clone()));
         });
         Origins { first: self.place, cells }
     }
@@ -138,7 +138,7 @@ pub struct RefusedRecord {
 }
 
 impl RefusedRecord {
-    fn of(error: RowError) -> RefusedRecord {
+    fn from_error(error: RowError) -> RefusedRecord {
         RefusedRecord {
             reference: None,
             place: error.place(),
@@ -176,11 +176,11 @@ pub(crate) fn is_export(input: &mut (impl Read + Seek)) -> Result<bool, Error> {
 pub fn fields(record_type: RecordType) -> Vec<(String, bool)> {
     let shape = Shape::of(record_type);
     let required = layout::missing(record_type, &shape, &[]);
-    shape.names().into_iter().map(|name| (name.clone(), required.contains(&name))).collect()
+    shape.field_names().into_iter().map(|name| (name.clone(), required.contains(&name))).collect()
 }
 
 /// Passes each record of a table to `visit`. Adjacent rows with one reference are one record. The
-/// caller must check each record with [`Record::of_member`] before storing it.
+/// caller must check each record with [`Record::require_owner`] before storing it.
 ///
 /// # Errors
 /// If the file cannot be read, its columns do not fit, or it has no rows; and any error of `visit`.
@@ -197,8 +197,8 @@ pub fn read<E: From<Error>>(
         return listing::read(&lines, record_type, visit);
     }
     let shape = Shape::of(record_type);
-    let field = |it: &str| shape.find(it).map(|it| shape::name(&it.0));
-    let table = Table { input, mapping, field: &field, parsed: None };
+    let field = |it: &str| shape.find(it).map(|it| shape::field_name(&it.0));
+    let table = Table { input, mapping, field_for_heading: &field, parsed: None };
     read_rows(table, |head| Layout::new(record_type, &shape, mapping, head), visit)
 }
 
@@ -209,7 +209,7 @@ fn read_rows<E: From<Error>>(
 ) -> Result<Summary, E> {
     let (head, layout, notices) = table.survey(bind)?;
     let mut assembler = RecordAssembler::new(layout, head.clone(), notices);
-    table.rows(&head, |row| assembler.add(row).map_or(Ok(()), &mut visit))?;
+    table.for_each_row(&head, |row| assembler.add(row).map_or(Ok(()), &mut visit))?;
     let Some(last) = assembler.group.take() else {
         return Err(
             Error::new("no-rows", "the table has no rows", "add rows below the headings").into()
@@ -218,13 +218,16 @@ fn read_rows<E: From<Error>>(
     visit(assembler.finish(last))?;
     let repeated_message = "these lines repeat values of their record, which count once";
     let with_remedy = |it: Notice| it.with(Decision::remedy("equal_rows"));
-    assembler
-        .summary
-        .notices
-        .extend(assembler.repeats.once.notice("equal-rows", repeated_message).map(with_remedy));
+    assembler.summary.notices.extend(
+        assembler.repeats.counted_once.notice("equal-rows", repeated_message).map(with_remedy),
+    );
     let extra_line_message = "these lines repeat a declaration line, and count as a further one";
     assembler.summary.notices.extend(
-        assembler.repeats.further.notice("equal-lines", extra_line_message).map(with_remedy),
+        assembler
+            .repeats
+            .additional_lines
+            .notice("equal-lines", extra_line_message)
+            .map(with_remedy),
     );
     let formatted_message = "references are read as shown; a record that an earlier release filed under the stored number \
                      would be filed a second time";
@@ -268,7 +271,9 @@ impl RecordAssembler {
         };
         let columns = fields.iter().map(|it| it.column.clone()).collect();
         RecordAssembler {
-            reference_generator: fields[layout.key].hashed_columns().map(ReferenceGenerator::new),
+            reference_generator: fields[layout.key_index]
+                .hashed_columns()
+                .map(ReferenceGenerator::new),
             stray_detector: layout.has_declarations.then(|| StrayRowDetector::new(&layout)),
             layout,
             columns,
@@ -291,8 +296,8 @@ impl RecordAssembler {
         let row = &row;
         self.summary.rows += 1;
         let place = self.layout.binding.place(row);
-        for index in self.layout.binding.fields[self.layout.key].columns() {
-            if let Cell::Shown(it) = &row.cells[*index] {
+        for index in self.layout.binding.fields[self.layout.key_index].columns() {
+            if let Cell::Formatted(it) = &row.cells[*index] {
                 self.formatted_references
                     .add(format_args!("{:?} (stored as {})", it.text, it.value));
             }
@@ -327,9 +332,9 @@ impl RecordAssembler {
             let reason = format!("is also on line {first}, so neither row is used");
             let hint =
                 "sort the table by this column: only adjacent rows are merged into one record";
-            let column = &self.columns[self.layout.key];
-            let error = misread(reason, hint).coded("repeated-reference");
-            group.errors.push(RowError::of_cell(place, column, reference, error));
+            let column = &self.columns[self.layout.key_index];
+            let error = misread(reason, hint).with_code("repeated-reference");
+            group.errors.push(RowError::for_cell(place, column, reference, error));
         }
         group
     }

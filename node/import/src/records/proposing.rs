@@ -5,8 +5,8 @@ use precinto_tabular::{Error, fold};
 
 use super::{
     declarations, derived,
-    layout::{self, key_of},
-    shape::{Shape, name},
+    layout::{self, key_field_of},
+    shape::{Shape, field_name},
     units,
     value::Kind,
 };
@@ -105,9 +105,9 @@ impl RecordTarget {
     fn labels(&self, field: &str) -> Option<&'static Labels> {
         match self.kind(field)? {
             Kind::Choice(codes) => {
-                Labels::of_codes(&codes.values().map(String::as_str).collect::<Vec<_>>())
+                Labels::for_codes(&codes.values().map(String::as_str).collect::<Vec<_>>())
             }
-            Kind::Capitals(list) => Labels::named(list),
+            Kind::UpperCaseCode(list) => Labels::named(list),
             _ => None,
         }
     }
@@ -121,18 +121,18 @@ impl RecordTarget {
             Some(Kind::Hs | Kind::TariffLine) => {
                 column.is_mostly(|it| !it.contains(char::is_alphabetic))
             }
-            Some(Kind::Capitals(list)) if list == "countries" => {
+            Some(Kind::UpperCaseCode(list)) if list == "countries" => {
                 column.is_mostly(|it| country(it).is_some())
             }
-            Some(Kind::Capitals(list)) if list == "places" => {
+            Some(Kind::UpperCaseCode(list)) if list == "places" => {
                 column.is_mostly(|it| it.replace(' ', "").len() == 5)
             }
             Some(_) if field == "reference" => {
-                !column.has_gaps
-                    && !column.counts_rows()
-                    && column.share(|it| is_reference(it.text())) > 0.9
+                !column.has_empty_cells
+                    && !column.is_row_counter()
+                    && column.fraction_matching(|it| is_reference(it.text())) > 0.9
             }
-            Some(Kind::Choice(_) | Kind::Capitals(_)) => !column.has_more_values,
+            Some(Kind::Choice(_) | Kind::UpperCaseCode(_)) => !column.has_more_values,
             Some(_) => true,
         }
     }
@@ -142,7 +142,7 @@ impl RecordTarget {
     fn candidate_fields(&self, heading: &str, fields: &[String]) -> Vec<String> {
         let declaration_field = declarations::field(heading)
             .map(|it| if it == "accepted" { "controlled".into() } else { it });
-        let keys = Labels::named("field").map_or(&[][..], |it| it.all(heading));
+        let keys = Labels::named("field").map_or(&[][..], |it| it.codes_with_label(heading));
         let has_label = |field: &&String| {
             let steps: Vec<&str> = field.split('/').filter(|it| *it != "0").collect();
             let path = format!(".{}", steps.join("."));
@@ -157,9 +157,9 @@ impl RecordTarget {
 
     /// Proposes each column whose heading matches a field. The heading may end with a unit of mass.
     fn propose_by_headings(&self, sources: &mut Sources<'_>, fields: &[String]) {
-        for column in sources.free.clone() {
+        for column in sources.free_columns.clone() {
             let mut candidates = self.candidate_fields(&column.heading, fields);
-            let mass = units::of_mass(&column.heading);
+            let mass = units::split_mass_unit(&column.heading);
             candidates.extend(
                 mass.iter()
                     .flat_map(|it| self.candidate_fields(it.0, fields))
@@ -196,15 +196,14 @@ impl RecordTarget {
             Kind::Choice(codes) => {
                 codes.get(&code_key(value)).map(String::as_str).or_else(code_by_label)
             }
-            Kind::Capitals(list) if list == "countries" => country(value),
-            Kind::Capitals(list) if list == "currencies" => {
-                currency::named(value).or(units::code(value).and_then(currency::named))
-            }
-            Kind::Capitals(list) if list == "units" => {
+            Kind::UpperCaseCode(list) if list == "countries" => country(value),
+            Kind::UpperCaseCode(list) if list == "currencies" => currency::find_code(value)
+                .or(units::code_for_symbol(value).and_then(currency::find_code)),
+            Kind::UpperCaseCode(list) if list == "units" => {
                 let known =
                     || self.labels(field)?.codes.iter().map(|it| it.0).find(|it| *it == value);
-                let symbol = units::code(value.trim_end_matches('.'))
-                    .filter(|it| currency::named(it).is_none());
+                let symbol = units::code_for_symbol(value.trim_end_matches('.'))
+                    .filter(|it| currency::find_code(it).is_none());
                 symbol.or_else(code_by_label).or_else(known)
             }
             _ => None,
@@ -221,7 +220,7 @@ impl RecordTarget {
                 && !column.has_dates()
                 && column.is_mostly(|it| it.contains(char::is_numeric))
         };
-        let unique = sources.free.iter().filter(is_key).map(|it| rule_of(it));
+        let unique = sources.free_columns.iter().filter(is_key).map(|it| rule_of(it));
         let public = sources.fields.iter().filter(|(name, _)| !derived::is_private(name));
         let imported_indexes: Vec<usize> =
             public.flat_map(|(_, source)| source.positions.iter().copied()).collect();
@@ -232,7 +231,7 @@ impl RecordTarget {
 
     fn propose_control_result_fields(&self, sources: &mut Sources<'_>) {
         let mut fields: Vec<String> =
-            self.shape.names().into_iter().filter(|it| !is_specialized(it)).collect();
+            self.shape.field_names().into_iter().filter(|it| !is_specialized(it)).collect();
         self.propose_by_headings(sources, &[HS.to_owned()]);
         if let Some(source) = sources.fields.get_mut(HS).filter(|it| it.is_proposed()) {
             let is_long = |text: &str| text.bytes().filter(u8::is_ascii_digit).count() > 6;
@@ -245,7 +244,7 @@ impl RecordTarget {
         self.propose_by_headings(sources, &[DRUG.to_owned()]);
         self.propose_by_headings(sources, &fields);
         if sources.has(DRUG) {
-            sources.set(
+            sources.set_if_absent(
                 FINDING,
                 Rule {
                     value: Some("drugs".into()),
@@ -254,7 +253,7 @@ impl RecordTarget {
                 },
             );
         }
-        for (column, role) in sources.free.clone().into_iter().filter_map(|column| {
+        for (column, role) in sources.free_columns.clone().into_iter().filter_map(|column| {
             Some((column, declarations::field(&column.heading)?.strip_suffix("/value")?.to_owned()))
         }) {
             let entry = (0..)
@@ -266,7 +265,7 @@ impl RecordTarget {
             if column.is_mostly(|it| it.contains(|it: char| it.is_ascii_digit())) {
                 sources.assign(&format!("{entry}/value"), column);
                 let name = format!("{entry}/role");
-                sources.set(
+                sources.set_if_absent(
                     &name,
                     Rule {
                         value: Some(role.into()),
@@ -298,12 +297,12 @@ fn when_condition(sources: &Sources<'_>, field: &str) -> Option<String> {
             .collect();
         // Prefer a column without empty cells: it shows that the entry exists in every row.
         siblings.sort_by_key(|(name, source)| {
-            (source.column.is_some_and(|it| it.has_gaps), *name != DRUG)
+            (source.column.is_some_and(|it| it.has_empty_cells), *name != DRUG)
         });
         siblings.first().map(|(name, source)| {
             (
                 (*name).clone(),
-                source.column.is_some_and(|it| it.has_gaps) && source.rule.when.is_none(),
+                source.column.is_some_and(|it| it.has_empty_cells) && source.rule.when.is_none(),
             )
         })
     };
@@ -312,7 +311,7 @@ fn when_condition(sources: &Sources<'_>, field: &str) -> Option<String> {
 
 impl ImportTarget for RecordTarget {
     fn field(&self, heading: &str) -> Option<String> {
-        self.shape.find(heading).map(|it| name(&it.0))
+        self.shape.find(heading).map(|it| field_name(&it.0))
     }
 
     fn propose(&self, sources: &mut Sources<'_>) {
@@ -323,8 +322,8 @@ impl ImportTarget for RecordTarget {
         let Some(digest_rule) = candidates.pop().filter(|it| !it.digest.is_empty()) else { return };
         if let Some(existing) = sources.fields.get_mut("reference") {
             existing.extend_digest(digest_rule.digest);
-        } else if key_of(self.record_type) == "reference" && candidates.is_empty() {
-            sources.set("reference", digest_rule);
+        } else if key_field_of(self.record_type) == "reference" && candidates.is_empty() {
+            sources.set_if_absent("reference", digest_rule);
         }
     }
 
@@ -352,7 +351,11 @@ impl ImportTarget for RecordTarget {
         }
         let field = |name: String| DraftField {
             when: when_condition(sources, &name),
-            offers: if name == "reference" { self.reference_rules(sources) } else { Vec::new() },
+            suggested_sources: if name == "reference" {
+                self.reference_rules(sources)
+            } else {
+                Vec::new()
+            },
             name,
             ..DraftField::default()
         };
@@ -404,7 +407,9 @@ impl ImportTarget for RecordTarget {
         let labels = self.labels(field).map_or(&[][..], |it| &it.codes);
         let mut codes: Vec<&str> = match self.kind(field) {
             Some(Kind::Choice(codes)) => codes.values().map(String::as_str).collect(),
-            Some(Kind::Capitals(list)) if list == "units" => labels.iter().map(|it| it.0).collect(),
+            Some(Kind::UpperCaseCode(list)) if list == "units" => {
+                labels.iter().map(|it| it.0).collect()
+            }
             Some(Kind::Boolean) => vec!["yes", "no"],
             _ => Vec::new(),
         };
@@ -429,14 +434,14 @@ impl ImportTarget for RecordTarget {
             (_, Some(code)) => Reading::Translated(code),
             // Accept any value that looks like a code: the members' reference tables may define
             // additional codes.
-            (Kind::Capitals(list), None) if list == "countries" && is_code(&[2]) => {
+            (Kind::UpperCaseCode(list), None) if list == "countries" && is_code(&[2]) => {
                 Reading::Understood
             }
-            (Kind::Capitals(list), None) if list != "countries" && is_code(&[2, 3]) => {
+            (Kind::UpperCaseCode(list), None) if list != "countries" && is_code(&[2, 3]) => {
                 Reading::Understood
             }
-            (Kind::Capitals(list), None) if list == "places" => return None,
-            (Kind::Choice(_) | Kind::Capitals(_), None) => Reading::Unknown,
+            (Kind::UpperCaseCode(list), None) if list == "places" => return None,
+            (Kind::Choice(_) | Kind::UpperCaseCode(_), None) => Reading::Unknown,
             _ if field != "office" => return None,
             _ if is_reference(value) => Reading::Understood,
             _ => match currency::words(value).join("-") {

@@ -3,10 +3,10 @@
 use std::collections::BTreeMap;
 
 use precinto_protocol::hash::{Hash, sha256};
-use precinto_records::{RecordType, with_normal_number};
+use precinto_records::{RecordType, with_normalized_number};
 use serde_json::Value;
 
-use super::layout::key_of;
+use super::layout::key_field_of;
 
 /// A document's hashes and position. Sorting makes documents with the same reference adjacent.
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
@@ -21,14 +21,14 @@ struct HashedDocument<Position> {
 ///
 /// If both were filed, chance would decide which becomes the newest version. The node checks the
 /// documents of one request, and a client checks a whole file.
-pub fn rivals<'a, Position: Copy + Ord>(
+pub fn find_conflicts<'a, Position: Copy + Ord>(
     record_type: RecordType,
     documents: impl Iterator<Item = (Position, &'a str)>,
 ) -> BTreeMap<Position, Position> {
-    let reference_pointer = format!("/{}", key_of(record_type));
+    let reference_pointer = format!("/{}", key_field_of(record_type));
     let hash_document = |(position, text): (Position, &str)| {
         let document: Value = match record_type {
-            RecordType::Aeo => serde_json::from_str(&with_normal_number(text)).ok()?,
+            RecordType::Aeo => serde_json::from_str(&with_normalized_number(text)).ok()?,
             _ => serde_json::from_str(text).ok()?,
         };
         let reference = document.pointer(&reference_pointer)?.as_str()?;

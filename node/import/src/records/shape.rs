@@ -17,7 +17,7 @@ pub(super) enum Step {
 }
 
 /// Returns the name of a field, such as `lines/0/hs`.
-pub(super) fn name(path: &[Step]) -> String {
+pub(super) fn field_name(path: &[Step]) -> String {
     let text = |step: &Step| match step {
         Step::Name(name) => name.to_string(),
         Step::Entry(number) => number.to_string(),
@@ -81,10 +81,10 @@ impl Shape {
             ("national_code", _) => Kind::TariffLine,
             ("hs_edition", _) => Kind::Edition,
             ("country" | "currency" | "place" | "unit", _) => {
-                Kind::Capitals(base["x-codes"].as_str().unwrap_or_default().into())
+                Kind::UpperCaseCode(base["x-codes"].as_str().unwrap_or_default().into())
             }
             ("pseudonym" | "record_id" | "sha256", _) => Kind::Hex,
-            ("authorization_number", _) => Kind::Number,
+            ("authorization_number", _) => Kind::AuthorizationNumber,
             _ => choices(schema, base).map_or(Kind::Text(Class::Text), Kind::Choice),
         })
     }
@@ -97,7 +97,7 @@ impl Shape {
             (&mut self, name)
         {
             for property in properties.iter_mut().filter(|it| &*it.name == "found") {
-                property.shape = Shape::Value(Kind::Figure);
+                property.shape = Shape::Value(Kind::NumericText);
             }
         }
         self
@@ -142,10 +142,10 @@ impl Shape {
     }
 
     /// Returns the name of every field, using the index 0 for lists, as in `lines/0/hs`.
-    pub(super) fn names(&self) -> Vec<String> {
+    pub(super) fn field_names(&self) -> Vec<String> {
         let prefixed_names = |first: &str, shape: &Shape| -> Vec<String> {
             let join = |rest: String| format!("{first}/{rest}").trim_end_matches('/').to_owned();
-            shape.names().into_iter().map(join).collect()
+            shape.field_names().into_iter().map(join).collect()
         };
         match self {
             Shape::Value(_) => vec![String::new()],
@@ -158,17 +158,22 @@ impl Shape {
 
     /// Appends to `missing` the name of each required field whose path is not in `present`. `path`
     /// leads to this shape, and the paths in `present` are relative to this shape.
-    pub(super) fn missing(&self, path: &[Step], present: &[&[Step]], missing: &mut Vec<String>) {
+    pub(super) fn collect_missing_fields(
+        &self,
+        path: &[Step],
+        present: &[&[Step]],
+        missing: &mut Vec<String>,
+    ) {
         let mut paths_by_step: BTreeMap<Step, Vec<&[Step]>> = BTreeMap::new();
         for (first, rest) in present.iter().filter_map(|it| it.split_first()) {
             paths_by_step.entry(first.clone()).or_default().push(rest);
         }
         let mut descend = |step: Step, shape: &Shape| {
             let present = paths_by_step.get(&step).map_or(&[][..], Vec::as_slice);
-            shape.missing(&[path, &[step]].concat(), present, missing);
+            shape.collect_missing_fields(&[path, &[step]].concat(), present, missing);
         };
         match self {
-            Shape::Value(_) if present.is_empty() => missing.push(name(path)),
+            Shape::Value(_) if present.is_empty() => missing.push(field_name(path)),
             Shape::Value(_) => {}
             Shape::List(entry) if present.is_empty() => descend(Step::Entry(0), entry),
             Shape::List(entry) => {

@@ -1,6 +1,6 @@
 use std::io::Cursor;
 
-use precinto_records::{Checker, FILED, Schema, Tables};
+use precinto_records::{Checker, FILEABLE_TYPES, Schema, Tables};
 use serde_json::json;
 
 use super::*;
@@ -54,7 +54,7 @@ fn flatten(path: String, value: &Value, cells: &mut Vec<(String, String)>) {
 
 #[test]
 fn the_example_of_every_type_round_trips_through_a_table() {
-    for record_type in FILED {
+    for record_type in FILEABLE_TYPES {
         let example: Value = serde_json::from_str(Schema::newest(record_type).example).unwrap();
         let mut cells = Vec::new();
         flatten(String::new(), &example, &mut cells);

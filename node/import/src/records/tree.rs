@@ -12,7 +12,7 @@ use crate::Place;
 pub(super) struct Origin {
     pub place: Place,
     /// Index of the value's field among the fields that are bound to columns.
-    pub field: usize,
+    pub field_index: usize,
     pub source: Source,
     /// Whether the value is a quantity, a mass or a sum of money, which adds up over the entries of
     /// a list.
@@ -22,9 +22,9 @@ pub(super) struct Origin {
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub(super) enum Source {
     /// A cell of the row.
-    Own,
+    OwnCell,
     /// A merged cell that starts in an earlier row.
-    Copy,
+    MergedCell,
     /// A constant from the mapping.
     Constant,
 }
@@ -40,9 +40,9 @@ pub(super) struct Merge {
     pub counts_repeats: bool,
     pub conflicts: Vec<Conflict>,
     /// Whether the record gained a value.
-    pub has_added: bool,
+    pub has_added_value: bool,
     /// Whether an entry with an amount was left out as a repetition.
-    pub has_dropped: bool,
+    pub has_dropped_amount: bool,
 }
 
 #[derive(Debug)]
@@ -99,7 +99,7 @@ impl Tree {
             // An export's empty list or object is replaced when a later row has values for it.
             (existing @ Tree::Leaf(..), other @ Tree::Branch(_)) => {
                 *existing = other;
-                merge.has_added = true;
+                merge.has_added_value = true;
             }
             (Tree::Leaf(first, first_origin), Tree::Leaf(second, origin)) if *first != second => {
                 merge.conflicts.push([(first.clone(), *first_origin), (second, origin)]);
@@ -109,7 +109,7 @@ impl Tree {
                 for (step, tree) in new_children {
                     if let Some((&Step::Entry(last), _)) = existing.last_key_value() {
                         let has_additive_amount =
-                            !is_lines_list && tree.find(&|it| it.is_amount).is_some();
+                            !is_lines_list && tree.find_origin(&|it| it.is_amount).is_some();
                         let keeps_duplicate = has_additive_amount && merge.counts_repeats;
                         if keeps_duplicate
                             || !existing
@@ -119,7 +119,7 @@ impl Tree {
                         {
                             existing.insert(Step::Entry(last + 1), tree);
                         } else {
-                            merge.has_dropped |= has_additive_amount;
+                            merge.has_dropped_amount |= has_additive_amount;
                         }
                     } else if let Some(existing_child) = existing.get_mut(&step) {
                         existing_child.merge(tree, is_lines(&step), merge);
@@ -127,7 +127,7 @@ impl Tree {
                         existing.insert(step, tree);
                     }
                 }
-                merge.has_added |= existing.len() > original_len;
+                merge.has_added_value |= existing.len() > original_len;
             }
             _ => {}
         }
@@ -137,7 +137,7 @@ impl Tree {
     ///
     /// If entries that differ share a merged amount, each would count the whole amount. The origins
     /// of such amounts are added to `shared_amounts`.
-    pub(super) fn remove_copies(
+    pub(super) fn remove_repeated_amounts(
         &mut self,
         previous: &Tree,
         is_lines_list: bool,
@@ -145,10 +145,12 @@ impl Tree {
     ) {
         let (Tree::Branch(existing), Tree::Branch(previous)) = (self, previous) else { return };
         existing.retain(|step, tree| {
-            let amount = tree.find(&|it| it.is_amount && it.source == Source::Copy);
+            let amount = tree.find_origin(&|it| it.is_amount && it.source == Source::MergedCell);
             let Some((amount, previous_tree)) = amount.zip(previous.get(step)) else { return true };
             match step {
-                Step::Name(_) => tree.remove_copies(previous_tree, is_lines(step), shared_amounts),
+                Step::Name(_) => {
+                    tree.remove_repeated_amounts(previous_tree, is_lines(step), shared_amounts)
+                }
                 // Remove a repeated entry, unless it is a declaration line.
                 Step::Entry(_) if tree.has_same_values(previous_tree) => return is_lines_list,
                 Step::Entry(_) => shared_amounts.push(amount),
@@ -160,18 +162,18 @@ impl Tree {
     /// Whether this entry is a continuation of the previous row's entry, judged by its merged
     /// cells.
     pub(super) fn is_continued(&self) -> bool {
-        let has_no_own_cells = || self.find(&|it| it.source == Source::Own).is_none();
-        self.find(&|origin| {
-            origin.source == Source::Copy && (origin.is_amount || has_no_own_cells())
+        let has_no_own_cells = || self.find_origin(&|it| it.source == Source::OwnCell).is_none();
+        self.find_origin(&|origin| {
+            origin.source == Source::MergedCell && (origin.is_amount || has_no_own_cells())
         })
         .is_some()
     }
 
     /// Returns the first origin that meets a condition.
-    pub(super) fn find(&self, is_match: &dyn Fn(&Origin) -> bool) -> Option<Origin> {
+    pub(super) fn find_origin(&self, is_match: &dyn Fn(&Origin) -> bool) -> Option<Origin> {
         match self {
             Tree::Leaf(_, origin) => Some(*origin).filter(is_match),
-            Tree::Branch(children) => children.values().find_map(|it| it.find(is_match)),
+            Tree::Branch(children) => children.values().find_map(|it| it.find_origin(is_match)),
         }
     }
 
@@ -215,7 +217,7 @@ impl Tree {
     }
 
     /// Passes the JSON pointer and the origin of each value below `pointer` to `visit`.
-    pub(super) fn each_origin(&self, pointer: String, visit: &mut impl FnMut(String, Origin)) {
+    pub(super) fn visit_origins(&self, pointer: String, visit: &mut impl FnMut(String, Origin)) {
         match self {
             Tree::Leaf(_, origin) => visit(pointer, *origin),
             Tree::Branch(children) => {
@@ -224,7 +226,7 @@ impl Tree {
                         Step::Name(name) => format!("{pointer}/{name}"),
                         Step::Entry(_) => format!("{pointer}/{index}"),
                     };
-                    tree.each_origin(pointer, visit);
+                    tree.visit_origins(pointer, visit);
                 }
             }
         }

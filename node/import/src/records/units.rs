@@ -23,7 +23,7 @@ const SYMBOLS: [(&str, &str); 13] = [
 ];
 
 /// Returns the code of a unit or a currency that has this symbol, in any letter case.
-pub(super) fn code(symbol: &str) -> Option<&'static str> {
+pub(super) fn code_for_symbol(symbol: &str) -> Option<&'static str> {
     let lower = symbol.to_lowercase();
     SYMBOLS
         .iter()
@@ -54,10 +54,10 @@ fn split(heading: &str) -> (&str, Vec<&str>) {
 
 /// If a heading ends with a metric unit of mass, returns the heading without the unit, and the
 /// power of ten that converts to kilograms.
-pub(super) fn of_mass(heading: &str) -> Option<(&str, i8)> {
+pub(super) fn split_mass_unit(heading: &str) -> Option<(&str, i8)> {
     let (name, words) = split(heading);
     let [unit] = words[..] else { return None };
-    Some((name, scale(code(unit)?, "KGM")?))
+    Some((name, scale(code_for_symbol(unit)?, "KGM")?))
 }
 
 /// Checks that the unit in an amount's display format or heading matches the unit that the record
@@ -90,7 +90,7 @@ pub(super) fn check(
             ))
         }
     };
-    if let Cell::Shown(shown) = cell {
+    if let Cell::Formatted(shown) = cell {
         let symbol = shown.text.trim_matches(|it: char| {
             it.is_ascii_digit() || it.is_whitespace() || ".-()".contains(it)
         });
@@ -101,7 +101,7 @@ pub(super) fn check(
             && symbol != "CFA";
         // Skip the comparison if the displayed currency already matches. Any `scale` is then a
         // multiplier, such as thousands, and not a unit conversion.
-        if let Some(unit) = code(symbol)
+        if let Some(unit) = code_for_symbol(symbol)
             .or(is_currency_code.then_some(symbol))
             .filter(|it| !is_money || *it != record_unit)
         {
@@ -109,7 +109,9 @@ pub(super) fn check(
         }
     }
     let (_, words) = split(&field.column);
-    let unit_of = |word: &&str| code(word).or(declarations::currency_of(word).filter(|_| is_money));
+    let unit_of = |word: &&str| {
+        code_for_symbol(word).or(declarations::currency_of(word).filter(|_| is_money))
+    };
     // With `scale = 0`, the mapping states that the heading's unit must be ignored.
     let Some(unit) = words.iter().find_map(unit_of).filter(|_| field.scale() != Some(0)) else {
         return Ok(());

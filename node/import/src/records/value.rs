@@ -10,7 +10,7 @@ use serde_json::Value;
 use crate::{
     mapping::code_key,
     problem::misread,
-    steps::{Class, RESTORE_DECIMALS, without_fraction},
+    steps::{Class, RESTORE_DECIMALS_HINT, without_float_suffix},
 };
 
 /// Maximum number of decimals of a number in a record.
@@ -21,7 +21,7 @@ const MAX_DECIMALS: usize = 9;
 pub(super) enum Kind {
     Text(Class),
     /// A text that is usually a number, possibly with its unit.
-    Figure,
+    NumericText,
     Integer,
     Boolean,
     Decimal(Class),
@@ -37,10 +37,10 @@ pub(super) enum Kind {
     Edition,
     /// An upper-case code for a country, place, currency or unit. The string is the name of the
     /// code list.
-    Capitals(String),
+    UpperCaseCode(String),
     Hex,
     /// An authorization number.
-    Number,
+    AuthorizationNumber,
     /// One of a fixed set of codes. The map leads from each accepted spelling, normalized with
     /// [`code_key`], to its code.
     Choice(BTreeMap<String, String>),
@@ -50,14 +50,14 @@ impl Kind {
     pub(super) fn class(&self) -> Class {
         match self {
             Kind::Text(class) | Kind::Decimal(class) => *class,
-            Kind::Figure => Class::Text,
+            Kind::NumericText => Class::Text,
             Kind::Integer => Class::Number,
             Kind::Time | Kind::Date => Class::Date,
             Kind::Hs | Kind::TariffLine => Class::Commodity,
-            Kind::LeadingHs => Class::CutCommodity,
-            Kind::Number => Class::Key,
+            Kind::LeadingHs => Class::TruncatedCommodity,
+            Kind::AuthorizationNumber => Class::Key,
             Kind::Boolean | Kind::Choice(_) => Class::Choice,
-            Kind::Edition | Kind::Capitals(_) | Kind::Hex => Class::Code,
+            Kind::Edition | Kind::UpperCaseCode(_) | Kind::Hex => Class::Code,
         }
     }
 
@@ -68,9 +68,8 @@ impl Kind {
             Kind::Boolean => return spelling.boolean(cell).map(Value::from),
             Kind::Decimal(_) => match spelling.decimal(cell)? {
                 number if number.starts_with('-') => {
-                    return Err(
-                        misread("is negative", "write a number of 0 or more").coded("out-of-range")
-                    );
+                    return Err(misread("is negative", "write a number of 0 or more")
+                        .with_code("out-of-range"));
                 }
                 number => without_rounding_noise(number),
             },
@@ -80,22 +79,22 @@ impl Kind {
             Kind::LeadingHs => check_hs_length(commodity_code(cell)?.chars().take(6).collect())?,
             Kind::TariffLine => commodity_code(cell)?,
             Kind::Edition => fold(text.trim_end_matches(".0")).trim_start_matches("hs").into(),
-            Kind::Capitals(_) => text.replace(char::is_whitespace, "").to_uppercase(),
+            Kind::UpperCaseCode(_) => text.replace(char::is_whitespace, "").to_uppercase(),
             Kind::Hex => text.to_ascii_lowercase(),
-            Kind::Number => normalize_number(text).unwrap_or_else(|| text.into()),
+            Kind::AuthorizationNumber => normalize_number(text).unwrap_or_else(|| text.into()),
             Kind::Choice(codes) => {
                 let stored =
-                    if let Cell::Shown(formatted) = cell { &formatted.value } else { text };
+                    if let Cell::Formatted(formatted) = cell { &formatted.value } else { text };
                 let code = [text, stored].into_iter().find_map(|it| codes.get(&code_key(it)));
                 code.map_or(text, String::as_str).into()
             }
-            Kind::Text(_) | Kind::Figure if matches!(cell, Cell::Time(_)) => {
+            Kind::Text(_) | Kind::NumericText if matches!(cell, Cell::Time(_)) => {
                 let hint = "format the column as text, and enter the value again";
                 return Err(misread("is stored as a date, but the field is text", hint)
-                    .coded("changed-by-spreadsheet"));
+                    .with_code("changed-by-spreadsheet"));
             }
             Kind::Text(_) => text.into(),
-            Kind::Figure => read_numeric_text(cell, spelling)?,
+            Kind::NumericText => read_numeric_text(cell, spelling)?,
         }))
     }
 }
@@ -145,17 +144,18 @@ const LOST_ZEROS_HINT: &str =
 /// Returns the digits of a commodity code. Rejects a code that seems to have lost zeros, as when a
 /// spreadsheet turns `0803.90` into `803.9`.
 fn commodity_code(cell: &Cell) -> Result<String, Misread> {
-    let text = without_fraction(cell.text());
+    let text = without_float_suffix(cell.text());
     let groups = text.split(['.', ' ', '\u{a0}', '-']);
     let mut digits = String::new();
     for group in groups {
         if !group.bytes().all(|it| it.is_ascii_digit()) {
             return Err(misread("is not a commodity code", "write digits, such as 0803.90")
-                .coded("wrong-form"));
+                .with_code("wrong-form"));
         }
         let has_incomplete_pair = digits.len() < 6 && digits.len() % 2 == 1;
         if has_incomplete_pair || (!digits.is_empty() && matches!(cell, Cell::Number(_))) {
-            return Err(misread("has lost zeros", RESTORE_DECIMALS).coded("changed-by-spreadsheet"));
+            return Err(misread("has lost zeros", RESTORE_DECIMALS_HINT)
+                .with_code("changed-by-spreadsheet"));
         }
         digits.push_str(group);
     }
@@ -167,11 +167,11 @@ fn check_hs_length(digits: String) -> Result<String, Misread> {
         2 | 4 | 6 => Ok(digits),
         count @ ..6 => {
             Err(misread(format!("has {count} digits and may have lost a zero"), LOST_ZEROS_HINT)
-                .coded("changed-by-spreadsheet"))
+                .with_code("changed-by-spreadsheet"))
         }
         _ => {
             let hint = "map the column to `national_code`, and to `hs` with `take = 6`";
-            Err(misread("has more than the six digits of an HS code", hint).coded("too-long"))
+            Err(misread("has more than the six digits of an HS code", hint).with_code("too-long"))
         }
     }
 }

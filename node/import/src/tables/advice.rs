@@ -75,7 +75,7 @@ fn code_column(bytes: &[u8], list: List, choices: &Choices) -> Option<String> {
         precinto_tabular::read(Cursor::new(bytes), &choices.options, is_known, start, |(), row| {
             counts.resize(row.cells.len(), 0);
             for (count, cell) in counts.iter_mut().zip(&row.cells) {
-                *count += usize::from(list.codes(cell.text()).is_ok_and(|it| !it.is_empty()));
+                *count += usize::from(list.parse_codes(cell.text()).is_ok_and(|it| !it.is_empty()));
             }
             row_count += 1;
             if row_count < SAMPLE_ROWS { Ok(()) } else { Err(None) }

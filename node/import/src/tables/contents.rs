@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 
 use super::{
     Layout, List, ROW_HINT, Usage, correlation, is_remark,
-    layout::{is_accepted, scan},
+    layout::{is_skipped_bad_row, scan},
 };
 
 /// The headings and rows of a version, in a form that is cheap to retain and to page through.
@@ -32,15 +32,15 @@ impl Contents {
     /// If the file or the layout is unreadable, or a row does not fit the headings (`bad-rows`).
     pub fn read(bytes: &[u8], name: &str, source: &str) -> Result<Contents, Error> {
         let list = List::of(TableKind::Codes, name);
-        let layout =
-            Usage::of(TableKind::Codes, name).listing_skipped(bytes, Layout::split(source)?.1)?;
+        let layout = Usage::of(TableKind::Codes, name)
+            .expand_skipped_rows(bytes, Layout::split(source)?.1)?;
         let start = |head: Head| {
             let code_columns = match &layout {
                 Some(layout) => layout.positions(&head, None)?,
                 None => {
                     let column = list
                         .unwrap_or(List::Labels)
-                        .column(&head.headings)
+                        .find_code_column(&head.headings)
                         .map(|position| vec![position]);
                     column
                         .or_else(|_| correlation::default_columns(&head.headings))
@@ -52,7 +52,7 @@ impl Contents {
         scan(bytes, list, layout.as_ref(), start, |contents, row| {
             let is_code = |position: &usize| {
                 list.unwrap_or(List::Labels)
-                    .codes(row.cells[*position].text())
+                    .parse_codes(row.cells[*position].text())
                     .is_ok_and(|it| !it.is_empty())
             };
             // Treat a last row with only a code as data, even if the parser classified it as a
@@ -60,10 +60,12 @@ impl Contents {
             let is_trailing_code_row = row.kind == RowKind::Note
                 && row.problem.is_none()
                 && contents.code_columns.iter().any(is_code);
-            if (is_remark(&row) && !is_trailing_code_row) || is_accepted(layout.as_ref(), &row) {
+            if (is_remark(&row) && !is_trailing_code_row)
+                || is_skipped_bad_row(layout.as_ref(), &row)
+            {
                 contents.remarks.push(contents.row_count());
             } else if let Some(problem) = row.problem {
-                return Err(Error::new("bad-rows", problem, ROW_HINT).at(row.line));
+                return Err(Error::new("bad-rows", problem, ROW_HINT).at_line(row.line));
             }
             for cell in &row.cells {
                 // Omit error cells outside data rows, because a merged subtitle leaves them in the

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use precinto_tabular::{Error, Head, Misread, fold};
 use serde::{Deserialize, Serialize};
 
-use super::{Layout, Table, find_column, hs, name_lines, scan};
+use super::{Layout, Table, find_column, format_line_numbers, hs, scan};
 
 /// A table is assumed to list a complete edition, not only the changes, if it has at least this
 /// many codes and its headings state the editions. An edition has over 5,000 subheadings, and a
@@ -52,7 +52,7 @@ impl Correlation {
             }
         }
         // Count skipped bad rows as unread too, because they could concern any unlisted code.
-        let skipped_lines = table.accepted.iter().map(|it| it.line);
+        let skipped_lines = table.skipped_bad_rows.iter().map(|it| it.line);
         let mut unread: Vec<u64> =
             table.errors.iter().map(|error| error.line).chain(skipped_lines).collect();
         unread.dedup();
@@ -74,7 +74,7 @@ impl Correlation {
     ///
     /// # Errors
     /// If the code is not understood (`bad-code`), or is not listed but may have changed.
-    pub fn of(&self, text: &str) -> Result<(String, Option<&BTreeSet<String>>), Error> {
+    pub fn look_up(&self, text: &str) -> Result<(String, Option<&BTreeSet<String>>), Error> {
         let code = code(text).map_err(|error| {
             Error::new("bad-code", format!("{text:?} {}", error.reason), error.hint)
         })?;
@@ -93,7 +93,7 @@ impl Correlation {
             return Err(Error::new("bad-code", message, hint));
         }
         if !self.unread.is_empty() {
-            let lines = name_lines(self.unread.iter().copied());
+            let lines = format_line_numbers(self.unread.iter().copied());
             let message = format!("{code} may have changed: cannot read {lines} of the table");
             let hint = "publish a corrected version; its dry run shows the errors";
             return Err(Error::new("bad-codes", message, hint));
@@ -159,13 +159,13 @@ pub(super) fn read(bytes: &[u8], layout: Option<&Layout>) -> Result<Table, Error
     let parse_cell =
         |text: &str| Ok(vec![if means_no_code(text) { String::new() } else { code(text)? }]);
     let table = scan(bytes, None, layout, start, |table, row| {
-        if table.accepts(layout, &row) {
+        if table.skip_if_listed(layout, &row) {
             return Ok(());
         }
         let pair =
-            table.add(&row, parse_cell).and_then(|codes| <[String; 2]>::try_from(codes).ok());
+            table.add_row(&row, parse_cell).and_then(|codes| <[String; 2]>::try_from(codes).ok());
         if pair.is_some() && table.positions.iter().any(|column| row.cells[*column].is_empty()) {
-            table.unpaired.push(table.place(&row));
+            table.unpaired_rows.push(table.place(&row));
         }
         table.pairs.extend(pair);
         Ok(())
@@ -180,5 +180,5 @@ pub(super) fn read(bytes: &[u8], layout: Option<&Layout>) -> Result<Table, Error
 /// Returns the digits of a code. The prefix `ex` means that only part of the code is affected.
 fn code(text: &str) -> Result<String, Misread> {
     let text = text.trim().to_ascii_lowercase();
-    hs::digits(text.strip_prefix("ex").unwrap_or(&text))
+    hs::parse_digits(text.strip_prefix("ex").unwrap_or(&text))
 }

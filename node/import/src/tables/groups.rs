@@ -4,7 +4,7 @@
 use precinto_tabular::Cell;
 
 use super::hs;
-use crate::{Place, RowError, problem::misread, steps::RESTORE_DECIMALS};
+use crate::{Place, RowError, problem::misread, steps::RESTORE_DECIMALS_HINT};
 
 /// Collects a tariff's codes with an odd number of digits. Such a code is a group if a complete
 /// code begins with it.
@@ -30,18 +30,19 @@ struct Candidate {
 impl Groups {
     /// Records the code of a row. Returns true if the code may be a group; [`Groups::errors`]
     /// decides that later.
-    pub(super) fn defers(&mut self, place: Place, cell: &Cell) -> bool {
+    pub(super) fn defer_if_possible_group(&mut self, place: Place, cell: &Cell) -> bool {
         let is_decimal = matches!(cell, Cell::Number(it) if it.contains('.'));
         self.has_decimals |= is_decimal;
-        if let Ok(digits) = hs::digits(cell.text()) {
+        if let Ok(digits) = hs::parse_digits(cell.text()) {
             if matches!(cell, Cell::Number(it) if it.len() == 4) {
                 self.four_digit_numbers.push((place, digits.clone()));
             }
             self.complete_codes.push(digits);
             return false;
         }
-        let padded = hs::digits(&format!("{}0", cell.text())).ok();
-        let Some(mut digits) = padded.filter(|it| it.len() >= hs::SUBHEADING && !is_decimal) else {
+        let padded = hs::parse_digits(&format!("{}0", cell.text())).ok();
+        let Some(mut digits) = padded.filter(|it| it.len() >= hs::SUBHEADING_DIGITS && !is_decimal)
+        else {
             return false;
         };
         digits.pop();
@@ -80,13 +81,19 @@ impl Groups {
             has_decimals && !longer.is_some_and(|it| it.starts_with(digits))
         });
         let truncation_errors = four_digit_numbers.into_iter().map(move |(place, digits)| {
-            let error = misread("is stored as a number, and may have lost zeros", RESTORE_DECIMALS)
-                .coded("changed-by-spreadsheet");
-            RowError::of_cell(place, column, &digits, error)
+            let error =
+                misread("is stored as a number, and may have lost zeros", RESTORE_DECIMALS_HINT)
+                    .with_code("changed-by-spreadsheet");
+            RowError::for_cell(place, column, &digits, error)
         });
         let odd_length_errors =
             candidates.into_iter().filter_map(move |Candidate { place, cell, .. }| {
-                Some(RowError::of_cell(place, column, cell.text(), hs::digits(cell.text()).err()?))
+                Some(RowError::for_cell(
+                    place,
+                    column,
+                    cell.text(),
+                    hs::parse_digits(cell.text()).err()?,
+                ))
             });
         odd_length_errors.chain(truncation_errors)
     }

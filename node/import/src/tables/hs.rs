@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use precinto_tabular::{Error, Misread};
 
 /// Number of digits in a subheading, which is the longest HS code in a record.
-pub(super) const SUBHEADING: usize = 6;
+pub(super) const SUBHEADING_DIGITS: usize = 6;
 
 /// Digits of the longest national tariff lines.
 const MAX_DIGITS: usize = 12;
@@ -33,7 +33,7 @@ pub fn edition(label: &str) -> Result<String, Error> {
 /// Returns the digits of a chapter, heading, subheading or national tariff line.
 ///
 /// Lost zeros are never restored: `85258` may have been `8525.80` or `0852.58`.
-pub(super) fn digits(text: &str) -> Result<String, Misread> {
+pub(super) fn parse_digits(text: &str) -> Result<String, Misread> {
     let misread = |reason: &str, hint: &str| Misread::new(reason, hint);
     let malformed =
         || misread("is not an HS code", "write one code, such as 0803, 080390 or 0803.90.00");
@@ -47,7 +47,7 @@ pub(super) fn digits(text: &str) -> Result<String, Misread> {
     let digits_before_hyphen =
         text.split_once('-').map(|(before, _)| before.matches(char::is_numeric).count());
     let is_two_codes = code.len() > 10 && groups[1..].iter().any(|group| group.len() >= 4);
-    if is_two_codes || digits_before_hyphen.is_some_and(|count| count < SUBHEADING) {
+    if is_two_codes || digits_before_hyphen.is_some_and(|count| count < SUBHEADING_DIGITS) {
         return Err(malformed());
     }
     // The first six digits come in pairs. A national code may have an odd length, but only if a
@@ -55,13 +55,13 @@ pub(super) fn digits(text: &str) -> Result<String, Misread> {
     let mut start = 0;
     for group in groups {
         let end = start + group.len();
-        let may_have_odd_length = end > SUBHEADING && (start > 0 || code.starts_with('0'));
-        if start < SUBHEADING && end % 2 == 1 && !may_have_odd_length {
+        let may_have_odd_length = end > SUBHEADING_DIGITS && (start > 0 || code.starts_with('0'));
+        if start < SUBHEADING_DIGITS && end % 2 == 1 && !may_have_odd_length {
             return Err(misread(
                 "has an odd number of digits, so a zero may have been lost",
                 "write all digits, as in 0803.90; in a spreadsheet, format the column as text",
             )
-            .coded("changed-by-spreadsheet"));
+            .with_code("changed-by-spreadsheet"));
         }
         start = end;
     }
@@ -70,18 +70,19 @@ pub(super) fn digits(text: &str) -> Result<String, Misread> {
 
 /// Reduces a national tariff line to its subheading.
 pub(super) fn subheading(digits: &str) -> String {
-    digits.chars().take(SUBHEADING).collect()
+    digits.chars().take(SUBHEADING_DIGITS).collect()
 }
 
 /// Returns the codes that a cell may have had before a spreadsheet dropped zeros.
-pub(super) fn guesses(text: &str) -> Vec<String> {
+pub(super) fn guess_original_codes(text: &str) -> Vec<String> {
     let (integer_part, fraction) = text.split_once('.').unwrap_or((text, ""));
     let padding = |part: &str| if part.len() % 2 == 1 { "0" } else { "" };
     let restored =
         format!("{}{integer_part}.{fraction}{}", padding(integer_part), padding(fraction));
     // A tariff line with an odd number of digits may also be complete.
-    let first_six_digits = integer_part.get(..SUBHEADING).unwrap_or_default();
-    let valid_codes =
-        [restored.as_str(), first_six_digits].into_iter().filter_map(|code| digits(code).ok());
+    let first_six_digits = integer_part.get(..SUBHEADING_DIGITS).unwrap_or_default();
+    let valid_codes = [restored.as_str(), first_six_digits]
+        .into_iter()
+        .filter_map(|code| parse_digits(code).ok());
     valid_codes.map(|code| subheading(&code)).collect()
 }

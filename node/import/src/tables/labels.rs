@@ -23,7 +23,7 @@ const HEADINGS: [&str; 13] = [
 ];
 
 /// Records a row's description for `label`. The descriptions of a repeated label are joined.
-pub(super) fn describe(
+pub(super) fn record_description(
     descriptions: &mut BTreeMap<String, String>,
     label: &str,
     head: &Head,

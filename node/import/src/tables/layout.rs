@@ -8,7 +8,7 @@ use std::{collections::BTreeSet, fmt, io::Cursor};
 use precinto_tabular::{Error, Format, Head, Options, Row, fold};
 use serde::{Deserialize, Serialize};
 
-use super::{List, list::HEADINGS, name_lines};
+use super::{List, format_line_numbers, list::HEADINGS};
 
 const MARKER: &str = "layout={";
 
@@ -100,7 +100,7 @@ impl Layout {
             separator: self.separator.map(|it| it as u8),
             sheet: self.sheet.clone(),
             heading_row: self.heading_row,
-            ignores_sheets: true,
+            ignores_other_sheets: true,
             ..Options::default()
         })
     }
@@ -116,7 +116,10 @@ impl fmt::Display for Layout {
             self.heading_row.map(|it| format!("headings on line {it}")),
             (!columns.is_empty()).then(|| format!("codes in {}", columns.join(" and "))),
             (!self.skip.is_empty()).then(|| {
-                format!("accepted without codes: {}", name_lines(self.skip.iter().copied()))
+                format!(
+                    "accepted without codes: {}",
+                    format_line_numbers(self.skip.iter().copied())
+                )
             }),
             self.skip_bad.then(|| "bad rows admit no code".into()),
         ];
@@ -130,7 +133,7 @@ fn layout_error(cause: impl fmt::Display) -> Error {
 }
 
 /// Whether the row is a bad row that the publisher chose to skip.
-pub(super) fn is_accepted(layout: Option<&Layout>, row: &Row) -> bool {
+pub(super) fn is_skipped_bad_row(layout: Option<&Layout>, row: &Row) -> bool {
     layout.is_some_and(|it| it.skip.contains(&row.line))
 }
 

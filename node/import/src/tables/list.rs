@@ -46,7 +46,7 @@ impl List {
     }
 
     /// Returns the name of these codes for use in messages, such as "country codes".
-    pub fn subject(self) -> &'static str {
+    pub fn display_name(self) -> &'static str {
         match self {
             List::Countries => "country codes",
             List::Currencies => "currency codes",
@@ -75,17 +75,17 @@ impl List {
     }
 
     /// Finds the column that has the codes.
-    pub(super) fn column(self, headings: &[String]) -> Result<usize, Error> {
+    pub(super) fn find_code_column(self, headings: &[String]) -> Result<usize, Error> {
         find_column(headings, &[&HEADINGS[..], self.headings()].concat())
     }
 
     /// Returns a cell's codes, spelled as in records. An empty cell or a total has no codes.
-    pub(super) fn codes(self, text: &str) -> Result<Vec<String>, Misread> {
+    pub(super) fn parse_codes(self, text: &str) -> Result<Vec<String>, Misread> {
         match self {
             _ if text.is_empty() => Ok(Vec::new()),
             // The HS list of UN Comtrade ends with a row whose code is `TOTAL`.
             List::Hs if fold(text) == "total" => Ok(Vec::new()),
-            List::Hs => Ok(vec![hs::subheading(&hs::digits(text)?)]),
+            List::Hs => Ok(vec![hs::subheading(&hs::parse_digits(text)?)]),
             // Lists by country have all currencies of a country in one cell.
             List::Currencies => text.split(',').map(|code| self.normalize_code(code)).collect(),
             _ => Ok(vec![self.normalize_code(text)?]),
@@ -141,9 +141,9 @@ impl List {
             return Ok(code);
         }
         Err(Misread::new(
-            format!("does not have the form of {}", self.subject()),
+            format!("does not have the form of {}", self.display_name()),
             format!("write {expected_format}, or remove the row"),
         )
-        .coded("wrong-form"))
+        .with_code("wrong-form"))
     }
 }

@@ -42,7 +42,7 @@ pub fn load(
         List::Hs => Some(edition(label)?),
         _ => None,
     };
-    let mut table = Usage::Checking(list).read(bytes, layout);
+    let mut table = Usage::Validation(list).read(bytes, layout);
     let mut descriptions = table.as_mut().map(|it| take(&mut it.descriptions)).unwrap_or_default();
     // Drop the descriptions if they exceed the file size limit. A small spreadsheet can repeat one
     // long text in every row.
@@ -68,10 +68,10 @@ pub fn load(
 
 /// Returns a cell's codes. For a malformed HS code, returns the codes that may have been intended.
 fn lenient_codes(list: List, cell: &str) -> Vec<String> {
-    list.codes(cell).unwrap_or_else(|_| match list {
+    list.parse_codes(cell).unwrap_or_else(|_| match list {
         List::Hs => {
-            let undotted = hs::digits(&cell.replace('.', "")).map(|it| hs::subheading(&it));
-            hs::guesses(cell).into_iter().chain(undotted).collect()
+            let undotted = hs::parse_digits(&cell.replace('.', "")).map(|it| hs::subheading(&it));
+            hs::guess_original_codes(cell).into_iter().chain(undotted).collect()
         }
         _ => Vec::new(),
     })

@@ -33,7 +33,7 @@ pub use description::describe;
 use groups::Groups;
 pub use hs::edition;
 pub use layout::Layout;
-use layout::{is_accepted, scan};
+use layout::{is_skipped_bad_row, scan};
 pub use list::List;
 pub use loading::{LoadedCodes, load};
 use precinto_protocol::tables::TableKind;
@@ -82,11 +82,11 @@ pub struct Table {
     /// Maps labels to their descriptions. Empty unless this is a table of labels.
     descriptions: BTreeMap<String, String>,
     /// Lines that have no code and are ignored, such as subtitles and totals.
-    pub skipped: Vec<Place>,
+    pub rows_without_code: Vec<Place>,
     /// Lines of the bad rows that the publisher chose to skip.
-    pub accepted: Vec<Place>,
+    pub skipped_bad_rows: Vec<Place>,
     /// Lines of all rows with errors.
-    pub bad: BTreeSet<u64>,
+    pub bad_lines: BTreeSet<u64>,
     /// Lines with a value in a column that has no heading.
     rows_with_unheaded_values: Vec<Place>,
     /// Positions of `columns`.
@@ -94,9 +94,9 @@ pub struct Table {
     /// Rows of a correlation table.
     pairs: Vec<[String; 2]>,
     /// Lines of a correlation table with one empty cell.
-    unpaired: Vec<Place>,
+    unpaired_rows: Vec<Place>,
     /// Hash of all cells, to compare two readings of one file.
-    cells: u64,
+    cells_hash: u64,
     /// Lines that the sheet hides.
     hidden: Vec<Place>,
     /// Lines with a cell that is struck through or has no usable value.
@@ -109,7 +109,7 @@ pub struct Table {
 #[derive(Clone, Copy, PartialEq)]
 enum Usage {
     /// Nodes validate the codes in records against the table.
-    Checking(List),
+    Validation(List),
     /// The table converts codes between two HS editions.
     Correlation,
     /// The codes are not interpreted.
@@ -120,11 +120,11 @@ impl Usage {
     fn of(kind: TableKind, name: &str) -> Usage {
         let usage_without_list =
             if kind == TableKind::Correlation { Usage::Correlation } else { Usage::Other };
-        List::of(kind, name).map_or(usage_without_list, Usage::Checking)
+        List::of(kind, name).map_or(usage_without_list, Usage::Validation)
     }
 
     fn list(self) -> Option<List> {
-        if let Usage::Checking(list) = self { Some(list) } else { None }
+        if let Usage::Validation(list) = self { Some(list) } else { None }
     }
 
     fn read(self, bytes: &[u8], layout: Option<&Layout>) -> Result<Table, Error> {
@@ -133,8 +133,8 @@ impl Usage {
         // Repeat, because skipping a row can invalidate another: a tariff group is valid only if a
         // longer code belongs to it.
         for _ in 0..MAX_SKIP_PASSES {
-            if !table.bad.is_empty() {
-                layout.skip.append(&mut table.bad);
+            if !table.bad_lines.is_empty() {
+                layout.skip.append(&mut table.bad_lines);
                 table = self.read_once(bytes, Some(&layout))?;
             }
         }
@@ -142,21 +142,21 @@ impl Usage {
     }
 
     /// Returns the layout with `skip_bad` expanded into the line numbers of the skipped rows.
-    fn listing_skipped(
+    fn expand_skipped_rows(
         self,
         bytes: &[u8],
         mut layout: Option<Layout>,
     ) -> Result<Option<Layout>, Error> {
         if let Some(layout) = layout.as_mut().filter(|it| it.skip_bad) {
             layout.skip =
-                self.read(bytes, Some(layout))?.accepted.iter().map(|it| it.line).collect();
+                self.read(bytes, Some(layout))?.skipped_bad_rows.iter().map(|it| it.line).collect();
         }
         Ok(layout)
     }
 
     fn read_once(self, bytes: &[u8], layout: Option<&Layout>) -> Result<Table, Error> {
         match (self, layout) {
-            (Usage::Checking(list), _) => read_code_list(bytes, list, layout),
+            (Usage::Validation(list), _) => read_code_list(bytes, list, layout),
             (Usage::Correlation, _) => correlation::read(bytes, layout),
             (Usage::Other, Some(_)) => read_uninterpreted(bytes, layout),
             (Usage::Other, None) => read_table_or_document(bytes),
@@ -165,7 +165,7 @@ impl Usage {
 }
 
 /// Formats line numbers for a message: "line 2", "lines 2, 3". A long list is abbreviated.
-pub fn name_lines(lines: impl IntoIterator<Item = impl Into<Place>>) -> String {
+pub fn format_line_numbers(lines: impl IntoIterator<Item = impl Into<Place>>) -> String {
     let lines: BTreeSet<Place> = lines.into_iter().map(Into::into).collect();
     let first: Vec<String> = lines.iter().take(MAX_LISTED).map(Place::to_string).collect();
     let plural = if lines.len() == 1 { "" } else { "s" };
@@ -179,8 +179,8 @@ impl Table {
     pub fn refusal(&self) -> Option<Error> {
         let first = self.errors.first()?;
         let lines = match self.head.shares_lines {
-            true => name_lines(self.errors.iter().map(RowError::place)),
-            false => name_lines(self.bad.iter().copied()),
+            true => format_line_numbers(self.errors.iter().map(RowError::place)),
+            false => format_line_numbers(self.bad_lines.iter().copied()),
         };
         let (code, cause) = match (self.list, first.field.is_empty()) {
             (Some(_), true) => ("no-codes", "rows that cannot be read"),
@@ -192,7 +192,7 @@ impl Table {
             Error::new(code, format!("the table has {cause}: {lines}"), first.hint.clone());
         if !self.head.shares_lines {
             error.hint += "; or publish the file as it is, and let the bad rows admit no code";
-            error.remedy = Some(Remedy::open("skip_bad"));
+            error.remedy = Some(Remedy::without_choices("skip_bad"));
         }
         Some(error)
     }
@@ -205,14 +205,18 @@ impl Table {
     /// encoding.
     fn notices(&self, is_encoding_guessed: bool) -> Vec<Notice> {
         let kinds = [
-            ("accepted-rows", "accepted bad rows admit no code", &self.accepted),
+            ("accepted-rows", "accepted bad rows admit no code", &self.skipped_bad_rows),
             (
                 "values-without-heading",
                 "values in a column without a heading are part of the table, but are not codes",
                 &self.rows_with_unheaded_values,
             ),
-            ("rows-without-code", "rows without a code are ignored", &self.skipped),
-            ("unpaired-codes", "an empty cell means no code, not the code above", &self.unpaired),
+            ("rows-without-code", "rows without a code are ignored", &self.rows_without_code),
+            (
+                "unpaired-codes",
+                "an empty cell means no code, not the code above",
+                &self.unpaired_rows,
+            ),
             ("hidden-rows", "hidden rows are part of the table", &self.hidden),
             (
                 "doubtful-cells",
@@ -222,7 +226,7 @@ impl Table {
         ];
         let row_notices = kinds.into_iter().filter(|(_, _, rows)| !rows.is_empty());
         let row_notices = row_notices.map(|(code, fact, rows)| {
-            Notice::new(code, format!("{fact}: {}", name_lines(rows.iter().copied())))
+            Notice::new(code, format!("{fact}: {}", format_line_numbers(rows.iter().copied())))
         });
         let encoding_notice = self.head.encoding.filter(|_| is_encoding_guessed).map(|encoding| {
             let detail = format!(
@@ -231,7 +235,7 @@ impl Table {
             );
             Notice {
                 value: Some(format!("{:?}", self.encoding_samples)),
-                ..Notice::new("guessed-encoding", detail).with(Remedy::open("encoding"))
+                ..Notice::new("guessed-encoding", detail).with(Remedy::without_choices("encoding"))
             }
         });
         row_notices.chain(encoding_notice).collect()
@@ -241,9 +245,9 @@ impl Table {
     fn record_row(&mut self, row: &Row) {
         self.rows = self.rows.saturating_add(1);
         let mut hasher = DefaultHasher::new();
-        self.cells.hash(&mut hasher);
+        self.cells_hash.hash(&mut hasher);
         row.cells.iter().for_each(|cell| cell.text().hash(&mut hasher));
-        self.cells = hasher.finish();
+        self.cells_hash = hasher.finish();
         let headings = self.head.headings.iter().take_while(|_| self.rows == 1).map(String::as_str);
         let non_ascii_texts =
             row.cells.iter().map(Cell::text).chain(headings).filter(|it| !it.is_ascii());
@@ -262,7 +266,7 @@ impl Table {
         self.rows_with_unheaded_values
             .extend(unheaded_cells.into_iter().any(|(cell, _)| !cell.is_empty()).then_some(place));
         let has_error = row.cells.iter().any(|cell| matches!(cell, Cell::Error(_)));
-        if row.kind == RowKind::Data && (has_error || !row.struck.is_empty()) {
+        if row.kind == RowKind::Data && (has_error || !row.struck_columns.is_empty()) {
             self.doubtful_rows.push(place);
         }
     }
@@ -278,14 +282,14 @@ impl Table {
             edition: None,
             codes: BTreeSet::new(),
             descriptions: BTreeMap::new(),
-            skipped: Vec::new(),
-            accepted: Vec::new(),
-            bad: BTreeSet::new(),
+            rows_without_code: Vec::new(),
+            skipped_bad_rows: Vec::new(),
+            bad_lines: BTreeSet::new(),
             rows_with_unheaded_values: Vec::new(),
             positions,
             pairs: Vec::new(),
-            unpaired: Vec::new(),
-            cells: 0,
+            unpaired_rows: Vec::new(),
+            cells_hash: 0,
             hidden: Vec::new(),
             doubtful_rows: Vec::new(),
             encoding_samples: Vec::new(),
@@ -293,18 +297,18 @@ impl Table {
     }
 
     /// If the publisher chose to skip this bad row, counts it and returns true.
-    fn accepts(&mut self, layout: Option<&Layout>, row: &Row) -> bool {
-        let is_accepted = is_accepted(layout, row);
+    fn skip_if_listed(&mut self, layout: Option<&Layout>, row: &Row) -> bool {
+        let is_accepted = is_skipped_bad_row(layout, row);
         if is_accepted {
             self.record_row(row);
-            self.accepted.push(self.place(row));
+            self.skipped_bad_rows.push(self.place(row));
         }
         is_accepted
     }
 
     /// Counts a row and returns the codes that `normalize` finds in its code columns; `None` for
     /// a row with errors or without codes.
-    fn add(
+    fn add_row(
         &mut self,
         row: &Row,
         normalize: impl Fn(&str) -> Result<Vec<String>, Misread>,
@@ -314,19 +318,19 @@ impl Table {
         let mut codes = Vec::new();
         let mut errors = Vec::new();
         if let Some(problem) = &row.problem {
-            errors.push(RowError::of_row(place, problem.clone(), ROW_HINT).coded("malformed-row"));
+            errors.push(RowError::for_row(place, problem.clone(), ROW_HINT).coded("malformed-row"));
         } else {
             for (position, column) in self.positions.iter().zip(&self.columns) {
                 let text = row.cells[*position].text();
                 match normalize(text) {
-                    Ok(_) if row.struck.contains(position) => {
+                    Ok(_) if row.struck_columns.contains(position) => {
                         let reason = "is struck through";
                         let hint = "remove the row or the strikethrough";
                         let misread = Misread::new(reason, hint);
-                        errors.push(RowError::of_cell(place, column, text, misread));
+                        errors.push(RowError::for_cell(place, column, text, misread));
                     }
                     Ok(cell_codes) => codes.extend(cell_codes),
-                    Err(misread) => errors.push(RowError::of_cell(place, column, text, misread)),
+                    Err(misread) => errors.push(RowError::for_cell(place, column, text, misread)),
                 }
             }
         }
@@ -334,18 +338,18 @@ impl Table {
         // unit.
         let is_subtitle = row.kind == RowKind::Title && self.list != Some(List::Hs);
         if is_remark(row) && (is_subtitle || !errors.is_empty()) {
-            self.skipped.push(place);
+            self.rows_without_code.push(place);
             return None;
         }
         if !errors.is_empty() {
-            self.bad.insert(row.line);
+            self.bad_lines.insert(row.line);
             self.errors.extend(errors);
             self.errors.truncate(MAX_ERRORS);
             return None;
         }
         if codes.iter().all(String::is_empty) {
             if !self.positions.is_empty() {
-                self.skipped.push(place);
+                self.rows_without_code.push(place);
             }
             return None;
         }
@@ -374,33 +378,41 @@ fn read_code_list(bytes: &[u8], list: List, layout: Option<&Layout>) -> Result<T
     let start = |head: Head| {
         let positions = match layout {
             Some(layout) => layout.positions(&head, Some(1))?,
-            None => vec![list.column(&head.headings)?],
+            None => vec![list.find_code_column(&head.headings)?],
         };
         Ok(Table::new(head, Some(list), positions))
     };
     let has_groups = list == List::Hs && layout.is_some();
     let mut groups = Groups::default();
     let table = scan(bytes, Some(list), layout, start, |table, row| {
-        if table.accepts(layout, &row) {
+        if table.skip_if_listed(layout, &row) {
             return Ok(());
         }
         if has_groups
             && row.problem.is_none()
-            && groups.defers(table.place(&row), &row.cells[table.positions[0]])
+            && groups.defer_if_possible_group(table.place(&row), &row.cells[table.positions[0]])
         {
             table.record_row(&row);
             return Ok(());
         }
-        let codes = Vec::from_iter(table.add(&row, |text| list.codes(text)).into_iter().flatten());
+        let codes = Vec::from_iter(
+            table.add_row(&row, |text| list.parse_codes(text)).into_iter().flatten(),
+        );
         if let (List::Labels, [label]) = (list, &codes[..]) {
-            labels::describe(&mut table.descriptions, label, &table.head, table.positions[0], &row);
+            labels::record_description(
+                &mut table.descriptions,
+                label,
+                &table.head,
+                table.positions[0],
+                &row,
+            );
         }
         table.codes.extend(codes);
         Ok(())
     });
     let mut table = table.map_err(|error| Error { code: "no-codes", ..error })?;
     table.errors.extend(groups.errors(&table.columns[0]));
-    table.bad.extend(table.errors.iter().map(|it| it.line));
+    table.bad_lines.extend(table.errors.iter().map(|it| it.line));
     table.errors.sort_by_key(RowError::place);
     table.errors.truncate(MAX_ERRORS);
     if table.codes.is_empty() && table.errors.is_empty() {
@@ -417,8 +429,8 @@ fn read_uninterpreted(bytes: &[u8], layout: Option<&Layout>) -> Result<Table, Er
         Ok(Table::new(head, None, positions.unwrap_or_default()))
     };
     scan(bytes, None, layout, start, |table, row| {
-        if !table.accepts(layout, &row) {
-            table.add(&row, |text| Ok(vec![text.to_owned()]));
+        if !table.skip_if_listed(layout, &row) {
+            table.add_row(&row, |text| Ok(vec![text.to_owned()]));
         }
         Ok(())
     })
@@ -464,12 +476,13 @@ fn find_column(headings: &[String], names: &[&str]) -> Result<usize, Error> {
                 let numbers: Vec<String> =
                     matching_columns.iter().map(|position| (position + 1).to_string()).collect();
                 return Err(Error::new("no-codes", message, "choose one by its number")
-                    .with(Remedy::new("columns", &numbers)));
+                    .with_remedy(Remedy::new("columns", &numbers)));
             }
         }
     }
     let name = names.first().copied().unwrap_or_default();
     let shown = &headings[..headings.len().min(MAX_LISTED)];
     let message = format!("the table has no column {name:?}; its headings start with {shown:?}");
-    Err(Error::new("no-codes", message, "name each code column").with(Remedy::open("columns")))
+    Err(Error::new("no-codes", message, "name each code column")
+        .with_remedy(Remedy::without_choices("columns")))
 }

@@ -87,7 +87,7 @@ pub fn prepare(
     let valid_default = default_table.as_ref().filter(|it| it.errors.is_empty());
     let (head, positions) =
         detect(bytes, usage, choices, valid_default.is_some()).map_err(|error| match usage {
-            Usage::Checking(_) => Error { code: "no-codes", ..error },
+            Usage::Validation(_) => Error { code: "no-codes", ..error },
             _ => error,
         })?;
     let is_sheet_chosen = choices.options.sheet.is_some()
@@ -96,7 +96,7 @@ pub fn prepare(
     let mut layout = Layout::new(&head, &positions);
     let mut table = usage.read(bytes, Some(&layout))?;
     layout.skip = lines_to_skip(&table, &choices.accept_rows)?;
-    layout.skip_bad = choices.skip_bad && !table.bad.is_empty();
+    layout.skip_bad = choices.skip_bad && !table.bad_lines.is_empty();
     let skips_rows = layout.skip_bad || !layout.skip.is_empty();
     if skips_rows {
         if table.head.shares_lines {
@@ -115,7 +115,7 @@ pub fn prepare(
     });
     let is_layout_redundant = !skips_rows
         && equivalent_default.is_some_and(|other| {
-            other.head.headings == table.head.headings && other.cells == table.cells
+            other.head.headings == table.head.headings && other.cells_hash == table.cells_hash
         });
     let mut notices = table.notices(head.encoding_guessed);
     notices.extend(sheets::notice(&head));
@@ -124,8 +124,8 @@ pub fn prepare(
             _ if skips_rows => Some(
                 "nodes and clients of earlier releases do not know accepted rows; upgrade them before they use this version",
             ),
-            (Usage::Checking(_), _) if equivalent_default.is_some() => None,
-            (Usage::Checking(list), _) => check_earlier_releases(bytes, list, label, &table)?,
+            (Usage::Validation(_), _) if equivalent_default.is_some() => None,
+            (Usage::Validation(list), _) => check_earlier_releases(bytes, list, label, &table)?,
             (Usage::Correlation, Some(other)) if other.pairs == table.pairs => None,
             (Usage::Correlation, Some(other))
                 if !has_same_sheet_and_columns(other) && !other.pairs.is_empty() =>
@@ -151,7 +151,7 @@ pub fn prepare(
 
 /// Returns the lines that the publisher wants to skip. Fails if one of them has no error.
 fn lines_to_skip(table: &Table, lines: &[u64]) -> Result<BTreeSet<u64>, Error> {
-    let Some(valid_line) = lines.iter().find(|it| !table.bad.contains(it)) else {
+    let Some(valid_line) = lines.iter().find(|it| !table.bad_lines.contains(it)) else {
         return Ok(lines.iter().copied().collect());
     };
     let message =
@@ -212,7 +212,7 @@ fn detect(
             _ if !choices.columns.is_empty() => {
                 chosen_columns(&head.headings, &choices.columns, usage)?
             }
-            Usage::Checking(list) => {
+            Usage::Validation(list) => {
                 let tariff_headings: Vec<&str> =
                     tariff_headings.iter().map(String::as_str).collect();
                 vec![find_column(
@@ -271,7 +271,7 @@ fn chosen_columns(
     };
     let mut positions = columns.iter().map(position).collect::<Result<Vec<usize>, _>>()?;
     let expected_columns = match (usage, &positions[..]) {
-        (Usage::Checking(_), [_]) | (Usage::Other, _) => return Ok(positions),
+        (Usage::Validation(_), [_]) | (Usage::Other, _) => return Ok(positions),
         (Usage::Correlation, &[from, to]) if from != to => {
             let [from, to] = [from, to].map(|index| correlation::year_in(&headings[index]));
             if to.is_some() && from > to {
@@ -279,7 +279,7 @@ fn chosen_columns(
             }
             return Ok(positions);
         }
-        (Usage::Checking(_), _) => "one code column",
+        (Usage::Validation(_), _) => "one code column",
         (Usage::Correlation, _) => "two code columns: the older edition, then the newer",
     };
     Err(Error::new(
@@ -287,20 +287,20 @@ fn chosen_columns(
         format!("this table has {expected_columns}"),
         "name each code column",
     )
-    .with(Remedy::open("columns")))
+    .with_remedy(Remedy::without_choices("columns")))
 }
 
 /// Refuses a heading that is a code, because the file probably has no headings and would lose its
 /// first row.
 fn check_heading(heading: &str, usage: Usage) -> Result<(), Error> {
     let list = usage.list().unwrap_or(List::Hs);
-    let is_code = list.codes(heading.trim_start_matches("ex")).is_ok_and(|it| !it.is_empty());
+    let is_code = list.parse_codes(heading.trim_start_matches("ex")).is_ok_and(|it| !it.is_empty());
     if !is_code || is_default_heading(Some(list), heading) {
         return Ok(());
     }
     let hint = "add a row of headings; if this is the heading, name the column by it";
     Err(Error::new("no-codes", format!("the heading {heading:?} looks like a code"), hint)
-        .with(Remedy::new("columns", &[heading])))
+        .with_remedy(Remedy::new("columns", &[heading])))
 }
 
 /// Reads a file up to its headings.

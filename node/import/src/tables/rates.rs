@@ -9,7 +9,7 @@ use precinto_tabular::{
 };
 use serde::{Deserialize, Serialize};
 
-use super::{Layout, find_column, is_accepted, is_remark, scan};
+use super::{Layout, find_column, is_remark, is_skipped_bad_row, scan};
 use crate::{
     Notice, currency,
     placeholder::is_placeholder,
@@ -129,7 +129,7 @@ impl Quotation {
             }
             _ => return None,
         };
-        Some(Quotation { base: currency::named(base)?, is_per_base })
+        Some(Quotation { base: currency::find_code(base)?, is_per_base })
     }
 }
 
@@ -155,13 +155,12 @@ impl Columns {
         }
         if let [(one, _), (other, _), ..] = rates[..] {
             let message = format!("both {:?} and {:?} have rates", headings[one], headings[other]);
-            return Err(
-                no_rates_error(message, "choose one of the columns").with(Remedy::open("columns"))
-            );
+            return Err(no_rates_error(message, "choose one of the columns")
+                .with_remedy(Remedy::without_choices("columns")));
         }
         let Some((rate, quotation)) = rates.pop() else {
             let message = "no heading states the base currency and the direction of the rates";
-            return Err(no_rates_error(message, HEADING_HINT).at(head.line));
+            return Err(no_rates_error(message, HEADING_HINT).at_line(head.line));
         };
         let names: Vec<&str> = CURRENCY_HEADINGS.split(' ').collect();
         let currency = chosen_columns.into_iter().find(|column| *column != rate);
@@ -176,7 +175,7 @@ impl Columns {
     fn error(&self, row: &Row, column: usize, reason: &str, hint: &str) -> Error {
         let heading = &self.head.headings[column];
         let text = shortened(row.cells[column].text());
-        no_rates_error(format!("{heading} {text:?} {reason}"), hint).at(row.line)
+        no_rates_error(format!("{heading} {text:?} {reason}"), hint).at_line(row.line)
     }
 
     /// Refuses an unused column that seems to state how many units each rate is for, such as 1 or
@@ -232,7 +231,7 @@ impl Columns {
 
 /// Returns the rates, and the currencies that are listed without one.
 fn read(bytes: &[u8], layout: Option<&Layout>) -> Result<(ExchangeRates, Examples), Error> {
-    let layout = super::Usage::Other.listing_skipped(bytes, layout.cloned())?;
+    let layout = super::Usage::Other.expand_skipped_rows(bytes, layout.cloned())?;
     let layout = layout.as_ref();
     let start = |head| Ok((Columns::new(head, layout)?, Vec::new()));
     let (columns, mut rows) = scan(bytes, None, layout, start, |(_, rows), row| {
@@ -240,13 +239,13 @@ fn read(bytes: &[u8], layout: Option<&Layout>) -> Result<(ExchangeRates, Example
             let message = format!("the table has more than {MAX_ROWS} rows");
             return Err(no_rates_error(message, "publish one version for each day or period"));
         }
-        rows.extend(Some(row).filter(|row| !is_remark(row) && !is_accepted(layout, row)));
+        rows.extend(Some(row).filter(|row| !is_remark(row) && !is_skipped_bad_row(layout, row)));
         Ok(())
     })?;
     if let Some((line, problem)) =
         rows.iter().find_map(|row| Some((row.line, row.problem.clone()?)))
     {
-        return Err(no_rates_error(problem, super::ROW_HINT).at(line));
+        return Err(no_rates_error(problem, super::ROW_HINT).at_line(line));
     }
     let code_of = |row: &Row| {
         let code = row.cells[columns.currency].text().to_ascii_uppercase();
@@ -266,12 +265,12 @@ fn read(bytes: &[u8], layout: Option<&Layout>) -> Result<(ExchangeRates, Example
     let mut evidence = Evidence::new(spelling);
     let mut conversions = ConversionEvidence::default();
     for row in &rows {
-        row.cells.iter().for_each(|cell| evidence.other(cell, row.line));
-        evidence.number(&row.cells[columns.rate], row.line);
-        conversions.number(&row.cells[columns.rate], row.line);
+        row.cells.iter().for_each(|cell| evidence.add_other(cell, row.line));
+        evidence.add_number(&row.cells[columns.rate], row.line);
+        conversions.add_number(&row.cells[columns.rate], row.line);
     }
     if columns.head.format.is_workbook() {
-        let conversion_check = ConversionEvidence::settle_numbers(
+        let conversion_check = ConversionEvidence::decide_numbers(
             &mut [(&columns.head.headings[columns.rate], &mut conversions)],
             None,
         );
@@ -289,7 +288,7 @@ fn read(bytes: &[u8], layout: Option<&Layout>) -> Result<(ExchangeRates, Example
         let refuse = |reason, hint| columns.error(row, columns.currency, reason, hint);
         let code = code_of(row)
             .ok_or_else(|| refuse("is not a currency code", "write three letters, such as EUR"))?;
-        if !row.struck.is_empty() {
+        if !row.struck_columns.is_empty() {
             return Err(refuse("is struck through", "remove the row or the strikethrough"));
         }
         let value = columns.value(row, &spelling)?;

@@ -9,7 +9,7 @@ use precinto_import::{
     draft::{Draft, Kind, State},
     records,
 };
-use precinto_records::{Checker, RecordType, Schema, Tables, complete};
+use precinto_records::{Checker, RecordType, Schema, Tables, complete_control_result};
 use precinto_tabular::Format;
 use serde_json::{Value, json};
 
@@ -96,7 +96,8 @@ fn a_table_of_seizures_is_valid_with_its_completed_draft() {
     let checker = Checker::new(Tables::default());
     let schema = Schema::newest(RecordType::ControlResult);
     for document in &documents {
-        let text = complete(&document.to_string(), "2026-06-01T00:00:00Z", &"0".repeat(32));
+        let text =
+            complete_control_result(&document.to_string(), "2026-06-01T00:00:00Z", &"0".repeat(32));
         checker.check(schema, text.as_bytes(), u64::MAX / 2).unwrap();
     }
     let values = |pointer: &str| {
@@ -276,7 +277,10 @@ fn a_unique_column_is_offered_as_the_reference_before_a_digest_of_the_imported_c
     let draft = Draft::new(Cursor::new(file), RESULTS, &Mapping::default()).unwrap();
     let reference = draft.fields.iter().find(|it| it.name == "reference").unwrap();
     assert_eq!(reference.state, State::Required);
-    assert_eq!(json!(reference.offers), json!([{ "column": "Acta" }, { "digest": ["Fecha"] }]));
+    assert_eq!(
+        json!(reference.suggested_sources),
+        json!([{ "column": "Acta" }, { "digest": ["Fecha"] }])
+    );
 }
 
 #[test]
@@ -356,7 +360,7 @@ fn an_export_as_json_lines_yields_only_the_members_standing_documents() {
         |record| {
             read.push(
                 record
-                    .and_then(|it| it.of_member("uy-dna"))
+                    .and_then(|it| it.require_owner("uy-dna"))
                     .map_or_else(|it| json!(it.errors[0].code), |it| it.document),
             );
             Ok(())

@@ -6,7 +6,7 @@ use precinto_import::{
     Error, Mapping,
     records::{self, Export},
 };
-use precinto_records::{FILED, RecordType};
+use precinto_records::{FILEABLE_TYPES, RecordType};
 use precinto_tabular::escape_formulas;
 use serde_json::{Value, json};
 
@@ -47,7 +47,7 @@ fn imported(record_type: RecordType, table: &str) -> Vec<Value> {
 
 #[test]
 fn every_example_returns() {
-    for record_type in FILED {
+    for record_type in FILEABLE_TYPES {
         let documents = examples(record_type);
         assert_eq!(imported(record_type, &exported(record_type, &documents)), documents);
     }

@@ -11,7 +11,7 @@ use crate::{assert_refused, list, list_of};
 fn stops(heading: &str, cell: &str) -> bool {
     match list(&format!("number;{heading};consent\nA;{cell};yes"), "") {
         Ok(list) => {
-            assert_eq!((list.rows.len(), &*list.unknown[0].samples[0]), (1, cell));
+            assert_eq!((list.rows.len(), &*list.unknown_columns[0].samples[0]), (1, cell));
             false
         }
         Err(error) => error.message.contains("status"),
@@ -59,7 +59,7 @@ fn below_the_heading_of_a_status_only_a_valid_one_passes() {
     let text = "number;Статус;Notes\nA;приостановлено;suspended in June";
     let mapped = list(text, "fields.status = 'Статус'").unwrap();
     assert_eq!(mapped.rows[0].status.as_ref().unwrap().listed, StatedStatus::Suspended);
-    assert_eq!(list(text, "ignore = ['#2', 'Notes']").unwrap().unknown, []);
+    assert_eq!(list(text, "ignore = ['#2', 'Notes']").unwrap().unknown_columns, []);
 }
 
 #[test]
@@ -109,12 +109,12 @@ fn other_leading_zeros_do_not_give_a_second_authorization() {
             operator: Hash([1; 32]),
             valid_from: row.valid_from,
             terms: (*row.terms).clone(),
-            later: None,
+            pending_amendment: None,
             versions: Vec::new(),
             record: None,
             standing: Standing::Suspended,
         };
-        Verdict::of(
+        Verdict::for_row(
             &row,
             Some(Hash([operator; 32])),
             &Ledger::from_iter([(known.into(), recorded)]),
@@ -133,7 +133,7 @@ fn other_leading_zeros_do_not_give_a_second_authorization() {
 fn bad_rows_on_one_line_are_counted_separately() {
     let read = list_of(br#"[{"number":"A"},{"number":"!"},{"number":"?"}]"#, "number", "").unwrap();
     assert_eq!(
-        (read.bad(), read.errors[0].position, read.errors[1].position),
+        (read.invalid_row_count(), read.errors[0].position, read.errors[1].position),
         (2, Some(2), Some(3))
     );
 }
@@ -189,7 +189,7 @@ fn a_remark_with_a_status_cannot_be_skipped() {
     {
         assert_eq!(read(rest).unwrap_err().line, Some(3), "{rest}");
     }
-    assert_eq!(read("NORTH\nB;yes;yes;AEOS").unwrap().bad(), 1);
+    assert_eq!(read("NORTH\nB;yes;yes;AEOS").unwrap().invalid_row_count(), 1);
 }
 
 /// Returns an XLSX and an ODS list with a comment on its only row.

@@ -6,7 +6,7 @@ use precinto_import::{
     Error,
     aeo::{
         DetailsRecordState, Holder, Ledger, List, ListedTerms, Naming, RecordedAuthorization, Row,
-        Verdict, disagreement, wco::Writer,
+        Verdict, status_mismatch_error, wco::Writer,
     },
 };
 use precinto_protocol::{
@@ -52,7 +52,7 @@ fn recorded(row: &Row) -> RecordedAuthorization {
         operator: TAG,
         valid_from: row.valid_from,
         terms: ListedTerms { consent: true, publish: true, ..(*row.terms).clone() },
-        later: None,
+        pending_amendment: None,
         versions: Vec::new(),
         record: None,
         standing: Standing::Valid,
@@ -65,7 +65,12 @@ fn whole(parties: &str) -> String {
 }
 
 fn verdict(row: &Row, known: &RecordedAuthorization) -> Verdict {
-    Verdict::of(row, Some(TAG), &Ledger::from_iter([(row.number.clone(), known.clone())]), None)
+    Verdict::for_row(
+        row,
+        Some(TAG),
+        &Ledger::from_iter([(row.number.clone(), known.clone())]),
+        None,
+    )
 }
 
 #[test]
@@ -214,16 +219,20 @@ fn a_written_message_is_read_as_unchanged() {
         known.terms.types = types[at % 3].clone();
         known.terms.roles = SupplyChainRole::ALL.to_vec();
         let mut writer = Writer::default();
-        let parties =
-            writer.parties("N-1", &known, &identifier, Some(&Holder::of(&record))).unwrap();
+        let parties = writer
+            .parties("N-1", &known, &identifier, Some(&Holder::from_record(&record)))
+            .unwrap();
         let row = only_row(whole(&parties), "");
         assert_eq!(
             (&row.identifier, verdict(&row, &known)),
             (&Some(identifier), Verdict::Unchanged)
         );
-        assert_eq!(disagreement(&row, Some(standing), Date(0)), None);
+        assert_eq!(status_mismatch_error(&row, Some(standing), Date(0)), None);
         assert_eq!(row.name.as_ref().unwrap().chars().count(), 70);
-        assert_eq!(Naming::of(&row, DetailsRecordState::Filed(&record)), Ok(Naming::Unchanged));
+        assert_eq!(
+            Naming::for_row(&row, DetailsRecordState::Filed(&record)),
+            Ok(Naming::Unchanged)
+        );
         let codes: Vec<&str> = writer.notices().iter().map(|it| it.code).collect();
         let is_replaced = matches!(standing, Standing::Withdrawn | Standing::Annulled);
         assert_eq!(codes.contains(&"statuses-without-code"), is_replaced);
@@ -234,7 +243,7 @@ fn a_written_message_is_read_as_unchanged() {
 #[test]
 fn the_sample_is_written_with_its_elements_in_order() {
     let row = only_row(MESSAGE, "");
-    let mut holder = Holder::of(&row.details().unwrap());
+    let mut holder = Holder::from_record(&row.details().unwrap());
     let write = |holder: &Holder| {
         Writer::default().parties(
             "WM-1",
@@ -256,7 +265,10 @@ fn the_sample_is_written_with_its_elements_in_order() {
 #[test]
 fn an_irregular_rfc_of_a_message_is_not_granted_unasked() {
     let row = only_row(edited("<ID>217770090017", "<ID schemeID='mx-rfc'>SAT970701NN4"), "");
-    assert!(matches!(Verdict::of(&row, Some(TAG), &Ledger::new(), None), Verdict::Conflict { .. }));
+    assert!(matches!(
+        Verdict::for_row(&row, Some(TAG), &Ledger::new(), None),
+        Verdict::Conflict { .. }
+    ));
 }
 
 #[test]

@@ -111,7 +111,7 @@ fn hidden_and_struck_rows_need_a_decision() {
     assert_refused(&read("hidden_rows = 'read'").errors, &[4], "struck through");
     assert_refused(&read("struck_rows = 'read'").errors, &[3], "hidden");
     let skipped = read("hidden_rows = 'skip'\nstruck_rows = 'skip'");
-    assert_eq!((skipped.rows.len(), skipped.bad()), (1, 0));
+    assert_eq!((skipped.rows.len(), skipped.invalid_row_count()), (1, 0));
     assert!(skipped.notices[0].detail.ends_with(": 3, 4"));
     let hidden = results("reference,lines/hs\nA,080390\n!A,100630", &[]);
     assert_eq!((hidden.documents.len(), hidden.errors.len()), (0, 1));
@@ -156,7 +156,7 @@ fn a_note_is_reported_unless_it_states_a_status() {
     let read =
         |note: &str| list(&format!("number,consent,publish,types\nA,yes,yes,AEOS\n\n{note}"), "");
     let source = read("Fuente: registro de operadores").unwrap();
-    assert_eq!((source.bad(), source.notices[0].code), (0, "notes"));
+    assert_eq!((source.invalid_row_count(), source.notices[0].code), (0, "notes"));
     assert_eq!(read("Nota: A suspendido desde junio").unwrap_err().line, Some(4));
 }
 

@@ -1,6 +1,6 @@
 //! The changes of status that a list causes.
 
-use precinto_import::aeo::{RecordedAuthorization, Row, Statuses, Timeline};
+use precinto_import::aeo::{RecordedAuthorization, Row, StatusRules, Timeline};
 use precinto_protocol::{
     aeo::{
         Action::{self, Amend, Certify, Reinstate, Revoke, Suspend, Withdraw},
@@ -44,7 +44,7 @@ fn decide(row: &Row, known: Option<Known>, amends: bool, has_proposal: bool) -> 
             operator,
             valid_from,
             terms,
-            later: None,
+            pending_amendment: None,
             versions: Vec::new(),
             record: None,
             standing,
@@ -70,12 +70,13 @@ fn decide(row: &Row, known: Option<Known>, amends: bool, has_proposal: bool) -> 
                 now_ms,
                 has_proposal,
                 was_missing: false,
-                is_manual: false,
-                displaced_ms: None,
+                has_manual_suspension: false,
+                replaced_suspension_ms: None,
             },
         )
     });
-    let rules = Statuses { reason: ReasonClass::Criteria, today: day(TODAY), renews: true };
+    let rules =
+        StatusRules { reason: ReasonClass::Criteria, today: day(TODAY), supports_renewals: true };
     match rules.decide(row, known.as_ref().map(|it| (&it.0, &it.1)), amends) {
         Ok(None) => "agrees".into(),
         Ok(Some(change)) => {

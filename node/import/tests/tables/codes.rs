@@ -118,7 +118,7 @@ fn codes_are_split_joined_and_ended_in_both_directions() {
     let became = |backwards, code| {
         let (from, to) = if backwards { (2022, 2017) } else { (2017, 2022) };
         let correlation = Correlation::read(text, "", from, to).unwrap();
-        correlation.of(code).map(|it| it.1.map(joined)).map_err(|it| it.code)
+        correlation.look_up(code).map(|it| it.1.map(joined)).map_err(|it| it.code)
     };
     assert_eq!(became(false, "ex 8525 80"), Ok(Some("852581 852589".into())));
     assert_eq!(became(false, "0301.11"), Ok(Some(String::new())));
@@ -138,6 +138,6 @@ fn a_correlation_with_unread_lines_reports_no_code_as_unchanged() {
     let refusal = read(text, TableKind::Correlation, "changes", "1").unwrap().refusal().unwrap();
     assert!(refusal.message.ends_with(": line 3"), "{refusal}");
     let published = Correlation::read(text, "", 2017, 2022).unwrap();
-    assert_eq!(published.of("852580").unwrap().1.map(joined).unwrap(), "852581");
-    assert_eq!(published.of("0305.10").unwrap_err().code, "bad-codes");
+    assert_eq!(published.look_up("852580").unwrap().1.map(joined).unwrap(), "852581");
+    assert_eq!(published.look_up("0305.10").unwrap_err().code, "bad-codes");
 }

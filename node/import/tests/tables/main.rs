@@ -43,7 +43,7 @@ fn admitted(file: &[u8], choices: &Choices) -> Result<String, Error> {
 
 fn became(file: &[u8], source: &str, [from, to]: [u16; 2], code: &str) -> Result<String, Error> {
     let correlation = Correlation::read(file, source, from, to)?;
-    let listed = correlation.of(code)?.1.map(|it| Vec::from_iter(it.clone()).join(" "));
+    let listed = correlation.look_up(code)?.1.map(|it| Vec::from_iter(it.clone()).join(" "));
     Ok(listed.unwrap_or_else(|| "unchanged".into()))
 }
 

@@ -58,7 +58,14 @@ pub(crate) fn rule(document: &Value, by: &str, ruling: Ruling<'_>) -> Result<Val
     let decided = "2026-12-01T00:00:00Z";
     adjudicate(
         document,
-        &Decision { by, role: "officer", decided, taxonomy: None, ruling, reason: None },
+        &Decision {
+            adjudicator: by,
+            role: "officer",
+            decided_at: decided,
+            taxonomy: None,
+            ruling,
+            reason: None,
+        },
     )
 }
 

@@ -158,8 +158,8 @@ fn filters_find_answers_file_names_links_and_unknown_threats() {
         String::from_iter(scans.iter().map(|it| &it.id[1..2]))
     };
     let all = ScanFilter::default;
-    assert_eq!(ids(ScanFilter { answered: Some((BEN.into(), true)), ..all() }), "1");
-    assert_eq!(ids(ScanFilter { answered: Some((BEN.into(), false)), ..all() }), "2");
+    assert_eq!(ids(ScanFilter { annotated_by: Some((BEN.into(), true)), ..all() }), "1");
+    assert_eq!(ids(ScanFilter { annotated_by: Some((BEN.into(), false)), ..all() }), "2");
     assert_eq!(ids(ScanFilter { reference: Some("DÍA 1/truck".into()), ..all() }), "1");
     assert_eq!(ids(ScanFilter { control_result: Some(result), ..all() }), "2");
     assert_eq!(ids(ScanFilter { threat: Some("none".into()), ..all() }), "1");

@@ -50,7 +50,8 @@ fn scan(name: &str, version: &str) -> Value {
 /// Returns the meaning of the label T1 in a member's scan that was filed at `filed_ms`.
 fn meaning(tables: &LabelTables, owner: &str, name: &str, version: &str, filed_ms: u64) -> String {
     let scan = scan(name, version);
-    tables.of_scan(&Labelling::of(owner, &scan, filed_ms), &scan).meanings["T1"].clone()
+    tables.describe_scan_labels(&Labelling::of(owner, &scan, filed_ms), &scan).meanings["T1"]
+        .clone()
 }
 
 const PISTOL: [(&str, &str); 1] = [("T1", "Pistol")];
@@ -74,7 +75,7 @@ fn labels_pool_by_description_or_digest_and_never_by_name() {
     assert!(!pools("pe", "cargo", "1"), "Peru's T1 is banknotes");
     assert!(!pools("cl", "cargo", "1"), "the node cannot read Chile's table");
     assert!(!pools("br", "cargo", "1"), "Brazil has published no table");
-    let names = Vec::from_iter(tables.held().into_iter().map(|it| it.table));
+    let names = Vec::from_iter(tables.available_tables().into_iter().map(|it| it.table));
     assert_eq!(names, ["cargo", "pe/cargo", "pe/etiquetas"]);
 }
 
@@ -117,11 +118,14 @@ fn a_later_publication_does_not_change_what_a_stored_label_means() {
 
     let stored = Labelling::of("uy", &scan("cargo", "1"), 15);
     let now = |name| Labelling::of("uy", &scan(name, "1"), u64::MAX);
-    assert_eq!(tables.of_scan(&stored, &Value::Null).table.unwrap().table, "common/cargo");
-    assert_eq!(tables.check_move(&stored, &now("common/cargo"), ["T1"]), Ok(()));
     assert_eq!(
-        tables.check_move(&stored, &now("cargo"), ["T1"]).unwrap_err(),
+        tables.describe_scan_labels(&stored, &Value::Null).table.unwrap().table,
+        "common/cargo"
+    );
+    assert_eq!(tables.check_meanings_preserved(&stored, &now("common/cargo"), ["T1"]), Ok(()));
+    assert_eq!(
+        tables.check_meanings_preserved(&stored, &now("cargo"), ["T1"]).unwrap_err(),
         r#"the label T1 means "Pistol" in common/cargo 1, but means "Drill" in uy/cargo 1"#
     );
-    assert!(tables.check_move(&stored, &now("misspelt"), ["T1"]).is_err());
+    assert!(tables.check_meanings_preserved(&stored, &now("misspelt"), ["T1"]).is_err());
 }

@@ -12,7 +12,7 @@ fn encode(image: impl Into<DynamicImage>, format: ImageFormat) -> Vec<u8> {
 }
 
 fn shown(file: &[u8], width: u32, deep: bool) -> DynamicImage {
-    with_depth(file, PreviewSize { width, deep }, None)
+    with_depth(file, PreviewSize { width, keeps_16_bits: deep }, None)
 }
 
 fn with_depth(file: &[u8], size: PreviewSize, bit_depth: Option<u8>) -> DynamicImage {
@@ -36,7 +36,8 @@ fn sixteen_bits_are_scaled_by_the_recorded_depth_or_kept() {
         let ramp = ImageBuffer::from_fn(3, 1, |x, _| Luma([values[x as usize]]));
         for format in [ImageFormat::Png, ImageFormat::Tiff] {
             let file = encode(ramp.clone(), format);
-            let shown = |deep| with_depth(&file, PreviewSize { width: 16, deep }, bit_depth);
+            let shown =
+                |deep| with_depth(&file, PreviewSize { width: 16, keeps_16_bits: deep }, bit_depth);
             assert_eq!(shown(false).as_bytes(), expected, "{values:?} in {bit_depth:?} bits");
             assert_eq!(shown(true).as_luma16(), Some(&ramp));
         }
@@ -68,8 +69,9 @@ fn large_images_are_reduced_in_proportion() {
 
 #[test]
 fn other_damaged_and_oversized_files_are_refused() {
-    let refusal =
-        |file: &[u8]| preview(file, PreviewSize { width: 320, deep: false }, None).unwrap_err();
+    let refusal = |file: &[u8]| {
+        preview(file, PreviewSize { width: 320, keeps_16_bits: false }, None).unwrap_err()
+    };
     assert!(matches!(refusal(b""), PreviewError::Format));
     assert!(matches!(refusal(b"\xff\xd8\xff\xe0 JFIF"), PreviewError::Decode(_)));
     assert!(matches!(refusal(b"GIF89a"), PreviewError::Format));

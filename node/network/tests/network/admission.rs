@@ -27,7 +27,7 @@ async fn an_unknown_peer_may_introduce_itself_on_request_and_gets_no_lane() {
     one.handle.set_introductions(asking).await.unwrap();
     let own = vec![7; 500_000];
     two.handle
-        .set_introductions(Introductions { own: own.clone().into(), incoming: None })
+        .set_introductions(Introductions { own_introduction: own.clone().into(), incoming: None })
         .await
         .unwrap();
     two.set_peers(&[one.as_peer()]).await;

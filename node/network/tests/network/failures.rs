@@ -25,7 +25,7 @@ async fn closed(mut stream: Stream) {
 #[tokio::test]
 async fn an_oversized_frame_closes_the_stream_and_is_counted() {
     let (mut one, mut two) = intruder().await;
-    let announced = u32::try_from(Lane::Gossip.max_body() + 1).expect("a small number");
+    let announced = u32::try_from(Lane::Gossip.max_body_bytes() + 1).expect("a small number");
     let bytes = [hello_frame(2), announced.to_be_bytes().to_vec()].concat();
     closed(two.open("/precinto/gossip/1", &bytes).await).await;
     assert_eq!(one.lane(2, Lane::Gossip).oversized, 1);

@@ -23,7 +23,7 @@ async fn two_nodes_exchange_on_every_lane() {
             };
             let request = with_timeout(line.recv()).await.expect("the network runs");
             assert_eq!((request.from, &request.body), (1, &Bytes::from("ping")));
-            request.respond.respond("pong").expect("connected");
+            request.responder.respond("pong").expect("connected");
         };
         let (answer, ()) = tokio::join!(asking, answering);
         assert_eq!(answer, Ok(Bytes::from("pong")));
@@ -68,11 +68,11 @@ async fn three_nodes_hear_each_other_in_order_and_without_loss() {
 #[tokio::test]
 async fn the_largest_frame_passes_and_a_larger_one_is_not_taken() {
     let (one, mut two) = pair().await;
-    let largest = vec![7; Lane::Raft.max_body()];
+    let largest = vec![7; Lane::Raft.max_body_bytes()];
     one.handle.send(2, FrameLane::Raft, largest).expect("it fits");
-    let larger = vec![7; Lane::Raft.max_body() + 1];
+    let larger = vec![7; Lane::Raft.max_body_bytes() + 1];
     assert_eq!(one.handle.send(2, FrameLane::Raft, larger), Err(SendError::TooLarge));
-    assert_eq!(two.raft().await.1.len(), Lane::Raft.max_body());
+    assert_eq!(two.raft().await.1.len(), Lane::Raft.max_body_bytes());
 }
 
 #[tokio::test]
@@ -111,7 +111,7 @@ async fn bulk_on_the_snapshot_lane_does_not_hold_up_raft() {
     let serving = tokio::spawn(async move {
         for _ in 0..CHUNKS {
             let request = with_timeout(snapshots.recv()).await.expect("the network runs");
-            request.respond.respond(sent.clone()).expect("room for a chunk");
+            request.responder.respond(sent.clone()).expect("room for a chunk");
         }
     });
     let handle = one.handle.clone();

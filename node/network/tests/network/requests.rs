@@ -29,7 +29,7 @@ async fn replies_match_their_requests_in_any_order() {
         }
         for request in requests.into_iter().rev() {
             let body = [&request.body[..], b"!"].concat();
-            request.respond.respond(body).expect("connected");
+            request.responder.respond(body).expect("connected");
         }
     };
     let (answers, ()) = tokio::join!(join_all(asking), answering);
@@ -45,7 +45,7 @@ async fn a_deadline_leaves_the_outcome_unknown_and_a_late_answer_is_counted() {
     let (answer, held) = tokio::join!(asking, request(&mut two));
     assert_eq!(answer, Err(RequestError::Timeout));
     assert!(RequestError::Timeout.outcome_unknown());
-    held.respond.respond("too late").expect("connected");
+    held.responder.respond("too late").expect("connected");
     until(|| one.lane(2, Lane::Request).late_responses == 1).await;
 }
 
@@ -54,12 +54,15 @@ async fn a_deadline_is_extended_while_the_peer_delivers_bulk_data() {
     let (mut one, mut two) = pair().await;
     two.handle.send(1, FrameLane::Raft, vec![0; 64 * 1024]).expect("connected");
     one.raft().await;
-    assert!(one.handle.bulk_received(LONG).contains(&2) && two.handle.bulk_sent(LONG).contains(&1));
+    assert!(
+        one.handle.peers_sending_bulk_data(LONG).contains(&2)
+            && two.handle.peers_receiving_bulk_data(LONG).contains(&1)
+    );
     let asking = one.handle.request(2, RequestLane::Request, "slow", SHORT);
     let (answer, sent) = tokio::join!(asking, async {
         let held = request(&mut two).await;
         tokio::time::sleep(5 * SHORT).await;
-        held.respond.respond("late")
+        held.responder.respond("late")
     });
     assert_eq!((answer, sent), (Ok(Bytes::from("late")), Ok(())));
 }
@@ -74,8 +77,8 @@ async fn a_responder_that_is_dropped_or_answers_too_much_refuses() {
 
     let asking = one.handle.request(2, RequestLane::Request, "all of it", LONG);
     let (answer, sent) = tokio::join!(asking, async {
-        let too_much = vec![0; Lane::Request.max_body() + 1];
-        request(&mut two).await.respond.respond(too_much)
+        let too_much = vec![0; Lane::Request.max_body_bytes() + 1];
+        request(&mut two).await.responder.respond(too_much)
     });
     assert_eq!((answer, sent), (Err(RequestError::Refused), Err(SendError::TooLarge)));
 }
@@ -86,7 +89,7 @@ async fn requests_beyond_the_budget_are_refused_and_replies_still_pass() {
     // overhead.
     const CAPACITY: usize = 3;
     let (mut one, mut two) = pair().await;
-    let large = Bytes::from(vec![0; Lane::Request.max_body()]);
+    let large = Bytes::from(vec![0; Lane::Request.max_body_bytes()]);
     let crowd = join_all((0..6).map(|_| {
         let handle = one.handle.clone();
         let body = large.clone();
@@ -95,11 +98,11 @@ async fn requests_beyond_the_budget_are_refused_and_replies_still_pass() {
     let meanwhile = async {
         until(|| two.lane(1, Lane::Request).refused_requests == 6 - CAPACITY as u64).await;
         let asking = two.handle.request(1, RequestLane::Request, "small", LONG);
-        let answering = async { request(&mut one).await.respond.respond("yes") };
+        let answering = async { request(&mut one).await.responder.respond("yes") };
         let (answer, sent) = tokio::join!(asking, answering);
         assert_eq!((answer, sent), (Ok(Bytes::from("yes")), Ok(())));
         for _ in 0..CAPACITY {
-            request(&mut two).await.respond.respond("you too").expect("connected");
+            request(&mut two).await.responder.respond("you too").expect("connected");
         }
     };
     let (answers, ()) = tokio::join!(crowd, meanwhile);
@@ -118,7 +121,7 @@ async fn a_lost_connection_ends_the_waiting() {
     drop(two);
     assert_eq!(with_timeout(asking).await.expect("no panic"), Err(RequestError::ConnectionLost));
     assert!(RequestError::ConnectionLost.outcome_unknown());
-    assert_eq!(held.respond.respond("gone"), Err(SendError::NotConnected));
+    assert_eq!(held.responder.respond("gone"), Err(SendError::NotConnected));
     one.event(PeerEvent::Disconnected(2)).await;
     let late = one.handle.request(2, RequestLane::Request, "?", LONG).await;
     assert_eq!(late, Err(RequestError::NotConnected));

@@ -12,7 +12,7 @@ pub(super) fn check(record: &JsonNode<'_>, problems: &mut Problems) {
     if let Some(first) = first.filter(|name| name.text("kind").is_some_and(|kind| kind != "legal"))
     {
         problems.add(
-            first.at("kind"),
+            first.pointer_to("kind"),
             Fault::Contradiction,
             "the first name must be the legal name",
         );

@@ -4,8 +4,8 @@
 use std::collections::BTreeMap;
 
 use super::{
-    check_known, check_order, check_past, check_unique,
-    reference_data::{check_positive, number},
+    check_not_before, check_not_in_future, check_reference_exists, check_unique,
+    reference_data::{check_positive, decimal_field},
 };
 use crate::{
     decimal,
@@ -24,7 +24,7 @@ pub(super) fn check(record: &JsonNode<'_>, now_ms: u64, problems: &mut Problems)
                     "is not a valid image index: the record has {} images, numbered from 0",
                     images.len()
                 );
-                problems.add(annotation.at("image"), Fault::Dangling, hint);
+                problems.add(annotation.pointer_to("image"), Fault::Dangling, hint);
             }
             None => {}
         }
@@ -44,7 +44,12 @@ fn check_answers(record: &JsonNode<'_>, problems: &mut Problems) {
     let adjudicator = record.field("adjudication").and_then(|it| it.text("by"));
     for annotation in record.entries("annotations") {
         if annotation.text("author") != adjudicator {
-            check_known(annotation.field("author"), &listed_authors, "answers", problems);
+            check_reference_exists(
+                annotation.field("author"),
+                &listed_authors,
+                "answers",
+                problems,
+            );
         }
     }
 }
@@ -57,13 +62,13 @@ fn check_shape(annotation: &JsonNode<'_>, image: &JsonNode<'_>, problems: &mut P
     let is_inside =
         |x: u128, y: u128| x <= decimal::from_integer(width) && y <= decimal::from_integer(height);
     let outside_hint = format!("is outside the image, which is {width} by {height} pixels");
-    let corner = |node: &JsonNode<'_>| number(node, "x").zip(number(node, "y"));
+    let corner = |node: &JsonNode<'_>| decimal_field(node, "x").zip(decimal_field(node, "y"));
     if let Some(rectangle) = shape.field("box") {
         check_positive(&rectangle, "width", problems);
         check_positive(&rectangle, "height", problems);
         if let Some((x, y)) = corner(&rectangle)
             && let Some((box_width, box_height)) =
-                number(&rectangle, "width").zip(number(&rectangle, "height"))
+                decimal_field(&rectangle, "width").zip(decimal_field(&rectangle, "height"))
             && !is_inside(x + box_width, y + box_height)
         {
             problems.add(rectangle.pointer, Fault::OutsideImage, outside_hint.as_str());
@@ -80,7 +85,7 @@ fn check_shape(annotation: &JsonNode<'_>, image: &JsonNode<'_>, problems: &mut P
     }
     if corners.len() > 2 && corners.len() == points.len() && are_on_one_line(&corners) {
         let hint = "has no area: all corners are on one line";
-        problems.add(shape.at("polygon"), Fault::OutOfRange, hint);
+        problems.add(shape.pointer_to("polygon"), Fault::OutOfRange, hint);
     }
 }
 
@@ -110,23 +115,27 @@ fn check_consensus(record: &JsonNode<'_>, now_ms: u64, problems: &mut Problems) 
         if find_annotation(&id).is_some_and(|it| it.text("review") == Some("rejected")) {
             problems.add(id.pointer.as_str(), Fault::Contradiction, "this annotation was rejected");
         }
-        check_known(Some(id), &ids, "annotations", problems);
+        check_reference_exists(Some(id), &ids, "annotations", problems);
     }
     let Some(adjudication) = record.field("adjudication") else { return };
-    check_past(&adjudication, "decided", now_ms, problems);
-    check_order(adjudication.field("decided"), ("captured", record.text("captured")), problems);
+    check_not_in_future(&adjudication, "decided", now_ms, problems);
+    check_not_before(
+        adjudication.field("decided"),
+        ("captured", record.text("captured")),
+        problems,
+    );
     for id in adjudication.entries("contested") {
         if let Some(contested) = find_annotation(&id) {
             if contested.text("review") == Some("proposed") {
                 let hint = "must be accepted or rejected, because the annotation was adjudicated";
-                problems.add(contested.at("review"), Fault::Contradiction, hint);
+                problems.add(contested.pointer_to("review"), Fault::Contradiction, hint);
             }
             if contested.text("author") == adjudication.text("by") {
                 let id = quoted(id.value.as_str().unwrap_or_default());
                 let hint = format!("is the author of {id}: a different person must adjudicate");
-                problems.add(adjudication.at("by"), Fault::Contradiction, hint);
+                problems.add(adjudication.pointer_to("by"), Fault::Contradiction, hint);
             }
         }
-        check_known(Some(id), &ids, "annotations", problems);
+        check_reference_exists(Some(id), &ids, "annotations", problems);
     }
 }

@@ -17,18 +17,18 @@ pub(crate) const HS_EDITIONS: [&str; 9] =
     ["1988", "1992", "1996", "2002", "2007", "2012", "2017", "2022", "2028"];
 
 /// The method of [`Scheme`] that validates operators' identifiers.
-pub(crate) type Normalize = fn(Scheme, &str) -> Result<String, IdentifierError>;
+pub(crate) type NormalizeIdentifier = fn(Scheme, &str) -> Result<String, IdentifierError>;
 
 pub(super) fn check(
     record: &JsonNode<'_>,
     tables: &TablesInForce<'_>,
-    normalize: Normalize,
+    normalize: NormalizeIdentifier,
     problems: &mut Problems,
 ) {
     let edition = record.text("hs_edition");
     if edition.is_some_and(|edition| !HS_EDITIONS.contains(&edition)) {
         let hint = format!("is not a valid HS edition; valid editions: {}", HS_EDITIONS.join(", "));
-        problems.add(record.at("hs_edition"), Fault::UnknownCode, hint);
+        problems.add(record.pointer_to("hs_edition"), Fault::UnknownCode, hint);
     }
     visit(record.value, &JsonPath::Root, &mut |node| {
         check_identifier(node, normalize, problems);
@@ -57,7 +57,7 @@ fn visit(value: &Value, path: &JsonPath<'_>, visitor: &mut impl FnMut(&JsonNode<
 }
 
 /// Validates an identifier, which is any object with `scheme` and `value`.
-fn check_identifier(node: &JsonNode<'_>, normalize: Normalize, problems: &mut Problems) {
+fn check_identifier(node: &JsonNode<'_>, normalize: NormalizeIdentifier, problems: &mut Problems) {
     let (Some(scheme), Some(value)) = (node.text("scheme"), node.text("value")) else { return };
     let normalized = match (scheme.parse::<Scheme>(), scheme.parse::<ConsignmentScheme>()) {
         (Ok(scheme), _) => normalize(scheme, value),
@@ -75,7 +75,7 @@ fn check_identifier(node: &JsonNode<'_>, normalize: Normalize, problems: &mut Pr
             (Fault::CheckDigit, hint)
         }
     };
-    problems.add(node.at("value"), code, hint);
+    problems.add(node.pointer_to("value"), code, hint);
 }
 
 /// Checks that an HS code exists in the edition that the record names.
@@ -95,12 +95,13 @@ fn check_hs(
     };
     let chapter = code.get(..2).unwrap_or(code);
     let table = ["hs-", edition].concat();
-    let unknown_code_hint =
-        tables.refusal("hs-chapters", chapter).or_else(|| tables.refusal(&table, code));
+    let unknown_code_hint = tables
+        .unknown_code_hint("hs-chapters", chapter)
+        .or_else(|| tables.unknown_code_hint(&table, code));
     if unknown_code_hint.is_some() {
         let hint = format!("{} is not in the Harmonized System of {edition}", quoted(code));
         problems.add(pointer, Fault::UnknownCode, hint);
-    } else if let Some(hint) = tables.missing(&table) {
+    } else if let Some(hint) = tables.missing_list_hint(&table) {
         problems.add(pointer, Fault::TableMissing, hint);
     }
 }

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use precinto_protocol::records::{Category, Finding};
 
-use super::{check_known, check_times, check_unique};
+use super::{check_reference_exists, check_times, check_unique};
 use crate::{
     facts::finding,
     json_node::JsonNode,
@@ -59,13 +59,13 @@ fn check_irregular(record: &JsonNode<'_>, finding: Finding, problems: &mut Probl
     let result = record.text("result").unwrap_or_default();
     if record.entries("irregularities").next().is_none() {
         let hint = format!("missing: result {result} requires at least one irregularity");
-        problems.add(record.at("irregularities"), Fault::Missing, hint);
+        problems.add(record.pointer_to("irregularities"), Fault::Missing, hint);
     }
     for irregularity in record.entries("irregularities") {
         let is_minor = irregularity.text("severity") == Some("minor");
         if finding == Finding::Minor && !is_minor {
             let hint = format!("result {result} allows only minor irregularities: use A5 or B1");
-            problems.add(irregularity.at("severity"), Fault::Contradiction, hint);
+            problems.add(irregularity.pointer_to("severity"), Fault::Contradiction, hint);
         }
     }
 }
@@ -85,7 +85,7 @@ fn check_no_irregularity(record: &JsonNode<'_>, problems: &mut Problems) {
         .chain(record.entries("measures").filter(is_consequence))
         .chain(record.field("recovered"))
         .map(|it| it.pointer)
-        .chain(wrong_verdicts.map(|it| it.at("verdict")));
+        .chain(wrong_verdicts.map(|it| it.pointer_to("verdict")));
     for pointer in contradicting_pointers {
         let hint =
             format!("result {result} means that no irregularity was found: use A4, A5 or B1");
@@ -98,11 +98,11 @@ fn check_no_irregularity(record: &JsonNode<'_>, problems: &mut Problems) {
 fn check_conforming(record: &JsonNode<'_>, problems: &mut Problems) {
     if !has_control(record, PHYSICAL_CONTROLS) {
         let hint = "result A1 requires a physical control (40 to 45); if the goods were not inspected, use A2";
-        problems.add(record.at("controls"), Fault::Contradiction, hint);
+        problems.add(record.pointer_to("controls"), Fault::Contradiction, hint);
     }
     if matches!(record.text("seals"), Some("broken" | "missing")) {
         let hint = "result A1 means that everything was as declared; for broken or missing seals, use A5 or B1";
-        problems.add(record.at("seals"), Fault::Contradiction, hint);
+        problems.add(record.pointer_to("seals"), Fault::Contradiction, hint);
     }
 }
 
@@ -121,7 +121,7 @@ fn check_method(record: &JsonNode<'_>, problems: &mut Problems) {
     };
     if !has_control(record, required_types) {
         let hint = format!("requires {description}, which is not among the controls");
-        problems.add(author.at("method"), Fault::Contradiction, hint);
+        problems.add(author.pointer_to("method"), Fault::Contradiction, hint);
     }
 }
 
@@ -131,7 +131,7 @@ fn check_lines(record: &JsonNode<'_>, problems: &mut Problems) {
     let lines = check_unique(record.entries("lines"), "line", problems);
     let suspicions = record.field("selection").map(|it| it.entries("suspicions"));
     for entry in record.entries("irregularities").chain(suspicions.into_iter().flatten()) {
-        check_known(entry.field("line"), &lines, "lines", problems);
+        check_reference_exists(entry.field("line"), &lines, "lines", problems);
     }
     for line in record.entries("lines") {
         let Some(checked) = line.field("checked") else { continue };
@@ -178,7 +178,7 @@ fn check_suspicions(record: &JsonNode<'_>, problems: &mut Problems) {
         if was_found != (verdict == "right") {
             let verb = if was_found { "is" } else { "is not" };
             let hint = format!("{} {verb} among the irregularities", quoted(suspected));
-            problems.add(suspicion.at("verdict"), Fault::Contradiction, hint);
+            problems.add(suspicion.pointer_to("verdict"), Fault::Contradiction, hint);
         }
     }
 }

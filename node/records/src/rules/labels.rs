@@ -27,12 +27,12 @@ pub(super) fn check(record: &JsonNode<'_>, tables: &TablesInForce<'_>, problems:
     let Some(labels) = versions.get(version) else {
         let known = versions.keys().map(String::as_str).collect::<Vec<_>>().join(", ");
         let hint = format!("is not a known version of {table}; known versions: {known}");
-        return problems.add(taxonomy.at("version"), Fault::UnknownCode, hint);
+        return problems.add(taxonomy.pointer_to("version"), Fault::UnknownCode, hint);
     };
-    if let Some(hint) = tables.missing_taxonomy(table, version)
+    if let Some(hint) = tables.missing_taxonomy_hint(table, version)
         && record.entries("annotations").next().is_some()
     {
-        return problems.add(taxonomy.at("version"), Fault::TableMissing, hint);
+        return problems.add(taxonomy.pointer_to("version"), Fault::TableMissing, hint);
     }
     let Some(labels) = labels else { return };
     let known: Vec<&str> = labels.iter().map(String::as_str).collect();
@@ -43,7 +43,7 @@ pub(super) fn check(record: &JsonNode<'_>, tables: &TablesInForce<'_>, problems:
     for (label, annotation) in unknown_labels.take(MAX_PROBLEMS) {
         let advice = advice(label, &known);
         let hint = format!("{} is not a label of {table} {version}; {advice}", quoted(label));
-        problems.add(annotation.at("label"), Fault::UnknownCode, hint);
+        problems.add(annotation.pointer_to("label"), Fault::UnknownCode, hint);
     }
 }
 

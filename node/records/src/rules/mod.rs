@@ -18,11 +18,11 @@ use std::collections::BTreeSet;
 use precinto_protocol::{aeo::Scheme, records::Month};
 use serde_json::Value;
 
-pub(crate) use self::common::{HS_EDITIONS, Normalize};
+pub(crate) use self::common::{HS_EDITIONS, NormalizeIdentifier};
 use crate::{
     RecordType,
     json_node::JsonNode,
-    problem::{Fault, Problems, shown},
+    problem::{Fault, Problems, format_for_hint},
     tables::TablesInForce,
     time,
 };
@@ -35,7 +35,7 @@ pub(crate) fn check(
     record: JsonNode<'_>,
     tables: &TablesInForce<'_>,
     now_ms: u64,
-    normalize: Normalize,
+    normalize: NormalizeIdentifier,
     problems: &mut Problems,
 ) {
     common::check(&record, tables, normalize, problems);
@@ -61,21 +61,21 @@ pub(crate) fn check_declaration(
 /// Checks the event time, which is in `event_field`, and the entry time. Neither may be in the
 /// future, the event must not be before 1990, and the entry must not be before the event.
 fn check_times(record: &JsonNode<'_>, event_field: &str, now_ms: u64, problems: &mut Problems) {
-    check_past(record, event_field, now_ms, problems);
+    check_not_in_future(record, event_field, now_ms, problems);
     let month = record.text(event_field).and_then(|time| time.get(..7)?.parse::<Month>().ok());
     if month.is_some_and(|month| month < Month::FIRST) {
-        problems.add(record.at(event_field), Fault::OutOfRange, "is before 1990");
+        problems.add(record.pointer_to(event_field), Fault::OutOfRange, "is before 1990");
     }
-    check_past(record, "entered", now_ms, problems);
-    check_order(record.field("entered"), (event_field, record.text(event_field)), problems);
+    check_not_in_future(record, "entered", now_ms, problems);
+    check_not_before(record.field("entered"), (event_field, record.text(event_field)), problems);
 }
 
 /// Checks that a time is not in the future.
-fn check_past(node: &JsonNode<'_>, name: &str, now_ms: u64, problems: &mut Problems) {
+fn check_not_in_future(node: &JsonNode<'_>, name: &str, now_ms: u64, problems: &mut Problems) {
     let time_ms = node.text(name).and_then(time::parse);
     if time_ms.is_some_and(|time_ms| time_ms > now_ms.saturating_add(MAX_CLOCK_SKEW_MS)) {
         problems.add(
-            node.at(name),
+            node.pointer_to(name),
             Fault::InFuture,
             "is in the future: check the date and the time zone",
         );
@@ -83,7 +83,7 @@ fn check_past(node: &JsonNode<'_>, name: &str, now_ms: u64, problems: &mut Probl
 }
 
 /// Checks that `time` is not before `earlier`, the value of the field `earlier_field`.
-fn check_order(
+fn check_not_before(
     time: Option<JsonNode<'_>>,
     (earlier_field, earlier): (&str, Option<&str>),
     problems: &mut Problems,
@@ -107,21 +107,21 @@ fn check_unique<'r>(
         let value = entry.value.get(name).map(Value::to_string);
         if value.is_some_and(|value| !seen_values.insert(value)) {
             let hint = format!("another entry has the same {name}");
-            problems.add(entry.at(name), Fault::EntryTwice, hint);
+            problems.add(entry.pointer_to(name), Fault::EntryTwice, hint);
         }
     }
     seen_values
 }
 
 /// Checks that a reference to an entry is among the values that [`check_unique`] returned.
-fn check_known(
+fn check_reference_exists(
     reference: Option<JsonNode<'_>>,
     known: &BTreeSet<String>,
     list: &str,
     problems: &mut Problems,
 ) {
     if let Some(reference) = reference.filter(|it| !known.contains(&it.value.to_string())) {
-        let hint = format!("{} is not in {list}", shown(reference.value));
+        let hint = format!("{} is not in {list}", format_for_hint(reference.value));
         problems.add(reference.pointer, Fault::Dangling, hint);
     }
 }

@@ -21,9 +21,13 @@ pub(super) fn check(
         check_positive(&image, "resolution", problems);
     }
     for spectrum in record.entries("spectra") {
-        let range = number(&spectrum, "from").zip(number(&spectrum, "to"));
+        let range = decimal_field(&spectrum, "from").zip(decimal_field(&spectrum, "to"));
         if range.is_some_and(|(from, to)| from >= to) {
-            problems.add(spectrum.at("to"), Fault::OutOfRange, "must be greater than `from`");
+            problems.add(
+                spectrum.pointer_to("to"),
+                Fault::OutOfRange,
+                "must be greater than `from`",
+            );
         }
     }
     if let Some(goods) = record.field("goods") {
@@ -53,12 +57,12 @@ fn check_goods(goods: &JsonNode<'_>, problems: &mut Problems) {
 
 /// Checks that a length or a weight, if present, is not 0.
 pub(super) fn check_positive(node: &JsonNode<'_>, name: &str, problems: &mut Problems) {
-    if number(node, name) == Some(0) {
-        problems.add(node.at(name), Fault::OutOfRange, "must be greater than 0");
+    if decimal_field(node, name) == Some(0) {
+        problems.add(node.pointer_to(name), Fault::OutOfRange, "must be greater than 0");
     }
 }
 
 /// Returns the value of a decimal field, in billionths.
-pub(super) fn number(node: &JsonNode<'_>, name: &str) -> Option<u128> {
+pub(super) fn decimal_field(node: &JsonNode<'_>, name: &str) -> Option<u128> {
     node.text(name).and_then(decimal::parse)
 }

@@ -35,7 +35,11 @@ fn collect_warnings(node: JsonNode<'_>, warnings: &mut Vec<Problem>) {
             "the unit {unit} is stored as written; you probably mean the code {intended_code}"
         );
         if warnings.iter().all(|it| it.hint != hint) {
-            warnings.push(Problem { pointer: node.at("unit"), code: Fault::UnknownCode, hint });
+            warnings.push(Problem {
+                pointer: node.pointer_to("unit"),
+                code: Fault::UnknownCode,
+                hint,
+            });
         }
     }
     let fields = node.value.as_object().into_iter().flatten();
@@ -43,5 +47,5 @@ fn collect_warnings(node: JsonNode<'_>, warnings: &mut Vec<Problem>) {
     nested
         .filter_map(|(name, _)| node.field(name))
         .for_each(|child| collect_warnings(child, warnings));
-    node.all().for_each(|child| collect_warnings(child, warnings));
+    node.into_entries().for_each(|child| collect_warnings(child, warnings));
 }

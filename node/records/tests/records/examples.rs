@@ -7,7 +7,7 @@ use std::{
     path::{Path, PathBuf},
 };
 
-use precinto_records::{Fault, Problem, RecordType, Schema, complete};
+use precinto_records::{Fault, Problem, RecordType, Schema, complete_control_result};
 use serde_json::{Value, json};
 
 use crate::{checker, now_ms};
@@ -118,7 +118,7 @@ fn one_mistake_has_one_hint_that_names_it() {
     ] {
         let mut changed = good.clone();
         *changed.pointer_mut(pointer).unwrap() = value;
-        let text = complete(&changed.to_string(), "2026-11-01T00:00:00Z", "P");
+        let text = complete_control_result(&changed.to_string(), "2026-11-01T00:00:00Z", "P");
         let problems = checker().check(schema, text.as_bytes(), now_ms()).unwrap_err();
         let [problem] = &problems[..] else { panic!("{problems:?}") };
         assert!(problem.pointer == pointer && problem.hint.starts_with(start), "{problem:?}");

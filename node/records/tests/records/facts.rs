@@ -67,7 +67,7 @@ fn documents_and_tables_are_known_by_their_files() {
     assert_eq!(certificate.document_facts(), Some(DocumentFacts { kind }));
     let file = "ee".repeat(32);
     assert_eq!(certificate.reference(), Some(file.as_str()));
-    assert_eq!(certificate.files(), [file.parse().unwrap()]);
+    assert_eq!(certificate.file_digests(), [file.parse().unwrap()]);
     assert_eq!(certificate.time_ms(), Date::parse("2026-02-10").unwrap().start_ms());
     let terms = certificate.terms().into_sorted();
     for term in ["reference:CO-2026-5512", "word:5512", "word:arroz", "hs:1006"] {
@@ -98,12 +98,12 @@ fn irregularities_become_search_terms() {
 fn a_long_record_is_found_by_its_reference_and_its_member() {
     let mut terms = Terms::default();
     for number in 0..MAX_TERMS {
-        terms.hs(&format!("{number:06}"));
-        terms.words(&format!("word{number}"));
+        terms.add_hs(&format!("{number:06}"));
+        terms.add_words(&format!("word{number}"));
     }
-    terms.member("uy-dna");
-    terms.reference("2026/1");
-    terms.identifier(ConsignmentScheme::Ucr, "6EC1790012345001BAN2231");
+    terms.add_member("uy-dna");
+    terms.add_reference("2026/1");
+    terms.add_identifier(ConsignmentScheme::Ucr, "6EC1790012345001BAN2231");
     let terms = terms.into_sorted();
     assert!(terms.len() == MAX_TERMS && terms.is_sorted());
     for term in ["member:uy-dna", "reference:2026/1", "ucr:6EC1790012345001BAN2231", "hs:000000"] {

@@ -9,7 +9,7 @@ mod schemas;
 mod shown;
 
 use precinto_protocol::aeo::Date;
-use precinto_records::{ALWAYS, Checker, Tables};
+use precinto_records::{ALWAYS_IN_FORCE, Checker, Tables};
 
 /// The present time of these tests.
 fn now_ms() -> u64 {
@@ -21,7 +21,11 @@ fn checker() -> Checker {
     let codes = |codes: &[&str]| codes.iter().map(|code| code.to_string()).collect::<Vec<_>>();
     let hs = codes(&["080390", "100630", "293972", "851713"]);
     let countries = codes(&["BE", "BR", "CN", "EC", "GB", "NO", "PA", "TW", "UY"]);
-    let tables = Tables::default().with("hs-2022", ALWAYS, hs).with("countries", ALWAYS, countries);
+    let tables = Tables::default().with_list("hs-2022", ALWAYS_IN_FORCE, hs).with_list(
+        "countries",
+        ALWAYS_IN_FORCE,
+        countries,
+    );
     let labels = codes(&["narcotics.brick", "spare-part", "weapon.pistol"]);
     Checker::new(tables.with_taxonomy("cargo-labels", "2026-1", Some(labels)))
 }

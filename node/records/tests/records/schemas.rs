@@ -7,7 +7,7 @@ use precinto_protocol::{
     aeo::Scheme,
     records::{ConsignmentScheme, MAX_TAGS},
 };
-use precinto_records::{ALWAYS, Checker, Fault, RecordType, Schema, Tables};
+use precinto_records::{ALWAYS_IN_FORCE, Checker, Fault, RecordType, Schema, Tables};
 use serde_json::Value;
 
 fn schemas() -> impl Iterator<Item = (&'static Schema, Value)> {
@@ -90,19 +90,19 @@ fn identifiers_are_those_of_the_ledger() {
 fn places_of_fields_are_known() {
     let schema = Schema::newest(RecordType::ControlResult);
     for good in ["/author", "/author/remarks", "/lines", "/lines/*/hs", "/identifiers/*/value"] {
-        assert!(schema.has(good), "{good}");
+        assert!(schema.has_field(good), "{good}");
     }
     for bad in ["", "/", "/remarks", "/lines/hs", "/lines/0/hs", "/author/", "/author/remarks/x"] {
-        assert!(!schema.has(bad), "{bad}");
+        assert!(!schema.has_field(bad), "{bad}");
     }
 }
 
 #[test]
 fn a_schema_is_found_by_its_hash() {
     for schema in Schema::ALL {
-        assert_eq!(Schema::with_hash(schema.hash()), Some(schema));
+        assert_eq!(Schema::find_by_hash(schema.hash()), Some(schema));
     }
-    assert_eq!(Schema::with_hash(Default::default()), None);
+    assert_eq!(Schema::find_by_hash(Default::default()), None);
 }
 
 #[test]
@@ -127,7 +127,7 @@ fn codes_of_absent_tables_are_not_checked() {
     );
     let check = |tables| Checker::new(tables).check(schema, text, crate::now_ms());
     assert!(check(Tables::default()).is_ok());
-    let tables = Tables::default().with("countries", ALWAYS, ["UY".to_string()]);
+    let tables = Tables::default().with_list("countries", ALWAYS_IN_FORCE, ["UY".to_string()]);
     let problems = check(tables).unwrap_err();
     let places: Vec<&str> = problems.iter().map(|it| it.pointer.as_str()).collect();
     assert_eq!(places, ["/destinations/0", "/parties/1/country"]);
@@ -146,11 +146,11 @@ fn no_code_passes_while_the_file_of_its_table_is_missing() {
         "../../../../schemas/records/control-result/examples/good/rice-as-declared.json"
     );
     let without = |name, from| {
-        check(Tables::default().with_missing(name, from), RecordType::ControlResult, rice)
+        check(Tables::default().with_missing_list(name, from), RecordType::ControlResult, rice)
     };
-    assert_eq!(without("countries", ALWAYS), ["/lines/0/origin"]);
-    assert_eq!(without("hs-2022", ALWAYS), ["/lines/0/hs"]);
-    assert!(without("hs-2017", ALWAYS).is_empty());
+    assert_eq!(without("countries", ALWAYS_IN_FORCE), ["/lines/0/origin"]);
+    assert_eq!(without("hs-2022", ALWAYS_IN_FORCE), ["/lines/0/hs"]);
+    assert!(without("hs-2017", ALWAYS_IN_FORCE).is_empty());
     assert!(without("countries", precinto_protocol::aeo::Date(30_000)).is_empty());
     let scan =
         include_bytes!("../../../../schemas/records/reference-data/examples/good/adjudicated.json");

@@ -27,7 +27,7 @@ fn disclosure(schema: Hash) -> commitment::Disclosure {
 #[test]
 fn the_given_fields_are_a_document_with_lists_in_order() {
     let schema = Schema::newest(RecordType::ControlResult);
-    let shown = Record::shown(&disclosure(schema.hash())).unwrap();
+    let shown = Record::from_disclosure(&disclosure(schema.hash())).unwrap();
     let expected = json!({
         "controls": [],
         "lines": [{ "hs": "020110" }, { "hs": "030211", "line": 11 }],
@@ -41,5 +41,5 @@ fn the_given_fields_are_a_document_with_lists_in_order() {
 
 #[test]
 fn an_unknown_schema_yields_no_record() {
-    assert_eq!(Record::shown(&disclosure(Hash::ZERO)), None);
+    assert_eq!(Record::from_disclosure(&disclosure(Hash::ZERO)), None);
 }

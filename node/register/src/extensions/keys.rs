@@ -22,7 +22,7 @@ use precinto_protocol::{
 
 use precinto_records::equivalent_identifier;
 
-use crate::{Checker, Links, links::read, register::Entry};
+use crate::{Checker, Links, links::parse_identifier, register::Entry};
 
 /// An edge of the graph of operators and keys.
 #[derive(Clone, Copy)]
@@ -58,7 +58,7 @@ fn spellings(checker: &Checker<'_>, identifier: &(Scheme, String)) -> Vec<(Hash,
     let equivalent_count =
         1 + usize::from(equivalent_identifier(identifier.0, &identifier.1).is_some());
     checker
-        .tags_of(identifier)
+        .spelling_tags(identifier)
         .into_iter()
         .enumerate()
         .map(|(index, tag)| (tag, index < equivalent_count))
@@ -99,15 +99,15 @@ impl Spellings {
     }
 
     /// Indexes the identifiers that are new.
-    pub(super) fn follow(&mut self, checker: &Checker<'_>) {
+    pub(super) fn update_index(&mut self, checker: &Checker<'_>) {
         let register = checker.register;
         self.indexed_digests.resize(register.entries.len(), 0);
         for (index, entry) in register.entries.iter().enumerate() {
-            let operator = entry.present.authorization.operator;
+            let operator = entry.current.authorization.operator;
             let identifiers = || {
-                let aliases = register.declared_for(operator).flat_map(|it| &it.identifier);
+                let aliases = register.aliases_declared_for(operator).flat_map(|it| &it.identifier);
                 entry
-                    .published()
+                    .published_identifiers()
                     .map(|it| it.0)
                     .chain(aliases)
                     .chain(private_identifiers(checker, entry))
@@ -118,7 +118,9 @@ impl Spellings {
             if std::mem::replace(&mut self.indexed_digests[index], digest.finish())
                 != digest.finish()
             {
-                let tags = identifiers().filter_map(read).flat_map(|it| checker.tags_of(&it));
+                let tags = identifiers()
+                    .filter_map(parse_identifier)
+                    .flat_map(|it| checker.spelling_tags(&it));
                 self.entries
                     .extend(tags.filter(|it| *it != operator).map(|it| (tag_prefix(&it), index)));
             }
@@ -152,7 +154,7 @@ impl<'a> Keys<'a> {
     }
 
     /// Returns the keys that an operator has had at any time after `since_ms`.
-    pub(super) fn of(&mut self, operator: Hash, since_ms: u64) -> Vec<Link> {
+    pub(super) fn keys_of_operator(&mut self, operator: Hash, since_ms: u64) -> Vec<Link> {
         self.cached_keys(operator)
             .iter()
             .filter(|it| it.until_ms > since_ms)
@@ -166,24 +168,24 @@ impl<'a> Keys<'a> {
         let indexed =
             self.spellings.entries.range((tag_prefix(&key), 0)..=(tag_prefix(&key), usize::MAX));
         let indexed = indexed.filter_map(|(_, position)| register.entries.get(*position));
-        let mut candidates = BTreeSet::from_iter(register.meanings(&key).chain([key]));
-        candidates.extend(indexed.map(|it| it.present.authorization.operator));
+        let mut candidates = BTreeSet::from_iter(register.alias_targets(&key).chain([key]));
+        candidates.extend(indexed.map(|it| it.current.authorization.operator));
         let mut holders = Vec::new();
         for operator in candidates {
-            let keys = self.of(operator, since_ms).into_iter();
+            let keys = self.keys_of_operator(operator, since_ms).into_iter();
             holders.extend(keys.filter(|it| it.to == key).map(|it| Link { to: operator, ..it }));
         }
         holders
     }
 
     /// Returns the keys that queries have shown to be spellings of `key`.
-    pub(super) fn taught(&self, key: Hash) -> Vec<Link> {
+    pub(super) fn learned_spellings(&self, key: Hash) -> Vec<Link> {
         let linked_tags = self.spellings.learned.get(&key).into_iter().flat_map(BTreeMap::keys);
         linked_tags.map(|it| Link::direct(*it, 0)).collect()
     }
 
     /// Returns the tags of an operator's own identifier, as a tax number and as a TIN.
-    pub(super) fn same_identifier(&mut self, operator: Hash) -> BTreeSet<Hash> {
+    pub(super) fn equivalent_tags(&mut self, operator: Hash) -> BTreeSet<Hash> {
         let learned = self.spellings.learned.get(&operator).into_iter().flatten();
         let mut tags = BTreeSet::from_iter(
             learned.filter(|(_, is_equivalent)| **is_equivalent).map(|(tag, _)| *tag),
@@ -219,21 +221,22 @@ impl<'a> Keys<'a> {
                 is_own_identifier: *is_equivalent && identifier == Some(operator),
             }));
         };
-        let spelling_tags = |public| read(public).map(|it| spellings(self.checker, &it));
+        let spelling_tags =
+            |public| parse_identifier(public).map(|it| spellings(self.checker, &it));
         add(&[(operator, true)], 0, u64::MAX);
         for entry in entries() {
-            for (identifier, recorded_ms) in entry.published() {
+            for (identifier, recorded_ms) in entry.published_identifiers() {
                 add(&spelling_tags(identifier).unwrap_or_default(), recorded_ms, u64::MAX);
             }
             let record_identifiers =
-                private_identifiers(self.checker, entry).iter().filter_map(read);
+                private_identifiers(self.checker, entry).iter().filter_map(parse_identifier);
             for identifier in record_identifiers
                 .filter(|it| self.checker.resolves_to_firm(it, operator, &self.links))
             {
                 add(&spellings(self.checker, &identifier), entry.first_recorded_ms(), u64::MAX);
             }
         }
-        for alias in register.declared_for(operator) {
+        for alias in register.aliases_declared_for(operator) {
             let published = alias.identifier.as_ref().and_then(spelling_tags).unwrap_or_default();
             let tags = [&[(alias.alias, true)], &published[..]].concat();
             let periods = alias.periods.iter();

@@ -12,8 +12,8 @@ use precinto_protocol::{
 };
 
 use super::{
-    arrangement,
-    periods::{end_ms, is_decided, withholding_at},
+    accepted_arrangement_id,
+    periods::{end_ms, is_direct_withholding, withholding_at},
 };
 use crate::Register;
 
@@ -45,7 +45,7 @@ pub(super) fn calls(
         first_by_operator.entry(correction.operator).or_insert(correction);
     }
     let call = |Correction { operator, source, since_ms, until_ms }| {
-        let mra = arrangement(register, party, &operator)?.into();
+        let mra = accepted_arrangement_id(register, party, &operator)?.into();
         let log_length = withholdings.log(&operator, party).len().try_into().ok()?;
         let ended = (until_ms < u64::MAX).then_some(EndedPeriod { since_ms, until_ms });
         Some(ExtendWithholding { operator, source, mra, follows: log_length, ended })
@@ -96,7 +96,8 @@ fn overdue_lifting(withholdings: &Withholdings, log: &[RecordedWithholding]) -> 
 /// Finds the last withholding in `log` that a supervisor decided with effect from `since_ms`, and
 /// returns its end.
 fn decided_end_ms(log: &[RecordedWithholding], since_ms: u64) -> Option<u64> {
-    let index =
-        log.iter().rposition(|it| is_decided(it) && it.decision.effective_ms == since_ms)?;
+    let index = log
+        .iter()
+        .rposition(|it| is_direct_withholding(it) && it.decision.effective_ms == since_ms)?;
     Some(end_ms(&log[index..]))
 }

@@ -22,7 +22,7 @@ pub(super) struct Period<'a> {
 
 /// Whether an entry is a withholding that a supervisor decided, as opposed to an automatic
 /// extension.
-pub(super) fn is_decided(entry: &RecordedWithholding) -> bool {
+pub(super) fn is_direct_withholding(entry: &RecordedWithholding) -> bool {
     entry.decision.is_withheld && !entry.decision.is_automatic()
 }
 
@@ -53,7 +53,7 @@ pub fn without_repetitions(
 /// with the same effective time as `start`, because newer decisions about the source may have been
 /// recorded before the extension was.
 fn decided_ms(source_log: &[RecordedWithholding], start: &RecordedWithholding) -> u64 {
-    let decisions = without_repetitions(source_log).filter(|it| is_decided(it));
+    let decisions = without_repetitions(source_log).filter(|it| is_direct_withholding(it));
     let earlier_decisions = decisions.filter(|it| it.recorded_ms <= start.recorded_ms);
     let decision =
         earlier_decisions.max_by_key(|it| it.decision.effective_ms == start.decision.effective_ms);
@@ -77,7 +77,7 @@ pub(super) fn end_ms<'a>(entries: impl IntoIterator<Item = &'a RecordedWithholdi
 
 impl<'a> Period<'a> {
     /// Returns the periods of one of the logs in `withholdings`.
-    pub(super) fn of_log(
+    pub(super) fn all_in_log(
         log: &'a [RecordedWithholding],
         withholdings: &'a Withholdings,
     ) -> Vec<Period<'a>> {
@@ -129,7 +129,7 @@ impl<'a> Period<'a> {
     /// Returns the period that this one implies for an operator whose link became known at
     /// `known_ms`. The result is empty if the entire period had already been lifted retroactively
     /// by then.
-    pub(super) fn implied(
+    pub(super) fn implied_for(
         &self,
         operator: Hash,
         known_ms: u64,

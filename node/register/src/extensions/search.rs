@@ -28,7 +28,7 @@ use super::{
 use crate::Register;
 
 /// An operator that a period reaches.
-pub(super) struct Reached<'a> {
+pub(super) struct ReachedOperator<'a> {
     pub(super) operator: Hash,
     /// The ledger time since which the link is known.
     pub(super) known_ms: u64,
@@ -93,7 +93,7 @@ impl<'a> Search<'a> {
             // Add no link for an entry that only repeats an ended period, because its operator may
             // have been released.
             } else if period.lifted_ms() > start.recorded_ms
-                && register.held_by(&source).all(|it| it.status != AeoStatus::Annulled)
+                && register.authorizations_of(&source).all(|it| it.status != AeoStatus::Annulled)
             {
                 for (from, to) in [(operator, source), (source, operator)] {
                     let link = Link::direct(to, start.recorded_ms);
@@ -106,7 +106,7 @@ impl<'a> Search<'a> {
     }
 
     /// Returns the other operators that a period reaches.
-    pub(super) fn reached(&mut self, period: &Period<'_>) -> Vec<Reached<'a>> {
+    pub(super) fn reachable_operators(&mut self, period: &Period<'_>) -> Vec<ReachedOperator<'a>> {
         let start = &period.start.decision;
         let releases_by_tag = self.releases_by_tag(period);
         let extend_path = |path: Path, vertex: fn(Hash) -> Vertex, link: Link| {
@@ -132,16 +132,23 @@ impl<'a> Search<'a> {
             }
             let (keys, operators) = match path.vertex {
                 Vertex::Key(key) => {
-                    (self.keys.taught(key), self.keys.holders(key, start.effective_ms))
+                    (self.keys.learned_spellings(key), self.keys.holders(key, start.effective_ms))
                 }
                 Vertex::Operator(operator) => {
                     if operator != start.operator {
                         let releases = path
                             .released_tag
                             .map_or_else(Vec::new, |tag| releases_by_tag[&tag].clone());
-                        reached.push(Reached { operator, known_ms: path.known_ms.0, releases });
+                        reached.push(ReachedOperator {
+                            operator,
+                            known_ms: path.known_ms.0,
+                            releases,
+                        });
                     }
-                    (self.keys.of(operator, start.effective_ms), self.neighbours(operator, period))
+                    (
+                        self.keys.keys_of_operator(operator, start.effective_ms),
+                        self.neighbours(operator, period),
+                    )
                 }
             };
             frontier.extend(keys.into_iter().map(|it| extend_path(path, Vertex::Key, it)));
@@ -162,7 +169,7 @@ impl<'a> Search<'a> {
             releases_by_tag.entry(release.decision.operator).or_default().push(release);
         }
         for (operator, releases) in releases_by_tag.clone() {
-            let equivalent_tags = self.keys.same_identifier(operator);
+            let equivalent_tags = self.keys.equivalent_tags(operator);
             for tag in equivalent_tags.iter().filter(|_| !equivalent_tags.contains(&period.source))
             {
                 releases_by_tag.entry(*tag).or_insert_with(|| releases.clone());

@@ -12,7 +12,7 @@ use precinto_protocol::{
     records::RecordId,
 };
 
-use super::{ANNOUNCED_MS, Finding, FindingKey, Findings, Revision, Shipment};
+use super::{Finding, FindingKey, Findings, NOTIFICATION_PERIOD_MS, Revision, Shipment};
 use crate::{Checker, Firm, Journal, View, fingerprint};
 
 /// Age up to which a serious finding matches a declaration of the same firm.
@@ -44,7 +44,7 @@ pub struct LinkedFinding {
     /// The finding.
     pub finding: Arc<Finding>,
     /// The authorizations of its operators.
-    pub named: BTreeSet<NamedAuthorization>,
+    pub authorizations: BTreeSet<NamedAuthorization>,
     /// The tags of each operator's firm, in the order of the operators.
     pub(super) firms: Vec<Vec<Hash>>,
 }
@@ -56,7 +56,7 @@ impl LinkedFinding {
     }
 
     /// Whether any firm in the finding has one of `tags`.
-    pub fn names_any(&self, tags: &BTreeSet<Hash>) -> bool {
+    pub fn mentions_any(&self, tags: &BTreeSet<Hash>) -> bool {
         self.tags().any(|it| tags.contains(it))
     }
 
@@ -73,16 +73,16 @@ impl LinkedFinding {
     }
 
     /// Whether the finding may be announced to `party` even if no account watches its firms.
-    pub(super) fn is_general(&self, party: &str) -> bool {
+    pub(super) fn is_of_general_interest(&self, party: &str) -> bool {
         self.finding.is_serious
             || self.was_prompted_by(party)
-            || self.named.iter().any(|it| it.member == party)
+            || self.authorizations.iter().any(|it| it.member == party)
     }
 }
 
 impl Shipment {
     /// Whether any operator in the shipment belongs to the same firm as `operator`.
-    pub fn names(&self, operator: Hash, checker: &Checker<'_>, party: &str) -> bool {
+    pub fn mentions_firm_of(&self, operator: Hash, checker: &Checker<'_>, party: &str) -> bool {
         let firm = checker.firm_of(operator, party).tags;
         let mut named = self
             .operators
@@ -96,7 +96,7 @@ impl Shipment {
 #[derive(Debug)]
 pub(super) struct LinkedRevision {
     pub(super) revision: Arc<Revision>,
-    pub(super) earlier: Vec<LinkedFinding>,
+    pub(super) replaced_findings: Vec<LinkedFinding>,
 }
 
 /// A finding that matches a declaration.
@@ -108,13 +108,13 @@ pub struct FindingMatch {
     pub matched: BTreeSet<&'static str>,
 }
 
-/// An index of findings by firm and container. [`FindingLinks::follow`] keeps it up to date.
+/// An index of findings by firm and container. [`FindingLinks::update`] keeps it up to date.
 #[derive(Default)]
 pub struct FindingLinks {
     pub(super) all: BTreeMap<FindingKey, LinkedFinding>,
     pub(super) revised: BTreeMap<FindingKey, LinkedRevision>,
-    /// The partners' findings that satisfy [`LinkedFinding::is_general`], ordered by recorded time.
-    pub(super) general: BTreeSet<(u64, FindingKey)>,
+    /// The partners' findings that satisfy [`LinkedFinding::is_of_general_interest`], ordered by recorded time.
+    pub(super) of_general_interest: BTreeSet<(u64, FindingKey)>,
     /// The member's own serious findings about operators that a partner has authorized, ordered by
     /// recorded time.
     own_serious: BTreeSet<(u64, FindingKey)>,
@@ -131,23 +131,25 @@ pub struct FindingLinks {
 impl FindingLinks {
     /// Updates the links of the findings that changed. Relinks all findings if identifiers may now
     /// resolve to different operators.
-    pub fn follow(&mut self, findings: &Findings, checker: &Checker<'_>, party: &str) {
+    pub fn update(&mut self, findings: &Findings, checker: &Checker<'_>, party: &str) {
         let identities =
-            (checker.register.identities(), checker.names.map_or(0, |it| it.revision()));
+            (checker.register.identity_revision(), checker.names.map_or(0, |it| it.revision()));
         let identities_unchanged =
             std::mem::replace(&mut self.identities, identities) == identities;
-        for (_, key) in
-            findings.journal.after(if identities_unchanged { self.applied_sequence } else { 0 })
-        {
+        for (_, key) in findings.journal.changes_after(if identities_unchanged {
+            self.applied_sequence
+        } else {
+            0
+        }) {
             self.remove(key);
             let linked = findings.all.get(key).map(|it| link_finding(it, checker, party));
             let revised = findings.revisions.get(key).map(|revision| {
                 let earlier = revision
-                    .earlier
+                    .replaced_findings
                     .iter()
                     .map(|(finding, _)| link_finding(finding, checker, party))
                     .collect();
-                LinkedRevision { revision: revision.clone(), earlier }
+                LinkedRevision { revision: revision.clone(), replaced_findings: earlier }
             });
             let is_partner_result = key.0 != party && (linked.is_some() || revised.is_some());
             self.journal
@@ -155,7 +157,7 @@ impl FindingLinks {
             self.revised.extend(revised.map(|it| (key.clone(), it)));
             linked.into_iter().for_each(|it| self.insert(it, party));
         }
-        self.applied_sequence = findings.journal.newest();
+        self.applied_sequence = findings.journal.last_sequence();
     }
 
     fn insert(&mut self, linked: LinkedFinding, party: &str) {
@@ -163,10 +165,13 @@ impl FindingLinks {
         self.by_firm.extend(linked.tags().map(|it| (*it, key.clone())));
         let containers = shipment.containers.iter().filter(|_| *is_serious);
         self.by_container.extend(containers.map(|it| (it.clone(), key.clone())));
-        if key.0 != party && linked.is_general(party) {
-            self.general.insert((*recorded_ms, key.clone()));
+        if key.0 != party && linked.is_of_general_interest(party) {
+            self.of_general_interest.insert((*recorded_ms, key.clone()));
         }
-        if key.0 == party && *is_serious && linked.named.iter().any(|it| it.member != party) {
+        if key.0 == party
+            && *is_serious
+            && linked.authorizations.iter().any(|it| it.member != party)
+        {
             self.own_serious.insert((*recorded_ms, key.clone()));
         }
         self.all.insert(key.clone(), linked);
@@ -175,7 +180,7 @@ impl FindingLinks {
     fn remove(&mut self, key: &FindingKey) {
         self.revised.remove(key);
         let Some(linked) = self.all.remove(key) else { return };
-        self.general.remove(&(linked.finding.recorded_ms, key.clone()));
+        self.of_general_interest.remove(&(linked.finding.recorded_ms, key.clone()));
         self.own_serious.remove(&(linked.finding.recorded_ms, key.clone()));
         for tag in linked.tags() {
             self.by_firm.remove(&(*tag, key.clone()));
@@ -186,8 +191,8 @@ impl FindingLinks {
     }
 
     /// Returns the sequence number of the last change.
-    pub fn newest(&self) -> u64 {
-        self.journal.newest()
+    pub fn last_sequence(&self) -> u64 {
+        self.journal.last_sequence()
     }
 
     /// Whether a result has changed only once since the node started.
@@ -198,18 +203,21 @@ impl FindingLinks {
     /// Whether a result's replaced findings are erased: an agreement shared at least one for
     /// alerts, but the node has none of their documents.
     pub fn is_erased(&self, key: &FindingKey) -> bool {
-        let has_no_documents =
-            |revised: &LinkedRevision| revised.earlier.iter().all(|it| !it.finding.has_document);
+        let has_no_documents = |revised: &LinkedRevision| {
+            revised.replaced_findings.iter().all(|it| !it.finding.has_document)
+        };
         self.revised.get(key).is_some_and(|it| it.revision.was_shared && has_no_documents(it))
     }
 
     /// Returns the partners' results that changed after `sequence`, each with its current finding,
     /// if any.
-    pub fn after(
+    pub fn changes_after(
         &self,
         sequence: u64,
     ) -> impl Iterator<Item = (u64, &FindingKey, Option<&LinkedFinding>)> {
-        self.journal.after(sequence).map(|(sequence, key)| (sequence, key, self.all.get(key)))
+        self.journal
+            .changes_after(sequence)
+            .map(|(sequence, key)| (sequence, key, self.all.get(key)))
     }
 
     /// Returns the member's recent serious findings that await a decision on withholding, the
@@ -219,7 +227,7 @@ impl FindingLinks {
         &self,
         view: &View<'_>,
     ) -> Vec<(Arc<Finding>, Vec<NamedAuthorization>)> {
-        let from_ms = view.now.recorded_ms.saturating_sub(ANNOUNCED_MS);
+        let from_ms = view.now.recorded_ms.saturating_sub(NOTIFICATION_PERIOD_MS);
         let inquiry = Inquiry::new(view.party.into(), view.now);
         let awaits_decision = |named: &NamedAuthorization, finding: &Finding| {
             let last_decision =
@@ -234,7 +242,7 @@ impl FindingLinks {
         let recent =
             self.own_serious.iter().rev().take_while(|(recorded_ms, _)| *recorded_ms >= from_ms);
         let pending = recent.filter_map(|(_, key)| {
-            let LinkedFinding { finding, named, .. } = &self.all[key];
+            let LinkedFinding { finding, authorizations: named, .. } = &self.all[key];
             let named =
                 Vec::from_iter(named.iter().filter(|it| awaits_decision(it, finding)).cloned());
             (!named.is_empty()).then(|| (finding.clone(), named))
@@ -243,7 +251,11 @@ impl FindingLinks {
     }
 
     /// Returns the recent serious findings whose exporter or importer has one of the tags.
-    pub fn of_firm(&self, tags: &BTreeSet<Hash>, now_ms: u64) -> Vec<&Arc<Finding>> {
+    pub fn recent_serious_findings(
+        &self,
+        tags: &BTreeSet<Hash>,
+        now_ms: u64,
+    ) -> Vec<&Arc<Finding>> {
         let keys = tags.iter().flat_map(|it| indexed_keys(&self.by_firm, it));
         let keys: BTreeSet<_> = keys.filter(|it| self.all[*it].implicates(tags)).collect();
         self.controlled_since(keys, now_ms.saturating_sub(FIRM_WINDOW_MS))
@@ -251,17 +263,17 @@ impl FindingLinks {
 
     /// Extends `firm` with the identifiers that findings use for it. Findings may be the only
     /// source of an unpublished identifier.
-    pub fn complete(&self, firm: &mut Firm, checker: &Checker<'_>) {
+    pub fn add_identifiers_to_firm(&self, firm: &mut Firm, checker: &Checker<'_>) {
         let mentions_firm = |linked: &&LinkedFinding| {
-            linked.named.iter().any(|it| firm.tags.contains(&it.operator))
+            linked.authorizations.iter().any(|it| firm.tags.contains(&it.operator))
         };
         let operators =
             self.all.values().filter(mentions_firm).flat_map(|it| &it.finding.shipment.operators);
         let firm_operators =
-            operators.filter(|(_, scheme, value)| firm.has(*scheme, value, checker.tag));
+            operators.filter(|(_, scheme, value)| firm.has_identifier(*scheme, value, checker.tag));
         let identifiers: BTreeSet<_> =
             firm_operators.map(|(_, scheme, value)| (*scheme, value.clone())).collect();
-        identifiers.iter().for_each(|it| firm.add(it, checker.tag));
+        identifiers.iter().for_each(|it| firm.add_identifier(it, checker.tag));
     }
 
     fn controlled_since<'a>(
@@ -287,7 +299,10 @@ impl FindingLinks {
             let role = TRADER_ROLES.into_iter().find(|it| it == role)?;
             Some((
                 role,
-                self.of_firm(&checker.firm(*scheme, identifier, party).tags, now.effective_ms),
+                self.recent_serious_findings(
+                    &checker.firm(*scheme, identifier, party).tags,
+                    now.effective_ms,
+                ),
             ))
         });
         let from_ms = now.effective_ms.saturating_sub(CONTAINER_WINDOW_MS);
@@ -328,7 +343,7 @@ fn link_finding(finding: &Arc<Finding>, checker: &Checker<'_>, party: &str) -> L
     let mut firms = Vec::new();
     for (role, scheme, identifier) in &finding.shipment.operators {
         let tags = checker.firm(*scheme, identifier, party).tags;
-        named.extend(tags.iter().flat_map(|tag| checker.register.held_by(tag)).map(
+        named.extend(tags.iter().flat_map(|tag| checker.register.authorizations_of(tag)).map(
             |authorization| NamedAuthorization {
                 member: authorization.member.clone(),
                 number: authorization.number.clone(),
@@ -338,5 +353,5 @@ fn link_finding(finding: &Arc<Finding>, checker: &Checker<'_>, party: &str) -> L
         ));
         firms.push(Vec::from_iter(tags));
     }
-    LinkedFinding { finding: finding.clone(), named, firms }
+    LinkedFinding { finding: finding.clone(), authorizations: named, firms }
 }

@@ -19,8 +19,8 @@ use precinto_protocol::{
 };
 
 use super::{
-    ANNOUNCED_MS, Finding, FindingKey, FindingLinks, LinkedFinding, NamedAuthorization, Revision,
-    links::indexed_keys,
+    Finding, FindingKey, FindingLinks, LinkedFinding, NOTIFICATION_PERIOD_MS, NamedAuthorization,
+    Revision, links::indexed_keys,
 };
 use crate::{View, register::Entry};
 
@@ -31,7 +31,7 @@ pub struct Audience {
     pub country: String,
     /// The tags of the watched firms.
     pub watched: BTreeSet<Hash>,
-    /// The results that the account has dismissed, each with the [`Notice::stamp`] that it saw.
+    /// The results that the account has dismissed, each with the [`Notice::dismissal_stamp`] that it saw.
     pub dismissed: BTreeMap<FindingKey, u64>,
     /// The results whose findings the account was shown.
     pub notified: BTreeSet<FindingKey>,
@@ -101,7 +101,7 @@ impl Concern {
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Holder {
     /// The authorization and the holder's role.
-    pub named: NamedAuthorization,
+    pub authorization: NamedAuthorization,
     /// Whether the holder appears only in replaced findings.
     pub is_former: bool,
     /// The time at which the member recorded a suspension, revocation or annulment. Set only if
@@ -114,7 +114,7 @@ pub struct Holder {
 
 impl From<NamedAuthorization> for Holder {
     fn from(named: NamedAuthorization) -> Holder {
-        Holder { named, is_former: false, suspended_ms: None, withheld_ms: None }
+        Holder { authorization: named, is_former: false, suspended_ms: None, withheld_ms: None }
     }
 }
 
@@ -139,7 +139,7 @@ pub struct Notice<'a> {
     pub usable_finding: Option<&'a LinkedFinding>,
     /// The findings that were replaced since the account last dismissed the result, the oldest
     /// first.
-    pub earlier: &'a [LinkedFinding],
+    pub replaced_findings: &'a [LinkedFinding],
     /// The revision, if there is one.
     pub revision: Option<&'a Revision>,
 }
@@ -147,12 +147,12 @@ pub struct Notice<'a> {
 impl Notice<'_> {
     /// Returns the value that a dismissal stores. It is lower while a correction's document has not
     /// arrived, so that the correction is announced again on arrival.
-    pub fn stamp(recorded_ms: u64, is_awaited: bool) -> u64 {
+    pub fn dismissal_stamp(recorded_ms: u64, is_awaited: bool) -> u64 {
         recorded_ms.saturating_sub(u64::from(is_awaited))
     }
 
     /// Whether the document of a corrected finding is on its way.
-    pub fn is_awaited(&self) -> bool {
+    pub fn awaits_document(&self) -> bool {
         self.usable_finding.is_none() && self.revision.is_some_and(|it| it.is_shared)
     }
 
@@ -160,8 +160,8 @@ impl Notice<'_> {
     pub fn change(&self) -> ResultChange {
         let is_missing_from =
             |firm: &Vec<Hash>, current: &LinkedFinding| !current.tags().any(|it| firm.contains(it));
-        let mut firms = self.earlier.iter().flat_map(|it| &it.firms);
-        if self.earlier.is_empty() {
+        let mut firms = self.replaced_findings.iter().flat_map(|it| &it.firms);
+        if self.replaced_findings.is_empty() {
             ResultChange::New
         } else if self.revision.is_some_and(|it| it.withdrawn.is_some()) {
             ResultChange::Withdrawn
@@ -178,22 +178,22 @@ impl Notice<'_> {
 
     /// Returns the first replaced finding that the node can read, or else the first replaced
     /// finding.
-    pub fn before(&self) -> Option<&Arc<Finding>> {
-        let readable = self.earlier.iter().find(|it| it.finding.has_document);
-        readable.or(self.earlier.first()).map(|it| &it.finding)
+    pub fn replaced_finding(&self) -> Option<&Arc<Finding>> {
+        let readable = self.replaced_findings.iter().find(|it| it.finding.has_document);
+        readable.or(self.replaced_findings.first()).map(|it| &it.finding)
     }
 
     /// Returns the measures that may be based on a replaced finding whose firms this node cannot
     /// read. The list is empty if all firms are readable, because [`Notice::holders`] then reports
     /// the measures.
     pub fn unlinked_measures<'m>(&self, view: &View<'_>, audience: &'m Audience) -> &'m [Measure] {
-        let hides_firms = self.earlier.iter().any(|it| it.finding.hides_firms);
+        let hides_firms = self.replaced_findings.iter().any(|it| it.finding.hides_firms);
         let revision = self.revision.filter(|_| hides_firms);
-        revision.map_or(&[], |it| audience.measures_since(it.first_ms, view))
+        revision.map_or(&[], |it| audience.measures_since(it.first_recorded_ms, view))
     }
 
     fn findings(&self) -> impl Iterator<Item = &LinkedFinding> {
-        self.usable_finding.into_iter().chain(self.earlier)
+        self.usable_finding.into_iter().chain(self.replaced_findings)
     }
 
     /// Returns the authorizations of the firms in the current and replaced findings, with one item
@@ -202,22 +202,27 @@ impl Notice<'_> {
         let is_among = |authorization: &NamedAuthorization, findings: &[LinkedFinding]| {
             findings
                 .iter()
-                .flat_map(|finding| &finding.named)
+                .flat_map(|finding| &finding.authorizations)
                 .any(|other| other.operator == authorization.operator)
         };
         let current = self.usable_finding.map_or(&[][..], std::slice::from_ref);
-        let former =
-            self.earlier.iter().flat_map(|it| &it.named).filter(|it| !is_among(it, current));
+        let former = self
+            .replaced_findings
+            .iter()
+            .flat_map(|it| &it.authorizations)
+            .filter(|it| !is_among(it, current));
         let authorizations =
-            current.iter().flat_map(|it| &it.named).chain(BTreeSet::from_iter(former));
+            current.iter().flat_map(|it| &it.authorizations).chain(BTreeSet::from_iter(former));
         let knows_firms = self.usable_finding.is_some()
             || matches!(self.change(), ResultChange::Cleared | ResultChange::Withdrawn);
         let holder = |named: &NamedAuthorization| {
-            let since_ms =
-                self.revision.filter(|_| is_among(named, self.earlier)).map(|it| it.first_ms);
+            let since_ms = self
+                .revision
+                .filter(|_| is_among(named, self.replaced_findings))
+                .map(|it| it.first_recorded_ms);
             let is_after_finding = |time_ms: &u64| since_ms.is_some_and(|it| it <= *time_ms);
             Holder {
-                named: named.clone(),
+                authorization: named.clone(),
                 is_former: knows_firms && !is_among(named, current),
                 suspended_ms: view
                     .suspended_ms(&named.member, &named.number)
@@ -240,17 +245,17 @@ impl Notice<'_> {
             // one because of that finding.
             Concern::OwnAeo => {
                 self.usable_finding
-                    .is_some_and(|linked| linked.named.iter().any(|it| view.monitors(it)))
+                    .is_some_and(|linked| linked.authorizations.iter().any(|it| view.monitors(it)))
                     || self
-                        .earlier
+                        .replaced_findings
                         .iter()
-                        .flat_map(|it| &it.named)
+                        .flat_map(|it| &it.authorizations)
                         .any(|it| it.member == view.party)
             }
-            Concern::Watched => self.findings().any(|it| it.names_any(&audience.watched)),
+            Concern::Watched => self.findings().any(|it| it.mentions_any(&audience.watched)),
             Concern::Answer => self.findings().any(|it| it.was_prompted_by(view.party)),
             Concern::Measure => {
-                !self.earlier.is_empty() && self.holders(view).iter().any(has_measure)
+                !self.replaced_findings.is_empty() && self.holders(view).iter().any(has_measure)
             }
         };
         Concern::ALL.into_iter().filter(applies)
@@ -291,7 +296,7 @@ impl View<'_> {
     /// Returns all of the member's measures in force, the oldest first.
     fn measures(&self) -> Vec<Measure> {
         let measure = |entry: &Entry| {
-            let withheld_ms = || self.withheld_ms(&entry.present.authorization.operator);
+            let withheld_ms = || self.withheld_ms(&entry.current.authorization.operator);
             let recorded_ms = self.sanctioned_ms(entry).or_else(withheld_ms)?;
             let (member, number) = entry.key();
             Some(Measure { recorded_ms, member: member.into(), number: number.into() })
@@ -307,12 +312,12 @@ impl FindingLinks {
     /// [`Concern`] come first. Ties are broken in favour of replaced findings, then serious
     /// findings, then newer ones.
     pub fn notices<'a>(&'a self, view: &View<'_>, audience: &Audience) -> Vec<Notice<'a>> {
-        let from_ms = view.now.recorded_ms.saturating_sub(ANNOUNCED_MS);
+        let from_ms = view.now.recorded_ms.saturating_sub(NOTIFICATION_PERIOD_MS);
         let first = (from_ms, (String::new(), RecordId([0; 16])));
-        let general = self.general.range(first..).map(|(_, key)| key);
+        let general = self.of_general_interest.range(first..).map(|(_, key)| key);
         let watched = audience.watched.iter().flat_map(|it| indexed_keys(&self.by_firm, it));
-        let watched =
-            watched.filter(|it| it.0 != view.party && !self.all[*it].is_general(view.party));
+        let watched = watched
+            .filter(|it| it.0 != view.party && !self.all[*it].is_of_general_interest(view.party));
         let unrevised =
             general.chain(BTreeSet::from_iter(watched)).filter(|it| !self.revised.contains_key(it));
         let keys = unrevised.chain(self.revised.keys());
@@ -323,7 +328,7 @@ impl FindingLinks {
                 || !notice.unlinked_measures(view, audience).is_empty();
             Reverse((
                 is_relevant,
-                !notice.earlier.is_empty(),
+                !notice.replaced_findings.is_empty(),
                 is_serious,
                 notice.newest.recorded_ms,
             ))
@@ -347,8 +352,9 @@ impl FindingLinks {
         // took any measure while the finding was current, all accounts are notified of its
         // replacement.
         let may_have_measure = |revision: &Revision| {
-            let last_replaced_ms = revision.earlier.last().map(|(_, replaced_ms)| *replaced_ms);
-            let first_measure = audience.measures_since(revision.first_ms, view).first();
+            let last_replaced_ms =
+                revision.replaced_findings.last().map(|(_, replaced_ms)| *replaced_ms);
+            let first_measure = audience.measures_since(revision.first_recorded_ms, view).first();
             first_measure.is_some_and(|it| Some(it.recorded_ms) <= last_replaced_ms)
         };
         let was_notified = dismissal_stamp.is_some()
@@ -357,17 +363,18 @@ impl FindingLinks {
         let earlier = revised.map_or(&[][..], |linked| {
             let dismissed_count = linked
                 .revision
-                .earlier
+                .replaced_findings
                 .partition_point(|(_, ended_ms)| Some(*ended_ms) <= dismissal_stamp);
-            &linked.earlier[dismissed_count..]
+            &linked.replaced_findings[dismissed_count..]
         });
         // Ignore replaced findings that the member could never read, because they were never
         // announced.
         let is_known = was_notified || earlier.iter().any(|it| it.finding.has_document);
         let earlier = if is_known { earlier } else { &[] };
-        let notice = Notice { newest, usable_finding, earlier, revision };
-        let is_pending = newest.recorded_ms + ANNOUNCED_MS >= view.now.recorded_ms
-            && dismissal_stamp < Some(Notice::stamp(newest.recorded_ms, notice.is_awaited()));
+        let notice = Notice { newest, usable_finding, replaced_findings: earlier, revision };
+        let is_pending = newest.recorded_ms + NOTIFICATION_PERIOD_MS >= view.now.recorded_ms
+            && dismissal_stamp
+                < Some(Notice::dismissal_stamp(newest.recorded_ms, notice.awaits_document()));
         let is_announced = || {
             (was_notified && !earlier.is_empty())
                 || notice.findings().any(|it| it.finding.is_serious)

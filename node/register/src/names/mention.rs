@@ -8,7 +8,7 @@ use serde_json::Value;
 
 use super::{
     NameIndex, OperatorDetails,
-    spelling::{fold, is_searched_within},
+    spelling::{allows_match_inside_word, fold},
 };
 use crate::Firm;
 
@@ -38,7 +38,7 @@ struct Firms {
 
 impl NameIndex {
     /// Returns the records with a legal or trading name that has all words of a query.
-    pub(crate) fn mentioned<'a>(
+    pub(crate) fn mentioned_records<'a>(
         &'a self,
         query: &'a Mention,
     ) -> impl Iterator<Item = &'a OperatorDetails> {
@@ -91,7 +91,7 @@ impl Mention {
                 self.firms.as_ref().filter(|it| !it.requested.tags.is_empty())?;
             let scheme = &document.pointer(pointer.strip_suffix("/value")?)?["scheme"];
             let scheme: Scheme = scheme.as_str()?.parse().ok()?;
-            Some(requested.has(scheme, &scheme.normalize_stored(text).ok()?, &**tag))
+            Some(requested.has_identifier(scheme, &scheme.normalize_stored(text).ok()?, &**tag))
         };
         check() == Some(true)
     }
@@ -103,7 +103,8 @@ impl Mention {
             let identifier = scheme
                 .zip(text.as_str())
                 .and_then(|(scheme, text)| Some((scheme, scheme.normalize_stored(text).ok()?)));
-            identifier.is_some_and(|(scheme, value)| namesakes.has(scheme, &value, &**tag))
+            identifier
+                .is_some_and(|(scheme, value)| namesakes.has_identifier(scheme, &value, &**tag))
         };
         let mut identifiers = document["identifiers"].as_array().into_iter().flatten();
         document["names"].is_array()
@@ -118,7 +119,7 @@ impl Mention {
 
     /// Returns the JSON pointers of the matching fields. The list is empty if the document does not
     /// match the query.
-    pub fn places(&self, document: &Value) -> Vec<String> {
+    pub fn matching_pointers(&self, document: &Value) -> Vec<String> {
         let mut word_matches = Vec::new();
         let mut pointers = Vec::new();
         let may_match_name = !self.is_namesake_record(document);
@@ -156,7 +157,7 @@ fn searchable_spellings(identifier: &(Scheme, String)) -> Vec<String> {
 }
 
 fn has_word(text: &str, word: &str) -> bool {
-    match word.starts_with(is_searched_within) {
+    match word.starts_with(allows_match_inside_word) {
         true => text.contains(word),
         false => text.split(' ').any(|it| it == word),
     }
@@ -230,7 +231,7 @@ mod tests {
         });
         let places = |text: &str, operators: &[(Scheme, &str)]| {
             let operators: Vec<_> = operators.iter().map(|it| (it.0, it.1.to_owned())).collect();
-            Mention::new(text, &operators).unwrap().places(&document).join(" ")
+            Mention::new(text, &operators).unwrap().matching_pointers(&document).join(" ")
         };
         assert_eq!(places("muller, ana", &[]), "/operators/0/name");
         assert_eq!(places("华强", &[]), "/operators/1/name");

@@ -21,11 +21,11 @@ use serde_json::Value;
 
 pub use self::mention::Mention;
 pub use self::query::{Grade, NameQuery};
-pub(crate) use self::spelling::is_longer;
+pub(crate) use self::spelling::is_longer_than;
 use self::{
     overlap::{MAX_WORDS, overlap},
     sketch::Sketch,
-    spelling::{Spelling, is_searched_within},
+    spelling::{Spelling, allows_match_inside_word},
 };
 
 /// Limit on counting a word's index entries when looking for the rarest word of a query.
@@ -119,7 +119,7 @@ impl Name {
         words.flat_map(|word| {
             let starts = word
                 .char_indices()
-                .filter(|&(offset, letter)| offset == 0 || is_searched_within(letter));
+                .filter(|&(offset, letter)| offset == 0 || allows_match_inside_word(letter));
             starts.map(|(offset, _)| word_prefix(&word[offset..], 0))
         })
     }
@@ -221,7 +221,7 @@ impl NameIndex {
 
     /// Returns the [`sort_prefix`] of an authorization's name, with far fewer memory reads than
     /// [`NameIndex::sort_key`]. May return `None` even if the authorization has a name.
-    pub(crate) fn known_prefix(&self, authorization_key: u64) -> Option<u128> {
+    pub(crate) fn cached_sort_prefix(&self, authorization_key: u64) -> Option<u128> {
         self.sort_prefixes.get(&authorization_key).copied()
     }
 
@@ -249,7 +249,7 @@ impl NameIndex {
 
     /// Returns the records whose name has exactly the query's words, ignoring the legal form, such
     /// as `S.A.`.
-    pub(crate) fn with_core(
+    pub(crate) fn with_same_core_name(
         &self,
         query: &NameQuery,
     ) -> impl Iterator<Item = (&OperatorDetails, Grade)> {
@@ -266,7 +266,7 @@ impl NameIndex {
         &'a self,
         query: &'a NameQuery,
     ) -> impl Iterator<Item = (&'a OperatorDetails, Grade)> {
-        let mut full_matches: Vec<_> = self.with_core(query).collect();
+        let mut full_matches: Vec<_> = self.with_same_core_name(query).collect();
         full_matches.sort_by_key(|(_, grade)| *grade);
         let entries = |word: &str| self.with_prefix(word);
         // `core` joins initials and `folded` does not, so each spelling has its own rarest word.
@@ -284,7 +284,7 @@ impl NameIndex {
             Some((&*name.record, query.grade_words(&name.spelling, name.is_legal)?))
         });
         let query_sketch = Sketch::of(&query.spelling.letters());
-        let max_errors = query.typing_errors() as u32;
+        let max_errors = query.max_typing_errors() as u32;
         let sketches = self.sketches.iter().enumerate();
         let misspelt = sketches
             .filter(move |(_, sketch)| query_sketch.may_be_within(sketch, max_errors))

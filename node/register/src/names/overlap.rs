@@ -1,7 +1,7 @@
 //! Matches a name against a text that shares its leading words. The text may add an address or a
 //! remark, omit words, or have a translated or misspelt word.
 
-use super::spelling::{Spelling, written_out};
+use super::spelling::{Spelling, expand_abbreviation};
 
 /// Maximum number of leading words that are compared. Later words are usually an address.
 pub(super) const MAX_WORDS: usize = 16;
@@ -38,7 +38,8 @@ fn match_first_word(typed: &[&str], name: &[&str]) -> Option<(usize, usize)> {
         .map(|it| (1, it))
         .or_else(|| joined_word_count(name_word, typed).map(|it| (it, 1)));
     joined.or_else(|| {
-        matches_within_one_typo(written_out(typed_word), written_out(name_word)).then_some((1, 1))
+        matches_within_one_typo(expand_abbreviation(typed_word), expand_abbreviation(name_word))
+            .then_some((1, 1))
     })
 }
 

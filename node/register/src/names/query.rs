@@ -5,7 +5,7 @@ use serde_json::Value;
 use super::{
     current_names,
     overlap::{MAX_WORDS, overlap},
-    spelling::{Spelling, is_searched_within},
+    spelling::{Spelling, allows_match_inside_word},
 };
 
 /// The quality of a match, best first.
@@ -82,7 +82,7 @@ impl NameQuery {
 
     pub(super) fn is_misspelt(&self, name: &Spelling) -> bool {
         let letters = name.letters();
-        let max_errors = self.typing_errors();
+        let max_errors = self.max_typing_errors();
         let text = |letters: &[char]| letters.iter().collect::<String>();
         !self.letters.is_empty()
             && letters.len().abs_diff(self.letters.len()) <= max_errors
@@ -90,7 +90,7 @@ impl NameQuery {
     }
 
     /// Returns the number of typing errors that a similar name may have.
-    pub(super) fn typing_errors(&self) -> usize {
+    pub(super) fn max_typing_errors(&self) -> usize {
         match self.letters.len() {
             ..5 => 0,
             5..12 => 1,
@@ -100,11 +100,11 @@ impl NameQuery {
 }
 
 /// Whether each word of `typed` is a prefix of a word in `name`. In some writing systems, a typed
-/// word may match anywhere inside a word (see [`is_searched_within`]).
+/// word may match anywhere inside a word (see [`allows_match_inside_word`]).
 fn has_words(name: &str, typed: &str) -> bool {
     typed.split(' ').all(|word| {
         name.contains(word)
-            && (word.starts_with(is_searched_within)
+            && (word.starts_with(allows_match_inside_word)
                 || name.split(' ').any(|it| it.starts_with(word)))
     })
 }

@@ -99,12 +99,12 @@ impl Spelling {
 
     /// Returns the letters of the core without spaces, and with abbreviations written out.
     pub(super) fn letters(&self) -> Vec<char> {
-        self.core.split(' ').map(written_out).flat_map(str::chars).collect()
+        self.core.split(' ').map(expand_abbreviation).flat_map(str::chars).collect()
     }
 }
 
 /// Returns the word that an abbreviation stands for, or else the word itself.
-pub(super) fn written_out(word: &str) -> &str {
+pub(super) fn expand_abbreviation(word: &str) -> &str {
     ABBREVIATIONS
         .iter()
         .find(|(abbreviation, _)| *abbreviation == word)
@@ -137,12 +137,12 @@ fn is_unspaced(letter: char) -> bool {
 
 /// Whether a search may begin within a word at this letter. Arabic and Korean attach particles and
 /// articles to words.
-pub(super) fn is_searched_within(letter: char) -> bool {
+pub(super) fn allows_match_inside_word(letter: char) -> bool {
     is_unspaced(letter) || matches!(letter, '\u{621}'..='\u{6d3}' | '\u{1100}'..='\u{1112}')
 }
 
 /// Whether a text has more characters than `limit`, as written or with its ligatures written out.
-pub(crate) fn is_longer(text: &str, limit: usize) -> bool {
+pub(crate) fn is_longer_than(text: &str, limit: usize) -> bool {
     let letter_past_limit =
         || ComposingNormalizerBorrowed::new_nfkc().normalize_iter(text.chars()).nth(limit);
     (text.len() > limit && text.chars().nth(limit).is_some())

@@ -22,7 +22,7 @@ use crate::world::*;
 
 fn changes(world: &World, after_ms: u64) -> Vec<(&str, bool, u64)> {
     let all = world.register.changes(after_ms, &world.removals);
-    all.map(|it| (&*it.authorization.authorization.number, it.lost, it.changed_ms)).collect()
+    all.map(|it| (&*it.authorization.authorization.number, it.is_loss, it.changed_ms)).collect()
 }
 
 #[test]
@@ -59,7 +59,8 @@ type Notice = (&'static str, u64, Vec<(u64, u64)>);
 
 fn notices(world: &World, after_ms: u64) -> Vec<Notice> {
     let view = view(world);
-    let all = world.register.changes(after_ms, &world.removals).chain(view.backdated(after_ms));
+    let all =
+        world.register.changes(after_ms, &world.removals).chain(view.backdated_changes(after_ms));
     Vec::from_iter(all.map(|change| {
         let periods = view.past_losses(&change, after_ms).into_iter().map(|it| it.period_ms);
         (change.cause.name(), change.changed_ms, periods.map(|it| (it.start, it.end)).collect())
@@ -90,11 +91,11 @@ fn past_days_that_lose_their_benefits_stay_announced_when_the_benefits_return() 
     world.amend_from(UY, "1", day(50), |it| it.consent = false);
     world.amend(UY, "1", |it| it.consent = true);
     let view = view(&world);
-    let [change] = &view.backdated(0)[..] else { panic!("one notice is due") };
+    let [change] = &view.backdated_changes(0)[..] else { panic!("one notice is due") };
     let loss = PastLoss { period_ms: day(50)..day(100) + 1, stays_valid: true };
     assert_eq!((change.changed_ms, view.past_losses(change, 0)), (day(100) + 1, vec![loss]));
     // Chile has no arrangement, so it granted nothing.
-    assert_eq!(View { party: CL, ..view }.backdated(0), []);
+    assert_eq!(View { party: CL, ..view }.backdated_changes(0), []);
 }
 
 #[test]
@@ -175,7 +176,7 @@ fn a_valid_authorization_loses_benefits_by_consent_role_or_arrangement() {
     let changes = |world: &World, after_ms| {
         let all = view(world).eligibility_changes(after_ms, &watched).into_iter();
         Vec::from_iter(
-            all.map(|it| (it.authorization.authorization.number.clone(), it.lost, it.cause)),
+            all.map(|it| (it.authorization.authorization.number.clone(), it.is_loss, it.cause)),
         )
     };
     let of = |number: &str, lost, role, reason| (number.into(), lost, cause(role, reason));
@@ -199,7 +200,7 @@ fn a_valid_authorization_loses_benefits_by_consent_role_or_arrangement() {
     assert_eq!(changes(&world, seen_ms), [of("3", true, Exporter, Some(MraEnded))]);
     let [ended] = &view(&world).arrangement_changes(seen_ms)[..] else { panic!("not one notice") };
     assert_eq!(
-        (&*ended.partner, ended.lost, ended.changed_ms, ended.authorizations),
+        (&*ended.partner, ended.has_ended, ended.changed_ms, ended.authorization_count),
         (UY, true, day(120), 3)
     );
 }
@@ -217,7 +218,8 @@ fn the_end_of_an_arrangement_neither_rewrites_nor_revives_an_earlier_loss() {
         [(day(100) + 1, cause(Exporter, Some(NoConsent))), (day(100) + 2, cause(Exporter, None))];
     for today in [119, 121] {
         world.pass_to(day(today));
-        let losses = view(&world).eligibility_changes(0, &watched).into_iter().filter(|it| it.lost);
+        let losses =
+            view(&world).eligibility_changes(0, &watched).into_iter().filter(|it| it.is_loss);
         assert_eq!(Vec::from_iter(losses.map(|it| (it.changed_ms, it.cause))), expected);
     }
 }
@@ -226,7 +228,9 @@ fn the_end_of_an_arrangement_neither_rewrites_nor_revives_an_earlier_loss() {
 fn a_scheduled_suspension_is_announced_until_it_begins_or_is_cancelled() {
     let mut world = exporters();
     let coming = |world: &World| {
-        Vec::from_iter(world.register.scheduled(0, world.now(), &world.removals).map(|it| it.cause))
+        Vec::from_iter(
+            world.register.scheduled_changes(0, world.now(), &world.removals).map(|it| it.cause),
+        )
     };
     for number in ["1", "2"] {
         world.set(UY, number, Suspended, Some(day(110)));
@@ -244,7 +248,7 @@ fn a_row_of_the_feed_is_sent_again_when_time_alone_changes_it() {
     let mut after = 0;
     let mut next = |world: &World| {
         let view = view(world);
-        let found = Vec::from_iter(rows.after(&view, after));
+        let found = Vec::from_iter(rows.refresh_and_list_after(&view, after));
         after = found.last().map_or(after, |it| it.0);
         Vec::from_iter(found.iter().map(|it| it.1.reason()))
     };

@@ -18,7 +18,8 @@ const RUT: &str = "217770250014";
 pub(crate) fn brief(checked: &CheckedEntry) -> String {
     let deciding =
         checked.verdict.as_ref().map_or("-", |it| &it.authorization.authorization.number);
-    let others: Vec<_> = checked.others.iter().map(|it| &*it.authorization.number).collect();
+    let others: Vec<_> =
+        checked.other_authorizations.iter().map(|it| &*it.authorization.number).collect();
     format!("{} {} {deciding} {}", checked.matched.name(), checked.reason(), others.join(","))
         .trim()
         .into()
@@ -108,7 +109,10 @@ fn a_similar_or_ambiguous_entry_gets_no_verdict() {
         ],
     );
     let twins = world.check("Cueros S.A.");
-    assert_eq!((twins.matched.name(), twins.others.len(), twins.verdict), ("ambiguous", 2, None));
+    assert_eq!(
+        (twins.matched.name(), twins.other_authorizations.len(), twins.verdict),
+        ("ambiguous", 2, None)
+    );
     let inquiry = Inquiry::new(BR.into(), world.now());
     assert_eq!(brief(&world.check_as("150000012", Some(BoNit), &inquiry)), "identifier due A-3");
     assert_eq!(brief(&world.check_as("a 2", Some(Scheme::Aeo), &inquiry)), "number due A-2");

@@ -12,7 +12,7 @@ use precinto_protocol::{
     proof::Removals,
     records::RecordId,
 };
-use precinto_register::{Extended, Extensions};
+use precinto_register::{ExtendedWithholdings, Extensions};
 use serde_json::json;
 
 use crate::world::{BR, CL, UY, World, day, tag};
@@ -85,8 +85,8 @@ fn file(world: &mut World, number: &str, scheme: &str, value: &str) -> Vec<u32> 
     world.names.insert(UY, number, RecordId([number.as_bytes()[0]; 16]), &document)
 }
 
-fn extended(world: &World) -> Arc<Extended> {
-    world.with_checker(|it| Extensions::default().follow(it, BR))
+fn extended(world: &World) -> Arc<ExtendedWithholdings> {
+    world.with_checker(|it| Extensions::default().recompute(it, BR))
 }
 
 /// Returns the numbers of the withheld authorizations.
@@ -111,7 +111,7 @@ fn a_company_and_its_branches_are_linked_if_one_identifier_is_known() {
         world.grant(UY, "BRANCH", (Scheme::BrCnpj, BRANCH), "");
         decide(&mut world, source, true, 50);
         let mut extensions = Extensions::default();
-        assert_eq!(world.with_checker(|it| extensions.follow(it, BR)).missing, []);
+        assert_eq!(world.with_checker(|it| extensions.recompute(it, BR)).missing, []);
         if is_published {
             let identifier = PublicIdentifier { scheme: "br-cnpj".into(), value: BRANCH.into() };
             world.amend(UY, "BRANCH", |it| it.identifier = Some(identifier));
@@ -120,8 +120,10 @@ fn a_company_and_its_branches_are_linked_if_one_identifier_is_known() {
             file(&mut world, "BRANCH", "br-cnpj", BRANCH);
         }
         let recorded = world.removals.withholdings();
-        assert!(extensions.current(&world.register, Some(&world.names), recorded).is_none());
-        assert_eq!(world.with_checker(|it| extensions.follow(it, BR)).missing.len(), 1);
+        assert!(
+            extensions.cached_if_current(&world.register, Some(&world.names), recorded).is_none()
+        );
+        assert_eq!(world.with_checker(|it| extensions.recompute(it, BR)).missing.len(), 1);
         assert_eq!([49, 50].map(|it| withheld(&world, it)), ["", "HEAD BRANCH"]);
     }
 }
@@ -251,7 +253,7 @@ fn a_release_includes_the_tin_and_the_branches_of_a_wrongly_linked_firm() {
     decide(&mut world, "HEAD", false, 50);
     assert_eq!(withheld(&world, 50), "A");
     extend(&mut world, "A", "BRANCH", 50);
-    let dependent = extended(&world).dependent[&operator(&world, "HEAD")].clone();
+    let dependent = extended(&world).dependent_releases[&operator(&world, "HEAD")].clone();
     assert_eq!(dependent, [operator(&world, "BRANCH")].into());
 }
 
@@ -266,7 +268,7 @@ fn a_question_reveals_a_branch_that_the_ledger_has_only_as_a_tag() {
     assert_eq!([ask(), ask()], [true, false]);
     decide(&mut world, "HEAD", true, 50);
     assert_eq!(extended(&world).missing, []);
-    assert_eq!(world.with_checker(|it| extensions.follow(it, BR)).missing.len(), 1);
+    assert_eq!(world.with_checker(|it| extensions.recompute(it, BR)).missing.len(), 1);
 }
 
 #[test]
@@ -286,7 +288,7 @@ fn a_question_reveals_that_a_retired_alias_was_an_operators_tin() {
     let mut extensions = Extensions::default();
     let checked = world.check(HEAD);
     assert!(world.with_checker(|it| extensions.learn(it, [&checked].into_iter())));
-    assert_eq!(world.with_checker(|it| extensions.follow(it, BR)).missing.len(), 1);
+    assert_eq!(world.with_checker(|it| extensions.recompute(it, BR)).missing.len(), 1);
 }
 
 /// Returns the period of each call that the node must still make.

@@ -129,27 +129,30 @@ fn the_search_the_findings_and_a_request_agree_on_the_records_of_a_firm() {
     let mut findings = Findings::default();
     documents.iter().enumerate().for_each(|(at, it)| findings.insert(finding(at, it)));
     let mut links = FindingLinks::default();
-    links.follow(&findings, &checker, BR);
+    links.update(&findings, &checker, BR);
 
     for it in &firms {
         let all = 0..results.len();
         let expected: Vec<_> =
             all.clone().filter(|at| it.identifiers.contains(results[*at])).collect();
-        let linked = links.after(0).filter_map(|it| it.2);
-        let linked = linked.filter(|of| of.named.iter().any(|named| named.number == it.number));
+        let linked = links.changes_after(0).filter_map(|it| it.2);
+        let linked =
+            linked.filter(|of| of.authorizations.iter().any(|named| named.number == it.number));
         let linked: BTreeSet<_> = linked.map(|it| it.finding.version as usize).collect();
         assert_eq!(Vec::from_iter(linked), expected, "the findings of {}", it.number);
 
         let requested = |text: &str, operators: &[Identifier]| {
             let query = Mention::new(text, operators).unwrap();
-            let added: Vec<_> = checker.mentioned(operators, &query, BR).collect();
+            let added: Vec<_> = checker.mentioned_firms(operators, &query, BR).collect();
             let query = query.with_firms(&added, &[], Arc::new(tag));
-            Vec::from_iter(all.clone().filter(|at| !query.places(&documents[*at]).is_empty()))
+            Vec::from_iter(
+                all.clone().filter(|at| !query.matching_pointers(&documents[*at]).is_empty()),
+            )
         };
         assert_eq!(requested(&it.name, &[]), expected, "a request of {}", it.name);
         for typed in it.identifiers.iter().map(stored) {
             let mut firm = checker.firm(typed.0, &typed.1, BR);
-            links.complete(&mut firm, &checker);
+            links.add_identifiers_to_firm(&mut firm, &checker);
             assert!(!firm.has_unknown_identifier());
             let searched = firm.identifiers;
             let is_found = |at: &usize| {
@@ -226,7 +229,7 @@ fn changed(rows: &mut Rows, world: &World, after: &mut u64) -> Vec<(Verdict, Vec
     let view =
         View { register: &world.register, removals: &world.removals, party: BR, now: world.now() };
     let mut items = Vec::new();
-    for (number, verdict, _) in rows.after(&view, *after) {
+    for (number, verdict, _) in rows.refresh_and_list_after(&view, *after) {
         let tags = view.tags(&verdict);
         items.push((verdict, tags));
         *after = number;
@@ -323,8 +326,8 @@ fn a_request_omits_the_record_of_a_namesake_but_not_a_remark() {
     let namesake = checker_of(&world).firm(BrCnpj, &identifiers[0].1, BR);
     let query = Mention::new(name, &[]).unwrap().with_firms(&[], &[namesake], Arc::new(tag));
     let record = |number: &str| json!({ "number": number, "names": [{ "name": name }] });
-    assert!(query.places(&record(number)).is_empty());
-    assert_eq!(query.places(&record("UY-OTHER")), ["/names/0/name"]);
+    assert!(query.matching_pointers(&record(number)).is_empty());
+    assert_eq!(query.matching_pointers(&record("UY-OTHER")), ["/names/0/name"]);
     let result = json!({ "operators": [operator_of(&identifiers[0])], "remarks": name });
-    assert_eq!(query.places(&result), ["/remarks"]);
+    assert_eq!(query.matching_pointers(&result), ["/remarks"]);
 }

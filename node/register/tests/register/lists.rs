@@ -24,7 +24,7 @@ fn read(
                 .into_iter()
                 .map(|it| (it.authorization.member, it.authorization.number)),
         );
-        if !page.more {
+        if !page.has_more {
             assert_eq!(page.total, all.len());
             return all.into_iter().map(|it| it.1).collect();
         }

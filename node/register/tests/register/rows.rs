@@ -81,11 +81,12 @@ fn an_officer_decides_only_among_the_candidates_of_a_name_that_nothing_contradic
         ("||Maderera Cerro Pelado|", UY, "M-3", None),
     ] {
         let open = check_cells(&world, cells);
-        assert!(open.verdict.is_none() && !open.others.is_empty(), "{cells}");
-        let confirmed = world.with_checker(|it| it.confirmed(&open, member, number, &inquiry));
+        assert!(open.verdict.is_none() && !open.other_authorizations.is_empty(), "{cells}");
+        let confirmed =
+            world.with_checker(|it| it.apply_confirmation(&open, member, number, &inquiry));
         assert_eq!(confirmed.as_ref().map(brief).as_deref(), expected, "{cells}");
     }
-    let id = |cells| check_cells(&world, cells).open_name.unwrap().spelling;
+    let id = |cells| check_cells(&world, cells).confirmable_name.unwrap().spelling;
     assert_eq!(id("||Quimica Albatross SA|UY"), id("||QUIMICA  ALBATROSS, S.A.|URUGUAY (UY)"));
     assert_ne!(id("||Quimica Albatross SA|UY"), id("||Quimica Albatross SA|"));
     assert_ne!(id("||Quimica Albatross SA|"), id("||Quimica Albatross SRL|"));

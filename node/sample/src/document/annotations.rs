@@ -17,7 +17,7 @@ const FULL_OVERLAP: u64 = 1_000_000_000_000;
 pub(super) struct Annotations {
     #[serde(skip_serializing_if = "Vec::is_empty")]
     annotations: Vec<Annotation>,
-    agreement: Option<Agreement>,
+    agreement: Option<AnnotatorAgreement>,
     #[serde(skip_serializing_if = "Vec::is_empty")]
     consensus: Vec<String>,
     adjudication: Option<Adjudication>,
@@ -49,7 +49,7 @@ struct Point {
 }
 
 #[derive(Serialize)]
-struct Agreement {
+struct AnnotatorAgreement {
     measure: &'static str,
     value: String,
     annotators: u32,
@@ -66,7 +66,11 @@ struct Adjudication {
 
 impl Annotations {
     /// Returns annotations by a single author, whose boxes match the drawn objects exactly.
-    pub(super) fn of_one(views: &[View], author: &str, review: &'static str) -> Annotations {
+    pub(super) fn by_single_author(
+        views: &[View],
+        author: &str,
+        review: &'static str,
+    ) -> Annotations {
         let annotation = |(index, (image, mark)): (usize, (usize, &Mark))| Annotation {
             id: format!("a{}", index + 1),
             image,
@@ -83,7 +87,7 @@ impl Annotations {
 
     /// Returns the annotations of a demo scan. `entered` is the record's time of entry, in Unix
     /// seconds.
-    pub(super) fn planned(
+    pub(super) fn from_plan(
         sample: &Sample,
         plan: Plan,
         views: &[View],
@@ -92,7 +96,7 @@ impl Annotations {
         rng: &mut Rng,
     ) -> Annotations {
         let review = if plan.review == Review::Proposed { "proposed" } else { "accepted" };
-        let mut single_author = Annotations::of_one(views, author, review);
+        let mut single_author = Annotations::by_single_author(views, author, review);
         if plan.feature == Some(Feature::Polygon) {
             let pairs = single_author.annotations.iter_mut().zip(marks(views));
             for (annotation, (_, mark)) in pairs.filter(|(_, (_, mark))| mark.object.is_some()) {
@@ -144,7 +148,7 @@ impl Annotations {
                 self.adjudication = Some(Adjudication {
                     by: sample.pseudonym("annotator", 1),
                     role: "officer",
-                    decided: sample.calendar.text(entered),
+                    decided: sample.calendar.format_time(entered),
                     contested: [first.id.clone(), second.id.clone()],
                     reason: "The first label matches the object that was drawn into this synthetic image.",
                 });
@@ -156,7 +160,7 @@ impl Annotations {
             }
         }
         let value = format_overlap(overlap_sum / object_count);
-        self.agreement = Some(Agreement { measure: "mean-iou", value, annotators: 2 });
+        self.agreement = Some(AnnotatorAgreement { measure: "mean-iou", value, annotators: 2 });
         self
     }
 }

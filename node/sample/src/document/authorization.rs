@@ -3,7 +3,7 @@
 use precinto_protocol::aeo::Date;
 use serde::Serialize;
 
-use super::text;
+use super::to_json_line;
 use crate::{sample::Sample, world::Operator};
 
 /// A row of an import file for `precinto aeo import`.
@@ -35,15 +35,15 @@ pub(crate) fn authorization(
     let from = Date(sample.options.from.0.saturating_sub(rng.between(30, 1_500) as u32));
     let until = Date(sample.options.until.0 + rng.between(100, 1_500) as u32);
     let yes_or_no = |yes| if yes { "yes" } else { "no" };
-    text(&Row {
+    to_json_line(&Row {
         scheme: sample.country.register_scheme().name(),
         identifier: &operator.identifier,
         number,
         types: TYPES[index as usize % TYPES.len()],
         roles: if operator.is_broker { "broker" } else { "importer+exporter" },
         valid_from: from.to_string(),
-        valid_until: rng.chance(700).then(|| until.to_string()),
-        consent: yes_or_no(rng.chance(900)),
-        publish: yes_or_no(rng.chance(800)),
+        valid_until: rng.chance_per_mille(700).then(|| until.to_string()),
+        consent: yes_or_no(rng.chance_per_mille(900)),
+        publish: yes_or_no(rng.chance_per_mille(800)),
     })
 }

@@ -25,28 +25,28 @@ impl Check {
     pub(super) fn kind(self) -> &'static str {
         match self {
             Check::Audit => "post-clearance",
-            Check::Nothing => "dismissal",
+            Check::Dismissal => "dismissal",
             Check::Goods | Check::Images | Check::Documents => "control",
         }
     }
 
     /// Returns the codes in the list of control types.
-    pub(super) fn controls(self) -> &'static [&'static str] {
+    pub(super) fn control_types(self) -> &'static [&'static str] {
         match self {
             Check::Goods => &["10", "42", "44"],
             Check::Images => &["10", "30"],
             Check::Documents | Check::Audit => &["10"],
-            Check::Nothing => &[],
+            Check::Dismissal => &[],
         }
     }
 
     /// Returns the author's method and confidence.
-    pub(super) fn method(self) -> (&'static str, &'static str) {
+    pub(super) fn method_and_confidence(self) -> (&'static str, &'static str) {
         match self {
             Check::Goods => ("goods", "high"),
             Check::Images => ("images", "medium"),
             Check::Audit => ("audit", "high"),
-            Check::Documents | Check::Nothing => ("documents", "medium"),
+            Check::Documents | Check::Dismissal => ("documents", "medium"),
         }
     }
 }
@@ -55,7 +55,7 @@ impl Control<'_> {
     /// Returns the code in the list of control results. Only a physical inspection confirms that
     /// the goods are as declared (A1).
     pub(super) fn result(&self) -> &'static str {
-        match self.found.map(|it| it.severity) {
+        match self.detected_irregularity.map(|it| it.severity) {
             Some(Severity::Minor) => "A4",
             Some(Severity::Major) => "A5",
             Some(Severity::Serious) => "B1",
@@ -66,7 +66,7 @@ impl Control<'_> {
 
     /// Returns the measures that followed the control.
     pub(super) fn measures(&self) -> &'static [&'static str] {
-        match (self.found.map(|it| it.severity), self.settled) {
+        match (self.detected_irregularity.map(|it| it.severity), self.is_settled) {
             (None, _) => &["released"],
             (Some(Severity::Minor), _) => &["corrected", "released"],
             (Some(Severity::Major), false) => &["detained"],

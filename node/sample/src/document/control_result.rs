@@ -6,7 +6,7 @@ use serde::Serialize;
 
 use super::{
     DeclaredFields, HS_EDITION, Identifier, Money, Participant, Quantity, Route, identifiers,
-    participants, place, route, text,
+    participants, place, route, to_json_line,
 };
 use crate::{
     control::{Check, Control, Reason},
@@ -112,15 +112,16 @@ struct Author {
 
 /// Returns the JSON text of a control result.
 pub(crate) fn control_result(sample: &Sample, control: &Control<'_>) -> String {
-    let Control { declaration, check, found, settled, .. } = control;
+    let Control { declaration, check, detected_irregularity: found, is_settled: settled, .. } =
+        control;
     let consignment = &declaration.consignment;
-    let mut rng = control.details.clone();
+    let mut rng = control.details_rng.clone();
     let office = consignment.office;
-    text(&ControlResult {
+    to_json_line(&ControlResult {
         reference: sample.reference("CR", control.number),
         kind: check.kind(),
-        controlled: sample.calendar.text(control.ended),
-        entered: sample.calendar.text(sample.entered(control.entered)),
+        controlled: sample.calendar.format_time(control.ended_at),
+        entered: sample.calendar.format_time(sample.effective_entry_time(control.entered_at)),
         place: place(sample, declaration),
         direction: consignment.direction,
         identifiers: identifiers(sample, declaration),
@@ -129,13 +130,13 @@ pub(crate) fn control_result(sample: &Sample, control: &Control<'_>) -> String {
         route: route(sample, declaration),
         hs_edition: HS_EDITION,
         selection: selection(control),
-        controls: check.controls(),
+        controls: check.control_types(),
         seals: if office.transport_mode() == AIR { "none-expected" } else { "intact" },
         result: control.result(),
         // Draw the author first. A correction may skip the random draws below, and all versions
         // must have the same officer.
         author: author(sample, control, &mut rng),
-        lines: (found.is_some() || sample.details_clean_results()).then(|| {
+        lines: (found.is_some() || sample.includes_lines_without_finding()).then(|| {
             let items = (1..).zip(&declaration.items);
             items.map(|(number, item)| line(sample, control, number, item, &mut rng)).collect()
         }),
@@ -149,28 +150,28 @@ pub(crate) fn control_result(sample: &Sample, control: &Control<'_>) -> String {
 
 /// Returns the revenue that the control recovered, if its result states an amount.
 fn recovered_amount(sample: &Sample, control: &Control<'_>) -> Option<Money> {
-    let irregularity = control.found?;
+    let irregularity = control.detected_irregularity?;
     let is_major = irregularity.severity == Severity::Major;
     let affects_revenue = matches!(
-        irregularity.field(),
+        irregularity.misdeclared_field(),
         Some(Field::Value | Field::Origin | Field::Hs | Field::NetMass)
     );
-    let states_amount =
-        (control.settled && is_major) || (affects_revenue && sample.has(Shape::NationalCurrencies));
+    let states_amount = (control.is_settled && is_major)
+        || (affects_revenue && sample.has_shape(Shape::NationalCurrencies));
     let cents = control.declaration.main_item().cents / if is_major { 5 } else { 20 };
-    states_amount.then(|| Money::of(sample, cents))
+    states_amount.then(|| Money::from_usd_cents(sample, cents))
 }
 
 fn selection(control: &Control<'_>) -> Selection {
-    let Control { reason, check, found, .. } = control;
+    let Control { reason, check, detected_irregularity: found, .. } = control;
     let consignment = &control.declaration.consignment;
-    let suspected = consignment.suspected;
+    let suspected = consignment.suspected_irregularity;
     let suspicion = || Suspicion {
         r#type: suspected.code,
         verdict: match found {
             Some(found) if found.code == suspected.code => "right",
             // An officer who dismisses a suspicion marks it as wrong, and may be mistaken.
-            _ if *check == Check::Nothing || check.detects(suspected) => "wrong",
+            _ if *check == Check::Dismissal || check.detects(suspected) => "wrong",
             _ => "not-checked",
         },
     };
@@ -180,24 +181,26 @@ fn selection(control: &Control<'_>) -> Selection {
         rule: reason_is(Reason::RiskRule)
             .then(|| format!("{}/{}", suspected.code, consignment.from.code)),
         model: reason_is(Reason::Model).then_some("sample-risk/1"),
-        score: reason_is(Reason::Model).then(|| format!("0.{:03}", consignment.suspicion)),
-        suspicions: reason.suspects().then(|| [suspicion()]),
+        score: reason_is(Reason::Model).then(|| format!("0.{:03}", consignment.risk_score)),
+        suspicions: reason.implies_suspicion().then(|| [suspicion()]),
     }
 }
 
 fn line(sample: &Sample, control: &Control<'_>, number: u32, item: &Item, rng: &mut Rng) -> Line {
     let declaration = &control.declaration;
-    let found = control.found.filter(|_| declaration.irregular_line() == Some(number));
-    let wrong_field = found.and_then(Irregularity::field);
+    let found =
+        control.detected_irregularity.filter(|_| declaration.irregular_line() == Some(number));
+    let wrong_field = found.and_then(Irregularity::misdeclared_field);
     let mark_right = |field: &Field| (field.name(), Verdict { verdict: "right", found: None });
-    let mut checked: BTreeMap<_, _> = control.check.fields().iter().map(mark_right).collect();
+    let mut checked: BTreeMap<_, _> =
+        control.check.verified_fields().iter().map(mark_right).collect();
     if let Some(field) = wrong_field {
         let found = Some(correct_value(sample, declaration, field, rng));
         checked.insert(field.name(), Verdict { verdict: "wrong", found });
     }
     let DeclaredFields { hs, origin, net_mass, value } =
-        DeclaredFields::of(sample, declaration, item);
-    Line { line: number, hs, description: item.goods.text, origin, net_mass, value, checked }
+        DeclaredFields::for_item(sample, declaration, item);
+    Line { line: number, hs, description: item.goods.description, origin, net_mass, value, checked }
 }
 
 /// Returns the correct value of a misdeclared field.
@@ -210,14 +213,15 @@ fn correct_value(
     let Item { goods, kilograms, cents: declared_cents } = declaration.main_item();
     let from = declaration.consignment.from;
     match field {
-        Field::Description => format!("{}, used", goods.text),
+        Field::Description => format!("{}, used", goods.description),
         Field::Documents => "No certificate for this lot".into(),
         Field::Hs => goods.similar_goods().hs.into(),
         Field::NetMass => (kilograms * rng.between(105, 160) / 100).to_string(),
         Field::Origin => if from.code == "CN" { "VN" } else { "CN" }.into(),
         Field::Value => {
-            let cents = kilograms * goods.cents * rng.between(90, 110) / 100;
-            let Money { amount, currency } = Money::of(sample, cents.max(declared_cents * 5 / 4));
+            let cents = kilograms * goods.cents_per_kilogram * rng.between(90, 110) / 100;
+            let Money { amount, currency } =
+                Money::from_usd_cents(sample, cents.max(declared_cents * 5 / 4));
             format!("{amount} {currency}")
         }
     }
@@ -229,7 +233,7 @@ fn finding(
     settled: bool,
     rng: &mut Rng,
 ) -> Finding {
-    let hidden = irregularity.hidden();
+    let hidden = irregularity.hidden_goods();
     let purity = rng.between(40, 95);
     let drug = |(drug, form, packaging): (&'static str, &'static str, &'static str)| Drug {
         r#type: drug,
@@ -242,10 +246,10 @@ fn finding(
         r#type: irregularity.code,
         severity: irregularity.severity.name(),
         line,
-        goods: hidden.map(|it| it.goods),
+        goods: hidden.map(|it| it.description),
         hs: hidden.map(|it| it.hs),
         quantity: hidden.map(|goods| {
-            let (min, max) = goods.kilograms;
+            let (min, max) = goods.kilogram_range;
             Quantity::kilograms(rng.between(min, max))
         }),
         drug: hidden.and_then(|it| it.drug).map(drug),
@@ -254,10 +258,10 @@ fn finding(
 }
 
 fn author(sample: &Sample, control: &Control<'_>, rng: &mut Rng) -> Author {
-    let Control { check, found, settled, .. } = control;
-    let (method, confidence) = check.method();
+    let Control { check, detected_irregularity: found, is_settled: settled, .. } = control;
+    let (method, confidence) = check.method_and_confidence();
     Author {
-        pseudonym: sample.officer(rng),
+        pseudonym: sample.draw_officer(rng),
         method,
         confidence: if *settled { "high" } else { confidence },
         remarks: settled.then_some(match found {

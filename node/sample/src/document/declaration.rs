@@ -4,7 +4,7 @@ use serde::Serialize;
 
 use super::{
     DeclaredFields, HS_EDITION, Identifier, Money, Participant, Route, identifiers, participants,
-    place, route, text,
+    place, route, to_json_line,
 };
 use crate::{
     consignment::Consignment,
@@ -52,14 +52,14 @@ struct Line {
 pub(crate) fn declaration(sample: &Sample, declaration: &Declaration<'_>) -> String {
     let consignment = &declaration.consignment;
     let (procedure, payment) = match consignment.direction {
-        "import" if consignment.importer.aeo.is_some() => ("release", "deferred"),
+        "import" if consignment.importer.aeo_number.is_some() => ("release", "deferred"),
         "import" => ("release", "at-once"),
         "export" => ("export", "none"),
         _ => ("transit", "guarantee"),
     };
-    text(&DeclarationDocument {
+    to_json_line(&DeclarationDocument {
         reference: reference(sample, declaration),
-        accepted: sample.calendar.text(declaration.accepted),
+        accepted: sample.calendar.format_time(declaration.accepted_at),
         place: place(sample, declaration),
         direction: consignment.direction,
         procedure,
@@ -86,7 +86,7 @@ fn line(sample: &Sample, declaration: &Declaration<'_>, number: u32, item: &Item
     let Item { goods, kilograms, cents } = item;
     let (preference, duty_percent) = match from.has_free_trade_with(to) {
         true => ("free-trade", 0),
-        false => ("general", goods.class.duty()),
+        false => ("general", goods.class.duty_percent()),
     };
     let duty = cents * duty_percent / 100;
     let taxes = match consignment.direction {
@@ -94,12 +94,12 @@ fn line(sample: &Sample, declaration: &Declaration<'_>, number: u32, item: &Item
         _ => 0,
     };
     let DeclaredFields { hs, origin, net_mass, value } =
-        DeclaredFields::of(sample, declaration, item);
-    let money = |cents| value.is_some().then(|| Money::of(sample, cents));
+        DeclaredFields::for_item(sample, declaration, item);
+    let money = |cents| value.is_some().then(|| Money::from_usd_cents(sample, cents));
     Line {
         line: number,
         hs,
-        description: goods.text,
+        description: goods.description,
         origin,
         gross_mass: (kilograms * 11 / 10).to_string(),
         net_mass,
@@ -123,7 +123,7 @@ struct Truth {
 /// Returns the ground truth of an irregular declaration as JSON, or `None` for a regular one.
 pub(crate) fn truth(sample: &Sample, declaration: &Declaration<'_>) -> Option<String> {
     let irregularity = declaration.consignment.irregularity?.code;
-    Some(text(&Truth {
+    Some(to_json_line(&Truth {
         reference: reference(sample, declaration),
         irregularity,
         line: declaration.irregular_line(),

@@ -62,9 +62,9 @@ struct Money {
 
 impl Money {
     /// Converts cents of a US dollar to the currency of the sample.
-    fn of(sample: &Sample, cents: u64) -> Money {
+    fn from_usd_cents(sample: &Sample, cents: u64) -> Money {
         let Currency(currency, rate) = sample.currency();
-        Money { amount: hundredths(cents * rate / 100), currency }
+        Money { amount: format_hundredths(cents * rate / 100), currency }
     }
 }
 
@@ -87,7 +87,8 @@ fn participants(sample: &Sample, declaration: &Declaration<'_>) -> Vec<Participa
         (OptionalField::Importer, ("importer", consignment.to, consignment.importer)),
         (OptionalField::Declarant, ("declarant", sample.country, consignment.declarant)),
     ];
-    let stated = participants.into_iter().filter(|(field, _)| sample.states(declaration, *field));
+    let stated =
+        participants.into_iter().filter(|(field, _)| sample.includes_field(declaration, *field));
     stated.flat_map(|(_, it)| participant(it)).collect()
 }
 
@@ -97,7 +98,7 @@ fn participant(
     (role, country, operator): (&'static str, &Country, &Operator),
 ) -> impl Iterator<Item = Participant> {
     let register_identifier = (country.register_scheme().name(), operator.identifier.clone());
-    let aeo_identifier = operator.aeo.clone().map(|number| (Scheme::Aeo.name(), number));
+    let aeo_identifier = operator.aeo_number.clone().map(|number| (Scheme::Aeo.name(), number));
     let identifiers = std::iter::once(register_identifier).chain(aeo_identifier);
     identifiers
         .map(move |(scheme, value)| Participant { role, identifier: Identifier { scheme, value } })
@@ -106,14 +107,15 @@ fn participant(
 fn route(sample: &Sample, declaration: &Declaration<'_>) -> Route {
     let consignment = &declaration.consignment;
     let via = consignment.via.map(|it| [it]);
-    let departure =
-        sample.states(declaration, OptionalField::Departure).then_some(consignment.from.code);
+    let departure = sample
+        .includes_field(declaration, OptionalField::Departure)
+        .then_some(consignment.from.code);
     Route { departure, via, destination: consignment.to.code }
 }
 
 fn place(sample: &Sample, declaration: &Declaration<'_>) -> Option<&'static str> {
     sample
-        .states(declaration, OptionalField::Place)
+        .includes_field(declaration, OptionalField::Place)
         .then_some(declaration.consignment.office.locode())
 }
 
@@ -126,13 +128,13 @@ struct DeclaredFields {
 }
 
 impl DeclaredFields {
-    fn of(sample: &Sample, declaration: &Declaration<'_>, item: &Item) -> DeclaredFields {
-        let states = |field| sample.states(declaration, field);
+    fn for_item(sample: &Sample, declaration: &Declaration<'_>, item: &Item) -> DeclaredFields {
+        let states = |field| sample.includes_field(declaration, field);
         DeclaredFields {
             hs: if states(OptionalField::Subheading) { item.goods.hs } else { &item.goods.hs[..4] },
             origin: states(OptionalField::Origin).then_some(declaration.consignment.from.code),
             net_mass: states(OptionalField::NetMass).then(|| item.kilograms.to_string()),
-            value: states(OptionalField::Value).then(|| Money::of(sample, item.cents)),
+            value: states(OptionalField::Value).then(|| Money::from_usd_cents(sample, item.cents)),
         }
     }
 }
@@ -151,11 +153,11 @@ impl Quantity {
 }
 
 /// Formats a number of hundredths as a decimal number.
-pub(crate) fn hundredths(number: u64) -> String {
+pub(crate) fn format_hundredths(number: u64) -> String {
     format!("{}.{:02}", number / 100, number % 100)
 }
 
 /// Serializes a record as JSON without line breaks.
-pub(crate) fn text(record: &impl Serialize) -> String {
+pub(crate) fn to_json_line(record: &impl Serialize) -> String {
     serde_json::to_string(record).expect("strings, integers and lists always serialize to JSON")
 }

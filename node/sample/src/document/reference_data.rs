@@ -2,7 +2,7 @@
 
 use serde::Serialize;
 
-use super::{HS_EDITION, Identifier, Quantity, annotations::Annotations, text};
+use super::{HS_EDITION, Identifier, Quantity, annotations::Annotations, to_json_line};
 use crate::{
     consignment::Consignment,
     irregularity::{HiddenGoods, Irregularity},
@@ -16,10 +16,10 @@ pub(crate) struct ScanInput<'a> {
     /// Index of the scan, starting at 0.
     pub(crate) number: u64,
     /// Unix time in seconds.
-    pub(crate) captured: u64,
+    pub(crate) captured_at: u64,
     pub(crate) views: &'a [View],
     pub(crate) consignment: Consignment<'a>,
-    pub(crate) hidden: Option<&'static Irregularity>,
+    pub(crate) irregularity: Option<&'static Irregularity>,
     /// Present for the scans of the demo network.
     pub(crate) plan: Option<Plan>,
 }
@@ -101,22 +101,22 @@ struct Licence {
 
 /// Returns the JSON text of a reference data record.
 pub(crate) fn reference_data(sample: &Sample, input: &ScanInput<'_>, rng: &mut Rng) -> String {
-    let ScanInput { number, views, consignment, hidden, plan, .. } = input;
-    let captured = input.captured;
-    let entered = sample.calendar.entered(captured, rng);
-    let author = sample.officer(rng);
+    let ScanInput { number, views, consignment, irregularity: hidden, plan, .. } = input;
+    let captured = input.captured_at;
+    let entered = sample.calendar.draw_entry_time(captured, rng);
+    let author = sample.draw_officer(rng);
     // A quarter of the scans still wait for a review.
-    let review = if rng.chance(250) { "proposed" } else { "accepted" };
+    let review = if rng.chance_per_mille(250) { "proposed" } else { "accepted" };
     let goods = contents(consignment, *hidden, rng);
     let annotations = match plan {
-        Some(plan) => Annotations::planned(sample, *plan, views, &author, entered, rng),
-        None => Annotations::of_one(views, &author, review),
+        Some(plan) => Annotations::from_plan(sample, *plan, views, &author, entered, rng),
+        None => Annotations::by_single_author(views, &author, review),
     };
-    text(&ReferenceData {
+    to_json_line(&ReferenceData {
         reference: sample.reference("XR", *number),
         nature: "synthetic",
-        captured: sample.calendar.text(captured),
-        entered: sample.calendar.text(entered),
+        captured: sample.calendar.format_time(captured),
+        entered: sample.calendar.format_time(entered),
         images: views.iter().map(image).collect(),
         device: Device { maker: "Precinto", model: plan.map_or("sample", |it| it.scanner) },
         identifiers: [Identifier { scheme: "container", value: consignment.container.into() }],
@@ -135,12 +135,12 @@ fn contents(
     irregularity: Option<&Irregularity>,
     rng: &mut Rng,
 ) -> Contents {
-    let hidden = irregularity.and_then(Irregularity::hidden);
+    let hidden = irregularity.and_then(Irregularity::hidden_goods);
     let to_found_goods = |hidden_goods: &HiddenGoods| {
-        let (min, max) = hidden_goods.kilograms;
+        let (min, max) = hidden_goods.kilogram_range;
         let kilograms = rng.between(min, max);
         [Goods {
-            description: hidden_goods.goods,
+            description: hidden_goods.description,
             hs: hidden_goods.hs,
             quantity: Quantity::kilograms(kilograms),
         }]
@@ -148,7 +148,7 @@ fn contents(
     let Consignment { goods, kilograms, .. } = consignment;
     let quantity = Quantity::kilograms(*kilograms);
     Contents {
-        declared: [Goods { description: goods.text, hs: goods.hs, quantity }],
+        declared: [Goods { description: goods.description, hs: goods.hs, quantity }],
         found: hidden.map(to_found_goods),
         weight: (kilograms * 11 / 10).to_string(),
         irregularities: irregularity.iter().map(|it| it.code).collect(),

@@ -189,7 +189,7 @@ pub(crate) const COUNTRIES: &[Country] = &[
 
 impl Country {
     /// Returns the country with this code, if it is in the table.
-    pub(crate) fn of(code: &str) -> Option<&'static Country> {
+    pub(crate) fn by_code(code: &str) -> Option<&'static Country> {
         COUNTRIES.iter().find(|country| country.code == code)
     }
 

@@ -5,10 +5,10 @@
 pub(crate) struct Goods {
     pub(crate) hs: &'static str,
     /// Description, as a trader would write it.
-    pub(crate) text: &'static str,
+    pub(crate) description: &'static str,
     pub(crate) class: Class,
     /// Usual price of a kilogram, in cents of a US dollar.
-    pub(crate) cents: u64,
+    pub(crate) cents_per_kilogram: u64,
     /// Usual net mass of a consignment.
     pub(crate) kilograms: u64,
 }
@@ -25,7 +25,7 @@ pub(crate) enum Class {
 
 impl Class {
     /// Returns the duty rate in percent when no preference applies.
-    pub(crate) fn duty(self) -> u64 {
+    pub(crate) fn duty_percent(self) -> u64 {
         match self {
             Fresh => 10,
             Food => 16,
@@ -44,7 +44,7 @@ const fn goods(
     cents: u64,
     kilograms: u64,
 ) -> Goods {
-    Goods { hs, text, class, cents, kilograms }
+    Goods { hs, description: text, class, cents_per_kilogram: cents, kilograms }
 }
 
 /// All goods, sorted by HS code.
@@ -93,7 +93,7 @@ pub(crate) const GOODS: &[Goods] = &[
 
 impl Goods {
     /// Returns the goods with this subheading, which must be in the table.
-    pub(crate) fn of(hs: &str) -> &'static Goods {
+    pub(crate) fn by_hs_code(hs: &str) -> &'static Goods {
         let index = GOODS.binary_search_by(|goods| goods.hs.cmp(hs));
         &GOODS[index.expect("GOODS is sorted and has every HS code that this crate looks up")]
     }

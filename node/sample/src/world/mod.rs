@@ -33,7 +33,7 @@ pub(crate) struct Operator {
     /// Identifier in the register of the operator's country.
     pub(crate) identifier: String,
     /// Number of its authorization, if it is an AEO.
-    pub(crate) aeo: Option<String>,
+    pub(crate) aeo_number: Option<String>,
     pub(crate) is_broker: bool,
 }
 
@@ -50,7 +50,7 @@ impl World {
     pub(crate) fn new(seed: u64) -> World {
         let container = |number| {
             let is_valid = |it: &str| ConsignmentScheme::Container.normalize(it).is_ok();
-            let mut rng = Rng::of(seed, "container", number);
+            let mut rng = Rng::for_item(seed, "container", number);
             generate(&mut rng, "QZ@U######?", is_valid)
         };
         World {
@@ -71,18 +71,18 @@ impl World {
     }
 
     /// Draws a trader of a country, large ones more often.
-    pub(crate) fn any_operator(&self, country: &Country, rng: &mut Rng) -> &Operator {
+    pub(crate) fn draw_trader(&self, country: &Country, rng: &mut Rng) -> &Operator {
         let traders = OPERATORS - BROKERS;
         let number = rng.below(traders).min(rng.below(traders));
         self.operator(country, number)
     }
 
     /// Draws a broker of a country.
-    pub(crate) fn any_broker(&self, country: &Country, rng: &mut Rng) -> &Operator {
+    pub(crate) fn draw_broker(&self, country: &Country, rng: &mut Rng) -> &Operator {
         self.operator(country, OPERATORS - 1 - rng.below(BROKERS))
     }
 
-    pub(crate) fn any_container(&self, rng: &mut Rng) -> &str {
+    pub(crate) fn draw_container(&self, rng: &mut Rng) -> &str {
         rng.pick::<String>(&self.containers)
     }
 }
@@ -92,7 +92,7 @@ fn operators(seed: u64, country: &Country) -> Vec<Operator> {
     let (scheme, template) = country.register;
     let mut used_identifiers = BTreeSet::new();
     let operator = |number| {
-        let mut rng = Rng::of(seed, country.code, number);
+        let mut rng = Rng::for_item(seed, country.code, number);
         let is_available = |candidate: &str| {
             scheme.normalize(candidate).is_ok() && !used_identifiers.contains(candidate)
         };
@@ -101,7 +101,8 @@ fn operators(seed: u64, country: &Country) -> Vec<Operator> {
         let is_aeo = number % AEO_EVERY == AEO_EVERY - 1;
         Operator {
             identifier,
-            aeo: is_aeo.then(|| format!("{}-OEA-{:04}", country.code, number / AEO_EVERY + 1)),
+            aeo_number: is_aeo
+                .then(|| format!("{}-OEA-{:04}", country.code, number / AEO_EVERY + 1)),
             is_broker: number >= OPERATORS - BROKERS,
         }
     };

@@ -28,7 +28,7 @@ impl Canvas {
     }
 
     /// Adds an object that lets `percent` of the radiation through.
-    pub(crate) fn put(&mut self, area: Area, percent: u32) {
+    pub(crate) fn attenuate(&mut self, area: Area, percent: u32) {
         for row in area.y..area.y + area.height {
             let begin = (row * WIDTH + area.x) as usize;
             for intensity in &mut self.0[begin..begin + area.width as usize] {

@@ -132,9 +132,9 @@ pub(crate) fn draw(
 pub(crate) fn draw_from_above(class: Class, marks: &[Mark], rng: &mut Rng) -> (Canvas, Vec<Mark>) {
     let mut canvas = Canvas::new();
     let floor = Area { y: 56, height: 144, ..CONTAINER };
-    canvas.put(floor, 80);
+    canvas.attenuate(floor, 80);
     for y in [floor.y, floor.y + floor.height - 4] {
-        canvas.put(Area { y, height: 4, ..floor }, 50);
+        canvas.attenuate(Area { y, height: 4, ..floor }, 50);
     }
     let draw_mark = |mark: &Mark| {
         let load = Area { y: floor.y + 9, height: 9 * CARTON_HEIGHT, ..mark.area };
@@ -152,15 +152,15 @@ pub(crate) fn draw_from_above(class: Class, marks: &[Mark], rng: &mut Rng) -> (C
 
 /// Draws the container's corrugated walls, its frame, and the chassis below.
 fn draw_container(canvas: &mut Canvas) {
-    canvas.put(CONTAINER, 90);
+    canvas.attenuate(CONTAINER, 90);
     for x in (CONTAINER.x..CONTAINER.x + CONTAINER.width).step_by(8) {
-        canvas.put(Area { x, width: 3, ..CONTAINER }, 94);
+        canvas.attenuate(Area { x, width: 3, ..CONTAINER }, 94);
     }
-    canvas.put(Area { height: 4, ..CONTAINER }, 55);
-    canvas.put(Area { width: 5, ..CONTAINER }, 50);
-    canvas.put(Area { x: CONTAINER.x + CONTAINER.width - 5, width: 5, ..CONTAINER }, 50);
-    canvas.put(Area { y: FLOOR_Y, height: 7, ..CONTAINER }, 35);
-    canvas.put(area(CONTAINER.x + 40, FLOOR_Y + 7, CONTAINER.width - 80, 6), 25);
+    canvas.attenuate(Area { height: 4, ..CONTAINER }, 55);
+    canvas.attenuate(Area { width: 5, ..CONTAINER }, 50);
+    canvas.attenuate(Area { x: CONTAINER.x + CONTAINER.width - 5, width: 5, ..CONTAINER }, 50);
+    canvas.attenuate(Area { y: FLOOR_Y, height: 7, ..CONTAINER }, 35);
+    canvas.attenuate(area(CONTAINER.x + 40, FLOOR_Y + 7, CONTAINER.width - 80, 6), 25);
 }
 
 fn draw_cartons(canvas: &mut Canvas, load: Area, class: Class, rng: &mut Rng) {
@@ -174,9 +174,9 @@ fn draw_cartons(canvas: &mut Canvas, load: Area, class: Class, rng: &mut Rng) {
     let height = CARTON_HEIGHT;
     for y in (load.y..load.y + load.height).step_by(height as usize) {
         for x in (load.x..load.x + load.width).step_by(width as usize) {
-            canvas.put(area(x, y, width, height), transmission_percent + rng.below(5) as u32);
-            canvas.put(area(x, y, width, 1), 85);
-            canvas.put(area(x, y, 1, height), 85);
+            canvas.attenuate(area(x, y, width, height), transmission_percent + rng.below(5) as u32);
+            canvas.attenuate(area(x, y, width, 1), 85);
+            canvas.attenuate(area(x, y, 1, height), 85);
         }
     }
 }
@@ -185,9 +185,9 @@ fn draw_load(canvas: &mut Canvas, load: Area, class: Class, rng: &mut Rng) {
     draw_cartons(canvas, load, class, rng);
     // The pallet: boards on blocks.
     let pallet_top = load.y + load.height;
-    canvas.put(area(load.x, pallet_top, load.width, 2), 70);
+    canvas.attenuate(area(load.x, pallet_top, load.width, 2), 70);
     for x in [load.x, load.x + load.width / 2 - 4, load.x + load.width - 8] {
-        canvas.put(area(x, pallet_top + 2, 8, PALLET_HEIGHT - 2), 65);
+        canvas.attenuate(area(x, pallet_top + 2, 8, PALLET_HEIGHT - 2), 65);
     }
 }
 
@@ -202,7 +202,7 @@ fn draw_hidden_object(
     let x = load.x + rng.below(u64::from(load.width - width) + 1) as u32;
     let y = load.y + rng.below(u64::from(load.height - height) + 1) as u32;
     for (part, transmission_percent) in object.parts {
-        canvas.put(Area { x: x + part.x, y: y + part.y, ..*part }, *transmission_percent);
+        canvas.attenuate(Area { x: x + part.x, y: y + part.y, ..*part }, *transmission_percent);
     }
     Mark { label, area: area(x, y, width, height), object: Some(object) }
 }

@@ -54,7 +54,7 @@ impl View {
         rng: &mut Rng,
     ) -> View {
         let pixels = if bit_depth == 16 { canvas.pixels_16(rng) } else { canvas.pixels(rng) };
-        let file = png::grey(WIDTH, HEIGHT, bit_depth, &pixels);
+        let file = png::encode_greyscale(WIDTH, HEIGHT, bit_depth, &pixels);
         View { name, bit_depth, sha256: sha256(&[&file]).to_hex(), file, marks }
     }
 }
@@ -64,12 +64,12 @@ impl View {
 pub(crate) fn scan(sample: &Sample, number: u64, plan: Option<Plan>) -> Scan {
     let mut rng = sample.rng("scan", number);
     let consignment = Consignment::draw(&sample.world, sample.country, false, &mut rng);
-    let object = rng.chance(500).then(|| *rng.pick(cargo::OBJECTS));
+    let object = rng.chance_per_mille(500).then(|| *rng.pick(cargo::OBJECTS));
     let object = plan.map_or(object, |it| it.object);
     // In the demo, a scan with a hidden object is followed by an inspection that confirms it.
     let inspected_consignment = plan.and(object).map(|object| Consignment {
         irregularity: Some(object.irregularity),
-        suspected: object.irregularity,
+        suspected_irregularity: object.irregularity,
         ..draw_smuggling_consignment(sample, number)
     });
     let consignment = inspected_consignment.clone().unwrap_or(consignment);
@@ -83,11 +83,18 @@ pub(crate) fn scan(sample: &Sample, number: u64, plan: Option<Plan>) -> Scan {
         views.push(View::new("top", bit_depth, top, &mut rng));
     }
     let hidden = object.map(|it| it.irregularity);
-    let captured = sample.calendar.event(number, sample.options.images, &mut rng);
+    let captured = sample.calendar.draw_event_time(number, sample.options.images, &mut rng);
     let control = inspected_consignment
         .map(|consignment| Control::after_scan(sample, number, captured, consignment));
     let confirmation = control.map(|it| document::control_result(sample, &it));
-    let input = ScanInput { number, captured, views: &views, consignment, hidden, plan };
+    let input = ScanInput {
+        number,
+        captured_at: captured,
+        views: &views,
+        consignment,
+        irregularity: hidden,
+        plan,
+    };
     let record = document::reference_data(sample, &input, &mut rng);
     let View { sha256, file: image, .. } = views.remove(0);
     let other_views = views.into_iter().map(|it| (it.sha256, it.file)).collect();
@@ -101,7 +108,7 @@ fn draw_smuggling_consignment(sample: &Sample, number: u64) -> Consignment<'_> {
     loop {
         let consignment = Consignment::draw(&sample.world, sample.country, false, &mut rng);
         if consignment.office.transport_mode() != AIR
-            && consignment.irregularity.is_some_and(|it| it.hidden().is_some())
+            && consignment.irregularity.is_some_and(|it| it.hidden_goods().is_some())
         {
             return consignment;
         }

@@ -6,7 +6,7 @@ const MAX_BLOCK_BYTES: usize = 65_535;
 
 /// Encodes a PNG file with 8 or 16 bits per pixel. `pixels` is row by row and big-endian, and must
 /// not be empty.
-pub(super) fn grey(width: u32, height: u32, bit_depth: u8, pixels: &[u8]) -> Vec<u8> {
+pub(super) fn encode_greyscale(width: u32, height: u32, bit_depth: u8, pixels: &[u8]) -> Vec<u8> {
     let mut header = [width.to_be_bytes(), height.to_be_bytes()].concat();
     // Bit depth, greyscale, the standard compression and filter methods, and no interlacing.
     header.extend([bit_depth, 0, 0, 0, 0]);

@@ -35,21 +35,21 @@ const MAX_INLINE_TRANSACTIONS: usize = 32;
 const SHUTDOWN_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// The HTTP server and its threads.
-pub(super) struct Clients {
+pub(super) struct HttpServer {
     runtime: Runtime,
     server: JoinHandle<()>,
     stop: watch::Sender<bool>,
 }
 
-impl Clients {
-    /// Listens on `address` and serves `router` until [`Clients::stop`] is called. That call sets
+impl HttpServer {
+    /// Listens on `address` and serves `router` until [`HttpServer::stop`] is called. That call sets
     /// `stop` to true, so that its receivers can end requests that are waiting.
     pub(super) async fn serve(
         address: SocketAddr,
         tls: Option<Tls>,
         router: Router,
         stop: watch::Sender<bool>,
-    ) -> anyhow::Result<Clients> {
+    ) -> anyhow::Result<HttpServer> {
         let cores = thread::available_parallelism().map_or(1, NonZero::get);
         let runtime = Builder::new_multi_thread()
             .worker_threads((cores + SPARE_THREADS).min(MAX_THREADS))
@@ -76,12 +76,12 @@ impl Clients {
             let _ = stopping.wait_for(|stop| *stop).await;
         };
         let server = runtime.spawn(precinto_api::serve_with(listener, tls, router, stopped));
-        Ok(Clients { runtime, server, stop })
+        Ok(HttpServer { runtime, server, stop })
     }
 
     /// Stops the server: waits for the open requests, and then shuts down the threads.
     pub(super) async fn stop(self) {
-        let Clients { runtime, server, stop } = self;
+        let HttpServer { runtime, server, stop } = self;
         stop.send_replace(true);
         if let Err(error) = server.await {
             tracing::error!(%error, "the HTTP server failed");

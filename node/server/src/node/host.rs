@@ -22,8 +22,8 @@ use anyhow::{Context, ensure};
 use futures::future::LocalBoxFuture;
 use futures::future::join_all;
 use precinto_api::{
-    Accounts, ChannelStates, Channels, Outbound, Pages, Router, Siblings, Sso, Tls, audit::Trail,
-    with_pages,
+    Accounts, ChannelRegistry, ChannelStates, Channels, Outbound, Pages, Router, Sso, Tls,
+    audit::Trail, with_pages,
 };
 use precinto_core::open::Tools;
 use precinto_execution::CodeSource;
@@ -41,7 +41,7 @@ use tokio::{
 use tracing::Instrument;
 
 use super::{
-    clients::Clients,
+    clients::HttpServer,
     ledger::{
         allow_list::Contacts,
         boot::{self, CodeDirectory},
@@ -129,15 +129,15 @@ pub(super) struct Host {
     /// Client for the node's own HTTP requests.
     pub(super) outbound: Outbound,
     /// The audit trail, which records reads.
-    pub(super) trail: Trail,
+    pub(super) audit_trail: Trail,
     /// Runs contracts.
     pub(super) tools: Tools,
     /// The contract engine's fingerprint, which is sent to peers.
-    pub(super) fingerprint: Hash,
+    pub(super) engine_fingerprint: Hash,
     /// The additional channels, as clients see them.
     pub(super) channels: watch::Receiver<ChannelStates>,
     /// The APIs of all channels.
-    pub(super) siblings: Siblings,
+    pub(super) siblings: ChannelRegistry,
     /// The API's certificate. Absent in an additional channel.
     pub(super) tls: Option<Tls>,
     /// Gives an additional channel access to the channel `main`. `None` in `main` itself.
@@ -170,7 +170,7 @@ impl Host {
         channels: watch::Receiver<ChannelStates>,
         stopping: watch::Receiver<bool>,
     ) -> anyhow::Result<Host> {
-        let outbound = Outbound::trusting(config.outbound_ca.as_deref())?;
+        let outbound = Outbound::with_ca_file(config.outbound_ca.as_deref())?;
         let sso = config.sso.clone().map(|settings| {
             let key = config.secrets.read_or_create(&dir.join(SSO_KEY_FILE))?;
             anyhow::Ok(Sso::new(settings, *key, config.secrets.key()?, outbound.clone())?)
@@ -179,19 +179,19 @@ impl Host {
         let code =
             Box::new(CancellableCode { code: CodeDirectory(config.code.clone()), cancelled });
         let (tools, fingerprint) =
-            boot::tools(precinto_execution::Runtime::new, code, &config.data)?;
+            boot::create_execution_tools(precinto_execution::Runtime::new, code, &config.data)?;
         let accounts = Accounts::open(&config.users, config.sessions)?;
         let (trail, writer) =
             Trail::open(&config.audit, config.data.join(CONFIGURATION_FILE).exists())?;
         owner::spawn("audit", move || writer.run());
-        let siblings = Siblings::default();
+        let siblings = ChannelRegistry::default();
         Ok(Host {
             accounts,
             sso,
             outbound,
-            trail,
+            audit_trail: trail,
             tools,
-            fingerprint,
+            engine_fingerprint: fingerprint,
             channels,
             siblings,
             tls: None,
@@ -263,7 +263,7 @@ async fn run_node(dir: &Path, log_format: Option<LogFormat>, pages: Pages) -> an
     };
     let apis = Channels::new(api_router, publisher);
     let router = with_pages(apis.router(), pages);
-    let serve_result = Clients::serve(config.api, tls, router, stop).await;
+    let serve_result = HttpServer::serve(config.api, tls, router, stop).await;
     if serve_result.is_err() {
         main.stop_replica();
     }
@@ -361,7 +361,7 @@ impl AdditionalChannels {
             is_channel_name(name) && !self.attempted_names.contains(name) && self.is_joined(name)
         };
         let mut new_names: Vec<String> =
-            names.chain(joined::missing(&self.config)).filter(is_new).collect();
+            names.chain(joined::missing_channels(&self.config)).filter(is_new).collect();
         new_names.sort_unstable();
         new_names
     }
@@ -375,7 +375,7 @@ impl AdditionalChannels {
         let directory = self.config.channels.join(name);
         match directory.exists() {
             true => !directory.join(LEAVING_FILE).exists(),
-            false => joined::missing(&self.config).iter().any(|it| it == name),
+            false => joined::missing_channels(&self.config).iter().any(|it| it == name),
         }
     }
 
@@ -385,7 +385,7 @@ impl AdditionalChannels {
             "a node can have at most {MAX_ADDITIONAL_CHANNELS} additional channels"
         );
         let directory = self.config.channels.join(name);
-        ensure!(directory.exists(), joined::loss(&directory));
+        ensure!(directory.exists(), joined::missing_directory_message(&directory));
         let files = ChannelFiles::read(&directory)?;
         let genesis = &files.genesis;
         ensure!(genesis.name == name, "the genesis file belongs to channel {:?}", genesis.name);

@@ -20,7 +20,7 @@ pub enum PeerRequest {
     /// [`ForwardReply`](precinto_core::intake::ForwardReply).
     #[n(0)]
     Submit(#[n(0)] Vec<ByteVec>),
-    /// Requests endorsements of transactions. The reply is an array of [`EndorseAnswer`], in the
+    /// Requests endorsements of transactions. The reply is an array of [`EndorseReply`], in the
     /// same order.
     #[n(1)]
     Endorse(#[n(0)] EndorseRequest),
@@ -39,7 +39,7 @@ pub enum PeerRequest {
     /// value is the ledger time at which the reporting period ended. The reply is a
     /// [`precinto_protocol::agreements::ToldList`], or null if the node has no such report.
     #[n(5)]
-    Reading(#[n(0)] u64),
+    AccessReport(#[n(0)] u64),
     /// Requests the node's COSE receipt for a committed transaction. The reply is a byte string, or
     /// null if the node has none.
     #[n(6)]
@@ -98,7 +98,7 @@ pub struct EndorseRequest {
 
 /// An endorser's reply for one transaction.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
-pub enum EndorseAnswer {
+pub enum EndorseReply {
     /// The endorser's member endorses the transaction.
     #[n(0)]
     Endorsed(#[n(0)] Endorsement),
@@ -118,16 +118,16 @@ pub enum EndorseAnswer {
 /// refusals stays readable.
 const MAX_REFUSAL_CHARS: usize = 200;
 
-impl EndorseAnswer {
+impl EndorseReply {
     /// Creates a refusal with a sanitized code and a truncated message.
-    pub(super) fn refused(code: &str, message: &str) -> EndorseAnswer {
-        let (code, message) = readable(code, message);
-        EndorseAnswer::Refused { code, message }
+    pub(super) fn refused(code: &str, message: &str) -> EndorseReply {
+        let (code, message) = sanitize_refusal(code, message);
+        EndorseReply::Refused { code, message }
     }
 }
 
 /// Sanitizes an untrusted code and message, so that they can be shown in an error.
-pub(super) fn readable(code: &str, message: &str) -> (String, String) {
+pub(super) fn sanitize_refusal(code: &str, message: &str) -> (String, String) {
     let code = if is_code(code.as_bytes()) { code } else { "refused" };
     let message = message.chars().filter(|c| !c.is_control()).take(MAX_REFUSAL_CHARS).collect();
     (code.to_owned(), message)

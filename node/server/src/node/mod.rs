@@ -29,6 +29,6 @@ pub use host::{ChannelFiles, run};
 pub use ledger::{boot, endorse, tlog::WitnessAddress, verify};
 pub use owner::{STACK_BYTES, join_all};
 pub use services::{
-    exchange::{COPIED_WITHIN_MS, Duplicates, Expected, Quota, each_expected},
+    exchange::{COPIED_WITHIN_MS, Duplicates, ExpectedRecord, Quota, each_expected_record},
     offline::OfflineLedger,
 };

@@ -50,7 +50,7 @@ pub(super) fn spawn_task(name: &'static str, body: impl Future<Output = ()> + Se
 fn spawn_boxed_task(name: &'static str, body: BoxFuture<'static, ()>) {
     let task = async move {
         if AssertUnwindSafe(body).catch_unwind().await.is_err() {
-            halt(&format!("the task {name} panicked"));
+            abort_process(&format!("the task {name} panicked"));
         }
     };
     tokio::spawn(task.in_current_span());
@@ -89,7 +89,7 @@ pub fn join_all() {
 }
 
 /// Logs the reason and aborts the process. Used when continuing would violate a guarantee.
-pub(super) fn halt(reason: &str) -> ! {
+pub(super) fn abort_process(reason: &str) -> ! {
     tracing::error!(reason, "halt");
     std::process::abort()
 }

@@ -7,6 +7,7 @@ mod proofs;
 mod record_logs;
 mod submissions;
 mod transactions;
+mod views;
 mod withholdings;
 mod writes;
 
@@ -51,7 +52,8 @@ use zeroize::Zeroizing;
 use self::{
     gather::Batcher,
     submissions::Submissions,
-    writes::{Endorsements, Write, WriteResults, signed, with_random_nonces},
+    views::{block_detail, block_summary, checkpoint_view, event_view, node_status, node_view},
+    writes::{Endorsements, Write, WriteResults, presigned, with_random_nonces},
 };
 use super::{
     health::{halt::Halt, link::Link, metrics::Metrics},
@@ -107,7 +109,7 @@ pub(super) struct Port {
     /// The applied height.
     pub heights: watch::Receiver<u64>,
     /// The progress of the members' signatures.
-    pub signed: watch::Receiver<SignatureProgress>,
+    pub signature_progress: watch::Receiver<SignatureProgress>,
     /// The states for which this node can build proofs.
     pub provable: Provable,
     /// The registry's nodes.
@@ -125,7 +127,7 @@ pub(super) struct Port {
     /// The members' decisions to withhold AEO benefits from individual operators.
     pub withholdings: withholdings::LiveWithholdings,
     /// Index of this member's recent calls that have an idempotency key.
-    pub keyed: tokio::sync::Mutex<keyed::KeyIndex>,
+    pub key_index: tokio::sync::Mutex<keyed::KeyIndex>,
     /// The channel's lookup key.
     pub lookup_key: Zeroizing<[u8; 32]>,
 }
@@ -191,18 +193,18 @@ impl NodePort for SharedPort {
     }
 
     fn submit(&self, transactions: Vec<Vec<u8>>) -> BoxFuture<'_, WriteResults> {
-        self.write(transactions.len(), signed(transactions), Endorsements::Attached).boxed()
+        self.write(transactions.len(), presigned(transactions), Endorsements::Attached).boxed()
     }
 
     fn endorse_and_submit(&self, transactions: Vec<Vec<u8>>) -> BoxFuture<'_, WriteResults> {
-        self.write(transactions.len(), signed(transactions), Endorsements::Collected).boxed()
+        self.write(transactions.len(), presigned(transactions), Endorsements::Collected).boxed()
     }
 
     fn call_as(&self, officer: OnBehalf, calls: Vec<OfficerCall>) -> BoxFuture<'_, WriteResults> {
         self.call_keyed(officer, with_random_nonces(calls))
     }
 
-    fn call_own(&self, calls: Vec<OfficerCall>) -> BoxFuture<'_, WriteResults> {
+    fn call_as_node(&self, calls: Vec<OfficerCall>) -> BoxFuture<'_, WriteResults> {
         let count = calls.len();
         self.write(count, self.sign(None, with_random_nonces(calls)), Endorsements::Collected)
             .boxed()
@@ -219,8 +221,8 @@ impl NodePort for SharedPort {
     fn keyed_calls(&self, key: [u8; KEY_BYTES]) -> BoxFuture<'_, Result<KeyedCalls, NodeError>> {
         async move {
             loop {
-                let mut index = self.0.keyed.lock().await;
-                let caught_up = index.step(&self.0.ledger.view(), &self.0.node.member);
+                let mut index = self.0.key_index.lock().await;
+                let caught_up = index.index_next(&self.0.ledger.view(), &self.0.node.member);
                 if caught_up.map_err(|error| internal(&error))? {
                     return Ok(index.find(key));
                 }
@@ -275,7 +277,8 @@ impl NodePort for SharedPort {
                 && (self.0.link.outage_cause().is_some()
                     || !self.0.raft.read_barrier(READ_TIMEOUT).await)
             {
-                let cause = self.0.link.obstacle().map(|it| format!(": {it}")).unwrap_or_default();
+                let cause =
+                    self.0.link.no_quorum_reason().map(|it| format!(": {it}")).unwrap_or_default();
                 let message =
                     format!("no leader could confirm that this node is up to date{cause}");
                 return Err(NodeError::new(codes::NO_LEADER, message).retryable());
@@ -377,9 +380,9 @@ impl NodePort for SharedPort {
                 .find(|node| node.id == entry.node)
                 .map_or_else(String::new, |node| node.member.clone()),
             misconduct: entry.misconduct,
-            noticed_ms: entry.noticed_ms,
-            notarized: entry.notarized,
-            bytes: entry.bytes,
+            detected_ms: entry.noticed_ms,
+            notarized_height: entry.notarized_height,
+            bytes: entry.size_bytes,
         };
         ready(Ok(evidence_store.entries.iter().map(view).collect())).boxed()
     }
@@ -418,7 +421,7 @@ impl NodePort for SharedPort {
         !self.0.history.is_stalled()
     }
 
-    fn heights(&self) -> watch::Receiver<u64> {
+    fn watch_height(&self) -> watch::Receiver<u64> {
         self.0.heights.clone()
     }
 
@@ -434,16 +437,16 @@ impl NodePort for SharedPort {
         let raft = self.0.raft.status();
         Health {
             leader_known: raft.leader.is_some(),
-            leader_settled: raft.settled,
+            leader_serves_reads: raft.has_committed_in_term,
             lag: raft.commit.saturating_sub(raft.applied),
-            halted: self.0.halt.reason().map(str::to_owned),
+            halt_reason: self.0.halt.reason().map(str::to_owned),
             disputed: self.0.halt.is_forked(),
             convicted: self.0.evidence_store.borrow().proven_faulty.contains(&self.0.node.id),
             disk_full: self.0.halt.disk_full(),
-            clock_off: self.0.halt.clock_off(),
-            obstacle: self.0.link.obstacle(),
+            has_clock_skew: self.0.halt.is_clock_wrong(),
+            no_quorum_reason: self.0.link.no_quorum_reason(),
             misconduct: self.0.evidence_store.borrow().proven_faulty.clone(),
-            problems: self.0.metrics.problems.at(Instant::now()),
+            problems: self.0.metrics.problems.active_at(Instant::now()),
         }
     }
 }
@@ -455,7 +458,7 @@ fn head(view: &LedgerView) -> anyhow::Result<Head> {
 /// Returns the height of the first block that is stored in full. For the block at which a snapshot
 /// was taken, only a summary is stored.
 fn first_height(view: &LedgerView) -> anyhow::Result<u64> {
-    Ok(view.base()? + 1)
+    Ok(view.base_height()? + 1)
 }
 
 fn missing_blocks_error(first: u64) -> NodeError {
@@ -465,7 +468,7 @@ fn missing_blocks_error(first: u64) -> NodeError {
 
 fn query(port: &Port, view: LedgerView, call: QueryCall) -> Result<QueryAnswer, NodeError> {
     let head = head(&view).map_err(|error| internal(&error))?.block;
-    let query_at = QueryAt { height: head.height, time_ms: port.link.present_ms(head.time_ms) };
+    let query_at = QueryAt { height: head.height, time_ms: port.link.query_time_ms(head.time_ms) };
     let query = Query { contract: call.contract, method: call.method, args: call.args };
     match port.queries.query(query, &StatePort(view), query_at) {
         Ok(result) => Ok(QueryAnswer { result, height: query_at.height, time_ms: head.time_ms }),
@@ -478,123 +481,4 @@ fn query(port: &Port, view: LedgerView, call: QueryCall) -> Result<QueryAnswer, 
         )),
         Err(QueryError::Fatal(error)) => Err(internal(&error.into())),
     }
-}
-
-fn block_summary(
-    view: &LedgerView,
-    stored: &precinto_storage::BlockSummary,
-) -> anyhow::Result<Option<BlockSummary>> {
-    let leaf = view.leaf(stored.log_size - 1)?;
-    let (Some(leaf), Some(block)) = (leaf, view.block(stored.height)?) else { return Ok(None) };
-    let leaf: BlockLeaf = cbor::decode(&leaf)?;
-    let leader = precinto_protocol::block::Block::decode(&block)?.header.leader;
-    Ok(Some(BlockSummary { leaf, raft_index: stored.raft_index, leader }))
-}
-
-fn block_detail(view: &LedgerView, height: u64) -> anyhow::Result<Option<BlockDetail>> {
-    let Some(stored) = view.summary(height)?.filter(|_| height > 0) else { return Ok(None) };
-    let Some(summary) = block_summary(view, &stored)? else { return Ok(None) };
-    let outcomes = view.outcomes(height, 0, stored.outcomes as usize)?;
-    let items = outcomes
-        .into_iter()
-        .map(|stored| {
-            let record: OutcomeRecord = cbor::decode(&stored.bytes)?;
-            Ok(BlockItem {
-                index: record.index,
-                id: TransactionId(stored.id),
-                outcome: record.outcome,
-            })
-        })
-        .collect::<anyhow::Result<_>>()?;
-    Ok(Some(BlockDetail { summary, items }))
-}
-
-fn node_view(port: &Port, node: Node) -> NodeView {
-    let raft = port.raft.status();
-    let is_this_node = node.id == port.node.id;
-    let peer = port.network.peers().into_iter().find(|peer| peer.node == node.id);
-    let progress = raft.peers.iter().find(|peer| peer.node == node.id);
-    let lag = if is_this_node {
-        Some(raft.commit.saturating_sub(raft.applied))
-    } else {
-        progress.map(|peer| raft.last_index.saturating_sub(peer.matched))
-    };
-    NodeView {
-        this: is_this_node,
-        connected: is_this_node || peer.as_ref().is_some_and(|peer| peer.connected),
-        leader: raft.leader == Some(node.id),
-        votes: raft.membership.voters.contains(&node.id),
-        lag,
-        refused: peer.and_then(|peer| peer.refusal).map(|refusal| refusal.to_string()),
-        history_from: port.history.of(node.id),
-        node,
-    }
-}
-
-fn node_status(port: &Port, head: Head) -> NodeStatus {
-    let raft = port.raft.status();
-    let registered = port.registered.borrow();
-    let node = registered.iter().find(|node| node.id == port.node.id);
-    NodeStatus {
-        network: port.genesis.name.clone(),
-        channel: port.origin.channel,
-        epoch: port.origin.epoch,
-        node: port.node.id,
-        member: port.node.member.clone(),
-        role: node.map_or(port.node.role, |node| node.role),
-        raft_role: match raft.role {
-            precinto_consensus::RaftRole::Leader => RaftRole::Leader,
-            precinto_consensus::RaftRole::Candidate => RaftRole::Candidate,
-            precinto_consensus::RaftRole::Follower | precinto_consensus::RaftRole::Learner => {
-                RaftRole::Follower
-            }
-        },
-        term: raft.term,
-        leader: raft.leader,
-        commit: raft.commit,
-        applied: head.applied.index,
-        height: head.block.height,
-        time_ms: head.block.time_ms,
-        log_size: head.block.log_size,
-        log_root: head.block.log_root,
-        state_root: head.block.state_root,
-        protocol_version: Registry::new(&StatePort(port.ledger.view()))
-            .protocol()
-            .unwrap_or_default(),
-        halted: port.halt.reason().map(str::to_owned),
-        disputed: port.halt.is_forked(),
-        convicted: port.evidence_store.borrow().proven_faulty.clone(),
-    }
-}
-
-fn checkpoint_view(node: &Node, signed: &SignedCheckpoint) -> CheckpointView {
-    CheckpointView {
-        node: node.id,
-        member: node.member.clone(),
-        size: signed.checkpoint.size,
-        root: signed.checkpoint.root,
-        time_s: signed.time_s,
-        note: precinto_protocol::checkpoint::Note {
-            text: signed.checkpoint.body(),
-            signatures: vec![signed.note_signature(&node.attestation_key)],
-        }
-        .to_string(),
-    }
-}
-
-fn event_view(
-    view: &LedgerView,
-    stored: precinto_storage::StoredEvent,
-) -> anyhow::Result<EventView> {
-    let record: EventRecord = cbor::decode(&stored.bytes)?;
-    let summary = view.summary(stored.position.height)?;
-    let time_ms = summary.map(|summary| summary.time_ms);
-    Ok(EventView {
-        cursor: Cursor { height: stored.position.height, index: stored.position.index },
-        time_ms: time_ms
-            .ok_or_else(|| anyhow::anyhow!("the summary of an event's block is missing"))?,
-        transaction: record.transaction,
-        member: record.member,
-        event: record.event,
-    })
 }

@@ -17,7 +17,7 @@ use super::{
 };
 
 /// Replies to requests until the network shuts down.
-pub(super) async fn answer_requests(
+pub(super) async fn serve_requests(
     mut requests: Receiver<Request>,
     submitter: Submitter,
     endorser: Endorser,
@@ -38,75 +38,76 @@ pub(super) async fn answer_requests(
         tokio::task::spawn_blocking(move || match cbor::decode(&request.body) {
             Ok(PeerRequest::Submit(transactions)) => {
                 let reply = submitter.accept_forwarded(transactions);
-                let _ = request.respond.respond(cbor::encode(&reply));
+                let _ = request.responder.respond(cbor::encode(&reply));
             }
             Ok(PeerRequest::Clock) => {
                 let reply = ClockReply { now_ms: wall_clock_ms() };
-                let _ = request.respond.respond(cbor::encode(&reply));
+                let _ = request.responder.respond(cbor::encode(&reply));
             }
             Ok(PeerRequest::Endorse(payload)) => {
                 tokio::spawn(async move {
-                    if let Some(replies) = endorser.answer(payload).await {
-                        let _ = request.respond.respond(cbor::encode(&replies));
+                    if let Some(replies) = endorser.handle_request(payload).await {
+                        let _ = request.responder.respond(cbor::encode(&replies));
                     }
                 });
             }
             Ok(PeerRequest::Records(payload)) => {
                 tokio::spawn(async move {
                     if let Some(reply) = exchange.deliver(request.from, payload).await {
-                        let _ = request.respond.respond(cbor::encode(&reply));
+                        let _ = request.responder.respond(cbor::encode(&reply));
                     }
                 });
             }
             Ok(PeerRequest::Chunk(payload)) => {
                 tokio::spawn(async move {
                     if let Some(reply) = exchange.serve_chunk(request.from, payload).await {
-                        let _ = request.respond.respond(cbor::encode(&reply));
+                        let _ = request.responder.respond(cbor::encode(&reply));
                     }
                 });
             }
             Ok(PeerRequest::Table { file, common, index }) => {
                 tokio::spawn(async move {
                     let reply = exchange.serve_table(request.from, (file, common), index).await;
-                    let _ = request.respond.respond(cbor::encode(&reply));
+                    let _ = request.responder.respond(cbor::encode(&reply));
                 });
             }
             Ok(PeerRequest::IdKeys(keys)) => {
                 if let Some(merged_keys) = exchange.merge_id_keys(request.from, &keys) {
-                    let _ = request.respond.respond(cbor::encode(&merged_keys));
+                    let _ = request.responder.respond(cbor::encode(&merged_keys));
                 }
             }
             Ok(PeerRequest::Reclaim(payload)) => {
                 tokio::spawn(async move {
                     if let Some(replies) = exchange.return_copies(request.from, payload).await {
-                        let _ = request.respond.respond(cbor::encode(&replies));
+                        let _ = request.responder.respond(cbor::encode(&replies));
                     }
                 });
             }
             Ok(PeerRequest::ReclaimChunk(payload)) => {
                 tokio::spawn(async move {
                     if let Some(chunk) = exchange.return_chunk(request.from, payload).await {
-                        let _ = request.respond.respond(cbor::encode(&chunk));
+                        let _ = request.responder.respond(cbor::encode(&chunk));
                     }
                 });
             }
-            Ok(PeerRequest::Reading(until_ms)) => {
+            Ok(PeerRequest::AccessReport(until_ms)) => {
                 if let Ok(report) = exchange.serve_report(request.from, until_ms) {
-                    let _ = request.respond.respond(cbor::encode(&report));
+                    let _ = request.responder.respond(cbor::encode(&report));
                 }
             }
             Ok(PeerRequest::Receipt(id)) => {
-                let _ = request.respond.respond(cbor::encode(&tlog.receipt_for_peer(id)));
+                let _ = request.responder.respond(cbor::encode(&tlog.receipt_for_peer(id)));
             }
             Ok(PeerRequest::Module(hash)) => {
-                let _ =
-                    request.respond.respond(cbor::encode(&modules.read(&hash).map(ByteVec::from)));
+                let _ = request
+                    .responder
+                    .respond(cbor::encode(&modules.read(&hash).map(ByteVec::from)));
             }
             Ok(PeerRequest::Protocol) => {
-                let _ = request.respond.respond(cbor::encode(&NEWEST_VERSION));
+                let _ = request.responder.respond(cbor::encode(&NEWEST_VERSION));
             }
             Ok(PeerRequest::History) => {
-                let _ = request.respond.respond(cbor::encode(&history.own_history_from()));
+                let _ = request.responder.respond(cbor::encode(&history.own_history_from()));
             }
             Err(error) => {
                 tracing::warn!(from = request.from, %error, "malformed request from a peer")

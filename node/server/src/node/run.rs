@@ -14,7 +14,7 @@ use precinto_api::Router;
 use precinto_consensus::{Input, Replica};
 use precinto_core::{
     LedgerCell, LogPort, StatePort, apply::Applier as Steps, attest::Attester, backfill::Backfill,
-    intake::Intake, open::applied, pending::Pending, provable::Provable,
+    intake::Intake, open::applied_position, pending::Pending, provable::Provable,
 };
 use precinto_execution::{Ledger as Executor, Registry};
 use precinto_network::{Frame, Hello, Inbox, NetworkHandle};
@@ -52,9 +52,9 @@ use super::{
         waiters::Waiters,
     },
     owner,
-    requests::answer_requests,
+    requests::serve_requests,
     services::exchange::{Exchange, MainChannel},
-    start::{KnownNodes, ledger_name, origin, replica_config, start_network, this_node},
+    start::{KnownNodes, ledger_id, origin, replica_config, start_network, this_node},
 };
 use crate::node_config::{NodeConfig, RECOVERY_FILE};
 
@@ -95,7 +95,7 @@ struct Shared {
     history: Arc<History>,
     raft: RaftHandle,
     heights: watch::Receiver<u64>,
-    registered: RegisteredNodes,
+    registered_nodes: RegisteredNodes,
 }
 
 impl RunningChannel {
@@ -131,17 +131,18 @@ impl RunningChannel {
         metrics.set_info(&genesis.name, node.id, &node.member);
         let known_nodes = KnownNodes { node: &node, nodes: &nodes, contacts: &contacts };
         let replica_config = replica_config(&config, known_nodes, origin, &executor)?;
-        let replica = Replica::new(replica_config, LogPort(raft_log.clone()), applied(&head))?;
+        let replica =
+            Replica::new(replica_config, LogPort(raft_log.clone()), applied_position(&head))?;
         let (raft, raft_inbox) = raft::channel(&replica);
         raft.send_internal(Input::Protocol(Registry::new(&StatePort(ledger.view())).protocol()?));
         let hello = Hello {
-            genesis: ledger_name(origin),
+            genesis: ledger_id(origin),
             protocol_version: PROTOCOL_VERSION,
-            engine_fingerprint: host.fingerprint,
+            engine_fingerprint: host.engine_fingerprint,
             node: node.id,
             storage_id: node.storage_id,
         };
-        let peers = contacts.peers(&nodes, executor.membership());
+        let peers = contacts.allowed_peers(&nodes, executor.membership());
         let (network, inbox) = start_network(&config, hello, peers).await?;
         let (nodes_sender, registered) = watch::channel(Arc::new(nodes));
         let (heights, height_receiver) = watch::channel(head.block.height);
@@ -171,7 +172,7 @@ impl RunningChannel {
             network,
             raft,
             heights: height_receiver,
-            registered,
+            registered_nodes: registered,
         };
         let (allow_list, contact_reports, retired) = shared.allow_list(contacts);
 
@@ -186,7 +187,7 @@ impl RunningChannel {
             heights,
             registered: nodes_sender,
         });
-        owner::spawn_task("roster", allow_list.run());
+        owner::spawn_task("allow list", allow_list.run());
         owner::spawn_task("introductions", shared.introducer(contact_reports.clone()).run());
         let parts = ServeParts { inbox, snapshots, config, registry, contact_reports };
         let serve_result = shared.serve(parts);
@@ -274,7 +275,7 @@ struct ServeParts {
 impl Shared {
     fn allow_list(&self, contacts: Contacts) -> (AllowList, ContactSender, watch::Receiver<bool>) {
         let handles = (self.network.clone(), self.raft.clone());
-        AllowList::new(self.node.id, handles, self.registered.clone(), contacts)
+        AllowList::new(self.node.id, handles, self.registered_nodes.clone(), contacts)
     }
 
     fn introducer(&self, contact_reports: ContactSender) -> Introducer {
@@ -292,15 +293,15 @@ impl Shared {
         let ThreadParts { directory, raft_log, executor, replica, raft_inbox, heights, registered } =
             threads;
         let (work, work_inbox) = mpsc::channel();
-        let (jobs, jobs_inbox) = mpsc::sync_channel(apply::QUEUE);
+        let (jobs, jobs_inbox) = mpsc::sync_channel(apply::QUEUE_CAPACITY);
         verify::start(self.host.tools.keys.clone(), work_inbox, jobs);
         let applier = Applier {
-            steps: Steps::new(executor, self.ledger.clone(), self.provable.clone()),
+            core: Steps::new(executor, self.ledger.clone(), self.provable.clone()),
             raft: self.raft.clone(),
             pending: self.pending.clone(),
             waiters: self.waiters.clone(),
             heights,
-            registered,
+            registered_nodes: registered,
             halt: self.halt.clone(),
             disk: self.disk.clone(),
             metrics: self.metrics.clone(),
@@ -343,8 +344,8 @@ impl Shared {
                 node: self.node.id,
                 ledger: self.ledger.clone(),
                 halt: self.halt.clone(),
-                nodes: self.registered.clone(),
-                logged: BTreeMap::new(),
+                nodes: self.registered_nodes.clone(),
+                alarm_logged_at: BTreeMap::new(),
             },
         );
         snapshots
@@ -360,13 +361,13 @@ impl Shared {
             ledger: self.ledger.clone(),
             submitter: submitter.clone(),
         };
-        let exchange = self.exchange(&config, calls.clone())?;
-        let tlog = self.tlog(&config)?;
+        let exchange = self.start_exchange(&config, calls.clone())?;
+        let tlog = self.start_tlog(&config)?;
         let handlers = (&submitter, &endorser, &exchange, &tlog);
         let gossip = self.serve_peers(inbox, handlers, snapshots);
         let signed = self.start_attestation(gossip, contact_reports, &config)?;
         let evidence_store = self.start_governance_tasks(&config, calls);
-        let signatures = clients::Signatures { signed, evidence_store };
+        let signatures = clients::Signatures { signature_progress: signed, evidence_store };
         self.api_router(&config, (submitter, endorser), (registry, signatures), (exchange, tlog))
     }
 
@@ -406,7 +407,7 @@ impl Shared {
         let (evidence_store, receiver) = watch::channel(EvidenceStore::default());
         let reporter = Reporter {
             channel: self.origin.channel,
-            nodes: self.registered.clone(),
+            nodes: self.registered_nodes.clone(),
             directory: config.data.join("evidence"),
             evidence_store,
             metrics: self.metrics.clone(),
@@ -468,7 +469,7 @@ impl Shared {
         owner::spawn_task("raft inbox", forward_to_raft(raft, self.raft.clone()));
         owner::spawn_task(
             "requests",
-            answer_requests(
+            serve_requests(
                 requests,
                 submitter.clone(),
                 endorser.clone(),
@@ -509,16 +510,16 @@ impl Shared {
         };
         let (sender, signed) = watch::channel(SignatureProgress::default());
         let deps = Dependencies {
-            nodes: self.registered.clone(),
+            nodes: self.registered_nodes.clone(),
             contact_reports,
             network: self.network.clone(),
-            signed: sender,
+            signature_progress: sender,
             halt: self.halt.clone(),
             metrics: self.metrics.clone(),
         };
         let run = attest::run(attester, deps, self.heights.clone(), gossip);
         owner::spawn_task("attestation", run);
-        owner::spawn_task("clocks", self.clocks().run());
+        owner::spawn_task("clocks", self.clock_monitor().run());
         Ok(signed)
     }
 

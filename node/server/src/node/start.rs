@@ -84,7 +84,7 @@ pub(super) fn replica_config(
         node: node.id,
         membership: executor.membership().clone(),
         nodes: nodes.to_vec(),
-        contacts: contacts.ids(nodes).collect(),
+        contacts: contacts.new_or_promoted_ids(nodes).collect(),
         signing_key,
         origin,
         seed: u64::from_be_bytes(keyfile::random()),
@@ -110,7 +110,7 @@ pub(super) fn origin(config: &NodeConfig, executor: &Executor) -> anyhow::Result
 
 /// Returns the hash that identifies the ledger in the hello message. It differs between epochs, so
 /// that nodes of different epochs refuse each other.
-pub(super) fn ledger_name(origin: Origin) -> Hash {
+pub(super) fn ledger_id(origin: Origin) -> Hash {
     match origin.epoch {
         0 => origin.channel,
         _ => tagged("precinto/origin", &[&cbor::encode(&origin)]),

@@ -43,7 +43,7 @@ pub(super) fn public_url(fields: &mut Fields<'_>) -> Option<String> {
     });
     // Keep an invalid value, so that `[sso]` does not also report it as missing.
     Some(origin.unwrap_or_else(|reason| {
-        fields.problem("public_url", format_args!("{text:?}: {reason}"));
+        fields.add_problem("public_url", format_args!("{text:?}: {reason}"));
         text
     }))
 }
@@ -53,7 +53,7 @@ pub(super) fn tls(mut fields: Fields<'_>, base: &Path) -> Option<TlsFiles> {
     let key = optional_path(&mut fields, "key", base);
     if certificate.is_some() != key.is_some() {
         let missing = if key.is_none() { "key" } else { "certificate" };
-        fields.problem(missing, "missing: TLS needs both a certificate and a key");
+        fields.add_problem(missing, "missing: TLS needs both a certificate and a key");
     }
     fields.finish();
     Some(TlsFiles { certificate: certificate?, key: key? })
@@ -74,7 +74,7 @@ pub(super) fn sso(
     let mut required = |name| {
         let text = fields.text(name)?;
         if text.is_empty() && issuer.is_some() {
-            fields.problem(name, "must not be empty");
+            fields.add_problem(name, "must not be empty");
         }
         Some(text)
     };
@@ -86,13 +86,13 @@ pub(super) fn sso(
     let roles = roles(&mut fields);
     if let Some(issuer) = &issuer {
         if let Err(reason) = parse_secure_url(issuer) {
-            fields.problem("issuer", format_args!("{issuer:?}: {reason}"));
+            fields.add_problem("issuer", format_args!("{issuer:?}: {reason}"));
         }
         if public_url.is_none() {
-            fields.problem("issuer", "single sign-on needs public_url, above the first table");
+            fields.add_problem("issuer", "single sign-on needs public_url, above the first table");
         }
         if roles.is_empty() {
-            fields.problem("roles", "no group has a role, so nobody could log in");
+            fields.add_problem("roles", "no group has a role, so nobody could log in");
         }
     }
     fields.finish();
@@ -114,15 +114,15 @@ fn roles(fields: &mut Fields<'_>) -> BTreeMap<String, BTreeSet<Role>> {
     let mut problems = Vec::new();
     let mut groups = Fields::new(fields.table("roles").unwrap_or_default(), "", &mut problems);
     let mut roles = BTreeMap::new();
-    for group in groups.names() {
+    for group in groups.unread_names() {
         let granted: BTreeSet<Role> = groups.parsed_list(&group).into_iter().collect();
         if granted.contains(&Role::Node) {
-            groups.problem(&group, "the role `node` is reserved for nodes");
+            groups.add_problem(&group, "the role `node` is reserved for nodes");
         }
         roles.insert(group, granted);
     }
     for problem in problems {
-        fields.problem("roles", problem);
+        fields.add_problem("roles", problem);
     }
     roles
 }

@@ -28,7 +28,7 @@ pub fn read_layered_settings(file: &Path) -> Result<Layered, Problems> {
     let read = |file: &Path| {
         let text = files::read_small_text(file).map_err(|it| it.to_string());
         let table = text.and_then(|content| content.parse::<Table>().map_err(|it| it.to_string()));
-        table.map_err(|problem| Problems::one(file, problem))
+        table.map_err(|problem| Problems::single(file, problem))
     };
     let dir = file.parent().unwrap_or(Path::new("."));
     let node = parent_node_dir(dir).map(|it| read(&it.join(NODE_FILE))).transpose()?;
@@ -36,7 +36,7 @@ pub fn read_layered_settings(file: &Path) -> Result<Layered, Problems> {
     // If the channel has its own vault key file, do not inherit the node's key source: that key
     // would not open the vault.
     if settings.text("keys").is_some_and(|it| dir.join(it).join(vault_key::FILE).exists()) {
-        settings.disinherit("vault.key");
+        settings.reset_if_inherited("vault.key");
     }
     Ok(settings)
 }
@@ -45,7 +45,7 @@ impl NodeConfig {
     /// Completes an additional channel's configuration with the process-wide settings of `node`.
     pub fn with_process_settings(self, node: &NodeConfig) -> NodeConfig {
         NodeConfig {
-            weaker: self.settings_weaker_than(node),
+            weaker_settings: self.settings_weaker_than(node),
             vault_key: vault_key::VaultKey { secrets: node.secrets.clone(), ..self.vault_key },
             secrets: node.secrets.clone(),
             api: node.api,
@@ -72,7 +72,7 @@ impl NodeConfig {
             (self.quota.records > node.quota.records, "exchange.member_records_per_hour"),
             (self.quota.bytes > node.quota.bytes, "exchange.member_mib_per_hour"),
             (self.cut_off_max_age > node.cut_off_max_age, "cut_off.max_age_seconds"),
-            (self.disk_reserve < node.disk_reserve, "disk.reserve_mib"),
+            (self.disk_reserve_bytes < node.disk_reserve_bytes, "disk.reserve_mib"),
             (
                 has_plaintext_key(self) && !has_plaintext_key(node),
                 "vault.key (a plaintext file: also stop the node, and rename the channel's keys/vault.key to vault.key.before)",
@@ -111,7 +111,7 @@ mod tests {
         assert_eq!((config.approval.len(), config.quota.bytes), (1, 5 << 20));
         assert_eq!(config.vault_key.source, KeySource::Variable("KEY".into()));
         assert_eq!((config.api.port(), config.p2p.port()), (8701, 7711));
-        assert!(config.weaker.is_empty() && !config.tlog_open);
+        assert!(config.weaker_settings.is_empty() && !config.tlog_open);
     }
 
     #[test]
@@ -120,18 +120,18 @@ mod tests {
             "[endorsement]\nrefuse = [\"aeo.*\"]\n[exchange]\nmember_mib_per_hour = 2",
             false,
         );
-        assert_eq!((stricter.quota.bytes, stricter.weaker.len()), (2 << 20, 0));
+        assert_eq!((stricter.quota.bytes, stricter.weaker_settings.len()), (2 << 20, 0));
         let weaker = channel(
             "[records]\napproval = []\n[endorsement]\nrefuse = [\"aeo.annul of br\"]",
             false,
         );
-        assert_eq!(weaker.weaker, ["records.approval", "endorsement.refuse"]);
+        assert_eq!(weaker.weaker_settings, ["records.approval", "endorsement.refuse"]);
     }
 
     #[test]
     fn a_channel_uses_its_own_vault_key_file_and_reports_it_as_weaker() {
         let config = channel("", true);
         assert_eq!(config.vault_key.source, KeySource::File);
-        assert!(matches!(config.weaker[..], [it] if it.starts_with("vault.key")));
+        assert!(matches!(config.weaker_settings[..], [it] if it.starts_with("vault.key")));
     }
 }

@@ -2,7 +2,7 @@
 
 use std::sync::LazyLock;
 
-use precinto_durability::portable_blocks;
+use precinto_durability::portable_table_options;
 use rocksdb::{
     BlockBasedIndexType, Cache, ColumnFamilyDescriptor, DBCompressionType, DBRecoveryMode,
     LogLevel, Options,
@@ -76,7 +76,7 @@ pub(crate) const LEDGER_TABLES: &[Table] = &[
 /// Never change this constant. A new table takes the next discriminant, and is created empty when
 /// an older database is opened. Code that reads a new table must therefore expect it to be empty
 /// even if the other tables hold data.
-pub(crate) const LAST_REQUIRED: Table = Table::Evidence;
+pub(crate) const LAST_REQUIRED_TABLE: Table = Table::Evidence;
 
 /// A table's name and RocksDB settings.
 struct Layout {
@@ -117,7 +117,7 @@ impl Table {
 
     pub(crate) fn descriptor(self) -> ColumnFamilyDescriptor {
         let layout = self.layout();
-        let mut blocks = portable_blocks();
+        let mut blocks = portable_table_options();
         blocks.set_block_cache(&BLOCK_CACHE);
         blocks.set_block_size(layout.block_bytes);
         // Indexes and filters count against the cache, so that memory stays bounded as files grow.

@@ -2,7 +2,7 @@
 
 use std::{path::Path, sync::Arc};
 
-use precinto_durability::{VerifyError, Watermark, check_headers, mark_headers};
+use precinto_durability::{VerifyError, Watermark, check_headers, mark_damaged_headers};
 use rocksdb::{
     ColumnFamily, DB, Direction, IteratorMode, ReadOptions, Snapshot, WriteBatch, WriteOptions,
     checkpoint::Checkpoint,
@@ -40,9 +40,9 @@ impl RocksEngine {
     }
 
     /// Opens an existing database, and creates the tables that were added after
-    /// [`options::LAST_REQUIRED`]. RocksDB refuses a database that is open elsewhere.
+    /// [`options::LAST_REQUIRED_TABLE`]. RocksDB refuses a database that is open elsewhere.
     pub(crate) fn open(path: &Path, tables: &'static [Table]) -> Result<RocksEngine, StorageError> {
-        Self::open_requiring(path, tables, options::LAST_REQUIRED)
+        Self::open_requiring(path, tables, options::LAST_REQUIRED_TABLE)
     }
 
     /// Opens an existing database that must contain all of `tables` up to `last_required`.
@@ -54,7 +54,7 @@ impl RocksEngine {
         if !exists(path) {
             return Err(StorageError::Missing { path: path.into() });
         }
-        mark_headers(path).map_err(|error| to_storage_error(tables, error))?;
+        mark_damaged_headers(path).map_err(|error| to_storage_error(tables, error))?;
         let existing_tables = DB::list_cf(&options::database(false), path)?;
         let is_absent = |table: Table| !existing_tables.iter().any(|name| name == table.name());
         if let Some(missing_table) =

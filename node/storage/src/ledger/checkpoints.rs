@@ -181,7 +181,8 @@ impl Ledger {
         let mut batch = Batch::default();
         if let Some(signed) = signed {
             let head_height = self.head().map_or(0, |head| head.block.height);
-            let signed_block = boundary(&self.view().view, (0, head_height), signed.size);
+            let signed_block =
+                find_block_at_log_size(&self.view().view, (0, head_height), signed.size);
             let size_and_root = signed_block.map(|block| (block.log_size, block.log_root));
             if size_and_root != Some((signed.size, signed.root)) {
                 let requested = self.head().map_or(0, |head| head.block.log_size);
@@ -208,7 +209,11 @@ impl Ledger {
 /// Finds the first block at whose end the log has at least `size` leaves. Searches the heights
 /// `low..=high`, and returns the block at `high` if no block matches. Returns `None` if the log
 /// already has more than `size` leaves at `low`, or if a summary cannot be read.
-pub(crate) fn boundary(view: &View, (low, high): (u64, u64), size: u64) -> Option<BlockSummary> {
+pub(crate) fn find_block_at_log_size(
+    view: &View,
+    (low, high): (u64, u64),
+    size: u64,
+) -> Option<BlockSummary> {
     let view = LedgerView::new(view.clone());
     let read = |height| view.summary(height).ok().flatten();
     if read(low)?.log_size > size {

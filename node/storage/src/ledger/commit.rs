@@ -96,7 +96,7 @@ impl Ledger {
     ///
     /// # Panics
     /// If the ledger is empty or has applied that index already.
-    pub fn advance(&self, applied: Applied, membership: &[u8]) -> Result<(), StorageError> {
+    pub fn advance_applied(&self, applied: Applied, membership: &[u8]) -> Result<(), StorageError> {
         let mut progress = self.shared.progress.lock();
         let mut head = progress.head.clone().expect("the genesis comes before any Raft entry");
         assert!(applied.index > head.applied.index, "Raft entries are applied once and in order");
@@ -124,8 +124,8 @@ impl Ledger {
                 Some(bytes) => decode::<RecordLogHead>(table, &append.key, &bytes)?.count,
                 None => 0,
             };
-            assert_eq!(append.first, count, "a record log grows at its end only");
-            for (index, entry) in (append.first..).zip(&append.entries) {
+            assert_eq!(append.first_index, count, "a record log grows at its end only");
+            for (index, entry) in (append.first_index..).zip(&append.entries) {
                 batch.put(Table::RecordEntries, keys::record_entry(&append.key, index), entry);
             }
             let head = RecordLogHead {
@@ -174,11 +174,15 @@ fn assert_follows_head_with_history(head: Option<&Head>, block: &BlockBatch) {
     let leaf_count = block.leaves.len() as u64;
     assert_eq!(summary.log_size, first_leaf + leaf_count, "leaves are appended at the log's end");
     assert_eq!(
-        summary.outcomes as usize,
+        summary.outcome_count as usize,
         block.outcomes.len(),
         "wrong outcome count in the summary"
     );
-    assert_eq!(summary.events as usize, block.events.len(), "wrong event count in the summary");
+    assert_eq!(
+        summary.event_count as usize,
+        block.events.len(),
+        "wrong event count in the summary"
+    );
 }
 
 /// Adds the head of a ledger that starts from a snapshot. The newest block has a summary and its

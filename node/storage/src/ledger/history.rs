@@ -28,13 +28,13 @@ const MAX_BYTES: usize = 256 * 1024;
 impl LedgerView {
     /// Returns the base's height: 0, or the height of a snapshot. The ledger stores every block
     /// above this height.
-    pub fn base(&self) -> Result<u64, StorageError> {
+    pub fn base_height(&self) -> Result<u64, StorageError> {
         Ok(self.summaries(0, 1)?.first().map_or(0, |summary| summary.height))
     }
 
     /// Returns 0 if the ledger has the whole history, otherwise the height of its first block.
-    pub fn history_from(&self) -> Result<u64, StorageError> {
-        self.base().map(|base| if base == 0 { 0 } else { base + 1 })
+    pub fn history_start_height(&self) -> Result<u64, StorageError> {
+        self.base_height().map(|base| if base == 0 { 0 } else { base + 1 })
     }
 
     /// Whether both ledgers have a summary at `height`, with the same log root. That root covers
@@ -94,8 +94,8 @@ impl Ledger {
     /// # Errors
     /// [`StorageError::Corrupt`] and I/O errors.
     pub fn extend_history(&self, source: &LedgerView) -> Result<bool, StorageError> {
-        let base = self.view().base()?;
-        let source_base = source.base()?;
+        let base = self.view().base_height()?;
+        let source_base = source.base_height()?;
         if source_base >= base || !self.view().agrees_at(source, base)? {
             return Ok(false);
         }
@@ -122,7 +122,7 @@ impl Ledger {
                 source.block(height)?.ok_or_else(|| missing_row_error(Table::Blocks, height))?;
             batch.put(Table::Blocks, keys::number(height), &block);
             if !mutated("backfill-without-index") {
-                put_positions(&mut batch, height, reindex::outcomes(source, &new_base)?);
+                put_positions(&mut batch, height, reindex::transaction_ids(source, &new_base)?);
             }
             copied_bytes += block.len();
             new_base = summary(height - 1)?;

@@ -1,7 +1,7 @@
 //! The ledger of one channel: all results of execution, written as one atomic batch per block.
 //!
 //! Batches are not synced individually. Blocks lost in a power failure are replayed from the Raft
-//! log, which is therefore compacted only below [`Ledger::synced`]. Readers use a [`LedgerView`],
+//! log, which is therefore compacted only below [`Ledger::last_synced`]. Readers use a [`LedgerView`],
 //! which stays at one height while new blocks are committed.
 
 mod checkpoints;
@@ -28,7 +28,9 @@ use crate::{
     raft_log::memory_path,
 };
 
-pub(crate) use checkpoints::{CheckpointRecord, EvidenceRecord, LastSigned, boundary};
+pub(crate) use checkpoints::{
+    CheckpointRecord, EvidenceRecord, LastSigned, find_block_at_log_size,
+};
 pub(crate) use commit::{put_log_nodes, put_positions, put_snapshot_head};
 pub(crate) use types::HeadRecord;
 pub use types::{
@@ -171,7 +173,7 @@ impl Ledger {
 
     /// Returns the newest Raft entry whose effects are synced to disk. The Raft log may be
     /// compacted up to its index.
-    pub fn synced(&self) -> Applied {
+    pub fn last_synced(&self) -> Applied {
         self.shared.progress.lock().synced
     }
 

@@ -17,7 +17,7 @@ use crate::error::StorageError;
 const HEIGHT: u8 = 4;
 
 /// Number of hashes in the lowest level of a full tile.
-pub(super) const WIDTH: u64 = 1 << HEIGHT;
+pub(super) const TILE_WIDTH: u64 = 1 << HEIGHT;
 
 /// Number of cache slots for each group of four tree levels. A slot holds one tile of about 1 KB.
 /// Each group has its own slots, so the many tiles near the leaves cannot evict the tiles near the
@@ -49,7 +49,7 @@ pub(super) struct Tiles(Mutex<BTreeMap<(u8, u64), Tile>>);
 
 impl Tiles {
     /// Returns the hash of a complete subtree, or `None` if a hash that is needed to compute it is
-    /// not stored. `read(level, first)` must return up to [`WIDTH`] consecutive hashes of that
+    /// not stored. `read(level, first)` must return up to [`TILE_WIDTH`] consecutive hashes of that
     /// level, starting at index `first`.
     pub(super) fn node(
         &self,
@@ -58,8 +58,8 @@ impl Tiles {
     ) -> Result<Option<Hash>, StorageError> {
         let level_in_tile = level % HEIGHT;
         let lowest_level = level - level % HEIGHT;
-        let number = index / (WIDTH >> level_in_tile);
-        let offset = index % (WIDTH >> level_in_tile);
+        let number = index / (TILE_WIDTH >> level_in_tile);
+        let offset = index % (TILE_WIDTH >> level_in_tile);
         let hash_in_tile = |tile: &Tile| {
             let hashes = &tile.levels[usize::from(level_in_tile)];
             hashes.get(offset as usize).copied().filter(|_| tile.number == number)
@@ -68,7 +68,7 @@ impl Tiles {
         if let Some(cached_hash) = self.0.lock().get(&slot).and_then(hash_in_tile) {
             return Ok(Some(cached_hash));
         }
-        let tile = Tile::new(number, read(lowest_level, number * WIDTH)?);
+        let tile = Tile::new(number, read(lowest_level, number * TILE_WIDTH)?);
         let hash = hash_in_tile(&tile);
         self.0.lock().insert(slot, tile);
         Ok(hash)
@@ -98,7 +98,7 @@ mod tests {
             let read = |level: u8, first: u64| {
                 reads.set(reads.get() + 1);
                 let stored = &levels[usize::from(level)][..(size >> level) as usize];
-                Ok(stored.iter().skip(first as usize).take(WIDTH as usize).copied().collect())
+                Ok(stored.iter().skip(first as usize).take(TILE_WIDTH as usize).copied().collect())
             };
             for leaf in (0..size).step_by(97).chain([size - 1]) {
                 reads.set(0);

@@ -21,7 +21,7 @@ pub struct BlockSummary {
     pub raft_term: u64,
     /// Hash of the block's content, to which the next block links.
     #[n(3)]
-    pub content: Hash,
+    pub content_hash: Hash,
     /// Ledger time, in Unix milliseconds.
     #[n(4)]
     pub time_ms: u64,
@@ -36,10 +36,10 @@ pub struct BlockSummary {
     pub log_root: Hash,
     /// Number of transactions with an outcome in this block.
     #[n(8)]
-    pub outcomes: u32,
+    pub outcome_count: u32,
     /// Number of events in this block.
     #[n(9)]
-    pub events: u32,
+    pub event_count: u32,
 }
 
 /// The last Raft entry whose effect the ledger holds.
@@ -90,7 +90,7 @@ pub struct RecordLogAppend {
     /// The record log's state key.
     pub key: Vec<u8>,
     /// Index of the first new entry, which equals the number of existing entries.
-    pub first: u64,
+    pub first_index: u64,
     /// The new entries, in order.
     pub entries: Vec<Vec<u8>>,
     /// The record log's Merkle frontier after the append, in the protocol's encoding.

@@ -15,7 +15,7 @@ use super::{
     BlockSummary, Head, HeadRecord, Position, RecordLogHead, StoredEvent, StoredOutcome,
     current::ViewCache,
     recent::{RecentBlock, RecentBlocks},
-    tiles::WIDTH,
+    tiles::TILE_WIDTH,
 };
 use crate::{
     engine::{Table, View},
@@ -239,7 +239,8 @@ impl LedgerView {
     /// the nodes of one path need few disk reads.
     pub fn path_node(&self, level: u8, index: u64) -> Result<Option<Hash>, StorageError> {
         let read = |level: u8, first: u64| {
-            let hashes = pages::adjacent(&self.view, Table::LogNodes, &[level], (first, WIDTH))?;
+            let hashes =
+                pages::read_adjacent(&self.view, Table::LogNodes, &[level], (first, TILE_WIDTH))?;
             hashes.iter().map(|bytes| decode_node_hash(bytes, level, first)).collect()
         };
         let cached = self.cached.as_ref().map(|cached| cached.tiles.node((level, index), read));

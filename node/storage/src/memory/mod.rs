@@ -96,7 +96,7 @@ type SharedFaults = Arc<Mutex<Faults>>;
 
 impl Faults {
     /// Counts one write, and fails if no writes are left.
-    fn check(&mut self) -> Result<(), StorageError> {
+    fn consume_write(&mut self) -> Result<(), StorageError> {
         match &mut self.writes_left {
             None => Ok(()),
             Some(0) => Err(StorageError::Io("injected failure".into())),
@@ -122,7 +122,7 @@ impl MemoryDisk {
         MemoryDisk::default()
     }
 
-    fn failing_with(faults: &SharedFaults) -> MemoryDisk {
+    fn with_shared_faults(faults: &SharedFaults) -> MemoryDisk {
         MemoryDisk { disk: Arc::default(), faults: faults.clone() }
     }
 
@@ -189,7 +189,7 @@ impl Engine for MemoryDisk {
     }
 
     fn write(&self, batch: Batch, durability: Durability) -> Result<(), StorageError> {
-        self.faults.lock().check()?;
+        self.faults.lock().consume_write()?;
         let mut disk = self.disk.lock();
         let undo = disk.current.apply(&batch);
         match durability {
@@ -200,7 +200,7 @@ impl Engine for MemoryDisk {
     }
 
     fn sync(&self) -> Result<(), StorageError> {
-        self.faults.lock().check()?;
+        self.faults.lock().consume_write()?;
         mem::take(&mut self.disk.lock().pending);
         Ok(())
     }

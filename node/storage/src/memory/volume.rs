@@ -75,7 +75,7 @@ impl MemoryVolume {
 
     /// Locks the directory entries for a change, or returns an injected failure.
     fn lock_for_change(&self) -> io::Result<MutexGuard<'_, DirectoryEntries>> {
-        self.faults.lock().check().map_err(io::Error::other)?;
+        self.faults.lock().consume_write().map_err(io::Error::other)?;
         Ok(self.entries.lock())
     }
 }
@@ -137,7 +137,7 @@ impl Volume for MemoryVolume {
         if entries.disks.contains_key(name) {
             return Err(StorageError::Exists { path: memory_path().join(name) });
         }
-        let disk = MemoryDisk::failing_with(&self.faults);
+        let disk = MemoryDisk::with_shared_faults(&self.faults);
         entries.disks.insert(name.into(), disk.clone());
         Ok(Store::new(disk))
     }

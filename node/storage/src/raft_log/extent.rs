@@ -8,7 +8,7 @@ use super::{HardState, SnapshotMark};
 pub(super) struct Extent {
     /// The index and term of the entry just before the log's first entry.
     pub(super) mark: SnapshotMark,
-    pub(super) last: u64,
+    pub(super) last_index: u64,
     pub(super) hard_state: HardState,
     /// The start of each term that has entries, in ascending order. The first term may start at an
     /// entry that has been compacted.
@@ -24,10 +24,10 @@ pub(crate) struct TermStart {
 
 impl Extent {
     pub(super) fn new(mark: SnapshotMark, hard_state: HardState) -> Extent {
-        Extent { mark, last: mark.index, hard_state, term_starts: Vec::new() }
+        Extent { mark, last_index: mark.index, hard_state, term_starts: Vec::new() }
     }
 
-    pub(super) fn first(&self) -> u64 {
+    pub(super) fn first_index(&self) -> u64 {
         self.mark.index + 1
     }
 
@@ -36,7 +36,7 @@ impl Extent {
         if index == self.mark.index {
             return Some(self.mark.term);
         }
-        if index < self.mark.index || index > self.last {
+        if index < self.mark.index || index > self.last_index {
             return None;
         }
         let position =
@@ -53,19 +53,19 @@ impl Extent {
     }
 
     pub(super) fn push(&mut self, index: u64, term: u64) {
-        assert_eq!(index, self.last + 1, "a Raft log has no holes");
+        assert_eq!(index, self.last_index + 1, "a Raft log has no holes");
         assert!(term >= self.last_term(), "terms never decrease along a Raft log");
         if self.term_starts.is_empty() || term > self.last_term() {
             self.term_starts.push(TermStart { index, term });
         }
-        self.last = index;
+        self.last_index = index;
     }
 
     /// Forgets the entries from `index` on.
     pub(super) fn truncate(&mut self, index: u64) {
         assert!(index > self.mark.index, "compacted Raft log entries are never overwritten");
         assert!(index > self.hard_state.commit, "committed Raft log entries are never overwritten");
-        self.last = self.last.min(index - 1);
+        self.last_index = self.last_index.min(index - 1);
         self.term_starts.retain(|start| start.index < index);
     }
 
@@ -103,7 +103,7 @@ impl Extent {
             "a node votes once per term"
         );
         assert!(next.commit >= old.commit, "the commit index never decreases");
-        assert!(next.commit <= self.last, "only entries of the log are committed");
+        assert!(next.commit <= self.last_index, "only entries of the log are committed");
         self.hard_state = next;
     }
 }
@@ -197,7 +197,7 @@ mod tests {
             extent.restart_after(mark);
             let HardState { term, vote, commit } = extent.hard_state;
             assert_eq!(((term, vote), commit), (expected, 9));
-            assert_eq!((extent.first(), extent.last, extent.last_term()), (10, 9, 3));
+            assert_eq!((extent.first_index(), extent.last_index, extent.last_term()), (10, 9, 3));
         }
     }
 }

@@ -207,7 +207,7 @@ impl RaftLog {
             return Ok(());
         }
         self.write(false, |extent, writes| {
-            let first = extent.first();
+            let first = extent.first_index();
             let next = index + 1;
             extent.compact(index);
             writes.delete_range(Table::RaftEntries, keys::number(first), keys::number(next));
@@ -281,13 +281,13 @@ impl RaftLog {
     /// Returns the index of the first entry. If the log is empty, this is one more than
     /// [`last_index`](RaftLog::last_index).
     pub fn first_index(&self) -> u64 {
-        self.with_extent(Extent::first)
+        self.with_extent(Extent::first_index)
     }
 
     /// Returns the index of the last entry, or the index of the [mark](RaftLog::mark) if the log is
     /// empty.
     pub fn last_index(&self) -> u64 {
-        self.with_extent(|extent| extent.last)
+        self.with_extent(|extent| extent.last_index)
     }
 
     /// Returns the term of the entry at `index`, which may also be the index of the log's mark.
@@ -297,9 +297,9 @@ impl RaftLog {
     pub fn term(&self, index: u64) -> Result<u64, StorageError> {
         self.with_extent(|extent| {
             extent.term(index).ok_or(if index < extent.mark.index {
-                StorageError::Compacted { first: extent.first() }
+                StorageError::Compacted { first: extent.first_index() }
             } else {
-                StorageError::Unavailable { last: extent.last }
+                StorageError::Unavailable { last: extent.last_index }
             })
         })
     }
@@ -317,11 +317,11 @@ impl RaftLog {
         max_bytes: u64,
     ) -> Result<Vec<LogEntry>, StorageError> {
         self.with_extent(|extent| {
-            if low < extent.first() {
-                return Err(StorageError::Compacted { first: extent.first() });
+            if low < extent.first_index() {
+                return Err(StorageError::Compacted { first: extent.first_index() });
             }
-            if high > extent.last + 1 {
-                return Err(StorageError::Unavailable { last: extent.last });
+            if high > extent.last_index + 1 {
+                return Err(StorageError::Unavailable { last: extent.last_index });
             }
             Ok(())
         })?;
@@ -348,7 +348,7 @@ fn stage_batch(extent: &mut Extent, writes: &mut Batch, batch: &LogBatch) {
     let old_hard_state = extent.hard_state;
     if let Some(mark) = batch.snapshot {
         if !mutated("keep-log-at-install") {
-            drop_entries(writes, extent.first(), extent.last);
+            drop_entries(writes, extent.first_index(), extent.last_index);
         }
         extent.restart_after(mark);
         writes.put(Table::RaftMeta, meta::MARK, &cbor::encode(&mark));
@@ -356,7 +356,7 @@ fn stage_batch(extent: &mut Extent, writes: &mut Batch, batch: &LogBatch) {
     }
     if let Some(index) = batch.truncate_from {
         if !mutated("keep-tail") {
-            drop_entries(writes, index, extent.last);
+            drop_entries(writes, index, extent.last_index);
         }
         extent.truncate(index);
     }
@@ -408,16 +408,16 @@ fn read_extent(view: &View) -> Result<Extent, StorageError> {
     for pair in view.scan_all(Table::RaftEntries) {
         let (key, body) = pair?;
         let entry = decode_entry(&key, body)?;
-        if entry.index != extent.last + 1 || entry.term < extent.last_term() {
-            let reason = format!("does not follow entry {} of the log", extent.last);
+        if entry.index != extent.last_index + 1 || entry.term < extent.last_term() {
+            let reason = format!("does not follow entry {} of the log", extent.last_index);
             return Err(StorageError::corrupt(Table::RaftEntries.name(), &key, reason));
         }
         extent.push(entry.index, entry.term);
     }
-    if hard_state.commit > extent.last {
+    if hard_state.commit > extent.last_index {
         let reason = format!(
             "entry {} is committed, but the log ends at {}: the end of the log was lost; rejoin as a new node",
-            hard_state.commit, extent.last
+            hard_state.commit, extent.last_index
         );
         return Err(StorageError::corrupt(Table::RaftMeta.name(), meta::HARD_STATE, reason));
     }

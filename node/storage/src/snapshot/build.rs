@@ -19,7 +19,7 @@ use crate::{
 const ARRAY_HEAD_BYTES: usize = 5;
 
 /// Directory of a snapshot that is being built. After a crash, opening the channel removes it.
-pub(crate) const UNFINISHED: &str = "building.tmp";
+pub(crate) const UNFINISHED_SNAPSHOT_DIRECTORY: &str = "building.tmp";
 
 /// Number of snapshots to retain: the newest, and the previous one, which a peer may still be
 /// fetching.
@@ -125,7 +125,7 @@ impl SnapshotFiles {
     /// # Errors
     /// As [`build`], and I/O errors.
     pub fn build(parent: &Path, view: &LedgerView) -> Result<SnapshotFiles, StorageError> {
-        Self::build_within(parent, view, |_| true)
+        Self::build_with_space_check(parent, view, |_| true)
     }
 
     /// Like `build`, but calls `has_disk_space` before writing each chunk, with the chunk's size in
@@ -133,7 +133,7 @@ impl SnapshotFiles {
     ///
     /// # Errors
     /// As [`SnapshotFiles::build`]; [`StorageError::DiskFull`] if `has_disk_space` returns `false`.
-    pub fn build_within(
+    pub fn build_with_space_check(
         parent: &Path,
         view: &LedgerView,
         has_disk_space: impl Fn(u64) -> bool,
@@ -141,7 +141,7 @@ impl SnapshotFiles {
         let result = Self::write(parent, view, has_disk_space);
         if result.is_err() {
             // If the removal fails, the next start removes the directory.
-            let _ = files::remove_directory(&parent.join(UNFINISHED));
+            let _ = files::remove_directory(&parent.join(UNFINISHED_SNAPSHOT_DIRECTORY));
         }
         result
     }
@@ -152,7 +152,7 @@ impl SnapshotFiles {
         has_disk_space: impl Fn(u64) -> bool,
     ) -> Result<SnapshotFiles, StorageError> {
         fs::create_dir_all(parent)?;
-        let temporary = parent.join(UNFINISHED);
+        let temporary = parent.join(UNFINISHED_SNAPSHOT_DIRECTORY);
         files::remove_directory(&temporary)?;
         fs::create_dir(&temporary)?;
         let mut number = 0;
@@ -169,7 +169,7 @@ impl SnapshotFiles {
         let name = directory_name(manifest.applied.index);
         let directory = parent.join(&name);
         files::remove_directory(&directory)?;
-        files::publish(parent, UNFINISHED, &name)?;
+        files::publish(parent, UNFINISHED_SNAPSHOT_DIRECTORY, &name)?;
         Self::remove_old(parent, RETAINED_SNAPSHOTS)?;
         Ok(SnapshotFiles { directory, manifest })
     }

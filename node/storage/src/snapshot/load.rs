@@ -19,7 +19,7 @@ use crate::{
 /// Fills an empty ledger from the chunks of one snapshot.
 ///
 /// Checks each chunk's hash against the manifest, the order of the items, and that each record log
-/// has exactly the entries that its commitment covers.
+/// (a contract's append-only list) has exactly the entries that its Merkle frontier commits to.
 pub struct SnapshotLoader {
     store: Store,
     manifest: Manifest,
@@ -62,11 +62,11 @@ impl SnapshotLoader {
 
     /// Returns the index of the chunk that [`SnapshotLoader::put_chunk`] expects next, or `None`
     /// when all chunks are loaded.
-    pub fn next_chunk(&self) -> Option<usize> {
+    pub fn next_chunk_index(&self) -> Option<usize> {
         (self.loaded_chunks < self.manifest.chunks.len()).then_some(self.loaded_chunks)
     }
 
-    /// Writes the [next](SnapshotLoader::next_chunk) chunk. A chunk that does not match the
+    /// Writes the [next](SnapshotLoader::next_chunk_index) chunk. A chunk that does not match the
     /// manifest changes nothing, and the caller should fetch it again from another peer.
     ///
     /// # Errors
@@ -116,12 +116,12 @@ impl SnapshotLoader {
         mut self,
         check: impl FnOnce(&LedgerView) -> Result<(), StorageError>,
     ) -> Result<LoadedSnapshot, StorageError> {
-        if self.next_chunk().is_some() {
+        if self.next_chunk_index().is_some() {
             return Err(StorageError::BadSnapshot("chunks are missing".into()));
         }
         self.record_log_check.finish(&self.store.view())?;
         let Manifest { block, applied, block_leaf, membership, .. } = &self.manifest;
-        let (frontier, nodes) = self.manifest.log();
+        let (frontier, nodes) = self.manifest.log_frontier_and_nodes();
         let head = Head {
             block: block.clone(),
             applied: Applied { index: applied.index, term: applied.term, commit: applied.index },

@@ -17,7 +17,7 @@ use precinto_protocol::{
     log::{Frontier, MAX_TREE_SIZE, leaf_hash},
 };
 
-pub(crate) use build::UNFINISHED;
+pub(crate) use build::UNFINISHED_SNAPSHOT_DIRECTORY;
 pub use build::{SnapshotFiles, build};
 pub use load::{LoadedSnapshot, SnapshotLoader};
 
@@ -101,7 +101,9 @@ impl Manifest {
         {
             return Err(bad_snapshot("the log size does not match the block"));
         }
-        if block.log_size > MAX_TREE_SIZE || manifest.log().0.root() != block.log_root {
+        if block.log_size > MAX_TREE_SIZE
+            || manifest.log_frontier_and_nodes().0.root() != block.log_root
+        {
             return Err(bad_snapshot("the log does not match the block's log root"));
         }
         if applied.index < block.raft_index || applied.term < block.raft_term {
@@ -112,7 +114,7 @@ impl Manifest {
 
     /// Returns the log's frontier after the block, and the nodes that are needed to prove the
     /// block's leaf and all later leaves.
-    pub(crate) fn log(&self) -> (Frontier, Vec<LogNode>) {
+    pub(crate) fn log_frontier_and_nodes(&self) -> (Frontier, Vec<LogNode>) {
         let mut log = self.log_before.clone();
         let node = |(level, index, hash)| LogNode { level, index, hash };
         let mut nodes: Vec<LogNode> = log.nodes().map(node).collect();

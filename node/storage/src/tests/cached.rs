@@ -47,7 +47,7 @@ fn every_view_shows_the_registry_of_its_height<B: Backend>() {
             assert_eq!(ledger.view().state(key.as_bytes()).unwrap(), value);
             views.push(ledger.view());
             let applied = Applied { index: block.summary.raft_index + 1, term: 9, commit: 99 };
-            ledger.advance(applied, b"members").unwrap();
+            ledger.advance_applied(applied, b"members").unwrap();
             views.push(ledger.view());
             views.iter().for_each(check);
         }

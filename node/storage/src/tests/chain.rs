@@ -94,13 +94,13 @@ impl Chain {
                 // Some Raft entries hold no block.
                 raft_index: height * 2,
                 raft_term: height / 3,
-                content: sha256(&[b"content", &height.to_be_bytes()]),
+                content_hash: sha256(&[b"content", &height.to_be_bytes()]),
                 time_ms: 1_000 * height,
                 state_root: sha256(&[b"state", &height.to_be_bytes()]),
                 log_size: self.frontier.size(),
                 log_root: self.frontier.root(),
-                outcomes: outcomes.len() as u32,
-                events: events.len() as u32,
+                outcome_count: outcomes.len() as u32,
+                event_count: events.len() as u32,
             },
             commit_index: height * 2 + 1,
             block: vec![height as u8; 50],
@@ -137,7 +137,7 @@ impl Chain {
                 (0..*count).map(|index| vec![*number, first as u8, index]).collect();
             log.extend(entries.iter().cloned());
             let commitment = commitment(log);
-            RecordLogAppend { key: log_key(*number), first, entries, commitment }
+            RecordLogAppend { key: log_key(*number), first_index: first, entries, commitment }
         });
         appends.collect()
     }

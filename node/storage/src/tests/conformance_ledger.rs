@@ -189,7 +189,7 @@ fn entries_without_a_block_move_the_applied_index_only<B: Backend>() {
     let (raft_log, ledger) = backend.new_node();
     commit_all(&ledger, &chain(3).blocks);
     let applied = Applied { index: 9, term: 4, commit: 12 };
-    ledger.advance(applied, b"new members").unwrap();
+    ledger.advance_applied(applied, b"new members").unwrap();
     drop((raft_log, ledger));
     let head = backend.reopen().1.head().unwrap();
     assert_eq!((head.applied, head.block.height), (applied, 2));
@@ -200,14 +200,14 @@ fn synced_follows_sync_and_checkpoints<B: Backend>() {
     let backend = B::default();
     let (_, ledger) = backend.new_node();
     let chain = chain(4);
-    assert_eq!(ledger.synced().index, 0);
+    assert_eq!(ledger.last_synced().index, 0);
     commit_all(&ledger, &chain.blocks[..2]);
-    assert_eq!(ledger.synced().index, 0);
+    assert_eq!(ledger.last_synced().index, 0);
     assert_eq!(ledger.sync().unwrap().index, 2);
     ledger.commit_block(&chain.blocks[2]).unwrap();
-    assert_eq!(ledger.synced().index, 2);
+    assert_eq!(ledger.last_synced().index, 2);
     ledger.save_own_checkpoint(&own(4, b"root")).unwrap();
-    assert_eq!(ledger.synced().index, 4);
+    assert_eq!(ledger.last_synced().index, 4);
 }
 
 pub(crate) fn own(size: u64, root: &[u8]) -> StoredCheckpoint {
@@ -276,7 +276,7 @@ fn an_entry_is_never_applied_twice<B: Backend>() {
     let (_, ledger) = backend.new_node();
     let chain = chain(2);
     ledger.commit_block(&chain.blocks[0]).unwrap();
-    ledger.advance(Applied { index: 2, term: 1, commit: 2 }, b"").unwrap();
+    ledger.advance_applied(Applied { index: 2, term: 1, commit: 2 }, b"").unwrap();
     let _ = ledger.commit_block(&chain.blocks[1]);
 }
 
@@ -288,7 +288,7 @@ fn a_record_log_is_never_overwritten<B: Backend>() {
     let mut block = chain.next(&super::chain::Step::default());
     block.record_logs = vec![RecordLogAppend {
         key: log_key(0),
-        first: 0,
+        first_index: 0,
         entries: vec![b"history".to_vec()],
         commitment: Vec::new(),
     }];

@@ -27,7 +27,7 @@ fn a_power_failure_loses_a_suffix_of_the_unsynced_writes() {
         check_state(&ledger.view(), &left).unwrap();
         let applied = ledger.head().unwrap().applied;
         assert_eq!(applied.index, left.blocks.last().unwrap().summary.raft_index);
-        assert_eq!(ledger.synced(), applied, "what is found at start is synced at start");
+        assert_eq!(ledger.last_synced(), applied, "what is found at start is synced at start");
         backend.ledger.crash(0);
         commit_all(&backend.reopen().1, &all.blocks[3 + survivors..]);
     }
@@ -39,7 +39,7 @@ fn writes_reported_as_synced_after_a_restart_survive_a_power_failure() {
     let (_, ledger) = backend.new_node();
     commit_all(&ledger, &chain(4).blocks);
     // Restart only the process. The writes are still there, although they were never synced.
-    let synced = backend.reopen().1.synced();
+    let synced = backend.reopen().1.last_synced();
     backend.ledger.crash(0);
     assert_eq!((backend.reopen().1.head().unwrap().applied, synced.index), (synced, 6));
 }

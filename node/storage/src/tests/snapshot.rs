@@ -31,7 +31,7 @@ fn load(manifest: &Manifest, chunks: &[Vec<u8>], old: &Ledger) -> Result<Ledger,
     let disk = MemoryDisk::new();
     let mut loader = SnapshotLoader::in_memory(&disk, identity(), manifest.clone())?;
     for (number, chunk) in chunks.iter().enumerate() {
-        assert_eq!(loader.next_chunk(), Some(number));
+        assert_eq!(loader.next_chunk_index(), Some(number));
         loader.put_chunk(chunk)?;
     }
     loader.verify(|_| Ok(()))?.copy_local_data_from(old)?;
@@ -69,8 +69,8 @@ fn both_engines_build_identical_snapshots_that_load_correctly() {
     large(&mut chain.clone(), &real);
     large(&mut chain, &twin);
     // Commit indices differ between nodes and are in no snapshot.
-    real.advance(Applied { index: 90, term: 9, commit: 91 }, b"members").unwrap();
-    twin.advance(Applied { index: 90, term: 9, commit: 95 }, b"members").unwrap();
+    real.advance_applied(Applied { index: 90, term: 9, commit: 91 }, b"members").unwrap();
+    twin.advance_applied(Applied { index: 90, term: 9, commit: 95 }, b"members").unwrap();
     let (manifest, chunks) = snapshot_of(&real);
     assert_eq!((manifest.clone(), chunks.clone()), snapshot_of(&twin));
     assert!(chunks.len() > 1 && chunks.iter().all(|chunk| chunk.len() <= SNAPSHOT_CHUNK_BYTES));
@@ -147,7 +147,7 @@ fn a_chunk_that_is_not_the_listed_one_is_refused_and_can_be_put_again() {
         assert!(matches!(loader.put_chunk(wrong), Err(StorageError::BadSnapshot(_))));
     }
     loader.put_chunk(&chunks[0]).unwrap();
-    assert_eq!(loader.next_chunk(), None);
+    assert_eq!(loader.next_chunk_index(), None);
     assert!(matches!(loader.put_chunk(&chunks[0]), Err(StorageError::BadSnapshot(_))));
     loader.verify(|_| Ok(())).unwrap().copy_local_data_from(&ledger(1).0).unwrap();
 }
@@ -219,7 +219,7 @@ fn files_serve_the_newest_snapshots_and_notice_damage() {
     let backend = OnDisk::default();
     let (_, ledger) = backend.new_node();
     let chain = chain(5);
-    let parent = backend.channel().snapshots();
+    let parent = backend.channel().snapshots_path();
     assert!(SnapshotFiles::open_newest(&parent).unwrap().is_none());
     commit_all(&ledger, &chain.blocks[..2]);
     for block in &chain.blocks[2..] {
@@ -245,10 +245,11 @@ fn an_unfinished_snapshot_is_removed_after_a_full_disk_or_a_crash() {
     let mut chain = chain(2);
     commit_all(&ledger, &chain.blocks);
     large(&mut chain, &ledger);
-    let parent = backend.channel().snapshots();
+    let parent = backend.channel().snapshots_path();
     let left = || fs::read_dir(&parent).unwrap().count();
     let first = Cell::new(true);
-    let full = SnapshotFiles::build_within(&parent, &ledger.view(), |_| first.replace(false));
+    let full =
+        SnapshotFiles::build_with_space_check(&parent, &ledger.view(), |_| first.replace(false));
     assert!(matches!(full, Err(StorageError::DiskFull(_))));
     assert_eq!(left(), 0);
     drop((log, ledger));

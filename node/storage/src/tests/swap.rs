@@ -80,8 +80,8 @@ impl LaggingNode {
         let ledgers =
             names.filter(|name| name.starts_with("ledger-") && !name.ends_with(".keep")).count();
         let segments = self.backend.channel().segments().unwrap();
-        let kept: Vec<_> = segments.iter().map(|it| (it.base, it.end)).collect();
-        let is_replaced = ledger.view().base().unwrap() > 0;
+        let kept: Vec<_> = segments.iter().map(|it| (it.base_height, it.end_height)).collect();
+        let is_replaced = ledger.view().base_height().unwrap() > 0;
         assert_eq!(kept, Vec::from_iter(is_replaced.then_some((0, Some(2)))));
         assert_eq!(ledgers, 1 + kept.len());
         let refused = ledger.save_own_checkpoint(&own(5, b"signed"));
@@ -93,7 +93,7 @@ impl LaggingNode {
 fn a_crash_between_any_two_steps_leaves_the_old_ledger_or_the_new_one() {
     for steps in 0..=crate::channel::SWAP_STEPS.len() {
         let (node, log, ledger) = lagging_node();
-        let swap = node.staged().complete(&log, &ledger).unwrap();
+        let swap = node.staged().prepare_swap(&log, &ledger).unwrap();
         swap.run(steps).unwrap();
         drop((swap, log, ledger));
         if steps < crate::channel::SWAP_STEPS.len() {
@@ -173,7 +173,7 @@ fn an_install_given_up_long_ago_does_not_reset_the_log() {
 #[test]
 fn entries_acknowledged_while_the_ledger_was_replaced_are_kept() {
     let (node, log, ledger) = lagging_node();
-    let swap = node.staged().complete(&log, &ledger).unwrap();
+    let swap = node.staged().prepare_swap(&log, &ledger).unwrap();
     // The log caught up meanwhile: it holds the snapshot's last entry and some after it.
     log.append(&[entries(8..=12, 1), entries(13..=19, MARK.term)]).unwrap();
     swap.run(crate::channel::SWAP_STEPS.len()).unwrap();
@@ -187,7 +187,7 @@ fn entries_acknowledged_while_the_ledger_was_replaced_are_kept() {
 #[test]
 fn entries_of_a_history_that_the_snapshot_overtook_are_dropped() {
     let (node, log, ledger) = lagging_node();
-    let swap = node.staged().complete(&log, &ledger).unwrap();
+    let swap = node.staged().prepare_swap(&log, &ledger).unwrap();
     log.append(&[entries(8..=19, 1)]).unwrap();
     swap.run(crate::channel::SWAP_STEPS.len()).unwrap();
     drop((swap, log, ledger));

@@ -30,7 +30,7 @@ pub(super) fn check(
     context: &mut CheckContext<'_>,
     head: &HeadRecord,
 ) -> Result<u64, StorageError> {
-    let Some(first_height) = context.earlier.begins_at else {
+    let Some(first_height) = context.earlier_results.first_height else {
         let key = keys::number(head.height);
         context.findings.add(
             Problem::Missing,
@@ -48,7 +48,7 @@ pub(super) fn check(
     let mut previous = None;
     for height in first_height..=head.height {
         let key = keys::number(height);
-        let summary = match summaries.at(height, context.findings)? {
+        let summary = match summaries.advance_to(height, context.findings)? {
             Lookup::Present(bytes) => read_summary(context, height, &bytes),
             Lookup::Unreadable => None,
             Lookup::Absent => {
@@ -61,7 +61,7 @@ pub(super) fn check(
                 None
             }
         };
-        let block = blocks.at(height, context.findings)?;
+        let block = blocks.advance_to(height, context.findings)?;
         rows += 2;
         if let Some(summary) = &summary {
             check_order(context, summary, previous.as_ref());
@@ -138,7 +138,8 @@ fn check_block(
     let mut report =
         |problem, detail: &str| context.findings.add(problem, Table::Blocks, &key, detail);
     if summary.height == 0 {
-        if tagged("precinto/genesis", &[bytes]) != context.genesis || summary.content != Hash::ZERO
+        if tagged("precinto/genesis", &[bytes]) != context.genesis
+            || summary.content_hash != Hash::ZERO
         {
             report(Problem::BrokenChain, "not the genesis of this network");
         }
@@ -153,7 +154,7 @@ fn check_block(
     };
     let header = &block.header;
     if header.origin.channel != context.genesis
-        || previous.is_some_and(|previous| previous.content != header.previous)
+        || previous.is_some_and(|previous| previous.content_hash != header.previous)
     {
         report(Problem::BrokenChain, "the block does not link to the previous block");
     }
@@ -162,7 +163,8 @@ fn check_block(
         None if header.is_recovery() => {}
         _ => report(Problem::BadSignature, "not signed by a registered node"),
     }
-    let from_summary = (summary.content, summary.time_ms, summary.raft_index, summary.raft_term);
+    let from_summary =
+        (summary.content_hash, summary.time_ms, summary.raft_index, summary.raft_term);
     if from_summary != (header.content, block.time_ms(), header.raft_index, header.term) {
         let detail = "content, time, Raft index or term does not match the block";
         context.findings.add(Problem::StaleSummary, Table::Summaries, &key, detail);
@@ -177,8 +179,10 @@ fn check_against_raft_log(
     key: &[u8],
     bytes: &[u8],
 ) -> Result<(), StorageError> {
-    let (Some(raft), Some(log)) = (context.raft, &context.earlier.log) else { return Ok(()) };
-    if index <= log.mark.index || index > log.last {
+    let (Some(raft), Some(log)) = (context.raft, &context.earlier_results.raft_log) else {
+        return Ok(());
+    };
+    if index <= log.mark.index || index > log.last_index {
         return Ok(());
     }
     let entry_key = keys::number(index);
@@ -186,13 +190,13 @@ fn check_against_raft_log(
     let Ok(Some(body)) = raft.get(Table::RaftEntries, &entry_key) else { return Ok(()) };
     if decode_entry(&entry_key, body).is_ok_and(|entry| entry.payload != bytes) {
         let detail = format!("entry {index} of the Raft log is a different block");
-        context.findings.add(Problem::NotTheOrderedBlock, Table::Blocks, key, detail);
+        context.findings.add(Problem::DiffersFromRaftLog, Table::Blocks, key, detail);
     }
     Ok(())
 }
 
 /// Returns all nodes that were ever registered in the channel.
-pub(super) fn nodes(ledger: &View) -> impl Iterator<Item = Node> {
+pub(super) fn registered_nodes(ledger: &View) -> impl Iterator<Item = Node> {
     let prefix = RegistryKey::nodes().as_bytes().to_vec();
     let end = keys::after_prefix(&prefix);
     // Other checks report unreadable rows.
@@ -203,6 +207,7 @@ pub(super) fn nodes(ledger: &View) -> impl Iterator<Item = Node> {
 
 /// Returns the keys of all possible leaders: the identity keys of all nodes ever registered.
 fn leader_keys(ledger: &View) -> BTreeMap<KeyId, PublicKey> {
-    let keys = nodes(ledger).filter_map(|node| PublicKey::from_bytes(&node.identity_key).ok());
+    let keys =
+        registered_nodes(ledger).filter_map(|node| PublicKey::from_bytes(&node.identity_key).ok());
     keys.map(|key| (key.key_id(), key)).collect()
 }

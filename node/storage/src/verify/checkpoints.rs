@@ -6,13 +6,13 @@ use precinto_protocol::{
     cbor, checkpoint::SignedCheckpoint, hash::Hash, identity::NodeId, keys::PublicKey,
 };
 
-use super::{CheckContext, Problem, Severity, blocks::nodes};
+use super::{CheckContext, Problem, Severity, blocks::registered_nodes};
 use crate::{
     engine::Table,
     error::StorageError,
     identity::decode,
     keys::{self, meta},
-    ledger::{CheckpointRecord, EvidenceRecord, HeadRecord, LastSigned, boundary},
+    ledger::{CheckpointRecord, EvidenceRecord, HeadRecord, LastSigned, find_block_at_log_size},
 };
 
 /// Checks the checkpoints and the evidence, and returns their total number.
@@ -24,7 +24,7 @@ pub(super) fn check(
         Some((node.id, PublicKey::from_bytes(&node.attestation_key).ok()?))
     };
     let signers: BTreeMap<NodeId, PublicKey> =
-        nodes(context.ledger).filter_map(signer_key).collect();
+        registered_nodes(context.ledger).filter_map(signer_key).collect();
     let mut rows = 0;
     let mut largest_own_checkpoint = None;
     for row in context.ledger.rows(Table::Checkpoints, Vec::new(), None) {
@@ -97,16 +97,17 @@ fn check_root(
         context.findings.add(Problem::CheckpointAboveLog, table, key, detail);
         return;
     }
-    let Some(first_height) = context.earlier.begins_at else { return };
+    let Some(first_height) = context.earlier_results.first_height else { return };
     // Skip the check if the log's root at this size is unknown. That happens if the ledger started
     // from a later snapshot, or if a summary is damaged.
-    let Some(boundary) = boundary(context.ledger, (first_height, head.height), size) else {
+    let Some(boundary) = find_block_at_log_size(context.ledger, (first_height, head.height), size)
+    else {
         return;
     };
     if (boundary.log_size, boundary.log_root) != (size, root) {
         let detail =
             format!("the checkpoint does not match the log root at block {}", boundary.height);
-        context.findings.add(Problem::CheckpointBesideLog, table, key, detail);
+        context.findings.add(Problem::CheckpointContradictsLog, table, key, detail);
     }
 }
 
@@ -124,8 +125,8 @@ fn check_last_signed(
     let signed = match stored.map(|bytes| decode::<LastSigned>(table, key, &bytes)).transpose() {
         Ok(signed) => signed,
         Err(error) => {
-            return context.findings.add_as(
-                Severity::Promise,
+            return context.findings.add_with_severity(
+                Severity::Unrecoverable,
                 Problem::Undecodable,
                 (table, key),
                 error,
@@ -139,7 +140,7 @@ fn check_last_signed(
         && signed.is_none_or(|signed| signed.size < largest_own_checkpoint.size)
     {
         let detail = format!("a checkpoint of {} leaves was signed", largest_own_checkpoint.size);
-        context.findings.add(Problem::WrongSigned, table, key, detail);
+        context.findings.add(Problem::WrongLastSigned, table, key, detail);
     }
 }
 

@@ -21,7 +21,7 @@ pub enum Severity {
     Ledger,
     /// This node's votes, acknowledged entries or signatures. They cannot be restored, so the node
     /// must never run again under its id.
-    Promise,
+    Unrecoverable,
 }
 
 impl Severity {
@@ -32,7 +32,7 @@ impl Severity {
             Severity::Vault => "vault",
             Severity::Derived => "derived",
             Severity::Ledger => "ledger",
-            Severity::Promise => "promise",
+            Severity::Unrecoverable => "promise",
         }
     }
 
@@ -48,7 +48,7 @@ impl Severity {
                 "run `precinto fsck --repair` to rebuild the ledger from its blocks; if the ledger no longer opens, \
                  replace the node"
             }
-            Severity::Promise => {
+            Severity::Unrecoverable => {
                 "cannot be repaired: replace the node (`precinto node prepare`, `node replace`)"
             }
         }
@@ -91,7 +91,7 @@ pub enum Problem {
     /// The installation of a snapshot was interrupted.
     InstallUnfinished,
     /// A block in the ledger differs from the corresponding Raft log entry.
-    NotTheOrderedBlock,
+    DiffersFromRaftLog,
     /// A block does not link to the previous block.
     BrokenChain,
     /// A summary does not match its block.
@@ -111,12 +111,12 @@ pub enum Problem {
     /// The state root does not match the stored state.
     WrongStateRoot,
     /// A checkpoint contradicts the log.
-    CheckpointBesideLog,
+    CheckpointContradictsLog,
     /// A checkpoint covers more leaves than the log has.
     CheckpointAboveLog,
     /// The record of the last signed checkpoint is missing, or is below this node's largest
     /// checkpoint.
-    WrongSigned,
+    WrongLastSigned,
     /// A snapshot that is kept for peers is damaged.
     SnapshotDamaged,
     /// A stored value differs from the result of replaying the blocks.
@@ -145,7 +145,7 @@ impl Problem {
             Problem::LogStartsAfterLedger => "log-starts-after-ledger",
             Problem::LogEndsBeforeLedger => "log-ends-before-ledger",
             Problem::InstallUnfinished => "install-unfinished",
-            Problem::NotTheOrderedBlock => "not-the-ordered-block",
+            Problem::DiffersFromRaftLog => "not-the-ordered-block",
             Problem::BrokenChain => "broken-chain",
             Problem::StaleSummary => "stale-summary",
             Problem::BadSignature => "bad-signature",
@@ -155,9 +155,9 @@ impl Problem {
             Problem::WrongIndex => "wrong-index",
             Problem::WrongFrontier => "wrong-frontier",
             Problem::WrongStateRoot => "wrong-state-root",
-            Problem::CheckpointBesideLog => "checkpoint-beside-log",
+            Problem::CheckpointContradictsLog => "checkpoint-beside-log",
             Problem::CheckpointAboveLog => "checkpoint-above-log",
-            Problem::WrongSigned => "wrong-signed",
+            Problem::WrongLastSigned => "wrong-signed",
             Problem::SnapshotDamaged => "snapshot-damaged",
             Problem::DiffersFromReplay => "differs-from-replay",
             Problem::DuplicateReference => "duplicate-reference",
@@ -170,11 +170,11 @@ impl Problem {
             (
                 Problem::IdentityDiffers
                 | Problem::LogEndsBeforeLedger
-                | Problem::WrongSigned
+                | Problem::WrongLastSigned
                 | Problem::UnknownFormat,
                 _,
             )
-            | (_, Table::RaftEntries | Table::RaftMeta) => Severity::Promise,
+            | (_, Table::RaftEntries | Table::RaftMeta) => Severity::Unrecoverable,
             (Problem::TableUnreadable, _) => Severity::Ledger,
             (_, Table::Transactions | Table::LogNodes) => Severity::Derived,
             _ => Severity::Ledger,
@@ -228,12 +228,12 @@ impl Findings {
         key: &[u8],
         detail: impl fmt::Display,
     ) {
-        self.add_as(problem.severity(table), problem, (table, key), detail);
+        self.add_with_severity(problem.severity(table), problem, (table, key), detail);
     }
 
     /// Adds a finding with an explicit severity, instead of deriving the severity from the problem
     /// and the table.
-    pub(super) fn add_as(
+    pub(super) fn add_with_severity(
         &mut self,
         severity: Severity,
         problem: Problem,
@@ -246,7 +246,7 @@ impl Findings {
     }
 
     /// Adds a finding for the whole store `name`. `table` only determines the severity.
-    pub(super) fn add_store(
+    pub(super) fn add_for_store(
         &mut self,
         problem: Problem,
         table: Table,
@@ -318,6 +318,6 @@ mod tests {
         findings.add(Problem::Missing, Table::RaftEntries, &keys::number(1), "");
         let (count, retained) = findings.into_parts();
         assert_eq!((count, retained.len()), (MAX_FINDINGS as u64 + 2, MAX_FINDINGS));
-        assert_eq!(retained.iter().map(|it| it.severity).max(), Some(Severity::Promise));
+        assert_eq!(retained.iter().map(|it| it.severity).max(), Some(Severity::Unrecoverable));
     }
 }

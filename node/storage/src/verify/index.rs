@@ -4,21 +4,25 @@ use precinto_protocol::{cbor, hash::Hash, leaf::OutcomeLeaf, outcome::OutcomeRec
 
 use super::{
     CheckContext, Problem,
-    log::summary,
+    log::read_summary,
     run::{Lookup, NumberedScan, PageScan},
 };
 use crate::{engine::Table, error::StorageError, keys, pages};
 
 /// Checks the outcomes and the transaction index, and returns the total number of entries in both.
-pub(super) fn outcomes(context: &mut CheckContext<'_>) -> Result<u64, StorageError> {
-    let outcome_count =
-        check_block_items(context, Table::Outcomes, |summary| summary.outcomes, check_outcome)?;
+pub(super) fn check_outcomes(context: &mut CheckContext<'_>) -> Result<u64, StorageError> {
+    let outcome_count = check_block_items(
+        context,
+        Table::Outcomes,
+        |summary| summary.outcome_count,
+        check_outcome,
+    )?;
     Ok(outcome_count + check_transaction_index(context)?)
 }
 
 /// Checks the events, and returns their number.
-pub(super) fn events(context: &mut CheckContext<'_>) -> Result<u64, StorageError> {
-    check_block_items(context, Table::Events, |summary| summary.events, |_, _, _| Ok(()))
+pub(super) fn check_events(context: &mut CheckContext<'_>) -> Result<u64, StorageError> {
+    check_block_items(context, Table::Events, |summary| summary.event_count, |_, _, _| Ok(()))
 }
 
 /// A check of one item. Receives the item's position as `(height, index)`, and the item's bytes.
@@ -31,8 +35,8 @@ fn check_block_items(
     expected_count: fn(&crate::BlockSummary) -> u32,
     check_item: CheckItem,
 ) -> Result<u64, StorageError> {
-    let Some(first_height) = context.earlier.begins_at else { return Ok(0) };
-    let Some(head) = context.earlier.head.as_ref() else { return Ok(0) };
+    let Some(first_height) = context.earlier_results.first_height else { return Ok(0) };
+    let Some(head) = context.earlier_results.head.as_ref() else { return Ok(0) };
     let mut summaries = NumberedScan::new(context.ledger, Table::Summaries);
     let mut items = PageScan::new(context.ledger, table, &[]);
     // If the ledger started from a snapshot, skip the snapshot's block: its outcomes and events are
@@ -40,12 +44,12 @@ fn check_block_items(
     let start_height = if first_height == 0 { 0 } else { first_height + 1 };
     for height in start_height..=head.height {
         let prefix = keys::number(height);
-        let Some(summary) = summary(&mut summaries, height)? else {
+        let Some(summary) = read_summary(&mut summaries, height)? else {
             items.skip(&prefix, context.findings)?;
             continue;
         };
         for index in 0..u64::from(expected_count(&summary)) {
-            match items.at(&prefix, index, context.findings)? {
+            match items.advance_to(&prefix, index, context.findings)? {
                 Lookup::Present(item) => check_item(context, (height, index), &item)?,
                 Lookup::Unreadable => {}
                 Lookup::Absent => {

@@ -26,17 +26,17 @@ pub(super) fn check(
     context: &mut CheckContext<'_>,
     head: &HeadRecord,
 ) -> Result<u64, StorageError> {
-    let Some(first_height) = context.earlier.begins_at else { return Ok(0) };
+    let Some(first_height) = context.earlier_results.first_height else { return Ok(0) };
     let ledger = context.ledger;
     let mut summaries = NumberedScan::new(ledger, Table::Summaries);
-    let first_summary = summary(&mut summaries, first_height)?
+    let first_summary = read_summary(&mut summaries, first_height)?
         .ok_or_else(|| corrupt_summary(first_height, "failed to read the first block summary"))?;
     let mut scan = TreeScan::begin(context, &first_summary)?;
     scan.check_block(context, &first_summary)?;
     let mut is_head_checked = first_height == head.height;
     for height in first_height + 1..=head.height {
         // Other checks report an unreadable summary. Continue at the next block boundary.
-        let Some(summary) = summary(&mut summaries, height)? else { continue };
+        let Some(summary) = read_summary(&mut summaries, height)? else { continue };
         if summary.log_size < scan.frontier.size() || summary.log_size > head.frontier.size() {
             return Err(corrupt_summary(height, "the block's log size is out of order"));
         }
@@ -56,11 +56,11 @@ fn corrupt_summary(height: u64, reason: &str) -> StorageError {
 
 /// Returns the summary at `height`, or `None` if it is missing or unreadable. Other checks report
 /// those cases.
-pub(super) fn summary(
+pub(super) fn read_summary(
     summaries: &mut NumberedScan<'_>,
     height: u64,
 ) -> Result<Option<BlockSummary>, StorageError> {
-    match summaries.at(height, &mut Findings::default())? {
+    match summaries.advance_to(height, &mut Findings::default())? {
         Lookup::Present(bytes) => Ok(decode(Table::Summaries, &keys::number(height), &bytes).ok()),
         Lookup::Unreadable | Lookup::Absent => Ok(None),
     }
@@ -91,7 +91,7 @@ impl<'a> TreeScan<'a> {
         let mut subtrees = Vec::new();
         for level in (0..u64::BITS as u8).rev().filter(|level| size >> level & 1 == 1) {
             let index = (size >> level) - 1;
-            match nodes[usize::from(level)].at(&[level], index, context.findings)? {
+            match nodes[usize::from(level)].advance_to(&[level], index, context.findings)? {
                 Lookup::Present(hash) => subtrees.push(to_hash(&hash)),
                 Lookup::Unreadable => {}
                 Lookup::Absent => {
@@ -130,7 +130,7 @@ impl<'a> TreeScan<'a> {
     ) -> Result<Option<Vec<u8>>, StorageError> {
         let mut last_leaf = None;
         for index in self.frontier.size()..size {
-            last_leaf = match self.leaves.at(&[], index, context.findings)? {
+            last_leaf = match self.leaves.advance_to(&[], index, context.findings)? {
                 Lookup::Present(leaf) => Some(leaf),
                 Lookup::Unreadable => None,
                 Lookup::Absent => {
@@ -160,7 +160,7 @@ impl<'a> TreeScan<'a> {
         for (level, index, hash) in completed {
             self.rows += 1;
             let key = keys::page(&[level], index);
-            match self.nodes[usize::from(level)].at(&[level], index, context.findings)? {
+            match self.nodes[usize::from(level)].advance_to(&[level], index, context.findings)? {
                 Lookup::Present(stored) if stored == hash.as_bytes() => {}
                 Lookup::Present(_) => {
                     let detail = "the hash does not match the child nodes";
@@ -198,13 +198,13 @@ impl<'a> TreeScan<'a> {
         let from_leaf = (leaf.height, leaf.content, leaf.time_ms, leaf.term, leaf.state_root);
         let from_summary = (
             summary.height,
-            summary.content,
+            summary.content_hash,
             summary.time_ms,
             summary.raft_term,
             summary.state_root,
         );
         let outcomes = leaf.committed.checked_add(leaf.rejected);
-        if from_leaf != from_summary || outcomes != Some(summary.outcomes) {
+        if from_leaf != from_summary || outcomes != Some(summary.outcome_count) {
             let detail =
                 "height, content, time, term, state root or outcomes do not match the block leaf";
             context.findings.add(Problem::StaleSummary, Table::Summaries, &key, detail);

@@ -12,7 +12,7 @@
 //! replayed one.
 //!
 //! A ledger that started from a snapshot has no earlier blocks, leaves, outcomes or events. Its
-//! remaining data is checked as usual, and [`Examination::begins_at`] reports where the ledger
+//! remaining data is checked as usual, and [`Examination::first_height`] reports where the ledger
 //! starts.
 //!
 //! # Invariants
@@ -119,11 +119,11 @@ pub struct CheckReport {
     /// Number of rows, entries or items examined.
     pub rows: u64,
     /// Total number of findings; at most [`MAX_FINDINGS`] of them are in `findings`.
-    pub count: u64,
+    pub finding_count: u64,
     /// The retained findings.
     pub findings: Vec<Finding>,
     /// The reason why the check could not be completed, if any.
-    pub unchecked: Option<String>,
+    pub incomplete_reason: Option<String>,
 }
 
 /// A node's storage under examination.
@@ -133,15 +133,15 @@ pub struct Examination {
     raft: Option<View>,
     ledger: Option<View>,
     open_findings: Findings,
-    earlier: EarlierResults,
+    earlier_results: EarlierResults,
 }
 
 /// Results that earlier checks pass to later checks.
 #[derive(Default)]
 struct EarlierResults {
-    log: Option<RaftLogSummary>,
+    raft_log: Option<RaftLogSummary>,
     head: Option<HeadRecord>,
-    begins_at: Option<u64>,
+    first_height: Option<u64>,
 }
 
 /// The inputs of one ledger check, and the collector of its findings.
@@ -150,7 +150,7 @@ struct CheckContext<'a> {
     node: NodeId,
     raft: Option<&'a View>,
     ledger: &'a View,
-    earlier: &'a EarlierResults,
+    earlier_results: &'a EarlierResults,
     findings: &'a mut Findings,
 }
 
@@ -188,13 +188,20 @@ impl Examination {
         let ledger = ledger.map(|(store, _)| store.view());
         let directory = directory.clone();
         let earlier = EarlierResults::default();
-        Ok(Examination { directory, identity, raft, ledger, open_findings, earlier })
+        Ok(Examination {
+            directory,
+            identity,
+            raft,
+            ledger,
+            open_findings,
+            earlier_results: earlier,
+        })
     }
 
     /// Returns the height at which the ledger starts: 0, or more if it started from a snapshot.
     /// Known after [`Check::RaftLog`] has run.
-    pub fn begins_at(&self) -> Option<u64> {
-        self.earlier.begins_at
+    pub fn first_height(&self) -> Option<u64> {
+        self.earlier_results.first_height
     }
 
     /// Returns the identity of the storage's owner.
@@ -209,12 +216,12 @@ impl Examination {
 
     /// The height of the newest block. Known once [`Check::RaftLog`] was run.
     pub fn height(&self) -> Option<u64> {
-        self.earlier.head.as_ref().map(|head| head.height)
+        self.earlier_results.head.as_ref().map(|head| head.height)
     }
 
     /// Returns the greatest height that has a summary. This gives the newest block's height when
     /// the head is unreadable.
-    pub fn ends_at(&self) -> Option<u64> {
+    pub fn last_summary_height(&self) -> Option<u64> {
         let summaries = self.ledger.as_ref()?.rows(Table::Summaries, Vec::new(), None);
         keys::parse_number(&summaries.map_while(Result::ok).last()?.key)
     }
@@ -241,9 +248,11 @@ impl Examination {
         {
             return Ok(Some(bytes));
         }
-        let (Some(raft), Some(summary)) = (&self.raft, &self.earlier.log) else { return Ok(None) };
-        let applied = self.earlier.head.as_ref().map_or(0, |head| head.applied.index);
-        let last = summary.committed.max(applied).min(summary.last);
+        let (Some(raft), Some(summary)) = (&self.raft, &self.earlier_results.raft_log) else {
+            return Ok(None);
+        };
+        let applied = self.earlier_results.head.as_ref().map_or(0, |head| head.applied.index);
+        let last = summary.commit_index.max(applied).min(summary.last_index);
         if after_index < summary.mark.index || after_index >= last {
             return Ok(None);
         }
@@ -279,18 +288,18 @@ impl Examination {
             Err(error) => (0, Some(describe_error(&error))),
         };
         let (count, findings) = findings.into_parts();
-        CheckReport { check, rows, count, findings, unchecked }
+        CheckReport { check, rows, finding_count: count, findings, incomplete_reason: unchecked }
     }
 
     fn check_raft_log(&mut self, findings: &mut Findings) -> CheckResult {
-        self.earlier.head = self.read_head(findings);
-        self.earlier.begins_at = self.ledger.as_ref().and_then(first_height);
+        self.earlier_results.head = self.read_head(findings);
+        self.earlier_results.first_height = self.ledger.as_ref().and_then(first_height);
         let raft = self.raft.as_ref().ok_or_else(|| not_open_error("raft"))?;
         let (summary, rows) = raft::check(raft, findings)?;
-        if let Some(head) = &self.earlier.head {
+        if let Some(head) = &self.earlier_results.head {
             raft::check_ledger(&summary, head, findings);
         }
-        self.earlier.log = Some(summary);
+        self.earlier_results.raft_log = Some(summary);
         Ok(rows)
     }
 
@@ -310,7 +319,7 @@ impl Examination {
 
     fn run_ledger_check(&mut self, check: Check, findings: &mut Findings) -> CheckResult {
         let ledger = self.ledger.as_ref().ok_or_else(|| not_open_error("ledger"))?;
-        let Some(head) = &self.earlier.head else {
+        let Some(head) = &self.earlier_results.head else {
             return check_without_head(ledger);
         };
         let mut context = CheckContext {
@@ -318,14 +327,14 @@ impl Examination {
             node: self.identity.node,
             raft: self.raft.as_ref(),
             ledger,
-            earlier: &self.earlier,
+            earlier_results: &self.earlier_results,
             findings,
         };
         match check {
             Check::Blocks => blocks::check(&mut context, head),
             Check::Log => log::check(&mut context, head),
-            Check::Outcomes => index::outcomes(&mut context),
-            Check::Events => index::events(&mut context),
+            Check::Outcomes => index::check_outcomes(&mut context),
+            Check::Events => index::check_events(&mut context),
             Check::RecordLogs => record_logs::check(&mut context),
             Check::State => state::check(&mut context, head),
             _ => checkpoints::check(&mut context, head),
@@ -381,11 +390,11 @@ fn identify_store(
         // A permission error does not mean damage, so return it instead of adding a finding.
         Err(error) if error.is_permission_denied() => Err(error),
         Err(error @ StorageError::Missing { .. }) => {
-            findings.add_store(Problem::StoreMissing, table, name, error);
+            findings.add_for_store(Problem::StoreMissing, table, name, error);
             Ok(None)
         }
         Err(error) => {
-            findings.add_store(Problem::StoreUnreadable, table, name, error);
+            findings.add_for_store(Problem::StoreUnreadable, table, name, error);
             Ok(None)
         }
     }

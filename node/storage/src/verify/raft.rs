@@ -24,11 +24,11 @@ pub(super) struct RaftLogSummary {
     /// The index and term of the last compacted entry. The Raft log starts after this entry.
     pub(super) mark: SnapshotMark,
     /// The index of the last entry, or `mark.index` if the Raft log is empty.
-    pub(super) last: u64,
+    pub(super) last_index: u64,
     /// The commit index in this node's hard state.
-    pub(super) committed: u64,
+    pub(super) commit_index: u64,
     /// The snapshot whose installation was announced.
-    pub(super) announced: Option<SnapshotMark>,
+    pub(super) announced_install: Option<SnapshotMark>,
     /// The start of each term that has entries, in ascending order.
     term_starts: Vec<TermStart>,
 }
@@ -39,7 +39,7 @@ impl RaftLogSummary {
         if index == self.mark.index {
             return Some(self.mark.term);
         }
-        if index < self.mark.index || index > self.last {
+        if index < self.mark.index || index > self.last_index {
             return None;
         }
         let position =
@@ -58,7 +58,13 @@ pub(super) fn check(
     let announced = read_meta(view, meta::INSTALLING, findings);
     let last = mark.index;
     let committed = hard_state.commit;
-    let mut summary = RaftLogSummary { mark, last, committed, announced, term_starts: Vec::new() };
+    let mut summary = RaftLogSummary {
+        mark,
+        last_index: last,
+        commit_index: committed,
+        announced_install: announced,
+        term_starts: Vec::new(),
+    };
     let mut rows = 0;
     let mut term = mark.term;
     for row in view.rows(Table::RaftEntries, Vec::new(), None) {
@@ -68,11 +74,11 @@ pub(super) fn check(
             findings.add(Problem::BadKey, Table::RaftEntries, &row.key, "not an index");
             continue;
         };
-        if index != summary.last + 1 {
-            let detail = format!("the previous entry of the log is {}", summary.last);
+        if index != summary.last_index + 1 {
+            let detail = format!("the previous entry of the log is {}", summary.last_index);
             findings.add(Problem::OutOfOrder, Table::RaftEntries, &row.key, detail);
         }
-        summary.last = index.max(summary.last);
+        summary.last_index = index.max(summary.last_index);
         // `Check::Values` reports a damaged value.
         let Ok(body) = row.body else { continue };
         match decode_entry(&row.key, body) {
@@ -107,9 +113,11 @@ fn check_hard_state(
     let mut report = |problem, detail: String| {
         findings.add(problem, Table::RaftMeta, meta::HARD_STATE, detail);
     };
-    if state.commit > summary.last {
-        let detail =
-            format!("entry {} is committed, but the log ends at {}", state.commit, summary.last);
+    if state.commit > summary.last_index {
+        let detail = format!(
+            "entry {} is committed, but the log ends at {}",
+            state.commit, summary.last_index
+        );
         report(Problem::LogTailLost, detail);
     }
     if state.term < term {
@@ -126,7 +134,7 @@ fn check_hard_state(
 /// Checks that the ledger's last applied entry is consistent with the Raft log.
 pub(super) fn check_ledger(summary: &RaftLogSummary, head: &HeadRecord, findings: &mut Findings) {
     let applied = head.applied;
-    if let Some(mark) = summary.announced {
+    if let Some(mark) = summary.announced_install {
         let detail = format!("a snapshot of entry {} was being installed", mark.index);
         findings.add(Problem::InstallUnfinished, Table::RaftMeta, meta::INSTALLING, detail);
         if (applied.index, applied.term) == (mark.index, mark.term) {
@@ -140,13 +148,15 @@ pub(super) fn check_ledger(summary: &RaftLogSummary, head: &HeadRecord, findings
             applied.index, summary.mark.index
         );
         findings.add(Problem::LogStartsAfterLedger, Table::Meta, meta::HEAD, detail);
-    } else if applied.index > summary.last {
-        let detail =
-            format!("entry {} is applied, but the log ends at {}", applied.index, summary.last);
+    } else if applied.index > summary.last_index {
+        let detail = format!(
+            "entry {} is applied, but the log ends at {}",
+            applied.index, summary.last_index
+        );
         findings.add(Problem::LogEndsBeforeLedger, Table::Meta, meta::HEAD, detail);
     } else if applied.index > 0 && summary.term(applied.index) != Some(applied.term) {
         let detail = format!("entry {} was applied with a different term", applied.index);
-        findings.add(Problem::NotTheOrderedBlock, Table::Meta, meta::HEAD, detail);
+        findings.add(Problem::DiffersFromRaftLog, Table::Meta, meta::HEAD, detail);
     }
 }
 

@@ -32,7 +32,7 @@ impl<'a> NumberedScan<'a> {
     }
 
     /// Advances to the row whose key is `number`, and returns its value.
-    pub(super) fn at(
+    pub(super) fn advance_to(
         &mut self,
         number: u64,
         findings: &mut Findings,
@@ -92,7 +92,7 @@ impl<'a> PageScan<'a> {
     }
 
     /// Advances to the item with this `prefix` and `index`, and returns it.
-    pub(super) fn at(
+    pub(super) fn advance_to(
         &mut self,
         prefix: &[u8],
         index: u64,

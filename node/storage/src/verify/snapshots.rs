@@ -12,7 +12,7 @@ pub(super) fn check(
 ) -> Result<u64, StorageError> {
     let mut chunk_count = 0;
     let result = (|| {
-        let Some(files) = SnapshotFiles::open_newest(&directory.snapshots())? else {
+        let Some(files) = SnapshotFiles::open_newest(&directory.snapshots_path())? else {
             return Ok(());
         };
         while files.chunk(chunk_count)?.is_some() {
@@ -22,9 +22,9 @@ pub(super) fn check(
     })();
     match result {
         Err(error @ StorageError::BadSnapshot(_)) => {
-            // `add_store` needs a table. Snapshots are files, so pass the table that they are built
+            // `add_for_store` needs a table. Snapshots are files, so pass the table that they are built
             // from.
-            findings.add_store(Problem::SnapshotDamaged, Table::State, "snapshots", error);
+            findings.add_for_store(Problem::SnapshotDamaged, Table::State, "snapshots", error);
         }
         Err(error) => return Err(error),
         Ok(()) => {}

@@ -42,8 +42,8 @@ fn check_table(view: &View, table: Table, findings: &mut Findings) -> u64 {
             if (table, row.key.as_slice()) == (Table::Meta, meta::SIGNED) {
                 // Use the highest severity: rebuilding the ledger cannot restore the record of this
                 // node's last signed checkpoint.
-                findings.add_as(
-                    Severity::Promise,
+                findings.add_with_severity(
+                    Severity::Unrecoverable,
                     problem,
                     (table, &row.key),
                     describe_error(&error),

@@ -55,7 +55,7 @@ struct Score {
 }
 
 impl Words {
-    pub(super) fn pass(&mut self, byte: u8) {
+    pub(super) fn feed(&mut self, byte: u8) {
         if byte.is_ascii() && !byte.is_ascii_alphabetic() {
             if !self.current.is_ascii() && self.words.len() < MAX_WORDS {
                 self.words.insert(self.current.clone());
@@ -67,8 +67,8 @@ impl Words {
     }
 
     /// Returns the detector's `guess`, unless another encoding gives more plausible words.
-    pub(super) fn improve(mut self, guess: Charset) -> Charset {
-        self.pass(b' ');
+    pub(super) fn refine_guess(mut self, guess: Charset) -> Charset {
+        self.feed(b' ');
         // Keep the guess for other scripts, which have long or frequent runs of non-ASCII bytes,
         // and for Vietnamese, which uses combining accents.
         let runs = || self.words.iter().flat_map(|it| it.split(u8::is_ascii)).map(<[u8]>::len);

@@ -104,7 +104,7 @@ fn charset_for_label(label: &str) -> Result<Charset, Error> {
 /// Decodes the whole file, and returns `encoding` if every byte is valid in that encoding.
 fn check_decodes(input: &mut dyn Input, encoding: Charset) -> Result<Charset, Error> {
     let mut source = Source { input, encoding };
-    let mut text = source.text()?;
+    let mut text = source.read_from_start()?;
     loop {
         match text.chunk()?.len() {
             0 => return Ok(encoding),
@@ -146,8 +146,8 @@ fn detect(input: &mut dyn Input, as_stored: bool) -> Result<Charset, Error> {
             } else if run.len() < MAX_RUN_BYTES {
                 run.push(byte);
             }
-            lines.pass(&[byte]);
-            words.pass(byte);
+            lines.feed(&[byte]);
+            words.feed(byte);
         }
     }
     if !run.is_empty() {
@@ -167,10 +167,12 @@ fn detect(input: &mut dyn Input, as_stored: bool) -> Result<Charset, Error> {
             "the file mixes encodings: this line is not valid UTF-8, but line {} has UTF-8 text",
             runs.first_utf8_line.unwrap_or(1)
         );
-        return Err(encoding_error("bad-encoding", message).at(runs.first_legacy_line.unwrap_or(1)));
+        return Err(
+            encoding_error("bad-encoding", message).at_line(runs.first_legacy_line.unwrap_or(1))
+        );
     }
     let guess = Charset::Web(encoding);
-    Ok(if as_stored || runs.utf8_count > 0 { guess } else { words.improve(guess) })
+    Ok(if as_stored || runs.utf8_count > 0 { guess } else { words.refine_guess(guess) })
 }
 
 /// Statistics about a file's *runs*: sequences of consecutive non-ASCII bytes. A *legacy* run is

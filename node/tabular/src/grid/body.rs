@@ -45,7 +45,7 @@ impl Body {
         let detects_notes =
             !as_stored && headings.names.iter().filter(|it| !it.is_empty()).count() > 1;
         Body {
-            heading_width: headings.named(),
+            heading_width: headings.named_width(),
             headings,
             allows_short_rows,
             detects_notes,
@@ -83,7 +83,7 @@ impl Body {
             return Ok(());
         }
         let is_note = self.detects_notes && self.is_note(&line);
-        self.previous_row_end = Some(line.number + line.breaks);
+        self.previous_row_end = Some(line.number + line.line_breaks);
         let row = self.align_row(line, is_note);
         if !is_note || self.buffered_rows.len() == MAX_NOTES {
             self.buffered_rows.drain(..).try_for_each(&mut emit)?;
@@ -96,7 +96,7 @@ impl Body {
     }
 
     /// Returns the notes at the end of the file.
-    pub(crate) fn notes(self) -> impl Iterator<Item = Row> {
+    pub(crate) fn into_trailing_notes(self) -> impl Iterator<Item = Row> {
         self.buffered_rows.into_iter().map(|row| Row { kind: RowKind::Note, ..row })
     }
 
@@ -104,7 +104,7 @@ impl Body {
     /// It must also be a total, text with a label such as `Source:`, or prose that is set apart
     /// from the table.
     fn is_note(&self, line: &Line) -> bool {
-        let filled = line.filled();
+        let filled = line.value_count();
         let columns = self.heading_width;
         let mut values = line.cells.iter().take(columns).filter(|it| !it.is_empty());
         let (Some(previous_row_end), Some(Cell::Text(text))) =
@@ -114,7 +114,7 @@ impl Body {
         };
         if filled * 2 > columns
             || line.width() > columns
-            || !line.copies.is_empty()
+            || !line.copied_columns.is_empty()
             || line.bytes() > MAX_NOTE_BYTES
         {
             return false;
@@ -129,7 +129,7 @@ impl Body {
             return columns > 2 && values.all(is_sum);
         }
         let is_set_apart = line.number > previous_row_end + 1
-            || !line.spans.is_empty()
+            || !line.merged_spans.is_empty()
             || !self.buffered_rows.is_empty();
         // A line with an empty first column directly below a row is not a note. It continues a cell
         // of that row.
@@ -145,7 +145,7 @@ impl Body {
         let words = text.split_whitespace().count();
         let has_label = text.contains(": ") || text.contains('：') || text.ends_with(':');
         let has_note_marker = words > 1 && text.starts_with(['*', '#', '(', '※', '©']);
-        let is_prose = filled == 1 && is_set_apart && (words > 2 || !line.spans.is_empty());
+        let is_prose = filled == 1 && is_set_apart && (words > 2 || !line.merged_spans.is_empty());
         text.contains(char::is_alphabetic) && (has_label || has_note_marker || is_prose)
     }
 
@@ -160,12 +160,12 @@ impl Body {
                 let cells = if count == 1 { "cell" } else { "cells" };
                 format!("the row has {count} {cells}, but the heading row has {expected}")
             });
-        let is_title = !line.spans.is_empty()
-            && line.filled() == 1
+        let is_title = !line.merged_spans.is_empty()
+            && line.value_count() == 1
             && line.text(width - 1).contains(char::is_alphabetic);
         let mut kind = RowKind::Data;
         line.cells.resize(expected, Cell::Empty);
-        for span in &line.spans {
+        for span in &line.merged_spans {
             // Mark the other columns of a merged cell as errors. It is unclear whether the value
             // applies to all columns or only to the first.
             for column in span
@@ -183,9 +183,25 @@ impl Body {
                 ));
             }
         }
-        let Line { number, cells, hidden, mut struck, mut copies, .. } = line;
+        let Line {
+            number,
+            cells,
+            hidden,
+            struck_columns: mut struck,
+            copied_columns: mut copies,
+            ..
+        } = line;
         struck.retain(|column| *column < expected);
         copies.retain(|column| *column < expected);
-        Row { line: number, position: 0, cells, problem, kind, hidden, struck, copies }
+        Row {
+            line: number,
+            position: 0,
+            cells,
+            problem,
+            kind,
+            hidden,
+            struck_columns: struck,
+            copied_columns: copies,
+        }
     }
 }

@@ -22,21 +22,21 @@ pub(crate) struct Line {
     pub(crate) number: u64,
     pub(crate) cells: Vec<Cell>,
     /// Number of line breaks inside the cells, in a text file.
-    pub(crate) breaks: u64,
+    pub(crate) line_breaks: u64,
     pub(crate) hidden: bool,
     /// Indexes of the columns whose value is struck through, in ascending order.
-    pub(crate) struck: Vec<usize>,
+    pub(crate) struck_columns: Vec<usize>,
     /// Indexes of the columns whose value was copied from a merged cell in an earlier row, in
     /// ascending order.
-    pub(crate) copies: Vec<usize>,
+    pub(crate) copied_columns: Vec<usize>,
     /// The non-empty merged ranges that span several columns. Each has its value in its first
     /// column.
-    pub(crate) spans: Vec<Area>,
+    pub(crate) merged_spans: Vec<Area>,
 }
 
 impl Line {
     /// Returns the number of cells that have a value.
-    pub(crate) fn filled(&self) -> usize {
+    pub(crate) fn value_count(&self) -> usize {
         self.cells.iter().filter(|it| !it.is_empty()).count()
     }
 
@@ -84,11 +84,11 @@ impl Headings {
     }
 
     /// Returns the number of columns up to the last one that has a heading.
-    fn named(&self) -> usize {
+    fn named_width(&self) -> usize {
         self.names.iter().rposition(|it| !it.is_empty()).map_or(0, |it| it + 1)
     }
 
-    pub(crate) fn head(&self, format: Format) -> Head {
+    pub(crate) fn to_head(&self, format: Format) -> Head {
         let headings = self.names.clone();
         let groups = self.groups.clone();
         Head {
@@ -152,7 +152,7 @@ impl Sample {
 
     /// Finds the heading rows in the sample. `is_known` says whether the caller recognizes a text
     /// as a heading.
-    pub(crate) fn headings(&self, is_known: &dyn Fn(&str) -> bool) -> Result<Headings, Error> {
+    pub(crate) fn find_headings(&self, is_known: &dyn Fn(&str) -> bool) -> Result<Headings, Error> {
         let count_known = |line: &Line| {
             line.cells.iter().filter(|cell| !cell.is_empty() && is_known(cell.text())).count()
         };
@@ -160,7 +160,7 @@ impl Sample {
             Some(number) => self.lines.iter().find(|it| it.number == number).ok_or_else(|| {
                 let hint = "name the line of the headings, or omit the option";
                 Error::new("no-headings", format!("line {number} has no headings"), hint)
-                    .with(Remedy::open("heading_row"))
+                    .with_remedy(Remedy::without_choices("heading_row"))
             })?,
             None => {
                 let known_counts: Vec<usize> = self.lines.iter().map(count_known).collect();
@@ -170,7 +170,7 @@ impl Sample {
             }
         };
         let has_same_width =
-            |other: &&Line| line.filled() > 1 && other.cells.len() == line.cells.len();
+            |other: &&Line| line.value_count() > 1 && other.cells.len() == line.cells.len();
         let mut headings = Headings {
             line: line.number,
             names: line.texts(),
@@ -182,7 +182,7 @@ impl Sample {
         };
         if !self.as_stored {
             let index = self.lines.partition_point(|other| other.number < line.number);
-            tiers::join(&mut headings, &self.lines, index, is_known);
+            tiers::extend_headings(&mut headings, &self.lines, index, is_known);
         }
         let first_heading_line = headings.line + 1 - headings.rows.len() as u64;
         for line in self
@@ -218,13 +218,14 @@ impl Sample {
             .map(|(line, _)| line);
         let first = candidates.next()?;
         // Prefer a line with several values, because a single recognized word may be a title.
-        let line = if first.filled() == 1 {
-            candidates.find(|it| it.filled() > 1).unwrap_or(first)
+        let line = if first.value_count() == 1 {
+            candidates.find(|it| it.value_count() > 1).unwrap_or(first)
         } else {
             first
         };
         let above = self.lines.iter().take_while(|other| other.number < line.number);
-        let wide_lines_above = above.filter(|other| other.filled() >= line.filled()).count();
+        let wide_lines_above =
+            above.filter(|other| other.value_count() >= line.value_count()).count();
         (highest_count > 1 || wide_lines_above <= MAX_WIDE_TITLES).then_some(line)
     }
 
@@ -234,9 +235,9 @@ impl Sample {
         let is_comment =
             |line: &Line| line.cells.first().is_some_and(|it| it.text().starts_with("# "));
         let mut lines = self.lines.iter().filter(|it| !is_comment(it));
-        let mut filled: Vec<usize> = lines.clone().map(Line::filled).collect();
+        let mut filled: Vec<usize> = lines.clone().map(Line::value_count).collect();
         filled.sort_unstable();
         let Some(median) = filled.get(filled.len() / 2) else { return self.lines.first() };
-        lines.find(|it| it.filled() * 2 > *median)
+        lines.find(|it| it.value_count() * 2 > *median)
     }
 }

@@ -10,7 +10,7 @@ use crate::Cell;
 pub(super) const MAX_TIERS: usize = 2;
 
 /// Extends the headings that were found in `lines[index]` with the heading rows above and below.
-pub(super) fn join(
+pub(super) fn extend_headings(
     headings: &mut Headings,
     lines: &[Line],
     index: usize,
@@ -75,10 +75,10 @@ fn heading_columns(line: &Line, width: usize) -> Vec<usize> {
             heading_columns[column] = heading_columns[column - 1];
         }
     };
-    if line.spans.is_empty() {
+    if line.merged_spans.is_empty() {
         (1..width).filter(|column| line.text(*column).is_empty()).for_each(&mut extend);
     }
-    line.spans
+    line.merged_spans
         .iter()
         .flat_map(|it| it.columns().skip(1))
         .filter(|column| *column < width)
@@ -89,10 +89,10 @@ fn heading_columns(line: &Line, width: usize) -> Vec<usize> {
 /// Whether `lower` is a second row of headings below `upper`. This must never be true for a row of
 /// data.
 fn is_subheading_row(upper: &Line, lower: &Line, is_known: &dyn Fn(&str) -> bool) -> bool {
-    if lower.number != upper.number + 1 || upper.filled() < 2 {
+    if lower.number != upper.number + 1 || upper.value_count() < 2 {
         return false;
     }
-    if lower.copies.iter().any(|column| is_known(lower.text(*column))) {
+    if lower.copied_columns.iter().any(|column| is_known(lower.text(*column))) {
         return true;
     }
     let heading_columns = heading_columns(upper, upper.width().max(lower.width()));
@@ -100,7 +100,7 @@ fn is_subheading_row(upper: &Line, lower: &Line, is_known: &dyn Fn(&str) -> bool
         heading_columns[column] != column || heading_columns.get(column + 1) == Some(&column)
     };
     let has_original_value = |column: &usize| {
-        !lower.text(*column).is_empty() && lower.copies.binary_search(column).is_err()
+        !lower.text(*column).is_empty() && lower.copied_columns.binary_search(column).is_err()
     };
     let subheading_columns: Vec<usize> = (0..lower.width()).filter(has_original_value).collect();
     if subheading_columns.len() < 2
@@ -109,7 +109,7 @@ fn is_subheading_row(upper: &Line, lower: &Line, is_known: &dyn Fn(&str) -> bool
     {
         return false;
     }
-    if !lower.copies.is_empty() && !upper.spans.is_empty() {
+    if !lower.copied_columns.is_empty() && !upper.merged_spans.is_empty() {
         return true;
     }
     // Count the headings that span only one column. The lower row is empty below them.
@@ -134,5 +134,5 @@ fn is_subheading_row(upper: &Line, lower: &Line, is_known: &dyn Fn(&str) -> bool
 /// merged cell that starts in the first column does not count, because it may be the table's title.
 fn has_captions(upper: &Line, lower: &Line) -> bool {
     let first = lower.cells.iter().position(|it| !it.is_empty()).unwrap_or(0);
-    upper.number + 1 == lower.number && upper.spans.iter().any(|it| it.left as usize > first)
+    upper.number + 1 == lower.number && upper.merged_spans.iter().any(|it| it.left as usize > first)
 }

@@ -8,7 +8,7 @@ use serde::{
 };
 use serde_json::value::RawValue;
 
-use super::scan::cause;
+use super::scan::error_cause;
 use crate::{Cell, MAX_COLUMNS, values};
 
 const MAX_DEPTH: usize = 32;
@@ -48,7 +48,7 @@ fn add_cells(
     if cells.len() > MAX_COLUMNS {
         return Ok(());
     }
-    let invalid = |error| format!("invalid JSON: {}", cause(&error));
+    let invalid = |error| format!("invalid JSON: {}", error_cause(&error));
     let cell = match text.as_bytes().first() {
         Some(b'{') => {
             let mut parser = serde_json::Deserializer::from_str(text);
@@ -72,7 +72,7 @@ fn add_cells(
                 add_cells(element.get(), &format!("{path}/{index}"), depth + 1, cells)
             });
         }
-        Some(b'"') => Cell::of_text(&serde_json::from_str::<String>(text).map_err(invalid)?),
+        Some(b'"') => Cell::from_text(&serde_json::from_str::<String>(text).map_err(invalid)?),
         Some(b'n') => Cell::Empty,
         Some(b't') => Cell::Bool(true),
         Some(b'f') => Cell::Bool(false),

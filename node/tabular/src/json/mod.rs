@@ -28,12 +28,13 @@ enum Layout {
 }
 
 /// Whether the file starts like JSON. A CSV title in brackets, such as `[Report]`, does not count.
-pub(crate) fn begins(source: &mut Source<'_>) -> Result<bool, Error> {
-    let mut text = source.text()?;
-    if text.next_visible()? == Some(b'{') {
+pub(crate) fn starts_like_json(source: &mut Source<'_>) -> Result<bool, Error> {
+    let mut text = source.read_from_start()?;
+    if text.peek_after_whitespace()? == Some(b'{') {
         return Ok(true);
     }
-    Ok(text.eat(b'[')? && text.next_visible()?.is_none_or(|byte| b"{[]\"".contains(&byte)))
+    Ok(text.consume_if(b'[')?
+        && text.peek_after_whitespace()?.is_none_or(|byte| b"{[]\"".contains(&byte)))
 }
 
 pub(crate) fn documents(source: &mut Source<'_>) -> Result<Vec<Value>, Error> {
@@ -98,7 +99,8 @@ fn collect_headings(source: &mut Source<'_>, layout: Layout) -> Result<Head, Err
         shares_lines |= last_line.replace(line) == Some(line);
         let cells = flatten(&text).unwrap_or_else(|problem| {
             let hint = "write each row as a JSON object whose keys are the headings";
-            first_problem.get_or_insert_with(|| Error::new("not-json", problem, hint).at(line));
+            first_problem
+                .get_or_insert_with(|| Error::new("not-json", problem, hint).at_line(line));
             Vec::new()
         });
         for (heading, cell) in cells {
@@ -140,35 +142,36 @@ fn for_each_value<E: From<Error>>(
     limit: usize,
     mut visit: impl FnMut(Value) -> Result<(), E>,
 ) -> Result<(), E> {
-    let mut scanner = Scanner { text: source.text()?, limit };
+    let mut scanner = Scanner { text: source.read_from_start()?, max_value_bytes: limit };
     match layout {
         Layout::Lines => {
-            while let Some(line) = scanner.line()? {
+            while let Some(line) = scanner.read_line()? {
                 visit(line)?;
             }
         }
-        Layout::Array => scanner.elements(visit)?,
+        Layout::Array => scanner.for_each_element(visit)?,
         Layout::Objects => {
-            while scanner.text.next_visible()? == Some(b'{') {
-                visit(scanner.value()?)?;
+            while scanner.text.peek_after_whitespace()? == Some(b'{') {
+                visit(scanner.read_value()?)?;
             }
         }
         Layout::Wrapped => {
             // Skip to the array, and ignore what follows it. `is_wrapper` has already checked the
             // syntax of the whole file.
             scanner.expect(b'{')?;
-            scanner.key()?;
+            scanner.read_key()?;
             while scanner.text.peek()? != Some(b'[') {
-                scanner.value()?;
+                scanner.read_value()?;
                 scanner.expect(b',')?;
-                scanner.key()?;
+                scanner.read_key()?;
             }
-            return scanner.elements(visit);
+            return scanner.for_each_element(visit);
         }
     }
-    match scanner.text.next_visible()? {
+    match scanner.text.peek_after_whitespace()? {
         Some(_) => {
-            Err(scan::syntax("text follows the end of the document", scanner.text.line()).into())
+            Err(scan::syntax_error("text follows the end of the document", scanner.text.line())
+                .into())
         }
         None => Ok(()),
     }
@@ -176,12 +179,12 @@ fn for_each_value<E: From<Error>>(
 
 /// Detects the layout from the start of the file, even if that part has a syntax error.
 fn detect_layout(source: &mut Source<'_>) -> Result<Layout, Error> {
-    let mut text = source.text()?;
+    let mut text = source.read_from_start()?;
     let mut start = Vec::new();
-    if text.next_visible()? == Some(b'[') {
+    if text.peek_after_whitespace()? == Some(b'[') {
         return Ok(Layout::Array);
     }
-    text.until(&mut start, 2 * MAX_ROW_BYTES, |_| false)?;
+    text.read_until(&mut start, 2 * MAX_ROW_BYTES, |_| false)?;
     let is_entire_file = text.peek()?.is_none();
     let start = String::from_utf8_lossy(&start);
     let lines: Vec<&str> =
@@ -206,28 +209,28 @@ fn detect_layout(source: &mut Source<'_>) -> Result<Layout, Error> {
 /// Whether the file is a wrapper object whose only array holds the rows. Otherwise the object is a
 /// single row, and the array is one of its fields.
 fn is_wrapper(source: &mut Source<'_>, is_known: &dyn Fn(&str) -> bool) -> Result<bool, Error> {
-    let mut scanner = Scanner { text: source.text()?, limit: MAX_ROW_BYTES };
+    let mut scanner = Scanner { text: source.read_from_start()?, max_value_bytes: MAX_ROW_BYTES };
     let mut array_key = None;
     let mut first_element = None;
     let mut member_count = 0_u64;
     let mut has_known_member = false;
     scanner.expect(b'{')?;
-    while scanner.has_entry(member_count == 0, b'}')? {
+    while scanner.advance_to_entry(member_count == 0, b'}')? {
         member_count += 1;
-        let key = scanner.key()?;
+        let key = scanner.read_key()?;
         if scanner.text.peek()? != Some(b'[') {
             has_known_member |= is_known(&key);
-            scanner.value()?;
+            scanner.read_value()?;
         } else if array_key.replace(key).is_some() {
             return Ok(false);
         } else {
-            scanner.elements(|(_, text)| {
+            scanner.for_each_element(|(_, text)| {
                 first_element.get_or_insert(text);
                 Ok::<(), Error>(())
             })?;
         }
     }
-    let (Some(array_key), None) = (array_key, scanner.text.next_visible()?) else {
+    let (Some(array_key), None) = (array_key, scanner.text.peek_after_whitespace()?) else {
         return Ok(false);
     };
     let Some(element) = first_element else { return Ok(!has_known_member) };

@@ -13,18 +13,18 @@ pub(super) type Value = (u64, String);
 pub(super) struct Scanner<'a> {
     pub(super) text: Text<'a>,
     /// Longest value, in bytes.
-    pub(super) limit: usize,
+    pub(super) max_value_bytes: usize,
 }
 
 impl Scanner<'_> {
     /// Returns the next non-empty line, without checking that it is JSON.
-    pub(super) fn line(&mut self) -> Result<Option<Value>, Error> {
-        while self.text.next_visible()?.is_some() {
+    pub(super) fn read_line(&mut self) -> Result<Option<Value>, Error> {
+        while self.text.peek_after_whitespace()?.is_some() {
             let line = self.text.line();
             let mut bytes = Vec::new();
-            self.text.until(&mut bytes, self.limit, is_line_end)?;
-            if bytes.len() > self.limit {
-                return Err(Error::long_row(line, self.limit));
+            self.text.read_until(&mut bytes, self.max_value_bytes, is_line_end)?;
+            if bytes.len() > self.max_value_bytes {
+                return Err(Error::long_row(line, self.max_value_bytes));
             }
             match crate::table::trim(&String::from_utf8_lossy(&bytes)) {
                 "" => {}
@@ -35,8 +35,8 @@ impl Scanner<'_> {
     }
 
     /// Reads the next value, and checks that it is valid JSON.
-    pub(super) fn value(&mut self) -> Result<Value, Error> {
-        self.text.next_visible()?;
+    pub(super) fn read_value(&mut self) -> Result<Value, Error> {
+        self.text.peek_after_whitespace()?;
         let line = self.text.line();
         let mut bytes = Vec::new();
         let mut depth = 0_usize;
@@ -44,7 +44,7 @@ impl Scanner<'_> {
         let mut is_escaped = false;
         let mut has_ended = false;
         let mut has_started = false;
-        self.text.until(&mut bytes, self.limit, |byte| {
+        self.text.read_until(&mut bytes, self.max_value_bytes, |byte| {
             let is_delimiter = matches!(byte, b',' | b']' | b'}') || byte.is_ascii_whitespace();
             if has_ended || (has_started && depth == 0 && !in_string && is_delimiter) {
                 return true;
@@ -67,7 +67,7 @@ impl Scanner<'_> {
             false
         })?;
         match serde_json::from_slice::<IgnoredAny>(&bytes) {
-            Err(error) if !error.is_eof() || bytes.len() <= self.limit => {
+            Err(error) if !error.is_eof() || bytes.len() <= self.max_value_bytes => {
                 // Convert the error's position to a byte offset and count the lines again, because
                 // serde_json treats only LF as a line end. Its column points to the last byte that
                 // it read.
@@ -81,79 +81,82 @@ impl Scanner<'_> {
                     (valid_prefix @ [.., b','], Some(b'}' | b']')) if !error.is_eof() => {
                         (valid_prefix, "trailing comma".into())
                     }
-                    _ => (valid_prefix, cause(&error)),
+                    _ => (valid_prefix, error_cause(&error)),
                 };
                 let mut lines = Lines::default();
-                lines.pass(valid_prefix);
-                Err(syntax(&cause, line + lines.current() - 1))
+                lines.feed(valid_prefix);
+                Err(syntax_error(&cause, line + lines.current() - 1))
             }
-            _ if bytes.len() > self.limit => Err(Error::long_row(line, self.limit)),
+            _ if bytes.len() > self.max_value_bytes => {
+                Err(Error::long_row(line, self.max_value_bytes))
+            }
             _ => Ok((line, String::from_utf8_lossy(&bytes).into_owned())),
         }
     }
 
     /// Consumes `byte`, which must be the next one after white space.
     pub(super) fn expect(&mut self, byte: u8) -> Result<(), Error> {
-        self.text.next_visible()?;
-        if self.text.eat(byte)? {
+        self.text.peek_after_whitespace()?;
+        if self.text.consume_if(byte)? {
             return Ok(());
         }
-        Err(syntax(&format!("expected `{}`", char::from(byte)), self.text.line()))
+        Err(syntax_error(&format!("expected `{}`", char::from(byte)), self.text.line()))
     }
 
     /// Moves to the next entry of an array or object. If there is none, consumes the `close`
     /// bracket and returns false.
-    pub(super) fn has_entry(&mut self, is_first: bool, close: u8) -> Result<bool, Error> {
-        if self.text.next_visible()?.is_none() {
-            return Err(syntax(
+    pub(super) fn advance_to_entry(&mut self, is_first: bool, close: u8) -> Result<bool, Error> {
+        if self.text.peek_after_whitespace()?.is_none() {
+            return Err(syntax_error(
                 &format!("the file ends before `{}`", char::from(close)),
                 self.text.line(),
             ));
         }
-        if self.text.eat(close)? {
+        if self.text.consume_if(close)? {
             return Ok(false);
         }
         if !is_first {
             let line = self.text.line();
             self.expect(b',')?;
-            if self.text.next_visible()? == Some(close) {
-                return Err(syntax("trailing comma", line));
+            if self.text.peek_after_whitespace()? == Some(close) {
+                return Err(syntax_error("trailing comma", line));
             }
         }
         Ok(true)
     }
 
     /// Passes each element of the next value, an array, to `visit`.
-    pub(super) fn elements<E: From<Error>>(
+    pub(super) fn for_each_element<E: From<Error>>(
         &mut self,
         mut visit: impl FnMut(Value) -> Result<(), E>,
     ) -> Result<(), E> {
         self.expect(b'[')?;
         let mut is_first = true;
-        while self.has_entry(is_first, b']')? {
-            visit(self.value()?)?;
+        while self.advance_to_entry(is_first, b']')? {
+            visit(self.read_value()?)?;
             is_first = false;
         }
         Ok(())
     }
 
     /// Returns the name of an object's next member, and moves to the member's value.
-    pub(super) fn key(&mut self) -> Result<String, Error> {
-        let (line, text) = self.value()?;
-        let key = serde_json::from_str(&text).map_err(|_| syntax("key must be a string", line))?;
+    pub(super) fn read_key(&mut self) -> Result<String, Error> {
+        let (line, text) = self.read_value()?;
+        let key =
+            serde_json::from_str(&text).map_err(|_| syntax_error("key must be a string", line))?;
         self.expect(b':')?;
-        self.text.next_visible()?;
+        self.text.peek_after_whitespace()?;
         Ok(key)
     }
 }
 
-pub(super) fn syntax(cause: &str, line: u64) -> Error {
+pub(super) fn syntax_error(cause: &str, line: u64) -> Error {
     let hint = "correct the syntax on this line or at the end of the line above";
-    Error::new("not-json", format!("invalid JSON: {cause}"), hint).at(line)
+    Error::new("not-json", format!("invalid JSON: {cause}"), hint).at_line(line)
 }
 
 /// Returns the error's message without its position, which is relative to the value.
-pub(super) fn cause(error: &serde_json::Error) -> String {
+pub(super) fn error_cause(error: &serde_json::Error) -> String {
     let message = error.to_string();
     message.rsplit_once(" at line ").map_or(message.as_str(), |(cause, _)| cause).to_owned()
 }

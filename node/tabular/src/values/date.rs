@@ -39,19 +39,19 @@ const FILLERS: [&str; 17] = [
     "года",
 ];
 
-pub(super) fn invalid() -> Misread {
+pub(super) fn invalid_date() -> Misread {
     Misread::new(
         "is not a valid date",
         "write a day that exists as YYYY-MM-DD, or name its pattern",
     )
-    .coded("bad-date")
-    .with(Remedy::open("date_format"))
+    .with_code("bad-date")
+    .with_remedy(Remedy::without_choices("date_format"))
 }
 
 /// Reads a date without a time of day.
 pub(super) fn read(text: &str, order: DayOrder) -> Result<Date, Misread> {
     if text.len() == 8 && is_digits(text) {
-        return date_from_parts(&text[..4], &text[4..6], &text[6..]).ok_or_else(invalid);
+        return date_from_parts(&text[..4], &text[4..6], &text[6..]).ok_or_else(invalid_date);
     }
     let integer_part = text
         .split_once(['.', ','])
@@ -60,11 +60,11 @@ pub(super) fn read(text: &str, order: DayOrder) -> Result<Date, Misread> {
     if integer_part.len() == 5 && is_digits(integer_part) {
         let hint = "format the column as dates before saving, or read serial numbers";
         return Err(Misread::new("looks like a spreadsheet's serial number, not a date", hint)
-            .coded("serial-date")
-            .with(Remedy::new("date_format", &[SERIAL])));
+            .with_code("serial-date")
+            .with_remedy(Remedy::new("date_format", &[SERIAL])));
     }
-    let words = split_words(text).ok_or_else(invalid)?;
-    let [first, second, third] = &words[..] else { return Err(invalid()) };
+    let words = split_words(text).ok_or_else(invalid_date)?;
+    let [first, second, third] = &words[..] else { return Err(invalid_date()) };
     let with_month_name = |year: &str, name: &str, day: &str| {
         date_from_parts(year, &month_number(name)?.to_string(), day)
     };
@@ -83,16 +83,16 @@ pub(super) fn read(text: &str, order: DayOrder) -> Result<Date, Misread> {
             .map(|[one, other]| format!("{one}{separator}{other}{separator}%y"))
             .collect();
         return Err(Misread::new("has a two-digit year", hint)
-            .coded("two-digit-year")
-            .with(Remedy::new("date_format", &patterns)));
+            .with_code("two-digit-year")
+            .with_remedy(Remedy::new("date_format", &patterns)));
     } else if !is_digits(first) || !is_digits(second) {
         with_month_name(third, second, first).or_else(|| with_month_name(third, first, second))
     } else {
         let wrong_order_error = |name| {
             let reason = format!("is not a valid date with the {name} first");
             Err(Misread::new(reason, "correct the date, or change the order or the pattern")
-                .coded("bad-date")
-                .with(Remedy::new("days", &DAY_ORDERS)))
+                .with_code("bad-date")
+                .with_remedy(Remedy::new("days", &DAY_ORDERS)))
         };
         match (order, date_from_parts(third, second, first), date_from_parts(third, first, second))
         {
@@ -105,8 +105,8 @@ pub(super) fn read(text: &str, order: DayOrder) -> Result<Date, Misread> {
                         "choose the day first to read {one}, or the month first to read {other}"
                     ),
                 )
-                .coded("ambiguous-date")
-                .with(Remedy::new("days", &DAY_ORDERS)));
+                .with_code("ambiguous-date")
+                .with_remedy(Remedy::new("days", &DAY_ORDERS)));
             }
             (DayOrder::MonthFirst, _, month_first) => month_first,
             (_, day_first, month_first) => day_first.or(month_first),
@@ -117,9 +117,9 @@ pub(super) fn read(text: &str, order: DayOrder) -> Result<Date, Misread> {
         true => Misread {
             hint: "write the month as a number, as in YYYY-MM-DD".into(),
             remedy: None,
-            ..invalid()
+            ..invalid_date()
         },
-        false => invalid(),
+        false => invalid_date(),
     })
 }
 
@@ -189,7 +189,8 @@ pub(super) fn order_of_pattern(pattern: &str) -> Result<DayOrder, Error> {
         let message =
             format!("the date format {pattern:?} is not a pattern with a year, a month and a day");
         let hint = "write a strftime pattern such as %d/%m/%Y, or `excel` for serial numbers";
-        return Err(Error::new("bad-option", message, hint).with(Remedy::open("date_format")));
+        return Err(Error::new("bad-option", message, hint)
+            .with_remedy(Remedy::without_choices("date_format")));
     };
     Ok(match (example.find("22"), example.find("11"), example.find("33")) {
         (Some(day), Some(month), Some(year)) if day < month && month < year => DayOrder::DayFirst,

@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use super::{DayOrder, DecimalSign, Spelling, ascii, number};
+use super::{DayOrder, DecimalSign, Spelling, normalize_to_ascii, number};
 use crate::{Cell, Remedy};
 
 /// Longest value that counts as evidence, in bytes.
@@ -16,13 +16,13 @@ pub struct Evidence {
     decimal: Examples,
     /// Evidence for day-first (index 0) and for month-first (index 1) dates.
     days: Examples,
-    /// The first number with a decimal comma that was passed to [`Evidence::other`].
+    /// The first number with a decimal comma that was passed to [`Evidence::add_other`].
     comma_in_other_column: Option<Example>,
 }
 
 /// A decision about a file's conventions that the user should check.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Finding {
+pub struct ConventionNotice {
     /// The convention used to read `value`: `day-first`, `month-first`, `decimal-point` or
     /// `decimal-comma`. If the file mixes two conventions, this is `mixed-dates` or
     /// `mixed-decimals`, and ambiguous values are refused.
@@ -45,8 +45,8 @@ pub(super) struct Example {
 }
 
 impl Example {
-    pub(super) fn finding(&self, cause: &'static str, detail: String) -> Finding {
-        Finding { cause, value: self.text.clone(), line: self.line, detail, remedy: None }
+    pub(super) fn finding(&self, cause: &'static str, detail: String) -> ConventionNotice {
+        ConventionNotice { cause, value: self.text.clone(), line: self.line, detail, remedy: None }
     }
 }
 
@@ -80,12 +80,12 @@ impl Examples {
     /// finding to `findings` if they conflict, or if the choice affects an ambiguous value.
     ///
     /// Each convention is given as `(value, description, cause)`. `conflict_cause` is the
-    /// [`Finding::cause`] for a conflict.
+    /// [`ConventionNotice::cause`] for a conflict.
     fn decide<T: Copy>(
         &self,
         conventions: [(T, &str, &'static str); 2],
         conflict_cause: &'static str,
-        findings: &mut Vec<Finding>,
+        findings: &mut Vec<ConventionNotice>,
     ) -> Option<T> {
         let ((convention, name, cause), example) = match &self.only {
             [None, None] => return None,
@@ -125,13 +125,17 @@ impl Evidence {
     }
 
     /// Adds a cell of a column of numbers.
-    pub fn number(&mut self, cell: &Cell, line: u64) {
+    pub fn add_number(&mut self, cell: &Cell, line: u64) {
         let Some(text) = text_of(cell) else { return };
-        self.decimal.add(number::readings(ascii(text).trim_end_matches(['%', ' '])), text, line);
+        self.decimal.add(
+            number::valid_decimal_signs(normalize_to_ascii(text).trim_end_matches(['%', ' '])),
+            text,
+            line,
+        );
     }
 
     /// Adds a cell of a column of dates or times.
-    pub fn date(&mut self, cell: &Cell, line: u64) {
+    pub fn add_date(&mut self, cell: &Cell, line: u64) {
         let Some(text) = text_of(cell).filter(|_| self.spelling.days == DayOrder::YearFirst) else {
             return;
         };
@@ -148,17 +152,19 @@ impl Evidence {
     /// Adds a cell from a column of any type. Such a cell never decides the decimal sign. However,
     /// a value such as `1.250,50` turns off the assumption that JSON and comma-separated files use
     /// a decimal point.
-    pub fn other(&mut self, cell: &Cell, line: u64) {
+    pub fn add_other(&mut self, cell: &Cell, line: u64) {
         let Some(text) = text_of(cell).filter(|_| self.comma_in_other_column.is_none()) else {
             return;
         };
-        if text.contains(',') && number::readings(&ascii(text)) == [false, true] {
+        if text.contains(',')
+            && number::valid_decimal_signs(&normalize_to_ascii(text)) == [false, true]
+        {
             self.comma_in_other_column = Some(Example { text: text.into(), line });
         }
     }
 
     /// Returns the conventions of the file, and the findings that explain them to the user.
-    pub fn decide(self) -> (Spelling, Vec<Finding>) {
+    pub fn decide(self) -> (Spelling, Vec<ConventionNotice>) {
         let Evidence { mut spelling, decimal, days, comma_in_other_column } = self;
         let mut findings = Vec::new();
         let orders = [
@@ -191,7 +197,7 @@ impl Evidence {
                          separate thousands"
                     );
                     let remedy = Some(Remedy::new("decimal", &["comma"]));
-                    Finding { remedy, ..value.finding("decimal-point", detail) }
+                    ConventionNotice { remedy, ..value.finding("decimal-point", detail) }
                 }
             };
             findings.push(finding);

@@ -9,7 +9,7 @@ mod typed;
 use std::borrow::Cow;
 
 pub(crate) use date::serial_date;
-pub use evidence::{Evidence, Finding};
+pub use evidence::{ConventionNotice, Evidence};
 use icu_normalizer::DecomposingNormalizerBorrowed;
 use jiff::tz::TimeZone;
 pub use number::typed_number;
@@ -69,7 +69,7 @@ const ZEROS: [u32; 8] = [0x660, 0x6f0, 0x966, 0x9e6, 0xe50, 0xed0, 0x1040, 0x17e
 
 /// Converts the digits of other scripts and full-width characters to ASCII, and removes direction
 /// marks. Intended for codes, numbers and dates.
-pub fn ascii(text: &str) -> Cow<'_, str> {
+pub fn normalize_to_ascii(text: &str) -> Cow<'_, str> {
     if text.is_ascii() {
         return text.into();
     }
@@ -133,13 +133,13 @@ impl Misread {
 
     /// Sets the remedy.
     #[must_use]
-    pub fn with(self, remedy: Box<Remedy>) -> Misread {
+    pub fn with_remedy(self, remedy: Box<Remedy>) -> Misread {
         Misread { remedy: Some(remedy), ..self }
     }
 
     /// Sets the code.
     #[must_use]
-    pub fn coded(self, code: &'static str) -> Misread {
+    pub fn with_code(self, code: &'static str) -> Misread {
         Misread { code, ..self }
     }
 }
@@ -178,7 +178,7 @@ impl Spelling {
         Ok(Spelling {
             days: if days == DayOrder::YearFirst { implied_order } else { days },
             date_format: date_format.map(str::to_owned),
-            zone: zone.map(time::zone).transpose()?,
+            zone: zone.map(time::parse_zone).transpose()?,
             decimal,
             inferred_decimal: None,
             point_is_decimal: matches!(
@@ -198,7 +198,7 @@ impl Spelling {
     /// # Errors
     /// If the cell is neither.
     pub fn boolean(&self, cell: &Cell) -> Result<bool, Misread> {
-        let text = ascii(cell.text());
+        let text = normalize_to_ascii(cell.text());
         let text = match &*text {
             "1.0" | "1,0" => "1",
             "0.0" | "0,0" => "0",
@@ -212,15 +212,13 @@ impl Spelling {
         match fold(text).as_str() {
             word if is_word && YES.contains(&word) => Ok(true),
             word if is_word && NO.contains(&word) => Ok(false),
-            _ => {
-                match cell {
-                    Cell::Shown(number) if number.value == "0" || number.value == "1" => {
-                        Ok(number.value == "1")
-                    }
-                    _ => Err(Misread::new("is neither yes nor no", "write yes or no")
-                        .coded("not-yes-or-no")),
+            _ => match cell {
+                Cell::Formatted(number) if number.value == "0" || number.value == "1" => {
+                    Ok(number.value == "1")
                 }
-            }
+                _ => Err(Misread::new("is neither yes nor no", "write yes or no")
+                    .with_code("not-yes-or-no")),
+            },
         }
     }
 }

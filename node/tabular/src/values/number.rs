@@ -1,6 +1,6 @@
 //! Parses numbers as strings of digits. No value passes through floating point.
 
-use super::{DecimalSign, Misread, Spelling, ascii, is_digits};
+use super::{DecimalSign, Misread, Spelling, is_digits, normalize_to_ascii};
 use crate::{Cell, Remedy};
 
 /// The values of the option `decimal`.
@@ -26,12 +26,12 @@ impl Spelling {
                 "is not a valid number",
                 "write a number such as 1250.50, without a unit or currency",
             )
-            .coded("bad-number")
+            .with_code("bad-number")
         };
         let text = match cell {
             Cell::Number(text) => return Ok(text.clone()),
-            Cell::Shown(shown) if shown.scale == 0 => return Ok(shown.value.clone()),
-            Cell::Shown(shown) => {
+            Cell::Formatted(shown) if shown.scale == 0 => return Ok(shown.value.clone()),
+            Cell::Formatted(shown) => {
                 let reason =
                     format!("is stored as {}, which the cell's format scales", shown.value);
                 return Err(Misread::new(
@@ -39,7 +39,7 @@ impl Spelling {
                     "format the column as plain numbers, and check the values",
                 ));
             }
-            Cell::Text(text) => ascii(text),
+            Cell::Text(text) => normalize_to_ascii(text),
             _ => return Err(invalid()),
         };
         let (is_negative, digits, exponent) = split_sign_and_exponent(&text).ok_or_else(invalid)?;
@@ -53,8 +53,8 @@ impl Spelling {
         let wrong_sign_error = |name| {
             let reason = format!("is not a valid number with a decimal {name}");
             Err(Misread::new(reason, "correct the value, or change the decimal sign")
-                .coded("bad-number")
-                .with(Remedy::new("decimal", &DECIMAL_SIGNS)))
+                .with_code("bad-number")
+                .with_remedy(Remedy::new("decimal", &DECIMAL_SIGNS)))
         };
         match (self.decimal, parse_with_decimal_sign('.'), parse_with_decimal_sign(',')) {
             (_, None, None) => Err(invalid()),
@@ -83,8 +83,8 @@ impl Spelling {
                         "choose a decimal point to read {point}, or a decimal comma to read {comma}"
                     );
                     Err(Misread::new(reason, hint)
-                        .coded("ambiguous-number")
-                        .with(Remedy::new("decimal", &DECIMAL_SIGNS)))
+                        .with_code("ambiguous-number")
+                        .with_remedy(Remedy::new("decimal", &DECIMAL_SIGNS)))
                 }
             }
         }
@@ -96,26 +96,26 @@ impl Spelling {
     /// As [`Spelling::decimal`], and if the number has a fraction or an exponent, or is too large.
     pub fn integer(&self, cell: &Cell) -> Result<i64, Misread> {
         let value = self.decimal(cell)?;
-        if matches!(cell, Cell::Text(text) if ascii(text).contains(['e', 'E'])) {
+        if matches!(cell, Cell::Text(text) if normalize_to_ascii(text).contains(['e', 'E'])) {
             let reason = "is in scientific notation, and may have lost digits";
             return Err(Misread::new(reason, "write all digits of the number")
-                .coded("changed-by-spreadsheet"));
+                .with_code("changed-by-spreadsheet"));
         }
         let integer_part = without_zero_fraction(&value);
         if integer_part.contains('.') {
             return Err(Misread::new("is not a whole number", "write a number without decimals")
-                .coded("not-integer"));
+                .with_code("not-integer"));
         }
         integer_part.parse().map_err(|_| {
             Misread::new("is too large", "write a number of at most 18 digits")
-                .coded("out-of-range")
+                .with_code("out-of-range")
         })
     }
 }
 
 /// Returns whether a text is a valid number with a decimal point (index 0), and with a decimal
 /// comma (index 1). Both are false if the text has neither sign.
-pub(super) fn readings(text: &str) -> [bool; 2] {
+pub(super) fn valid_decimal_signs(text: &str) -> [bool; 2] {
     match split_sign_and_exponent(text) {
         Some((_, digits, None)) if digits.contains(['.', ',']) => {
             ['.', ','].map(|sign| split_at_decimal(digits, sign).is_some())

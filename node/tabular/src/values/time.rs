@@ -6,7 +6,7 @@ use jiff::{
     tz::{AmbiguousOffset, Offset, TimeZone},
 };
 
-use super::{DayOrder, Misread, Spelling, ascii, date, is_digits};
+use super::{DayOrder, Misread, Spelling, date, is_digits, normalize_to_ascii};
 use crate::{Cell, Error, Remedy};
 
 /// Longest text that is examined, in bytes.
@@ -45,7 +45,7 @@ impl Spelling {
                 "has a time of day, but the field is a date",
                 "write only the date",
             )
-            .coded("time-in-date")),
+            .with_code("time-in-date")),
         }
     }
 
@@ -87,8 +87,8 @@ impl Spelling {
             let hint =
                 "add an offset such as -03:00, or name the zone, such as America/Montevideo or UTC";
             return Err(Misread::new("has no time zone", hint)
-                .coded("no-zone")
-                .with(Remedy::open("zone")));
+                .with_code("no-zone")
+                .with_remedy(Remedy::without_choices("zone")));
         };
         let mut offset = zone.to_ambiguous_timestamp(date_time).offset();
         // Treat midnight as the first instant of its day, even if a clock change skips or repeats
@@ -116,17 +116,19 @@ impl Spelling {
             reason,
             "write the time with its offset, such as 2026-03-14T09:30:00-03:00",
         )
-        .coded("ambiguous-time"))
+        .with_code("ambiguous-time"))
     }
 
     fn parse_date_time(&self, cell: &Cell, order: DayOrder) -> Result<ParsedTime, Misread> {
         let text = match cell {
-            Cell::Shown(shown) if self.date_format.as_deref() == Some(date::SERIAL) => &shown.value,
+            Cell::Formatted(shown) if self.date_format.as_deref() == Some(date::SERIAL) => {
+                &shown.value
+            }
             _ => cell.text(),
         };
-        let text = &*ascii(text);
+        let text = &*normalize_to_ascii(text);
         if text.len() > MAX_BYTES || matches!(cell, Cell::Error(_)) {
-            return Err(date::invalid());
+            return Err(date::invalid_date());
         }
         if let Some(parsed_time) =
             self.date_format.as_deref().and_then(|pattern| parse_with_pattern(pattern, text))
@@ -145,13 +147,13 @@ impl Spelling {
         let day = day.strip_suffix(|character: char| {
             character.is_whitespace() || matches!(character, 'T' | 't')
         });
-        let day = date::read(day.ok_or_else(date::invalid)?, order)?;
+        let day = date::read(day.ok_or_else(date::invalid_date)?, order)?;
         let (time, fraction, offset) = read_time_of_day(time_of_day).ok_or_else(|| {
             Misread::new(
                 "has an invalid time of day or offset",
                 "write a time such as 2026-03-14T09:30:00-03:00",
             )
-            .coded("bad-time")
+            .with_code("bad-time")
         })?;
         Ok(ParsedTime { date_time: day.to_datetime(time), fraction, offset })
     }
@@ -252,13 +254,13 @@ fn format_offset(offset: Offset) -> Option<String> {
     }
 }
 
-pub(super) fn zone(name: &str) -> Result<TimeZone, Error> {
+pub(super) fn parse_zone(name: &str) -> Result<TimeZone, Error> {
     let fixed = read_offset(&name.trim().to_ascii_lowercase()).map(TimeZone::fixed);
     fixed.or_else(|| TimeZone::get(name.trim()).ok().filter(|it| !it.is_unknown())).ok_or_else(
         || {
             let hint = "write a name such as America/Montevideo, UTC, or an offset such as -03:00";
             Error::new("bad-option", format!("the time zone {name:?} is unknown"), hint)
-                .with(Remedy::open("zone"))
+                .with_remedy(Remedy::without_choices("zone"))
         },
     )
 }

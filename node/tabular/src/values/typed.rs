@@ -8,9 +8,9 @@
 use serde::{Deserialize, Serialize};
 
 use super::{
-    Finding, Misread, ascii,
+    ConventionNotice, Misread,
     evidence::{Example, text_of},
-    is_digits, number, typed_number,
+    is_digits, normalize_to_ascii, number, typed_number,
 };
 use crate::{Cell, Error, Remedy};
 
@@ -99,7 +99,7 @@ fn date_parts(cell: &Cell) -> Option<(&str, u8, u8, &str)> {
 fn unscaled_value(cell: &Cell) -> Option<&str> {
     match cell {
         Cell::Number(value) => Some(value),
-        Cell::Shown(number) if number.scale == 0 => Some(&number.value),
+        Cell::Formatted(number) if number.scale == 0 => Some(&number.value),
         _ => None,
     }
 }
@@ -116,7 +116,7 @@ struct TextDate<'a> {
 /// Examines a text cell. Returns `None` unless the cell has a date that ends with its year.
 fn text_date(cell: &Cell) -> Option<TextDate<'_>> {
     let text = text_of(cell)?;
-    let plain = ascii(text);
+    let plain = normalize_to_ascii(text);
     let mut parts = plain.splitn(3, ['/', '.', '-']);
     let mut number =
         || parts.next().filter(|part| part.len() <= 2 && is_digits(part))?.parse::<u8>().ok();
@@ -147,7 +147,7 @@ fn record_first_example(example: &mut Option<Example>, text: &str, line: u64) {
 
 impl ConversionEvidence {
     /// Adds a cell of a column of dates or times.
-    pub fn date(&mut self, cell: &Cell, line: u64) {
+    pub fn add_date(&mut self, cell: &Cell, line: u64) {
         self.has_dates = true;
         if let Some((_, month, day, _)) = date_parts(cell) {
             self.has_day_above_12 |= day > 12;
@@ -163,14 +163,14 @@ impl ConversionEvidence {
 
     /// Adds a cell from a column that is not imported as dates. A date that remained text in such a
     /// column is also evidence of a partial conversion.
-    pub fn other(&mut self, cell: &Cell, line: u64) {
+    pub fn add_other(&mut self, cell: &Cell, line: u64) {
         if text_date(cell).is_some_and(|date| date.has_four_digit_year) {
-            self.date(cell, line);
+            self.add_date(cell, line);
         }
     }
 
     /// Adds a cell of a column of numbers.
-    pub fn number(&mut self, cell: &Cell, line: u64) {
+    pub fn add_number(&mut self, cell: &Cell, line: u64) {
         match unscaled_value(cell).map(|value| (value, value.split_once('.'))) {
             Some((value, Some((_, decimals)))) if decimals.len() <= 3 => {
                 record_first_example(&mut self.typed, value, line)
@@ -183,7 +183,7 @@ impl ConversionEvidence {
         let Some(text) = text_of(cell) else { return };
         // Text with a decimal point counts as evidence only if it also has commas as thousands
         // separators. Plain text such as `12.5` is common even without a conversion.
-        let readings = number::readings(&ascii(text));
+        let readings = number::valid_decimal_signs(&normalize_to_ascii(text));
         if readings == [false, true] || (readings == [true, false] && text.contains(',')) {
             record_first_example(&mut self.text, text, line);
         }
@@ -195,23 +195,23 @@ impl ConversionEvidence {
     /// # Errors
     /// `mixed-cells`, if the file shows a conversion and the user has not decided, or if a column
     /// cannot be swapped.
-    pub fn settle_dates(
+    pub fn decide_dates(
         columns: &mut [(&str, &mut ConversionEvidence)],
         other_cells: &ConversionEvidence,
         decision: Option<TypedDates>,
-    ) -> Result<Vec<Finding>, Error> {
+    ) -> Result<Vec<ConventionNotice>, Error> {
         apply_decision(columns, other_cells, &DATES, decision.map(|it| it == TypedDates::Swap))
     }
 
     /// Decides how to read the number columns of one file, like
-    /// [`ConversionEvidence::settle_dates`].
+    /// [`ConversionEvidence::decide_dates`].
     ///
     /// # Errors
     /// `mixed-cells`, if the file shows a conversion and the user has not decided.
-    pub fn settle_numbers(
+    pub fn decide_numbers(
         columns: &mut [(&str, &mut ConversionEvidence)],
         decision: Option<TypedNumbers>,
-    ) -> Result<Vec<Finding>, Error> {
+    ) -> Result<Vec<ConventionNotice>, Error> {
         let should_undo = decision.map(|it| it == TypedNumbers::Thousands);
         apply_decision(columns, &ConversionEvidence::default(), &NUMBERS, should_undo)
     }
@@ -221,7 +221,7 @@ impl ConversionEvidence {
     ///
     /// # Errors
     /// If the conversion of a number cannot be undone: 12 may have been `12` or `12.000`.
-    pub fn original(&self, cell: &Cell) -> Result<Option<Cell>, Misread> {
+    pub fn original_cell(&self, cell: &Cell) -> Result<Option<Cell>, Misread> {
         if !self.is_repaired {
             return Ok(None);
         }
@@ -237,7 +237,7 @@ impl ConversionEvidence {
         }
         let hint = "import the original text file, or enter the value again as text";
         Err(Misread::new("is a typed number whose original text is unknown", hint)
-            .coded("changed-by-spreadsheet"))
+            .with_code("changed-by-spreadsheet"))
     }
 }
 
@@ -248,7 +248,7 @@ fn apply_decision(
     other_cells: &ConversionEvidence,
     conversion: &Conversion,
     should_undo: Option<bool>,
-) -> Result<Vec<Finding>, Error> {
+) -> Result<Vec<ConventionNotice>, Error> {
     // The evidence may be in another column. For example, start dates on the 1st of a month are all
     // converted, while end dates on the 31st all stay text.
     let all_evidence = columns.iter().map(|(_, column)| &**column).chain([other_cells]);
@@ -279,7 +279,7 @@ fn apply_decision(
                 let hint = "import the original text file, or compare the typed cells with their source and decide for this run";
                 let choices = &conversion.choices[..=usize::from(is_reversible)];
                 let remedy = Remedy::new(conversion.option, choices);
-                return Err(Error::new("mixed-cells", message, hint).with(remedy));
+                return Err(Error::new("mixed-cells", message, hint).with_remedy(remedy));
             }
             _ => {}
         }

@@ -22,8 +22,8 @@ const MAX_FORMATS: usize = 4096;
 pub(super) struct Style {
     /// The display format's key in [`Formats`], or 0 for the default format.
     pub(super) format: u16,
-    pub(super) struck: bool,
-    pub(super) formula: bool,
+    pub(super) is_struck: bool,
+    pub(super) is_formula: bool,
 }
 
 /// The display formats of a workbook.
@@ -77,9 +77,9 @@ pub(super) enum FormulaResults {
 #[derive(Default)]
 pub(super) struct Appearance {
     pub(super) formats: Formats,
-    pub(super) results: FormulaResults,
+    pub(super) formula_results: FormulaResults,
     /// Columns in which a formula has a result other than 0 or an empty text.
-    pub(super) calculated: BTreeSet<u32>,
+    pub(super) calculated_columns: BTreeSet<u32>,
     /// For each column, the rows at which the style changes.
     styles: Vec<Vec<(u32, Style)>>,
     merges: Vec<Area>,
@@ -93,7 +93,7 @@ pub(super) struct Appearance {
 
 impl Appearance {
     /// Sets the style of a non-empty cell. Within a column, calls must be in ascending row order.
-    pub(super) fn set(&mut self, row: u32, column: u32, style: Style) -> Result<(), Error> {
+    pub(super) fn set_style(&mut self, row: u32, column: u32, style: Style) -> Result<(), Error> {
         let column = column as usize;
         if column >= MAX_COLUMNS {
             return Err(Error::wide_row(u64::from(row) + 1));
@@ -108,7 +108,7 @@ impl Appearance {
         push_within_limit(changes, (row, style), &mut self.used_bytes)
     }
 
-    pub(super) fn merge(&mut self, area: Area) -> Result<(), Error> {
+    pub(super) fn add_merge(&mut self, area: Area) -> Result<(), Error> {
         if area.top > area.bottom || area.left > area.right || area.right as usize >= MAX_COLUMNS {
             return Err(damaged(format!("the merged range {area} is not valid")));
         }
@@ -133,7 +133,7 @@ impl Appearance {
     }
 
     /// Appends text to the last comment.
-    pub(super) fn comment(&mut self, text: &str) -> Result<(), Error> {
+    pub(super) fn append_to_comment(&mut self, text: &str) -> Result<(), Error> {
         let Some((line, comment)) = self.comments.last_mut() else { return Ok(()) };
         if comment.len() + text.len() > MAX_ROW_BYTES {
             return Err(Error::long_row(*line, MAX_ROW_BYTES));
@@ -170,12 +170,12 @@ impl Appearance {
             .get(column as usize)
             .and_then(|changes| floor_value(changes, row))
             .unwrap_or_default();
-        let cause = match self.results {
-            _ if !style.formula => None,
+        let cause = match self.formula_results {
+            _ if !style.is_formula => None,
             FormulaResults::Outdated => {
                 Some("may be outdated, because calculation is manual or incomplete")
             }
-            FormulaResults::OnLoad if !self.calculated.contains(&column) => {
+            FormulaResults::OnLoad if !self.calculated_columns.contains(&column) => {
                 Some("was never calculated")
             }
             _ => None,
@@ -188,7 +188,7 @@ impl Appearance {
             (None, Some(format)) => format.apply(cell),
             (None, None) => cell,
         };
-        (cell, style.struck)
+        (cell, style.is_struck)
     }
 }
 

@@ -46,7 +46,7 @@ pub(crate) fn kind(input: &mut (impl Read + Seek)) -> Result<Kind, Error> {
     } else if has_part("word/document.xml") {
         Err(unsupported("a Word document", save_hint))
     } else if has_part("workbook.bin") {
-        Ok(Kind::OtherTable(unsupported("a binary Excel workbook (XLSB)", save_hint)))
+        Ok(Kind::UnsupportedTable(unsupported("a binary Excel workbook (XLSB)", save_hint)))
     } else if has_part("workbook.xml") || has_part("workbook.xml.rels") {
         Ok(Kind::Workbook(Format::Xlsx))
     } else {

@@ -12,19 +12,19 @@ pub(super) const NO_RESULT: &str =
     "a formula without a result; open and save the workbook to calculate it";
 
 /// Converts a value from the `calamine` library to a cell.
-pub(super) fn of(value: &Data) -> Cell {
+pub(super) fn from_data(value: &Data) -> Cell {
     match value {
         Data::Empty => Cell::Empty,
-        Data::String(text) => Cell::of_text(text),
+        Data::String(text) => Cell::from_text(text),
         Data::Bool(value) => Cell::Bool(*value),
         Data::Int(value) => number_cell(*value as f64),
         Data::Float(value) => number_cell(*value),
         Data::DateTime(value) => serial_date_cell(value),
         Data::DateTimeIso(text) if text.contains('-') => time_cell(text),
-        Data::DateTimeIso(text) => Cell::of_text(text),
+        Data::DateTimeIso(text) => Cell::from_text(text),
         Data::DurationIso(text) => match text.parse::<jiff::SignedDuration>() {
             Ok(value) => duration_cell(value.as_secs_f64()),
-            Err(_) => Cell::of_text(text),
+            Err(_) => Cell::from_text(text),
         },
         Data::Error(error) => Cell::Error(error.to_string()),
     }

@@ -15,7 +15,7 @@ pub(super) const MAX_CODE_BYTES: usize = 1024;
 const MAX_SCALE: i16 = 30;
 
 /// Returns the code of a built-in format, simplified to the parts that affect a value's meaning.
-pub(super) fn built_in(id: u32) -> &'static str {
+pub(super) fn built_in_format_code(id: u32) -> &'static str {
     match id {
         2 | 4 => "0.00",
         9 | 67 => "0%",
@@ -124,7 +124,7 @@ impl DisplayFormat {
 
     /// Returns the kind of time value that the format shows (date or duration), or `None` for other
     /// formats.
-    pub(super) fn time(&self) -> Option<ExcelDateTimeType> {
+    pub(super) fn time_kind(&self) -> Option<ExcelDateTimeType> {
         self.number_sections.first()?.time
     }
 
@@ -144,7 +144,7 @@ impl DisplayFormat {
                         Token::Zero | Token::Digit => {}
                     }
                 }
-                Some(Cell::of_text(&shown)).filter(|it| it.text() != cell.text())
+                Some(Cell::from_text(&shown)).filter(|it| it.text() != cell.text())
             }
             _ => None,
         };
@@ -193,7 +193,7 @@ impl DisplayFormat {
         shown.text = [if needs_sign { "-" } else { "" }, trim(&text)].concat();
         // Keep the plain number if the format hides it or leaves it unchanged.
         let adds_meaning = text.contains(char::is_alphanumeric) && (padded || shown.text != value);
-        adds_meaning.then(|| Cell::Shown(Box::new(shown)))
+        adds_meaning.then(|| Cell::Formatted(Box::new(shown)))
     }
 }
 

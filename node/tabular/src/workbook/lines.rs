@@ -36,10 +36,10 @@ pub(super) fn assemble<E: From<Error>>(
                 "merged cells and display formats add more than {} MiB of text, the limit for a workbook of this size",
                 max_text_bytes >> 20
             );
-            return Err(Error::too_large(message).at(line.number).into());
+            return Err(Error::too_large(message).at_line(line.number).into());
         }
         // A line that only continues merged cells is part of the row above.
-        if line.filled() > line.copies.len() { visit(line) } else { Ok(true) }
+        if line.value_count() > line.copied_columns.len() { visit(line) } else { Ok(true) }
     };
     let mut line = Line::default();
     let mut line_bytes = 0;
@@ -54,7 +54,7 @@ pub(super) fn assemble<E: From<Error>>(
             continue;
         }
         if (number, column) < (line.number, line.cells.len()) {
-            return Err(damaged("the cells are out of order").at(number).into());
+            return Err(damaged("the cells are out of order").at_line(number).into());
         }
         if number > line.number {
             let next = Line { number, hidden: appearance.hides_row(row), ..Line::default() };
@@ -73,7 +73,7 @@ pub(super) fn assemble<E: From<Error>>(
         }
         line.cells.resize(column, Cell::Empty);
         line.cells.push(cell);
-        line.struck.extend(struck.then_some(column));
+        line.struck_columns.extend(struck.then_some(column));
     }
     finish_line(line, format_added_bytes).map(drop)
 }
@@ -113,7 +113,7 @@ impl Merges<'_> {
             let left = area.left as usize;
             let value =
                 line.cells.get(left).filter(|_| area.top == row).cloned().unwrap_or_default();
-            let struck = line.struck.binary_search(&left).is_ok();
+            let struck = line.struck_columns.binary_search(&left).is_ok();
             self.open.insert(area.left, OpenMerge { area: *area, value, struck });
         }
         if self.open.is_empty() {
@@ -126,7 +126,7 @@ impl Merges<'_> {
                 .skip(area.left as usize)
                 .for_each(|it| *it = Cell::Empty);
         }
-        line.struck.retain(|column| !line.cells[*column].is_empty());
+        line.struck_columns.retain(|column| !line.cells[*column].is_empty());
         for OpenMerge { area, value, struck } in self.open.values() {
             self.added_bytes +=
                 (value.text().len() + MERGED_CELL_BYTES * area.columns().count()) as u64;
@@ -136,11 +136,11 @@ impl Merges<'_> {
             let left = area.left as usize;
             line.cells.resize(line.cells.len().max(left + 1), Cell::Empty);
             line.cells[left] = value.clone();
-            line.struck.extend(struck.then_some(left));
-            line.copies.extend((area.top < row).then_some(left));
-            line.spans.extend((area.left < area.right).then_some(*area));
+            line.struck_columns.extend(struck.then_some(left));
+            line.copied_columns.extend((area.top < row).then_some(left));
+            line.merged_spans.extend((area.left < area.right).then_some(*area));
         }
-        line.struck.sort_unstable();
+        line.struck_columns.sort_unstable();
         if line.bytes() > MAX_ROW_BYTES {
             return Err(Error::long_row(line.number, MAX_ROW_BYTES));
         }

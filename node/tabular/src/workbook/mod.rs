@@ -54,7 +54,7 @@ pub(crate) fn read<S, E: From<Error>>(
 ) -> Result<S, E> {
     let input = RefCell::new(input);
     let (mut book, sheet, longest_string) = open(&input, format, options, is_known)?;
-    let mut headings = book.sample(&sheet, options)?.headings(is_known)?;
+    let mut headings = book.sample(&sheet, options)?.find_headings(is_known)?;
     let mut width = options.width.unwrap_or(0);
     if longest_string > LONG_TEXT_BYTES || (options.width.is_none() && !options.as_stored) {
         book.for_each_line(&sheet, |line| {
@@ -79,14 +79,14 @@ pub(crate) fn read<S, E: From<Error>>(
         hidden_columns,
         comments,
         other_sheets: std::mem::take(&mut book.other_sheets),
-        ..headings.head(format)
+        ..headings.to_head(format)
     })?;
     let allows_short_rows = true;
     let mut body = Body::new(headings, allows_short_rows, options.as_stored);
     book.for_each_line(&sheet, |line| {
         body.add(line, |row| visit_row(&mut state, row)).map(|()| true)
     })?;
-    body.notes().try_for_each(|row| visit_row(&mut state, row))?;
+    body.into_trailing_notes().try_for_each(|row| visit_row(&mut state, row))?;
     Ok(state)
 }
 
@@ -126,7 +126,7 @@ fn open<'a, R: Read + Seek>(
     };
     let mut book = Book { values, appearance: None, max_text_bytes, other_sheets: Vec::new() };
     let sheet = book.choose_sheet(options, is_known)?;
-    if !options.as_stored && !options.ignores_sheets {
+    if !options.as_stored && !options.ignores_other_sheets {
         book.other_sheets = book.describe_other_sheets(&sheet);
     }
     if !options.as_stored {
@@ -230,7 +230,8 @@ impl<R: Read + Seek> Book<R> {
         let which_sheet_error = |cause: &str, choices: &[&str]| {
             let names: Vec<String> = sheets.iter().map(|it| format!("{:?}", it.name)).collect();
             let message = format!("{cause}; the sheets are {}", names.join(", "));
-            Error::new("which-sheet", message, "choose a sheet").with(Remedy::new("sheet", choices))
+            Error::new("which-sheet", message, "choose a sheet")
+                .with_remedy(Remedy::new("sheet", choices))
         };
         let candidates: Vec<&Sheet> = match &options.sheet {
             Some(name) if sheets.iter().any(|it| it.name == *name) => {
@@ -248,7 +249,7 @@ impl<R: Read + Seek> Book<R> {
         let mut tables = Vec::new();
         let mut failure = Error::empty();
         for sheet in candidates {
-            match self.sample(&sheet.name, options)?.headings(is_known) {
+            match self.sample(&sheet.name, options)?.find_headings(is_known) {
                 Ok(headings) => tables.push((sheet.name.clone(), headings.recognized_count)),
                 Err(error) => failure = error,
             }
@@ -305,12 +306,12 @@ impl<R: Read + Seek> Book<R> {
                     if let DataRef::SharedString(shared) = raw_cell.value {
                         shared_text_bytes += shared.len() as u64;
                         if shared_text_bytes > max_text_bytes {
-                            return Err(too_much_text(max_text_bytes).at(u64::from(row) + 1));
+                            return Err(too_much_text(max_text_bytes).at_line(u64::from(row) + 1));
                         }
                     }
                     let cell = match raw_cell.value {
                         DataRef::Empty => Cell::Error(cell::NO_RESULT.into()),
-                        value => cell::of(&value.into()),
+                        value => cell::from_data(&value.into()),
                     };
                     Ok((row, column, cell))
                 });
@@ -332,10 +333,12 @@ impl<R: Read + Seek> Book<R> {
                     (0..=bottom).flat_map(|row| (0..=right).map(move |column| (row, column)));
                 let cells = positions.filter_map(|position| {
                     let cell = match values.get_value(position) {
-                        Some(value) if *value != Data::Empty => cell::of(value),
+                        Some(value) if *value != Data::Empty => cell::from_data(value),
                         _ if formulas.get_value(position)?.is_empty() => return None,
                         // LibreOffice saves no value if the result is an empty text.
-                        _ if appearance.results == appearance::FormulaResults::Calculated => {
+                        _ if appearance.formula_results
+                            == appearance::FormulaResults::Calculated =>
+                        {
                             return None;
                         }
                         _ => Cell::Error(cell::NO_RESULT.into()),

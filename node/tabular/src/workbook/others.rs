@@ -24,7 +24,7 @@ impl OtherSheet {
         self.rows += 1;
         let is_title = |text: &str| self.rows == 1 && !text.contains(char::is_numeric);
         let text = match line.cells.iter().find(|it| !it.is_empty()) {
-            Some(Cell::Text(text)) if line.filled() == 1 && text.len() <= MAX_PROSE_BYTES => {
+            Some(Cell::Text(text)) if line.value_count() == 1 && text.len() <= MAX_PROSE_BYTES => {
                 Some(text).filter(|text| is_title(text) || is_sentence(text))
             }
             _ => None,

@@ -13,7 +13,7 @@ use zip::ZipArchive;
 use super::{
     appearance::{Appearance, Formats, FormulaResults, Style},
     damaged,
-    display::built_in,
+    display::built_in_format_code,
     xml::{Node, Tag, walk},
 };
 use crate::{Error, grid::Area};
@@ -31,7 +31,7 @@ pub(super) fn appearance(input: impl Read + Seek, sheet: &str) -> Result<Appeara
             Node::Open("sheet", tag) if id.is_none() && tag.text("name") == sheet => {
                 id = Some(tag.text("id"))
             }
-            Node::Open("calcPr", tag) => appearance.results = formula_results(tag),
+            Node::Open("calcPr", tag) => appearance.formula_results = formula_results(tag),
             _ => {}
         }
         Ok(())
@@ -71,7 +71,7 @@ fn read_comments(
         Node::Open("comment", tag) => {
             appearance.open_comment(Area::parse(&tag.text("ref")).map_or(0, |it| it.top))
         }
-        Node::Text(text) => appearance.comment(text),
+        Node::Text(text) => appearance.append_to_comment(text),
         _ => Ok(()),
     })
     .map(drop)
@@ -153,12 +153,13 @@ fn read_styles(
         Ok(())
     })?;
     let style = |(id, font): (Option<u32>, Option<u32>)| {
-        let format =
-            formats.add(format_codes.get(&id).map_or(built_in(id.unwrap_or(0)), String::as_str))?;
+        let format = formats.add(
+            format_codes.get(&id).map_or(built_in_format_code(id.unwrap_or(0)), String::as_str),
+        )?;
         Ok(Style {
             format,
-            struck: font_is_struck.get(font.unwrap_or(0) as usize) == Some(&true),
-            formula: false,
+            is_struck: font_is_struck.get(font.unwrap_or(0) as usize) == Some(&true),
+            is_formula: false,
         })
     };
     styles.into_iter().map(style).collect()
@@ -224,19 +225,19 @@ impl Sheet {
         // children are `f` (formula), `v` (value) and `is` (inline string).
         match node {
             Node::Open("c", tag) => {
-                let [name, index, kind] = tag.all(["r", "s", "t"]);
+                let [name, index, kind] = tag.get_many(["r", "s", "t"]);
                 if let Some(name) = name {
                     Area { top: self.row, left: self.column, .. } = area(&name)?;
                 }
                 let mut style = self.style(index.as_ref().and_then(|it| it.parse().ok()));
-                style.struck |= self.is_row_struck && index.is_none();
+                style.is_struck |= self.is_row_struck && index.is_none();
                 self.cell = OpenCell {
                     style,
                     is_shared: kind.as_deref() == Some("s"),
                     ..OpenCell::default()
                 };
             }
-            Node::Open("f", _) => self.cell.style.formula = true,
+            Node::Open("f", _) => self.cell.style.is_formula = true,
             Node::Open("v" | "is", _) => {
                 self.cell.has_value = true;
                 self.cell.in_value = true;
@@ -246,7 +247,7 @@ impl Sheet {
                 let cell = &mut self.cell;
                 let text = text.trim();
                 cell.has_result |= cell.is_shared || !matches!(text, "" | "0" | "0.0");
-                cell.style.struck |= cell.is_shared
+                cell.style.is_struck |= cell.is_shared
                     && text.parse().is_ok_and(|text_index: usize| {
                         self.struck_texts.get(text_index) == Some(&true)
                     });
@@ -254,18 +255,18 @@ impl Sheet {
             Node::Close("c") => {
                 let OpenCell { mut style, runs, has_value, has_result, .. } =
                     std::mem::take(&mut self.cell);
-                style.struck |= runs.any_struck;
-                if has_value || style.formula {
-                    self.appearance.set(self.row, self.column, style)?;
+                style.is_struck |= runs.any_struck;
+                if has_value || style.is_formula {
+                    self.appearance.set_style(self.row, self.column, style)?;
                 }
-                if style.formula && has_result {
-                    self.appearance.calculated.insert(self.column);
+                if style.is_formula && has_result {
+                    self.appearance.calculated_columns.insert(self.column);
                 }
                 self.column = self.column.saturating_add(1);
             }
             Node::Open("row", tag) => {
                 self.row = tag.number("r").map_or(self.row, |it| it.saturating_sub(1));
-                self.is_row_struck = self.style(tag.number("s")).struck;
+                self.is_row_struck = self.style(tag.number("s")).is_struck;
                 self.is_row_hidden = is_hidden(tag, "ht");
             }
             Node::Close("row") => {
@@ -282,7 +283,7 @@ impl Sheet {
                     self.appearance.hide_columns(first - 1..=last - 1)?;
                 }
             }
-            Node::Open("mergeCell", tag) => self.appearance.merge(area(&tag.text("ref"))?)?,
+            Node::Open("mergeCell", tag) => self.appearance.add_merge(area(&tag.text("ref"))?)?,
             _ => {}
         }
         Ok(())

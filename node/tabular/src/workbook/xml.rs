@@ -29,7 +29,7 @@ pub(super) struct Tag<'a>(&'a BytesStart<'a>);
 
 impl<'a> Tag<'a> {
     /// Returns the values of several attributes.
-    pub(super) fn all<const N: usize>(self, names: [&str; N]) -> [Option<Cow<'a, str>>; N] {
+    pub(super) fn get_many<const N: usize>(self, names: [&str; N]) -> [Option<Cow<'a, str>>; N] {
         let mut values = [const { None }; N];
         for attribute in self.0.attributes().with_checks(false).flatten() {
             let key = attribute.key.local_name();
@@ -48,7 +48,7 @@ impl<'a> Tag<'a> {
     }
 
     pub(super) fn get(self, name: &str) -> Option<Cow<'a, str>> {
-        let [value] = self.all([name]);
+        let [value] = self.get_many([name]);
         value
     }
 

@@ -41,7 +41,7 @@ fn a_number_has_its_value_and_its_shown_text() {
         (-1250.5, r#"#,##0.00" kg""#, "-1250.50 kg", "-1250.5", false),
     ] {
         let table = alike(&column(&[Value::Number(number, code)]));
-        let Cell::Shown(it) = &table.rows[0].cells[0] else { panic!("{code}: {table:?}") };
+        let Cell::Formatted(it) = &table.rows[0].cells[0] else { panic!("{code}: {table:?}") };
         assert_eq!((&*it.text, &*it.scaled(), it.padded), (text, scaled, padded));
         assert_eq!(it.value, number.to_string());
     }
@@ -83,7 +83,7 @@ fn a_merged_value_is_in_every_row_that_it_covers() {
     let table = alike(&sheet(text, &merges));
     assert_eq!(table.shown()[..4], ["2: A|x|1", "3: B|x|1", "4: C|y|1", "6! Revoked||"]);
     let rows = &table.rows;
-    assert_eq!([0, 1, 2].map(|at| rows[at].copies.clone()), [vec![], vec![1, 2], vec![2]]);
+    assert_eq!([0, 1, 2].map(|at| rows[at].copied_columns.clone()), [vec![], vec![1, 2], vec![2]]);
     assert_eq!([3, 4, 5].map(|at| rows[at].kind), [RowKind::Title, RowKind::Data, RowKind::Note]);
     assert!(matches!(&rows[4].cells[2], Cell::Error(it) if it.contains("B7:C7")));
 
@@ -113,7 +113,7 @@ fn hidden_and_struck_values_are_marked() {
     sheet.rows[4][0] = Value::PartlyStruck("D1".into());
     let table = alike(&sheet);
     let marks: Vec<_> =
-        table.rows.iter().map(|it| (it.hidden, it.struck.first().copied())).collect();
+        table.rows.iter().map(|it| (it.hidden, it.struck_columns.first().copied())).collect();
     assert_eq!(
         marks,
         [(true, None), (false, Some(1)), (false, Some(1)), (false, Some(0)), (false, None)]

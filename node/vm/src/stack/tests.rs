@@ -10,7 +10,7 @@ use precinto_protocol::{
 use proptest::prelude::*;
 
 use crate::{
-    Engine, Entry, Failure, Host, HostError, admit,
+    Engine, EntryPoint, Failure, Host, HostError, admit,
     limits::{MAX_FRAME_SLOTS, MAX_PARAMS, NATIVE_STACK_BYTES},
 };
 
@@ -41,7 +41,7 @@ fn run(wasm: &[u8]) -> Result<Vec<u8>, Failure> {
         engine.compile(&admit(wasm).expect("the module is admitted")).expect("the module compiles");
     let input = ContractInput { method: "m".into(), args: Vec::new() };
     engine
-        .call(&module, Entry::Call, &input, FUEL, &mut NoHost)
+        .call(&module, EntryPoint::Call, &input, FUEL, &mut NoHost)
         .expect("the native stack does not overflow")
         .output
 }

@@ -16,7 +16,7 @@ use precinto_protocol::{
     },
     outcome::code,
 };
-use precinto_vm::{Engine, Entry, Failure, Fatal, TrapCode, limits};
+use precinto_vm::{Engine, EntryPoint, Failure, Fatal, TrapCode, limits};
 
 const STATE: &str = r#"
     (import "precinto" "state_get" (func $get (param i32 i32) (result i32)))
@@ -145,7 +145,7 @@ fn the_output_of_a_query_may_be_larger_than_that_of_a_call() {
     let total = u64::from(len) + 8;
     let wasm = module(&data, &format!("i32.const 1 memory.grow drop i64.const {total}"));
     assert_eq!(failure(&wasm), Failure::BadOutput);
-    let result = run(&wasm, Entry::Query, FUEL, &mut TestHost::default()).expect("not fatal");
+    let result = run(&wasm, EntryPoint::Query, FUEL, &mut TestHost::default()).expect("not fatal");
     assert_eq!(result.output.map(|result| result.len()), Ok(len as usize));
 }
 
@@ -189,7 +189,8 @@ fn memory_is_zero_in_every_call() {
     );
     let module = compile(&engine, &module(&data, &body));
     for _ in 0..3 {
-        let result = engine.call(&module, Entry::Call, &input(), FUEL, &mut TestHost::default());
+        let result =
+            engine.call(&module, EntryPoint::Call, &input(), FUEL, &mut TestHost::default());
         assert_eq!(result.expect("not fatal").output, Ok(Vec::new()));
     }
 }
@@ -206,10 +207,10 @@ fn state_is_read_and_written() {
         i32.const 400 i32.load8_u i32.const 118 i32.ne if unreachable end",
     );
     let mut host = TestHost::default();
-    let result = run(&wasm, Entry::Call, FUEL, &mut host).expect("not fatal");
+    let result = run(&wasm, EntryPoint::Call, FUEL, &mut host).expect("not fatal");
     assert_eq!(result.output, Ok(Vec::new()));
     assert_eq!(host.state.get(&b"key"[..]).map(Vec::as_slice), Some(&b"value"[..]));
-    let result = run(&wasm, Entry::Query, FUEL, &mut TestHost::default()).expect("not fatal");
+    let result = run(&wasm, EntryPoint::Query, FUEL, &mut TestHost::default()).expect("not fatal");
     assert_eq!(result.output, Err(Refusal::ReadOnly.into()));
 }
 
@@ -231,7 +232,7 @@ fn what_the_host_refuses_ends_the_call() {
         Failure::Refused(Refusal::ValueTooLarge)
     );
     assert_eq!(failure(&setting("refuse", 0)), Failure::Refused(Refusal::KeyInvalid));
-    let result = run(&setting("break", 0), Entry::Call, FUEL, &mut TestHost::default());
+    let result = run(&setting("break", 0), EntryPoint::Call, FUEL, &mut TestHost::default());
     assert_eq!(result, Err(Fatal("the disk is gone".into())));
 }
 
@@ -257,7 +258,7 @@ fn pointers_outside_memory_trap() {
         r#"(data (i32.const 200) "key")"#,
         "i32.const 200 i32.const 3 call $get drop i32.const 65527 call $take",
     );
-    let result = run(&wasm, Entry::Call, FUEL, &mut host).expect("not fatal");
+    let result = run(&wasm, EntryPoint::Call, FUEL, &mut host).expect("not fatal");
     assert_eq!(result.output, Err(Failure::Trapped(outside)));
 }
 
@@ -274,7 +275,7 @@ fn only_what_a_host_call_yielded_can_be_taken_and_only_once() {
     host.state.insert(Vec::new(), b"value".to_vec());
     let get = "i32.const 0 i32.const 0 call $get drop i32.const 0 call $take";
     let wasm = succeeding(STATE, "", &format!("{get} i32.const 0 call $take"));
-    let result = run(&wasm, Entry::Call, FUEL, &mut host).expect("not fatal");
+    let result = run(&wasm, EntryPoint::Call, FUEL, &mut host).expect("not fatal");
     assert_eq!(result.output, Err(Failure::NothingToTake));
 }
 
@@ -289,7 +290,7 @@ fn events_are_checked_and_counted() {
     };
     let mut host = TestHost::default();
     let wasm = emitting("operator.suspended", 3, MAX_EVENTS);
-    let result = run(&wasm, Entry::Call, FUEL, &mut host).expect("not fatal");
+    let result = run(&wasm, EntryPoint::Call, FUEL, &mut host).expect("not fatal");
     assert_eq!(result.output, Ok(Vec::new()));
     assert_eq!(host.events, vec![("operator.suspended".to_owned(), vec![0; 3]); MAX_EVENTS]);
     for (wasm, refusal) in [
@@ -344,6 +345,6 @@ fn a_signature_is_valid_for_its_key_and_message_alone() {
 
 #[test]
 fn a_contract_without_a_migration_says_so() {
-    let result = run(&succeeding("", "", ""), Entry::Migrate, FUEL, &mut TestHost::default());
+    let result = run(&succeeding("", "", ""), EntryPoint::Migrate, FUEL, &mut TestHost::default());
     assert_eq!(result.expect("not fatal").output, Err(Failure::NoMigration));
 }

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use crate::support::{FUEL, TestHost, call, compile, input, succeeding};
-use precinto_vm::{Engine, Entry, Failure, ModuleCache};
+use precinto_vm::{Engine, EntryPoint, Failure, ModuleCache};
 
 const LOOP: &str = "(local $i i32)
     i32.const 100 local.set $i
@@ -56,7 +56,8 @@ fn compiled_loaded_and_repeated_calls_use_the_same() {
     let again = ModuleCache::open(Arc::clone(&engine), folder.path()).expect("a cache");
     let loaded = again.load(&wasm).expect("loads");
     for module in [&fresh, &*loaded, &fresh, &*loaded] {
-        let result = engine.call(module, Entry::Call, &input(), FUEL, &mut TestHost::default());
+        let result =
+            engine.call(module, EntryPoint::Call, &input(), FUEL, &mut TestHost::default());
         assert_eq!(result.expect("not fatal").fuel_used, LOOP_FUEL);
     }
 }

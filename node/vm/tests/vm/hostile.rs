@@ -12,7 +12,9 @@ use std::{fs, path::Path, sync::Arc};
 
 use crate::support::{TestHost, input};
 use precinto_protocol::limits::CALL_FUEL;
-use precinto_vm::{AdmissionError, Engine, Entry, Failure, Module, ModuleCache, TrapCode, admit};
+use precinto_vm::{
+    AdmissionError, Engine, EntryPoint, Failure, Module, ModuleCache, TrapCode, admit,
+};
 
 const EXPORTS: &str = r#"
     (memory (export "memory") 1)
@@ -97,7 +99,7 @@ fn verdict(engine: &Arc<Engine>, wasm: &[u8]) -> String {
 
 fn outcome(engine: &Engine, module: &Module) -> String {
     let mut host = TestHost::default();
-    let result = engine.call(module, Entry::Call, &input(), CALL_FUEL, &mut host);
+    let result = engine.call(module, EntryPoint::Call, &input(), CALL_FUEL, &mut host);
     match result.expect("no module stops the node").output {
         Ok(_) => "ok".into(),
         Err(Failure::Trapped(trap)) => format!("trap: {}", name(trap)),

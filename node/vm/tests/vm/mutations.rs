@@ -1,7 +1,7 @@
 //! Tests that every admitted module compiles, and that calling it never causes a fatal error.
 
 use crate::support::{TestHost, input, succeeding};
-use precinto_vm::{Engine, Entry, admit};
+use precinto_vm::{Engine, EntryPoint, admit};
 use proptest::prelude::*;
 
 /// Returns a module that uses many features: imports, a table, globals, blocks, memory and
@@ -56,7 +56,7 @@ proptest! {
                 let module = engine.compile(&admitted).expect("what is admitted compiles");
                 let call = || {
                     let mut host = TestHost::default();
-                    engine.call(&module, Entry::Call, &input(), 2_000_000, &mut host)
+                    engine.call(&module, EntryPoint::Call, &input(), 2_000_000, &mut host)
                 };
                 let first = call().expect("no call is fatal");
                 assert_eq!(call().expect("no call is fatal"), first, "twice the same");

@@ -8,7 +8,7 @@ use precinto_protocol::{
     hash::Hash,
     host::{Refusal, StateItem},
 };
-use precinto_vm::{CallResult, Engine, Entry, Failure, Fatal, Host, HostError, Module, admit};
+use precinto_vm::{CallResult, Engine, EntryPoint, Failure, Fatal, Host, HostError, Module, admit};
 
 /// Fuel that is enough for every test that is not about fuel.
 pub(crate) const FUEL: u64 = 1_000_000;
@@ -74,7 +74,7 @@ pub(crate) fn input() -> ContractInput {
 
 /// Calls a module in a new engine with an empty state.
 pub(crate) fn call(wasm: &[u8], fuel: u64) -> CallResult {
-    run(wasm, Entry::Call, fuel, &mut TestHost::default()).expect("not fatal")
+    run(wasm, EntryPoint::Call, fuel, &mut TestHost::default()).expect("not fatal")
 }
 
 /// Calls a module and returns why it failed.
@@ -85,7 +85,7 @@ pub(crate) fn failure(wasm: &[u8]) -> Failure {
 /// Runs an entry point of a module in a new engine.
 pub(crate) fn run(
     wasm: &[u8],
-    entry: Entry,
+    entry: EntryPoint,
     fuel: u64,
     host: &mut dyn Host,
 ) -> Result<CallResult, Fatal> {

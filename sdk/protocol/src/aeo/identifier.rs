@@ -10,7 +10,7 @@ use alloc::{format, string::String, vec::Vec};
 use hmac::{Hmac, KeyInit, Mac};
 use sha2::Sha256;
 
-use super::spelling::{damage, is_digits, plain};
+use super::spelling::{detect_damage, is_digits, normalize_pasted_char};
 use crate::{hash::Hash, names::named};
 
 /// Maximum length of a normalized identifier, in characters (WCO TIN). No public text confirms this
@@ -125,7 +125,7 @@ impl Scheme {
     /// # Errors
     /// See [`Scheme::normalize`].
     pub fn normalize_lenient(self, text: &str) -> Result<String, IdentifierError> {
-        match damage(self, text) {
+        match detect_damage(self, text) {
             Some(expected) => {
                 Err(IdentifierError::Shape { text: text.into(), scheme: self.name(), expected })
             }
@@ -160,7 +160,7 @@ impl Scheme {
     /// is too long.
     fn strip_separators(self, text: &str) -> Option<String> {
         let mut cleaned = String::with_capacity(text.len().min(MAX_IDENTIFIER_CHARS + 1));
-        for character in text.chars().filter_map(plain) {
+        for character in text.chars().filter_map(normalize_pasted_char) {
             match character {
                 ' ' | '-' | '.' | '/' => continue,
                 c if c.is_ascii_alphanumeric() => cleaned.push(c.to_ascii_uppercase()),
@@ -350,11 +350,11 @@ fn has_country(identifier: &str) -> bool {
 
 /// Returns the lookup tag of a normalized identifier under a channel's lookup key.
 pub fn lookup_tag(lookup_key: &[u8; 32], scheme: Scheme, identifier: &str) -> Hash {
-    tag(lookup_key, scheme.name(), identifier)
+    compute_lookup_tag(lookup_key, scheme.name(), identifier)
 }
 
 /// Returns the lookup tag of any kind of identifier. Scheme names are unique across all kinds.
-pub(crate) fn tag(lookup_key: &[u8; 32], scheme: &str, identifier: &str) -> Hash {
+pub(crate) fn compute_lookup_tag(lookup_key: &[u8; 32], scheme: &str, identifier: &str) -> Hash {
     let mut mac =
         Hmac::<Sha256>::new_from_slice(lookup_key).expect("HMAC takes a key of any length");
     mac.update(b"precinto/lookup-tag");

@@ -46,14 +46,14 @@ pub struct Decision {
 
 impl Decision {
     /// Returns the result that comes closest to eligibility. The last result wins a tie.
-    pub(crate) fn closest(&self) -> Option<&Eligibility> {
+    pub(crate) fn closest_to_eligible(&self) -> Option<&Eligibility> {
         self.results.iter().max_by_key(|it| it.answer.rank())
     }
 
     /// Returns the reason's name, or `withheld` if a party withholds the benefit.
     #[doc(hidden)]
     pub fn reason_name(&self) -> &'static str {
-        self.closest().map_or(self.reason.name(), |it| it.answer.reason_name())
+        self.closest_to_eligible().map_or(self.reason.name(), |it| it.answer.reason_name())
     }
 }
 
@@ -65,7 +65,8 @@ impl ProvenOperators {
     pub fn read(bundle: &ProofBundle, contract: u32) -> ProvenOperators {
         let listings = || bundle.listings().filter(|it| it.prefix.contract() == contract);
         let decisions = listings().flat_map(Listing::records).filter_map(read_log).flatten();
-        let removals = Removals::listed(bundle).with_withholdings(Arc::new(decisions.collect()));
+        let removals =
+            Removals::from_listings(bundle).with_withholdings(Arc::new(decisions.collect()));
         let has_link_to_withheld = listings().flat_map(Listing::records).any(is_joined_mark);
         let mut proven =
             ProvenOperators { removals, has_link_to_withheld, ..ProvenOperators::default() };

@@ -5,7 +5,7 @@ use alloc::{string::String, vec::Vec};
 use super::{AeoType, MAX_NUMBER_BYTES, Scheme};
 
 /// Returns the ASCII equivalent of a pasted dash or space, and `None` for an invisible character.
-pub(crate) fn plain(character: char) -> Option<char> {
+pub(crate) fn normalize_pasted_char(character: char) -> Option<char> {
     match character {
         '\u{2010}'..='\u{2015}' | '\u{2212}' | '\u{fe58}' | '\u{fe63}' | '\u{ff0d}' => Some('-'),
         '\u{a0}' | '\u{2000}'..='\u{200a}' | '\u{202f}' | '\u{205f}' | '\u{3000}' => Some(' '),
@@ -27,10 +27,12 @@ pub fn normalize_number(text: &str) -> Option<String> {
     // is kept as written.
     let mut is_collapsing_run = false;
     for input_char in text
-        .trim_matches(|character: char| plain(character).is_none_or(char::is_whitespace))
+        .trim_matches(|character: char| {
+            normalize_pasted_char(character).is_none_or(char::is_whitespace)
+        })
         .chars()
     {
-        match plain(input_char) {
+        match normalize_pasted_char(input_char) {
             None => {}
             Some(character) if character.is_ascii_alphanumeric() => {
                 is_collapsing_run = false;
@@ -58,9 +60,9 @@ pub fn parse_types(name: &str) -> Option<&'static [AeoType]> {
 
 /// Detects a spelling that could become another operator's identifier when its separators are
 /// removed. Returns the end of the error message, to be placed after the word "expected".
-pub(super) fn damage(scheme: Scheme, text: &str) -> Option<&'static str> {
+pub(super) fn detect_damage(scheme: Scheme, text: &str) -> Option<&'static str> {
     let with_ascii_separators: Option<String> =
-        (!text.is_ascii()).then(|| text.chars().filter_map(plain).collect());
+        (!text.is_ascii()).then(|| text.chars().filter_map(normalize_pasted_char).collect());
     let text = with_ascii_separators.as_deref().unwrap_or(text).trim();
     // Fast path for plain digits, the usual case. Speed matters because checking a list of
     // operators tries each entry in every scheme.

@@ -6,7 +6,7 @@ use minicbor::{Decode, Encode};
 
 use super::{
     Field, MAX_FIELDS, Problem, Record, RecordError, RecordType, Secret, Unfit, commitment, field,
-    parents,
+    hash_parent_level,
 };
 use crate::{
     cbor::{self, CborError},
@@ -100,7 +100,7 @@ impl Record {
         let is_chosen = |(_, field): &(usize, &Field)| choose(field);
         let disclose_field = |(index, field): (usize, &Field)| DisclosedField {
             index: index as u32,
-            salt: salts.of(&field.pointer),
+            salt: salts.field_salt(&field.pointer),
             field: field.clone(),
         };
         let fields: Vec<_> =
@@ -128,7 +128,7 @@ fn sibling_hashes(mut level: Vec<Hash>, mut known_indexes: Vec<usize>) -> Vec<Ha
         hashes.extend(known_indexes.iter().filter(lacks_sibling).map(|index| level[index ^ 1]));
         known_indexes.iter_mut().for_each(|index| *index /= 2);
         known_indexes.dedup();
-        level = parents(&level);
+        level = hash_parent_level(&level);
     }
     hashes
 }

@@ -37,7 +37,7 @@ impl Record {
                 Err(error) => collector.report_error(error.into()),
             }
         }
-        Record::checked(record_type, schema, collector.fields, collector.problems)
+        Record::validate_and_build(record_type, schema, collector.fields, collector.problems)
     }
 }
 

@@ -97,11 +97,11 @@ impl Record {
         schema: Hash,
         fields: Vec<Field>,
     ) -> Result<Record, RecordError> {
-        Record::checked(record_type, schema, fields, Vec::new())
+        Record::validate_and_build(record_type, schema, fields, Vec::new())
     }
 
     /// Like [`Record::new`], but also fails if `problems` already has entries.
-    fn checked(
+    fn validate_and_build(
         record_type: RecordType,
         schema: Hash,
         mut fields: Vec<Field>,
@@ -133,7 +133,7 @@ impl Record {
         let mut level = self.leaves(&secret.salts());
         let leaf_count = level.len();
         while level.len() > 1 {
-            level = parents(&level);
+            level = hash_parent_level(&level);
         }
         commitment(self.record_type, &self.schema, leaf_count as u32, &level[0])
     }
@@ -142,8 +142,10 @@ impl Record {
     /// fields.
     fn leaves(&self, salts: &Salts) -> Vec<Hash> {
         let mut buffer = Vec::new();
-        let fields =
-            self.fields.iter().map(|field| field.leaf(&salts.of(&field.pointer), &mut buffer));
+        let fields = self
+            .fields
+            .iter()
+            .map(|field| field.leaf(&salts.field_salt(&field.pointer), &mut buffer));
         let padding = (self.fields.len()..self.fields.len().next_power_of_two())
             .map(|index| salts.padding(index as u32));
         fields.chain(padding).map(|leaf| leaf_hash(leaf.as_bytes())).collect()
@@ -152,7 +154,7 @@ impl Record {
 
 /// Hashes each pair of nodes in `level` to compute the level above. The length of `level` must be a
 /// power of two.
-fn parents(level: &[Hash]) -> Vec<Hash> {
+fn hash_parent_level(level: &[Hash]) -> Vec<Hash> {
     level.chunks_exact(2).map(|pair| node_hash(&pair[0], &pair[1])).collect()
 }
 

@@ -48,7 +48,7 @@ pub(super) struct Salts {
 
 impl Salts {
     /// The salt of the field at a pointer.
-    pub(super) fn of(&self, pointer: &str) -> Hash {
+    pub(super) fn field_salt(&self, pointer: &str) -> Hash {
         Hash(self.fields.clone().chain_update(pointer).finalize().into_bytes().into())
     }
 

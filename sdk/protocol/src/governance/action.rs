@@ -7,7 +7,7 @@ use minicbor::{Decode, Encode};
 
 use super::{
     Applicant, CONTRACT, Configuration, FormerMember, MAX_ID_STEP, NewNode, Objection, ProposalId,
-    Quorum, code, validation::VITAL_METHODS,
+    Quorum, code, validation::REQUIRED_GOVERNANCE_METHODS,
 };
 use crate::{
     genesis::Parameter,
@@ -165,9 +165,9 @@ impl Configuration {
                 }
             }
             Action::AddNode(new) => self.add_node(new)?,
-            Action::RetireNode(id) => self.active_node(*id)?.retired_ms = Some(time_ms),
+            Action::RetireNode(id) => self.active_node_mut(*id)?.retired_ms = Some(time_ms),
             Action::SetRole { node, role } => {
-                self.active_node(*node)?.role = assignable_role(*role)?
+                self.active_node_mut(*node)?.role = assignable_role(*role)?
             }
             Action::SetParameter(setting) if setting.name == parameter::PROTOCOL_VERSION => {
                 return Err(Objection::invalid(
@@ -202,7 +202,7 @@ impl Configuration {
         Ok(())
     }
 
-    pub(super) fn active_node(&mut self, id: NodeId) -> Result<&mut Node, Objection> {
+    pub(super) fn active_node_mut(&mut self, id: NodeId) -> Result<&mut Node, Objection> {
         let node = self.nodes.iter_mut().find(|node| node.id == id && node.is_active());
         node.ok_or_else(|| Objection::invalid(format!("node {id} is not an active node")))
     }
@@ -278,7 +278,7 @@ impl Configuration {
         }
         let is_missing =
             |method: &&str| name == CONTRACT && !policies.iter().any(|it| it.method == *method);
-        if let Some(method) = VITAL_METHODS.into_iter().find(is_missing) {
+        if let Some(method) = REQUIRED_GOVERNANCE_METHODS.into_iter().find(is_missing) {
             return invalid(format!(
                 "without the method {method}, members could never decide again"
             ));

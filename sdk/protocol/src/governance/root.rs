@@ -330,7 +330,7 @@ impl Recovery {
         }
         for (ids, role) in [(voters, NodeRole::Voter), (learners, NodeRole::Learner)] {
             for id in ids {
-                after.active_node(*id)?.role = role;
+                after.active_node_mut(*id)?.role = role;
             }
         }
         let operating_count = after.operating_members().count();

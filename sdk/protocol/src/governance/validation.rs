@@ -27,7 +27,8 @@ const MAX_MEMBER_NAME_BYTES: usize = 256;
 const NODE_METHODS: [&str; 5] = ["advance", "installed", "report", "seal", START_SIGNING];
 /// Methods that every governance module must have. Without them, members could never pass another
 /// proposal.
-pub(super) const VITAL_METHODS: [&str; 5] = ["advance", "installed", "propose", "seal", "vote"];
+pub(super) const REQUIRED_GOVERNANCE_METHODS: [&str; 5] =
+    ["advance", "installed", "propose", "seal", "vote"];
 
 /// Returns why peers cannot dial `address`, which must be `host:port` with a DNS name or an IP
 /// address.

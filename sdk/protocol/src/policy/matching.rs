@@ -86,7 +86,7 @@ impl<'a> Matching<'a> {
     /// Returns the id of a signer's group in a term. If the term needs different members, the id is
     /// the index of the member's first signer; otherwise it is the signer's own index.
     fn group(&self, term: usize, signer: usize) -> usize {
-        if !self.terms[term].distinct {
+        if !self.terms[term].needs_distinct_members {
             return signer;
         }
         let member = &self.signers[signer].member;

@@ -55,7 +55,7 @@ impl Verifier {
         if let Some(foreign_receipt) = receipts.iter().find(|it| it.genesis != self.trust.channel) {
             return Err(ProofError::WrongChannel(foreign_receipt.genesis).into());
         }
-        let chain = self.chain(&file.seals, &verify_signature)?;
+        let chain = self.build_chain(&file.seals, &verify_signature)?;
         let leaf = file.transparent.statement.encode();
         let nodes = all_node_keys(&chain);
         let mut signatures = Vec::new();
@@ -91,7 +91,7 @@ impl Verifier {
         if self.precedes_pin(&checkpoint) {
             return Err(ProofError::BehindPin.into());
         }
-        let chain = self.chain(&[], &verify_signature)?;
+        let chain = self.build_chain(&[], &verify_signature)?;
         let is_abandoned = chain.is_abandoned(checkpoint.epoch, checkpoint.size);
         let mut signatures = Vec::new();
         for (node, key) in all_node_keys(&chain) {
@@ -146,16 +146,16 @@ impl Verifier {
             Attested { signers: signers.clone(), replaced, signed: signed.collect() }
         };
         let found = attested_where(&|_| true).members().len();
-        let needed = self.trust.needed(signers);
+        let needed = self.trust.required_member_count(signers);
         if found < needed {
             return Err(ProofError::TooFewMembers { found, needed }.into());
         }
-        chain.usable(set_index)?;
+        chain.set_if_sufficiently_sealed(set_index)?;
         if attested_where(&|signature| !signature.is_abandoned).members().len() < needed {
             return Err(ChainError::Abandoned);
         }
         let attested = attested_where(&|signature| {
-            !signature.is_abandoned && chain.follows_pin(set_index, &signature.checkpoint)
+            !signature.is_abandoned && chain.is_allowed_by_pin(set_index, &signature.checkpoint)
         });
         if attested.members().len() < needed {
             return Err(ProofError::BehindPin.into());

@@ -101,7 +101,7 @@ impl Verifier {
     /// [`ChainError::Proof`] if a seal is invalid.
     #[cfg(feature = "signatures")]
     pub fn signer_sets(&self) -> Result<Vec<&SignerSet>, ChainError> {
-        Ok(self.chain(&[], &crate::keys::verify_signature)?.sets)
+        Ok(self.build_chain(&[], &crate::keys::verify_signature)?.sets)
     }
 
     /// Verifies a bundle with or without seals. [`Verifier::replacement`] shows whether its signers
@@ -111,10 +111,10 @@ impl Verifier {
     /// See [`ChainError`].
     #[cfg(feature = "signatures")]
     pub fn bundle(&self, bundle: &ProofBundle) -> Result<Proven, ChainError> {
-        self.bundle_with(bundle, &crate::keys::verify_signature)
+        self.verify_bundle_with(bundle, &crate::keys::verify_signature)
     }
 
-    pub(super) fn bundle_with(
+    pub(super) fn verify_bundle_with(
         &self,
         bundle: &ProofBundle,
         check: CheckSignature<'_>,
@@ -124,14 +124,18 @@ impl Verifier {
         if block.channel != trust.channel {
             return Err(ProofError::WrongChannel(block.channel).into());
         }
-        let chain = self.chain(&bundle.seals, check)?;
+        let chain = self.build_chain(&bundle.seals, check)?;
         let set_index = match bundle.seals.len() {
             0 => chain.index_of(block.signer_set_version)?,
             seal_count => seal_count,
         };
-        let signers = chain.usable(set_index)?;
-        let checkpoint =
-            bundle.head.verify(&trust.channel, signers, trust.needed(signers), check)?;
+        let signers = chain.set_if_sufficiently_sealed(set_index)?;
+        let checkpoint = bundle.head.verify(
+            &trust.channel,
+            signers,
+            trust.required_member_count(signers),
+            check,
+        )?;
         let is_replaced_at_block = |replacement: &DatedSeal| {
             block.height >= replacement.height || block.time_ms >= replacement.time_ms
         };
@@ -141,7 +145,7 @@ impl Verifier {
         if chain.is_abandoned(checkpoint.epoch, checkpoint.size) {
             return Err(ChainError::Abandoned);
         }
-        if !chain.follows_pin(set_index, &checkpoint) || self.precedes_pin(&checkpoint) {
+        if !chain.is_allowed_by_pin(set_index, &checkpoint) || self.precedes_pin(&checkpoint) {
             return Err(ProofError::BehindPin.into());
         }
         bundle.verify_claims(&checkpoint, check)?;
@@ -160,7 +164,7 @@ impl Verifier {
     }
 
     /// Merges the known seals with those that a file carries, and verifies them.
-    pub(super) fn chain<'a>(
+    pub(super) fn build_chain<'a>(
         &'a self,
         file_seals: &'a [Seal],
         check: CheckSignature<'_>,
@@ -174,9 +178,9 @@ impl Verifier {
         let mut signers = &self.trust.signers;
         let mut sets = Vec::from([signers]);
         for seal in &seals {
-            // Require at most a majority here. `Chain::usable` applies a stricter requirement, but
+            // Require at most a majority here. `Chain::set_if_sufficiently_sealed` applies a stricter requirement, but
             // only to the seals that lead to the set that signed the file.
-            let needed = self.trust.needed(signers).min(signers.majority());
+            let needed = self.trust.required_member_count(signers).min(signers.majority());
             signers = seal.verify(&self.trust.channel, signers, needed, check)?;
             sets.push(signers);
         }
@@ -203,10 +207,13 @@ impl Chain<'_> {
 
     /// Returns the set at `index`, if the required number of members signed every seal that leads
     /// to it.
-    pub(super) fn usable(&self, index: usize) -> Result<&SignerSet, ProofError> {
+    pub(super) fn set_if_sufficiently_sealed(
+        &self,
+        index: usize,
+    ) -> Result<&SignerSet, ProofError> {
         for (seal, signers) in self.seals[..index].iter().zip(&self.sets) {
             let found = seal.head.cosignatures.len();
-            let needed = self.verifier.trust.needed(signers);
+            let needed = self.verifier.trust.required_member_count(signers);
             if found < needed {
                 return Err(ProofError::WeakSeal { version: seal.next.version, found, needed });
             }
@@ -222,9 +229,9 @@ impl Chain<'_> {
     }
 
     /// Whether the pin, if any, allows the set at `index` to sign `checkpoint`.
-    pub(super) fn follows_pin(&self, index: usize, checkpoint: &Checkpoint) -> bool {
+    pub(super) fn is_allowed_by_pin(&self, index: usize, checkpoint: &Checkpoint) -> bool {
         let pin = self.verifier.trust.pin;
-        pin.is_none_or(|pin| self.sets[..=index].iter().any(|it| pin.fits(it)))
+        pin.is_none_or(|pin| self.sets[..=index].iter().any(|it| pin.matches_signer_set(it)))
             || self.verifier.is_prefix_of_pinned_log(checkpoint)
     }
 }

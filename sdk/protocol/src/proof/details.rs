@@ -49,7 +49,7 @@ fn newest_version(listing: &Listing) -> Option<Version<DetailFacts>> {
 }
 
 /// Whether the listing contains only the newest version of an `aeo` record.
-pub(super) fn is_details(listing: &Listing) -> bool {
+pub(super) fn is_details_listing(listing: &Listing) -> bool {
     newest_version(listing).is_some()
 }
 

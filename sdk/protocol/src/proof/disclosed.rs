@@ -14,7 +14,7 @@ use crate::{
 ///
 /// # Errors
 /// [`ProofError::Disclosure`].
-pub(super) fn disclosed(
+pub(super) fn find_disclosed_version(
     disclosure: &Disclosure,
     claims: &[Claim],
 ) -> Result<Version<AnyFacts>, ProofError> {

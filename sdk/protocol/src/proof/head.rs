@@ -91,7 +91,7 @@ impl Head {
             return Err(ProofError::WrongSigners);
         }
         let checkpoint = self.checkpoint()?;
-        let found = count_members(&checkpoint, &self.cosignatures, signers, check)?;
+        let found = verify_and_count_members(&checkpoint, &self.cosignatures, signers, check)?;
         if found < needed {
             Err(ProofError::TooFewMembers { found, needed })
         } else {
@@ -102,7 +102,7 @@ impl Head {
 
 /// Returns the number of members of `signers` that signed the checkpoint. The cosignatures must be
 /// valid, from different members, and ascending by node.
-pub(crate) fn count_members(
+pub(crate) fn verify_and_count_members(
     checkpoint: &Checkpoint,
     cosignatures: &[Cosignature],
     signers: &SignerSet,

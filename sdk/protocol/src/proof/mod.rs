@@ -45,7 +45,7 @@ pub use attested::Attested;
 pub use chain::{ChainError, DatedSeal, Verifier};
 pub use claim::{BlockInclusion, Claim, Found, Listing, Record, RecordValue, TransactionClaim};
 pub(crate) use file::FileFormat;
-pub(crate) use head::count_members;
+pub(crate) use head::verify_and_count_members;
 pub use head::{Cosignature, Head};
 pub use overrides::{ISSUER_LEFT, ISSUER_UNPROVEN, Removals};
 pub use seal::Seal;
@@ -125,7 +125,7 @@ impl Trust {
     }
 
     /// Returns the number of members of `signers` that must sign.
-    fn needed(&self, signers: &SignerSet) -> usize {
+    fn required_member_count(&self, signers: &SignerSet) -> usize {
         self.members.unwrap_or_else(|| signers.majority()).max(1)
     }
 }
@@ -294,7 +294,7 @@ impl ProofBundle {
         question::ProofFile::decode(bytes).map(|it| it.without_details().bundle)
     }
 
-    fn decode_bare(bytes: &[u8]) -> Result<ProofBundle, ProofError> {
+    fn decode_without_question(bytes: &[u8]) -> Result<ProofBundle, ProofError> {
         FileFormat::decode_any(&[FORMAT, CORRECTION_FORMAT, WITHHOLDING_FORMAT], bytes)
     }
 
@@ -317,7 +317,7 @@ impl ProofBundle {
         trust: &Trust,
         check: CheckSignature<'_>,
     ) -> Result<Proven, ProofError> {
-        Verifier::new(trust.clone()).bundle_with(self, check).map_err(|error| match error {
+        Verifier::new(trust.clone()).verify_bundle_with(self, check).map_err(|error| match error {
             ChainError::Proof(error) => error,
             _ => ProofError::WrongSigners,
         })
@@ -346,7 +346,7 @@ impl ProofBundle {
     /// [`ProofError::Disclosure`], which cannot occur for a verified bundle.
     pub fn disclosed(&self) -> Result<Option<Version<AnyFacts>>, ProofError> {
         let disclosure = self.disclosure.as_ref();
-        disclosure.map(|it| disclosed::disclosed(it, &self.claims)).transpose()
+        disclosure.map(|it| disclosed::find_disclosed_version(it, &self.claims)).transpose()
     }
 
     /// Checks that the claims ascend, and that none contains another.
@@ -367,7 +367,7 @@ impl ProofBundle {
 }
 
 impl Pin {
-    fn fits(&self, signers: &SignerSet) -> bool {
+    fn matches_signer_set(&self, signers: &SignerSet) -> bool {
         self.version == signers.version && self.signers == signers.digest()
     }
 

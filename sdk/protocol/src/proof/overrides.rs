@@ -66,12 +66,12 @@ impl Removals {
         Removals {
             covered_members: Some(covered_members),
             withholdings,
-            ..Removals::listed(bundle)
+            ..Removals::from_listings(bundle)
         }
     }
 
     /// Reads the listings of a verified bundle, and assumes that none was omitted.
-    pub(crate) fn listed(bundle: &ProofBundle) -> Removals {
+    pub(crate) fn from_listings(bundle: &ProofBundle) -> Removals {
         let listed_members = bundle.listings().filter_map(Removals::read_listing);
         Removals::new(listed_members.filter_map(|(_, former_member)| former_member).collect())
     }

@@ -13,7 +13,7 @@ use alloc::{string::String, vec::Vec};
 
 use minicbor::{Decode, Encode};
 
-use super::{Claim, FileFormat, ProofBundle, ProofError, details::is_details};
+use super::{Claim, FileFormat, ProofBundle, ProofError, details::is_details_listing};
 use crate::{
     aeo::{AeoType, AsOf, Date, PublicIdentifier, SupplyChainRole},
     commitment::Disclosure,
@@ -173,7 +173,7 @@ impl ProofFile {
         let decoded = FileFormat::decode_any(&[FORMAT, WITHHOLDING_FORMAT], bytes);
         let (question, bundle, details): (Question, ProofBundle, _) = match decoded {
             Err(ProofError::UnknownFormat) => {
-                return ProofBundle::decode_bare(bytes).map(Into::into);
+                return ProofBundle::decode_without_question(bytes).map(Into::into);
             }
             decoded => decoded?,
         };
@@ -192,9 +192,9 @@ impl ProofFile {
     pub fn without_details(mut self) -> ProofFile {
         if self.question.is_some() {
             self.details.clear();
-            self.bundle
-                .claims
-                .retain(|claim| !matches!(claim, Claim::Listing(listing) if is_details(listing)));
+            self.bundle.claims.retain(
+                |claim| !matches!(claim, Claim::Listing(listing) if is_details_listing(listing)),
+            );
         }
         self
     }

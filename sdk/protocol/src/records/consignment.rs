@@ -6,8 +6,8 @@ use alloc::string::String;
 
 use crate::{
     aeo::{
-        identifier::{IdentifierError, tag},
-        spelling::plain,
+        identifier::{IdentifierError, compute_lookup_tag},
+        spelling::normalize_pasted_char,
     },
     hash::Hash,
     names::named,
@@ -52,8 +52,11 @@ impl ConsignmentScheme {
         let expected = self.expected();
         // Take one character more than the maximum of 35, so that an overlong identifier is
         // refused.
-        let significant_chars =
-            text.chars().filter_map(plain).filter(|c| !matches!(c, ' ' | '-' | '.' | '/')).take(36);
+        let significant_chars = text
+            .chars()
+            .filter_map(normalize_pasted_char)
+            .filter(|c| !matches!(c, ' ' | '-' | '.' | '/'))
+            .take(36);
         let identifier: String = significant_chars.map(|c| c.to_ascii_uppercase()).collect();
         if !self.has_shape(&identifier) {
             return Err(IdentifierError::Shape { text: text.into(), scheme, expected });
@@ -66,7 +69,7 @@ impl ConsignmentScheme {
 
     /// Returns the lookup tag of a normalized identifier under a channel's lookup key.
     pub fn lookup_tag(self, lookup_key: &[u8; 32], identifier: &str) -> Hash {
-        tag(lookup_key, self.name(), identifier)
+        compute_lookup_tag(lookup_key, self.name(), identifier)
     }
 
     fn has_shape(self, identifier: &str) -> bool {

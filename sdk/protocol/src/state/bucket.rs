@@ -234,7 +234,7 @@ impl<'t> Packer<'t> {
     }
 
     /// Adds a leaf.
-    pub(super) fn leaf(&mut self, key: &[u8], entry: &Entry) {
+    pub(super) fn add_leaf(&mut self, key: &[u8], entry: &Entry) {
         let suffix = &key[self.prefix.len()..];
         // The bytes `00 01` end a key component.
         let head_len = suffix.windows(2).position(|pair| pair == [0, 1]).unwrap_or(0);
@@ -274,12 +274,12 @@ impl<'t> Packer<'t> {
     }
 
     /// Adds the branch over the last two subtrees.
-    pub(super) fn branch(&mut self, bit: u16, left_count: u8) {
+    pub(super) fn add_branch(&mut self, bit: u16, left_count: u8) {
         self.branches.push((bit << LEFT_COUNT_BITS | u16::from(left_count)).to_le_bytes());
     }
 
     /// Stores the hash of the last node added, unless it is stored already.
-    pub(super) fn store(&mut self, hash: Hash) {
+    pub(super) fn store_hash(&mut self, hash: Hash) {
         let last_node = self.record_ends.len() + self.branches.len() - 1;
         if self.mask >> last_node == 0 {
             self.mask |= 1 << last_node;
@@ -288,7 +288,7 @@ impl<'t> Packer<'t> {
     }
 
     /// Adds an unchanged subtree with its stored hashes.
-    pub(super) fn span(&mut self, span: Span<'t>) {
+    pub(super) fn add_span(&mut self, span: Span<'t>) {
         let Leaf { bucket, index } = span.first();
         let (mask, hashes) = bucket.hashes_from(span.node_indices().start);
         let mask = mask & ((1 << span.node_indices().len()) - 1);
@@ -304,7 +304,7 @@ impl<'t> Packer<'t> {
             self.records
                 .extend_from_slice(&bucket.sections()[2][start..bucket.record_offset(end_leaf)]);
         } else {
-            span.leaves().for_each(|leaf| self.leaf(leaf.key(&mut [0; _]), &leaf.entry()));
+            span.leaves().for_each(|leaf| self.add_leaf(leaf.key(&mut [0; _]), &leaf.entry()));
         }
         self.branches
             .extend_from_slice(&bucket.0[HEADER_BYTES..].as_chunks().0[span.branch_indices()]);
@@ -338,7 +338,7 @@ mod tests {
     fn the_digest_of_the_empty_value_takes_no_space() {
         let [empty_value_size, other_value_size] = [&[][..], &[0]].map(|value| {
             let mut packer = Packer::default();
-            packer.leaf(b"key", &Entry::plain(value));
+            packer.add_leaf(b"key", &Entry::plain(value));
             let bucket = packer.finish();
             assert_eq!(bucket.span().first().entry(), Entry::plain(value));
             bucket.0.len()

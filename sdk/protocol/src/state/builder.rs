@@ -61,11 +61,11 @@ struct CompleteSubtree {
     hash: Hash,
 }
 
-/// A tree under construction. Between two additions, call [`Builder::separate`].
+/// A tree under construction. Between two additions, call [`Builder::record_separating_bit`].
 #[derive(Default)]
 pub(super) struct Builder<'t> {
     /// Estimated number of keys in the finished tree. It selects the [`Packing`].
-    pub(super) keys: u64,
+    pub(super) estimated_key_count: u64,
     /// The branches that still lack their right child, each as (bit index, left child), in
     /// ascending order of bit index.
     open_branches: Vec<(u16, CompleteSubtree)>,
@@ -80,18 +80,18 @@ pub(super) struct Builder<'t> {
 impl<'t> Builder<'t> {
     /// Records the first bit at which two neighbouring keys differ. When keys are skipped, this
     /// method is called several times between two additions, and the lowest bit applies.
-    pub(super) fn separate(&mut self, bit: u16) {
+    pub(super) fn record_separating_bit(&mut self, bit: u16) {
         self.separating_bit = self.separating_bit.min(bit);
     }
 
     /// Adds a new leaf.
-    pub(super) fn leaf(&mut self, key: &StateKey, entry: Entry) {
+    pub(super) fn add_leaf(&mut self, key: &StateKey, entry: Entry) {
         let hash = leaf_hash(key.as_bytes(), &entry);
         self.add(Piece::Leaf(key.clone(), entry, hash), u16::MAX, 1, hash);
     }
 
     /// Adds an unchanged subtree.
-    pub(super) fn subtree(&mut self, subtree: Subtree<'t>) {
+    pub(super) fn add_subtree(&mut self, subtree: Subtree<'t>) {
         let piece = match subtree {
             Subtree::Packed(span) => Piece::Span(span),
             Subtree::Branch(branch) => Piece::Branch(branch.clone()),
@@ -123,7 +123,7 @@ impl<'t> Builder<'t> {
     /// Completes the open branches whose bit is `from_bit` or later. `right` is the right child
     /// of the deepest open branch.
     fn close_branches(&mut self, mut right: CompleteSubtree, from_bit: u16) -> CompleteSubtree {
-        let max_leaves = Packing::for_key_count(self.keys).max_leaves;
+        let max_leaves = Packing::for_key_count(self.estimated_key_count).max_leaves;
         while let Some((bit, left)) = self.open_branches.pop_if(|(bit, _)| *bit >= from_bit) {
             let count = left.count + right.count;
             let hash = branch_hash(bit, count, &left.hash, &right.hash);
@@ -166,28 +166,29 @@ impl<'t> Builder<'t> {
         // that.
         self.packer
             .start(&first_key[..first_key.len().min(usize::from(subtree.bit / 8))], old_span);
-        let min_leaves_to_store_hash = Packing::for_key_count(self.keys).min_leaves_to_store_hash;
+        let min_leaves_to_store_hash =
+            Packing::for_key_count(self.estimated_key_count).min_leaves_to_store_hash;
         for piece in pieces {
             let (count, hash) = match piece {
                 Piece::Leaf(key, entry, hash) => {
-                    self.packer.leaf(key.as_bytes(), &entry);
+                    self.packer.add_leaf(key.as_bytes(), &entry);
                     (1, hash)
                 }
                 Piece::Join { bit, left_count, count, hash } => {
-                    self.packer.branch(bit, left_count);
+                    self.packer.add_branch(bit, left_count);
                     (count, hash)
                 }
                 Piece::Span(span) => {
-                    self.packer.span(span);
+                    self.packer.add_span(span);
                     continue;
                 }
                 Piece::Branch(_) => unreachable!("a bucket never contains a `Piece::Branch`"),
             };
             if count >= min_leaves_to_store_hash {
-                self.packer.store(hash);
+                self.packer.store_hash(hash);
             }
         }
-        self.packer.store(subtree.hash);
+        self.packer.store_hash(subtree.hash);
         Node::Bucket(self.packer.finish())
     }
 }

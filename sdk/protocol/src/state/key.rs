@@ -78,7 +78,7 @@ impl StateKey {
     }
 
     /// Creates a key from bytes that were already validated.
-    pub(super) fn trusted(bytes: &[u8]) -> StateKey {
+    pub(super) fn from_validated_bytes(bytes: &[u8]) -> StateKey {
         StateKey(bytes.to_vec())
     }
 
@@ -169,7 +169,7 @@ fn validate(bytes: &[u8]) -> Result<(), StateKeyError> {
 }
 
 /// Bit `index` of a key: bit 0 is the most significant of the first byte, bits past the end are 0.
-pub(super) fn bit(key: &[u8], index: u16) -> usize {
+pub(super) fn bit_at(key: &[u8], index: u16) -> usize {
     let byte = key.get(usize::from(index / 8)).copied().unwrap_or(0);
     usize::from(byte >> (7 - index % 8) & 1)
 }

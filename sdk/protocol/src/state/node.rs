@@ -4,7 +4,7 @@ use alloc::sync::Arc;
 
 use super::{
     bucket::{Bucket, Leaf, Span},
-    key::bit,
+    key::bit_at,
 };
 use crate::hash::Hash;
 
@@ -93,7 +93,7 @@ impl<'t> Subtree<'t> {
         while let Subtree::Branch(branch) = subtree
             && branch.bit < until_bit
         {
-            let direction = bit(key, branch.bit);
+            let direction = bit_at(key, branch.bit);
             visit(subtree, direction);
             subtree = branch.children[direction].subtree();
         }
@@ -101,7 +101,7 @@ impl<'t> Subtree<'t> {
         while let Some((branch_bit, [left, right])) = span.split()
             && branch_bit < until_bit
         {
-            let direction = bit(key, branch_bit);
+            let direction = bit_at(key, branch_bit);
             visit(Subtree::Packed(span), direction);
             span = if direction == 0 { left } else { right };
         }
@@ -109,7 +109,7 @@ impl<'t> Subtree<'t> {
     }
 
     /// Returns the leaf at which the look-up of `key` ends.
-    pub(super) fn closest(self, key: &[u8]) -> Leaf<'t> {
+    pub(super) fn closest_leaf(self, key: &[u8]) -> Leaf<'t> {
         match self.descend(key, u16::MAX, |_, _| {}) {
             Subtree::Packed(span) => span.first(),
             Subtree::Branch(_) => unreachable!("no bit index reaches u16::MAX"),

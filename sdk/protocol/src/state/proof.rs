@@ -7,7 +7,7 @@ use minicbor::{Decode, Encode};
 
 use super::{
     Entry, Trie, branch_hash, empty_root,
-    key::{StateKey, bit, bit_length},
+    key::{StateKey, bit_at, bit_length},
     leaf_hash,
 };
 use crate::hash::Hash;
@@ -142,7 +142,11 @@ impl StateProof {
             return if *root == empty_root() { Ok(None) } else { Err(StateProofError::WrongRoot) };
         };
         let leaf_key = path.leaf.key.as_bytes();
-        if path.steps.iter().any(|step| bit(leaf_key, step.bit) != bit(key.as_bytes(), step.bit)) {
+        if path
+            .steps
+            .iter()
+            .any(|step| bit_at(leaf_key, step.bit) != bit_at(key.as_bytes(), step.bit))
+        {
             return Err(StateProofError::WrongDirection);
         }
         verify_steps(leaf_hash(leaf_key, &path.leaf.entry), &path.steps, key, root)?;
@@ -191,7 +195,7 @@ fn verify_steps(
         return Err(StateProofError::BadBits);
     }
     let computed_root = steps.iter().rev().fold(subtree_hash, |hash, step| {
-        let (left, right) = match bit(key.as_bytes(), step.bit) {
+        let (left, right) = match bit_at(key.as_bytes(), step.bit) {
             0 => (hash, step.sibling),
             _ => (step.sibling, hash),
         };

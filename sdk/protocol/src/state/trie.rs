@@ -7,7 +7,7 @@ use super::{
     Entry,
     bucket::Leaf,
     empty_root,
-    key::{StateKey, bit, bit_length, first_difference},
+    key::{StateKey, bit_at, bit_length, first_difference},
     node::{Node, Subtree},
     proof::{PrefixProof, StateLeaf, StatePath, StateProof, Step},
 };
@@ -35,12 +35,12 @@ impl Trie {
 
     /// The root hash.
     pub fn root(&self) -> Hash {
-        self.top().map_or_else(empty_root, Subtree::hash)
+        self.root_subtree().map_or_else(empty_root, Subtree::hash)
     }
 
     /// Number of keys.
     pub fn len(&self) -> u64 {
-        self.top().map_or(0, Subtree::count)
+        self.root_subtree().map_or(0, Subtree::count)
     }
 
     /// Whether there are no keys.
@@ -50,7 +50,7 @@ impl Trie {
 
     /// Returns the entry stored under `key`.
     pub fn get(&self, key: &StateKey) -> Option<Entry> {
-        let leaf = self.top()?.closest(key.as_bytes());
+        let leaf = self.root_subtree()?.closest_leaf(key.as_bytes());
         (leaf.key(&mut [0; _]) == key.as_bytes()).then(|| leaf.entry())
     }
 
@@ -67,7 +67,7 @@ impl Trie {
 
     /// All entries in key order.
     pub fn iter(&self) -> impl Iterator<Item = (StateKey, Entry)> + '_ {
-        leaves(self.top().into_iter().collect()).map(unpack)
+        leaves(self.root_subtree().into_iter().collect()).map(unpack)
     }
 
     /// The entries whose keys begin with `prefix`, in key order.
@@ -90,18 +90,18 @@ impl Trie {
     /// of keys with the prefix `key` ([`StateProof::verify_count`]). Both use the look-up path of
     /// `key`, padded with zero bits.
     pub fn prove(&self, key: &StateKey) -> StateProof {
-        let Some(root) = self.top() else {
+        let Some(root) = self.root_subtree() else {
             return StateProof::Empty;
         };
         let key = key.as_bytes();
         let steps = proof_steps(root, key, u16::MAX);
-        StateProof::Path(StatePath { leaf: proof_leaf(root.closest(key)), steps })
+        StateProof::Path(StatePath { leaf: proof_leaf(root.closest_leaf(key)), steps })
     }
 
     /// Proves the complete list of entries whose keys begin with `prefix`
     /// ([`PrefixProof::verify`]).
     pub fn prove_prefix(&self, prefix: &StateKey) -> PrefixProof {
-        let (Some(root), Some(subtree)) = (self.top(), self.prefix_subtree(prefix)) else {
+        let (Some(root), Some(subtree)) = (self.root_subtree(), self.prefix_subtree(prefix)) else {
             return PrefixProof::Nothing(self.prove(prefix));
         };
         let steps = proof_steps(root, prefix.as_bytes(), bit_length(prefix));
@@ -109,17 +109,17 @@ impl Trie {
     }
 
     /// Returns the subtree of all keys, if there are any.
-    pub(super) fn top(&self) -> Option<Subtree<'_>> {
+    pub(super) fn root_subtree(&self) -> Option<Subtree<'_>> {
         self.root.as_ref().map(Node::subtree)
     }
 
     /// The subtree of all keys that begin with `prefix`, if there are any.
     fn prefix_subtree(&self, prefix: &StateKey) -> Option<Subtree<'_>> {
         let key = prefix.as_bytes();
-        let node = self.top()?.descend(key, bit_length(prefix), |_, _| {});
+        let node = self.root_subtree()?.descend(key, bit_length(prefix), |_, _| {});
         // The keys of this subtree share their first bits, but the descent skipped some of those
         // bits. Compare one key with the prefix.
-        node.closest(key).key(&mut [0; _]).starts_with(key).then_some(node)
+        node.closest_leaf(key).key(&mut [0; _]).starts_with(key).then_some(node)
     }
 }
 
@@ -130,7 +130,7 @@ impl fmt::Debug for Trie {
 }
 
 fn unpack(leaf: Leaf<'_>) -> (StateKey, Entry) {
-    (StateKey::trusted(leaf.key(&mut [0; _])), leaf.entry())
+    (StateKey::from_validated_bytes(leaf.key(&mut [0; _])), leaf.entry())
 }
 
 fn proof_leaf(leaf: Leaf<'_>) -> StateLeaf {
@@ -164,7 +164,7 @@ fn leaves(mut pending: Vec<Subtree<'_>>) -> impl Iterator<Item = Leaf<'_>> {
 /// Returns the stack of subtrees that hold the keys of `subtree` greater than `after`.
 fn subtrees_after<'t>(subtree: Subtree<'t>, after: &[u8]) -> Vec<Subtree<'t>> {
     let mut pending = Vec::new();
-    let differing_bit = first_difference(subtree.closest(after).key(&mut [0; _]), after);
+    let differing_bit = first_difference(subtree.closest_leaf(after).key(&mut [0; _]), after);
     // Follow the path of `after` down to the first differing bit. Every right sibling on that path
     // holds only greater keys.
     let rest = subtree.descend(after, differing_bit.unwrap_or(u16::MAX), |branch, direction| {
@@ -174,7 +174,7 @@ fn subtrees_after<'t>(subtree: Subtree<'t>, after: &[u8]) -> Vec<Subtree<'t>> {
     });
     // At the differing bit, every key in `rest` has a 1 if `after` has a 0, and is then greater
     // than `after`. If no bit differs, `rest` is the leaf of `after` itself.
-    if differing_bit.is_some_and(|differing_bit| bit(after, differing_bit) == 0) {
+    if differing_bit.is_some_and(|differing_bit| bit_at(after, differing_bit) == 0) {
         pending.push(rest);
     }
     pending

@@ -7,7 +7,7 @@ use super::{
     Entry,
     bucket::Leaf,
     builder::Builder,
-    key::{StateKey, bit, first_difference},
+    key::{StateKey, bit_at, first_difference},
     node::{Node, Subtree},
     trie::Trie,
 };
@@ -53,15 +53,15 @@ impl Trie {
         let mut last: Option<K> = None;
         for (count, (key, entry)) in (preceding + 1..).zip(entries) {
             if let Some(last) = &last {
-                builder.separate(first_difference_if_ascending(
+                builder.record_separating_bit(first_difference_if_ascending(
                     last.borrow().as_bytes(),
                     key.borrow().as_bytes(),
                 )?);
             }
             // The final size is unknown: overestimate it, so that a large tree is packed compactly
             // from an early stage.
-            builder.keys = 10 * count;
-            builder.leaf(key.borrow(), entry);
+            builder.estimated_key_count = 10 * count;
+            builder.add_leaf(key.borrow(), entry);
             last = Some(key);
         }
         Ok(Trie { root: builder.finish() })
@@ -73,7 +73,7 @@ impl Trie {
     /// # Errors
     /// [`NotAscending`], unless each part's keys are greater than those of the parts before it.
     pub fn join(parts: &[Trie]) -> Result<Trie, NotAscending> {
-        let part_roots: Vec<Subtree<'_>> = parts.iter().filter_map(Trie::top).collect();
+        let part_roots: Vec<Subtree<'_>> = parts.iter().filter_map(Trie::root_subtree).collect();
         // The bit that separates each part from the one before it; 0 at both ends of the tree.
         let mut boundary_bits = vec![0];
         for pair in part_roots.windows(2) {
@@ -86,7 +86,7 @@ impl Trie {
         }
         boundary_bits.push(0);
         let mut builder = Builder::default();
-        builder.keys = parts.iter().map(Trie::len).sum();
+        builder.estimated_key_count = parts.iter().map(Trie::len).sum();
         for (part_root, boundary_bits) in part_roots.into_iter().zip(boundary_bits.windows(2)) {
             // Subtrees to add, each with the bits that separate it from its left and right
             // neighbours.
@@ -101,8 +101,8 @@ impl Trie {
                         (subtree.child(0), left_bit, bit),
                     ]);
                 } else {
-                    builder.separate(left_bit);
-                    builder.subtree(subtree);
+                    builder.record_separating_bit(left_bit);
+                    builder.add_subtree(subtree);
                 }
             }
         }
@@ -117,7 +117,7 @@ impl Trie {
         changes.reverse();
         changes.sort_by_key(|(key, _)| *key);
         changes.dedup_by_key(|(key, _)| *key);
-        let Some(root) = self.top() else {
+        let Some(root) = self.root_subtree() else {
             let entries = changes.into_iter().filter_map(|(key, entry)| Some((key, entry?)));
             *self = Trie::from_sorted(entries).expect("the keys are sorted and distinct");
             return;
@@ -134,7 +134,7 @@ impl Trie {
 /// Returns the first bit at which `next` differs from the smaller key `last`.
 fn first_difference_if_ascending(last: &[u8], next: &[u8]) -> Result<u16, NotAscending> {
     first_difference(last, next)
-        .filter(|separating_bit| bit(next, *separating_bit) == 1)
+        .filter(|separating_bit| bit_at(next, *separating_bit) == 1)
         .ok_or(NotAscending)
 }
 
@@ -143,7 +143,7 @@ fn outermost_leaf(mut subtree: Subtree<'_>, direction: usize) -> Leaf<'_> {
     while subtree.count() > 1 {
         subtree = subtree.child(direction);
     }
-    subtree.closest(&[])
+    subtree.closest_leaf(&[])
 }
 
 /// Number of look-ups that [`prefetch`] interleaves.
@@ -158,7 +158,7 @@ fn prefetch(root: Subtree<'_>, changes: &[(&StateKey, Option<Entry>)]) {
         for (position, (key, _)) in positions.iter_mut().zip(changes) {
             if let Subtree::Branch(branch) = *position {
                 black_box(branch.children.each_ref().map(|child| child.subtree().count()));
-                *position = position.child(bit(key.as_bytes(), branch.bit));
+                *position = position.child(bit_at(key.as_bytes(), branch.bit));
                 any_advanced = true;
             }
         }
@@ -182,7 +182,7 @@ impl<'k> Edit<'k> {
     /// Finds the position of a change in the old tree. Returns `None` if the change has no effect.
     fn locate(root: Subtree<'_>, key: &'k StateKey, entry: Option<Entry>) -> Option<Edit<'k>> {
         let bytes = key.as_bytes();
-        let closest = root.closest(bytes);
+        let closest = root.closest_leaf(bytes);
         let difference = first_difference(closest.key(&mut [0; _]), bytes);
         let old_entry = difference.is_none().then(|| closest.entry());
         if entry == old_entry {
@@ -195,7 +195,7 @@ impl<'k> Edit<'k> {
         });
         let (leaf_index, side) = match difference {
             None => (leaf_index, Ordering::Equal),
-            Some(_) if bit(bytes, differing_bit) == 0 => (leaf_index, Ordering::Less),
+            Some(_) if bit_at(bytes, differing_bit) == 0 => (leaf_index, Ordering::Less),
             Some(_) => (leaf_index + sibling.count() - 1, Ordering::Greater),
         };
         Some(Edit { key, entry, leaf_index, side, differing_bit })
@@ -214,7 +214,7 @@ impl<'k> Edit<'k> {
 
     fn write(&self, builder: &mut Builder<'_>) {
         if let Some(entry) = self.entry {
-            builder.leaf(self.key, entry);
+            builder.add_leaf(self.key, entry);
         }
     }
 }
@@ -223,14 +223,14 @@ impl<'k> Edit<'k> {
 /// opens the branches that an edit changes, and reuses all other subtrees.
 fn merge(root: Subtree<'_>, edits: &[Edit<'_>], tree_size: u64) -> Option<Node> {
     let mut builder = Builder::default();
-    builder.keys = tree_size;
+    builder.estimated_key_count = tree_size;
     // Subtrees to visit, each with the bit that separates it from its left neighbour.
     let mut pending = vec![(root, u16::MAX)];
     // The numbers of old leaves and of edits that have been processed.
     let mut leaves_done = 0;
     let mut edits_done = 0;
     while let Some((subtree, separating_bit)) = pending.pop() {
-        builder.separate(separating_bit);
+        builder.record_separating_bit(separating_bit);
         let bit = subtree.bit();
         let end = leaves_done + subtree.count();
         // New keys directly before the subtree.
@@ -240,13 +240,13 @@ fn merge(root: Subtree<'_>, edits: &[Edit<'_>], tree_size: u64) -> Option<Node> 
         {
             edits_done += 1;
             edit.write(&mut builder);
-            builder.separate(edit.separating_bit(edits.get(edits_done)));
+            builder.record_separating_bit(edit.separating_bit(edits.get(edits_done)));
         }
         match edits
             .get(edits_done)
             .filter(|edit| edit.leaf_index < end && edit.differing_bit >= bit)
         {
-            None => builder.subtree(subtree),
+            None => builder.add_subtree(subtree),
             Some(edit) if subtree.count() == 1 => {
                 edits_done += 1;
                 edit.write(&mut builder);
@@ -261,7 +261,7 @@ fn merge(root: Subtree<'_>, edits: &[Edit<'_>], tree_size: u64) -> Option<Node> 
         while let Some(edit) = edits.get(edits_done)
             && edit.leaf_index < end
         {
-            builder.separate(edit.separating_bit(edits[..edits_done].last()));
+            builder.record_separating_bit(edit.separating_bit(edits[..edits_done].last()));
             edit.write(&mut builder);
             edits_done += 1;
         }
@@ -307,7 +307,7 @@ mod tests {
             [(first, _), .., (last, _)] => {
                 let branch_bit = first_difference(first.as_bytes(), last.as_bytes()).unwrap();
                 let split =
-                    entries.partition_point(|(key, _)| bit(key.as_bytes(), branch_bit) == 0);
+                    entries.partition_point(|(key, _)| bit_at(key.as_bytes(), branch_bit) == 0);
                 let (left, right) = entries.split_at(split);
                 branch_hash(branch_bit, entries.len() as u64, &root_of(left), &root_of(right))
             }

@@ -380,8 +380,8 @@ impl RaftChecker {
     /// A read misses an entry that was committed before the read started.
     pub fn read_answered(&mut self, node: NodeId, reads: &[ReadOutcome], applied: u64) -> Verdict {
         for outcome in reads {
-            let committed = self.reads.remove(&(node, outcome.read)).unwrap_or_default();
-            ensure(!outcome.ready || applied >= committed, CHECKER, || {
+            let committed = self.reads.remove(&(node, outcome.read_id)).unwrap_or_default();
+            ensure(!outcome.is_ready || applied >= committed, CHECKER, || {
                 format!(
                     "node {node} answers a read at {applied}, {committed} were committed before"
                 )

@@ -50,7 +50,7 @@ fn status(node: NodeId, role: RaftRole, term: u64, applied: u64) -> Status {
         commit: applied,
         applied,
         first_index: 1,
-        settled: true,
+        has_committed_in_term: true,
         last_index: applied,
         persisted: applied,
         queued_transactions: 0,
@@ -103,7 +103,7 @@ fn a_good_history_passes() {
     leader.membership = group(&VOTERS, &[4]).into();
     checker.observed(&leader, &on(&[1])).expect("the leader has all");
     checker.read_started(1, 7);
-    checker.read_answered(1, &[ReadOutcome { read: 7, ready: true }], 3).expect("up to date");
+    checker.read_answered(1, &[ReadOutcome { read_id: 7, is_ready: true }], 3).expect("up to date");
     checker.compacted(1, SnapshotMark { index: 2, term: 1 }, 2).expect("below the synced ledger");
     checker.stopped(1);
     let restart =
@@ -286,7 +286,7 @@ fn a_snapshot_must_be_of_what_was_committed() {
 #[test]
 fn a_stale_answer_is_found() {
     let mut checker = delivered();
-    let answer = |read, ready| [ReadOutcome { read, ready }];
+    let answer = |read, ready| [ReadOutcome { read_id: read, is_ready: ready }];
     (1..=2).for_each(|read| checker.read_started(2, read));
     assert!(checker.read_answered(2, &answer(1, false), 0).is_ok(), "no answer");
     assert!(checker.read_answered(2, &answer(2, true), 2).is_err());

@@ -81,11 +81,11 @@ pub(crate) async fn whole_history(network: &Network, id: u64) {
 fn falsify_snapshot(data: &Path, node: u64, genesis: &Hash) {
     let channel = ChannelDirectory::new(data);
     let (_raft_log, ledger) = channel.open(node, genesis).unwrap();
-    let files = SnapshotFiles::build(&channel.snapshots(), &ledger.view()).unwrap();
+    let files = SnapshotFiles::build(&channel.snapshots_path(), &ledger.view()).unwrap();
     let mut manifest: Manifest = files.manifest().clone();
     manifest.block.state_root.0[0] ^= 1;
     let name = format!("snapshot-{:020}", manifest.applied.index);
-    fs::write(channel.snapshots().join(name).join("manifest"), manifest.encode()).unwrap();
+    fs::write(channel.snapshots_path().join(name).join("manifest"), manifest.encode()).unwrap();
 }
 
 #[tokio::test]

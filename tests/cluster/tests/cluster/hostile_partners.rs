@@ -123,7 +123,7 @@ fn document(reference: &str) -> String {
 }
 
 fn question(records: Vec<VersionRef>) -> FetchRequest {
-    FetchRequest { records, receipts: Vec::new(), height: 0 }
+    FetchRequest { records, acks: Vec::new(), height: 0 }
 }
 
 fn refusal(given: Option<Vec<RecordReply>>) -> String {
@@ -163,9 +163,9 @@ async fn a_partner_gets_what_was_agreed_and_no_more_whatever_it_asks() {
     // pending until the partner acknowledges it. Acknowledgements of other records have no effect.
     for _ in 0..3 {
         let other = VersionRef { id: RecordId([7; 16]), ..wanted };
-        let receipts = vec![DeliveryAck { record: other, fault: None }];
+        let receipts = vec![DeliveryAck { record: other, error_code: None }];
         let given =
-            exchange.ask(FetchRequest { receipts, ..question(vec![wanted]) }).await.unwrap();
+            exchange.ask(FetchRequest { acks: receipts, ..question(vec![wanted]) }).await.unwrap();
         let [RecordReply::Part { shown, withheld }] = &given[..] else { panic!("{given:?}") };
         shown.verify(&wanted.commitment).unwrap();
         assert_eq!(withheld, &["/author"]);
@@ -242,16 +242,16 @@ async fn what_a_partner_gives_is_what_it_has_notarized_or_it_is_refused() {
     // The node treats a malformed reply as no reply, and retries.
     let (ask, request) = exchange.asked().await;
     assert_eq!(ask.records.len(), 2);
-    request.respond.respond(b"nonsense".to_vec()).unwrap();
+    request.responder.respond(b"nonsense".to_vec()).unwrap();
     // Swap the two documents, so that neither matches its commitment.
     let (ask, request) = exchange.asked().await;
     let swapped: Vec<RecordReply> = ask.records.iter().rev().map(of).collect();
-    request.respond.respond(cbor::encode(&swapped)).unwrap();
+    request.responder.respond(cbor::encode(&swapped)).unwrap();
     let (ask, request) = exchange.asked().await;
-    let faults: Vec<_> = ask.receipts.iter().filter_map(|it| it.fault.as_deref()).collect();
+    let faults: Vec<_> = ask.acks.iter().filter_map(|it| it.error_code.as_deref()).collect();
     assert_eq!(faults, ["wrong-commitment"; 2]);
     assert!(ask.records.is_empty(), "it is not asked for the same at once");
-    request.respond.respond(cbor::encode(&Vec::<RecordReply>::new())).unwrap();
+    request.responder.respond(cbor::encode(&Vec::<RecordReply>::new())).unwrap();
     let figures = exchange.network.node(1).metrics().await;
     assert_eq!(figures.value("precinto_alarms_total{kind=\"record\"}"), 2.0);
 
@@ -260,29 +260,29 @@ async fn what_a_partner_gives_is_what_it_has_notarized_or_it_is_refused() {
     exchange.propose("more").await;
     let (ask, request) = exchange.asked().await;
     let answer = [RecordReply::InChunks, of(&ask.records[1])];
-    request.respond.respond(cbor::encode(&answer.to_vec())).unwrap();
+    request.responder.respond(cbor::encode(&answer.to_vec())).unwrap();
     let (wanted, request) = exchange.asked_for_chunk().await;
     let whole = cbor::encode(&of(&wanted.record));
     assert!(whole.len() < CHUNK_BYTES && wanted.file.is_none());
     let mut content = whole.clone();
     content[100] ^= 1;
     let damaged = ChunkReply { bytes: whole.len() as u64, content };
-    request.respond.respond(cbor::encode(&damaged)).unwrap();
+    request.responder.respond(cbor::encode(&damaged)).unwrap();
     let honest = ask.records[1];
     let refused = ask.records[0];
     let (ask, request) = exchange.asked().await;
-    assert!(ask.receipts.contains(&DeliveryAck { record: honest, fault: None }), "{ask:?}");
-    assert!(!ask.receipts.contains(&DeliveryAck { record: refused, fault: None }), "{ask:?}");
-    request.respond.respond(cbor::encode(&Vec::<RecordReply>::new())).unwrap();
+    assert!(ask.acks.contains(&DeliveryAck { record: honest, error_code: None }), "{ask:?}");
+    assert!(!ask.acks.contains(&DeliveryAck { record: refused, error_code: None }), "{ask:?}");
+    request.responder.respond(cbor::encode(&Vec::<RecordReply>::new())).unwrap();
 
     // The node finally accepts the correct document.
     exchange.propose("most").await;
     let (ask, request) = exchange.asked().await;
     assert_eq!(ask.records, [refused]);
-    request.respond.respond(cbor::encode(&vec![RecordReply::InChunks])).unwrap();
+    request.responder.respond(cbor::encode(&vec![RecordReply::InChunks])).unwrap();
     let (_, request) = exchange.asked_for_chunk().await;
     let right = ChunkReply { bytes: whole.len() as u64, content: whole };
-    request.respond.respond(cbor::encode(&right)).unwrap();
+    request.responder.respond(cbor::encode(&right)).unwrap();
     let client = exchange.network.client(1);
     let found = async || {
         let all = RecordFilter::default();

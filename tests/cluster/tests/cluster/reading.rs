@@ -126,7 +126,7 @@ async fn an_owner_is_told_who_reads_its_records_and_takes_only_what_was_notarize
         .await;
         let (_, told) = reading::tell(if honest { &notarized } else { &other });
         let request = asked(&mut liar, until_ms).await;
-        request.respond.respond(cbor::encode(&Some(&told[0].1))).unwrap();
+        request.responder.respond(cbor::encode(&Some(&told[0].1))).unwrap();
         let known = async || {
             let partners = owner.exchange().await.unwrap().partners;
             let partner = partners.into_iter().find(|it| it.member == node.member).unwrap();

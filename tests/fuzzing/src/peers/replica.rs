@@ -135,7 +135,7 @@ impl Harness {
         match entry.change {
             Some(_) => {
                 let membership = (*self.replica.status().membership).clone();
-                Input::Changed { applied, membership }
+                Input::MembershipChanged { applied, membership }
             }
             None => Input::Applied(applied),
         }

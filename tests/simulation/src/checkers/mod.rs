@@ -282,7 +282,7 @@ pub(crate) fn observed_block(block: &BlockSummary) -> ObservedBlock {
     ObservedBlock {
         height: block.height,
         raft_index: block.raft_index,
-        content: block.content,
+        content: block.content_hash,
         time_ms: block.time_ms,
         state_root: block.state_root,
         log_size: block.log_size,

@@ -53,7 +53,7 @@ impl Process {
         let quiet = mem::replace(&mut self.last_attest_height, height) == height;
         let time_s = self.now(env).wall_ms / 1_000;
         if let Some(draft) = self.attestation.draft(quiet, time_s)?
-            && let Some(signed) = self.attestation.saved(draft.save())?
+            && let Some(signed) = self.attestation.handle_save_result(draft.save())?
         {
             let node = self.host.node;
             let SignedCheckpoint { checkpoint, .. } = signed;
@@ -72,7 +72,7 @@ impl Process {
             self.broadcast(&Body::Checkpoint(*newest), env);
         }
         self.broadcast(&Body::Nodes(Contacts::of(&self.nodes)), env);
-        self.broadcast(&Body::HistoryFrom(self.view().history_from()?), env);
+        self.broadcast(&Body::HistoryFrom(self.view().history_start_height()?), env);
         self.check_lagging_proof(env)?;
         self.seal(env)
     }
@@ -83,8 +83,8 @@ impl Process {
         if self.replica.status().leader != Some(node) {
             return Ok(());
         }
-        let sealing = Sealing::of(&self.ledger.view(), &self.provable)?;
-        if let Sealing::Due(seal) | Sealing::Incomplete(seal) = sealing {
+        let sealing = Sealing::determine(&self.ledger.view(), &self.provable)?;
+        if let Sealing::SignedByAll(seal) | Sealing::SignedByMajority(seal) = sealing {
             self.call_governance("seal", cbor::encode(&*seal), env);
             env.count("seals submitted");
         }
@@ -102,7 +102,7 @@ impl Process {
         for root in signers.signers.iter().filter(|it| it.node >= FIRST_ROOT_SIGNER) {
             let signed = file.sign(&key(KeyUse::Root, member_number(&root.member)));
             signed.map_err(|objection| Violation::new("seal", objection.message))?;
-            if file.signed().len() >= signers.majority() {
+            if file.cosigning_members().len() >= signers.majority() {
                 self.call_governance("seal", cbor::encode(&file.seal), env);
                 break;
             }
@@ -134,11 +134,14 @@ impl Process {
             return Ok(None);
         } else if self.is_awaited()? {
             "its member to become a signer"
-        } else if !matches!(Sealing::of(&self.view(), &self.provable)?, Sealing::Nothing) {
+        } else if !matches!(
+            Sealing::determine(&self.view(), &self.provable)?,
+            Sealing::NoPendingSet
+        ) {
             "other signers to be sealed"
         } else if self.attestation.newest().map(|it| it.checkpoint.size) != size {
             "its own checkpoint"
-        } else if self.attestation.proven() != self.height() {
+        } else if self.attestation.proven_height() != self.height() {
             "members to sign its state"
         } else {
             return Ok(None);

@@ -53,7 +53,7 @@ impl Process {
     pub(super) fn step_backfill(&mut self, env: &mut Environment) -> Step {
         let node = self.host.node;
         let ledger = self.ledger.get();
-        let before = ledger.view().base()?;
+        let before = ledger.view().base_height()?;
         let pause = match self.backfill.steps.step(&ledger, &self.backfill.holders, &|| true)? {
             backfill::Step::Complete => {
                 self.backfill.running = false;
@@ -66,7 +66,7 @@ impl Process {
                 self.set_timer(REPLY_WITHIN, Timer::RequestTimeout(request), env);
                 return Ok(());
             }
-            backfill::Step::Module(_) => {
+            backfill::Step::FetchModule(_) => {
                 if !self.fetch_module(env) {
                     self.backfill.steps.receive(Vec::new());
                 }
@@ -77,8 +77,8 @@ impl Process {
                 PAUSE
             }
             backfill::Step::Progressed => {
-                let base = ledger.view().base()?;
-                let replayed = self.backfill.steps.replayed().to_be_bytes();
+                let base = ledger.view().base_height()?;
+                let replayed = self.backfill.steps.replayed_height().to_be_bytes();
                 env.trace.event(env.now, node, "backfills below", base, &replayed);
                 if base == 0 {
                     env.count("histories backfilled");
@@ -130,7 +130,7 @@ impl Process {
 
     /// Returns the heights of the blocks in the ledger.
     pub(crate) fn heights(&self) -> Step<Heights> {
-        Ok(self.view().base()? + 1..=self.height())
+        Ok(self.view().base_height()? + 1..=self.height())
     }
 
     /// Whether the backfill has not reported a complete history yet.
@@ -141,6 +141,6 @@ impl Process {
     /// Whether `precinto status` would show this node as a holder of the whole history.
     pub(crate) fn holds_history(&self) -> bool {
         let is_registered = self.nodes.iter().any(|it| it.id == self.host.node);
-        is_registered && self.view().history_from().is_ok_and(|from| from == 0)
+        is_registered && self.view().history_start_height().is_ok_and(|from| from == 0)
     }
 }

@@ -111,10 +111,10 @@ impl Process {
     }
 
     fn ask(&mut self, owner: MemberId, env: &mut Environment) -> Step {
-        let receipts = self.host.store.receipts(&owner, MAX_REQUESTED)?;
+        let receipts = self.host.store.pending_acks(&owner, MAX_REQUESTED)?;
         let ask =
             self.exchange.fetch_queues.entry(owner.clone()).or_default().next_request(receipts);
-        if ask.records.is_empty() && ask.receipts.is_empty() {
+        if ask.records.is_empty() && ask.acks.is_empty() {
             return Ok(());
         }
         let others = self.nodes.iter().filter(|it| it.is_active() && it.id != self.host.node);
@@ -160,10 +160,10 @@ impl Process {
             })
         })?;
         let Some(taken) = taken else { return Ok(()) };
-        for receipt in &taken.checked {
+        for receipt in &taken.check_results {
             let commitment = &receipt.record.commitment;
             env.trace.event(env.now, self.host.node, "takes", 0, commitment.as_bytes());
-            if receipt.fault.is_some() {
+            if receipt.error_code.is_some() {
                 env.count("records refused");
                 continue;
             }
@@ -172,7 +172,11 @@ impl Process {
             let held = self.held(&owner, self.host.node, (&receipt.record, extent));
             env.checkers.exchange.accepted(&held, self.height())?;
         }
-        self.exchange.fetch_queues.entry(owner.clone()).or_default().done(&taken.done);
+        self.exchange
+            .fetch_queues
+            .entry(owner.clone())
+            .or_default()
+            .mark_done(&taken.finished_records);
         // Request again: more records may be missing, and the owner needs the delivery
         // acknowledgements.
         if taken.made_progress { self.ask(owner, env) } else { Ok(()) }
@@ -231,9 +235,9 @@ impl Process {
 
     /// Handles the result of the read that confirms that this node is up to date.
     pub(super) fn confirmed(&mut self, outcome: ReadOutcome, env: &mut Environment) -> Step {
-        let this = |(read, _): &mut (u64, Duration)| *read == outcome.read;
+        let this = |(read, _): &mut (u64, Duration)| *read == outcome.read_id;
         match self.exchange.confirming.take_if(this) {
-            Some((_, asked)) if outcome.ready => {
+            Some((_, asked)) if outcome.is_ready => {
                 self.exchange.confirmed = LastConfirmation::at(asked);
                 self.give(env)
             }

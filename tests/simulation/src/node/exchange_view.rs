@@ -48,7 +48,7 @@ impl Ledger for ExchangeView {
     type Facts = ControlFacts;
     type Error = Stop;
 
-    fn version(&self, record: &RecordRef) -> Step<Option<Version<ControlFacts>>> {
+    fn newest_version(&self, record: &RecordRef) -> Step<Option<Version<ControlFacts>>> {
         let key = key(RESULTS_ID, &[RECORD, record.owner.as_bytes(), &record.id.0]);
         let version = self.state.get(&key)?.map(|bytes| cbor::decode::<Version<_>>(&bytes));
         Ok(version.transpose()?)

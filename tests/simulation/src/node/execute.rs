@@ -102,7 +102,7 @@ impl Process {
 
     /// Reports a stored result to the pending transactions, the replica and the attestation.
     fn report_applied(&mut self, done: &JobResult, env: &mut Environment) -> Step {
-        done.settle(&self.pending)?;
+        done.remove_finished_from(&self.pending)?;
         for input in done.inputs() {
             self.feed(input, env);
         }

@@ -30,7 +30,7 @@ impl Process {
         let registry = Registry::new(&state);
         let leads = self.status().leader == Some(node);
         if leads
-            && registry.recovery()?.is_some()
+            && registry.pending_recovery()?.is_some()
             && let Some(statement) = &env.channel.recovery
         {
             self.call_governance(ROOT_STATEMENT, cbor::encode(statement), env);
@@ -50,7 +50,7 @@ impl Process {
                     self.call_governance("installed", cbor::encode(&report), env);
                 }
             }
-            let time_ms = self.applier.last().time_ms;
+            let time_ms = self.applier.last_applied().time_ms;
             let height = self.height();
             if leads && proposal.is_due(&registry.configuration()?, time_ms, height) {
                 self.call_governance("advance", cbor::encode(&proposal.id), env);

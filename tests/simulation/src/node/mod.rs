@@ -39,7 +39,7 @@ use precinto_core::{
     attest::Attestation,
     backfill::Backfill,
     intake::{Intake, Now},
-    open::{self, Tools, applied},
+    open::{self, Tools, applied_position},
     pending::Pending,
     provable::Provable,
 };
@@ -162,7 +162,7 @@ impl Process {
             margin: env.parameters.margin(),
             timing: env.parameters.timing(),
         };
-        let replica = Replica::new(config, LogPort(raft_log.clone()), applied(&head))?;
+        let replica = Replica::new(config, LogPort(raft_log.clone()), applied_position(&head))?;
         let channel = env.channel.origin.channel;
         let ledger = LedgerCell::new(ledger);
         let provable = Provable::default();
@@ -354,6 +354,6 @@ impl Process {
     fn now(&self, env: &mut Environment) -> Now {
         let wall_ms = env.wall_ms().saturating_add_signed(self.host.skew_ms);
         env.checkers.clock(self.host.node, wall_ms);
-        Now { wall_ms, steady: Duration::from_micros(env.now) }
+        Now { wall_ms, monotonic: Duration::from_micros(env.now) }
     }
 }

@@ -47,7 +47,7 @@ impl Process {
         let mut output = self.replica.take_output();
         let node = self.host.node;
         let status = self.replica.status();
-        let synced = self.ledger.get().synced().index;
+        let synced = self.ledger.get().last_synced().index;
         env.checkers.output(node, &output, &status, synced)?;
         if let Some(leadership) = output.leadership {
             let role = leadership.role as u64;
@@ -73,7 +73,7 @@ impl Process {
     }
 
     fn dispatch_remaining(&mut self, output: Output, env: &mut Environment) -> Step {
-        for _ in &output.returned {
+        for _ in &output.returned_transactions {
             // The transaction stays pending at the node that accepted it, and that node resends it.
             env.count("transactions returned");
         }

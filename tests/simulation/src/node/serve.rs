@@ -94,10 +94,10 @@ impl Process {
     }
 
     pub(super) fn read_ready(&mut self, outcome: ReadOutcome, env: &mut Environment) -> Step {
-        let Some(read) = self.reads.remove(&outcome.read) else {
+        let Some(read) = self.reads.remove(&outcome.read_id) else {
             return self.confirmed(outcome, env);
         };
-        let body = if outcome.ready { self.value(&read) } else { None };
+        let body = if outcome.is_ready { self.value(&read) } else { None };
         env.count(if body.is_some() { "reads answered" } else { "reads refused" });
         self.answer(
             read.step,

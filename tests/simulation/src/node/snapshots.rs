@@ -104,7 +104,7 @@ impl Process {
             return Ok(());
         };
         let SnapshotMark { index, term } = offer.mark;
-        let content = manifest.block.content;
+        let content = manifest.block.content_hash;
         let time_ms = manifest.block.time_ms;
         let applied = Applied { index, term, content, time_ms };
         // Abandon any earlier download or staged snapshot, and remove its files.
@@ -120,7 +120,7 @@ impl Process {
     fn request_chunk(&mut self, env: &mut Environment) -> Step {
         let request = self.number();
         let Some(fetch) = &mut self.fetch else { return Ok(()) };
-        let Some(chunk) = fetch.install.loader().next_chunk() else {
+        let Some(chunk) = fetch.install.loader().next_chunk_index() else {
             return self.stage_snapshot(env);
         };
         fetch.request = request;
@@ -141,7 +141,12 @@ impl Process {
                 self.host.code.store_upgrade();
             }
         };
-        match open::verify_fetching(install, &env.channel.genesis, &self.tools, &fetch) {
+        match open::fetch_modules_and_verify_snapshot(
+            install,
+            &env.channel.genesis,
+            &self.tools,
+            &fetch,
+        ) {
             Ok((ledger, executor)) => {
                 self.staged = Some(StagedSnapshot { mark: offer.mark, ledger, executor });
                 self.feed(Input::SnapshotStaged(applied), env);

@@ -72,7 +72,7 @@ impl Process {
         let id = RecordId([env.random.below(RECORDS) as u8; 16]);
         let owner = member.clone();
         let record_type = RecordType::ControlResult;
-        let newest = view.version(&RecordRef { owner, record_type, id })?;
+        let newest = view.newest_version(&RecordRef { owner, record_type, id })?;
         if newest.as_ref().is_some_and(|it| it.withdrawn.is_some()) {
             return Ok(None);
         }

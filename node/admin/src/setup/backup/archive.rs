@@ -16,7 +16,7 @@ use zeroize::Zeroizing;
 use super::{
     Description, FORMAT,
     contents::{Item, is_signing_key},
-    create_below, is_within,
+    create_below, is_safe_relative_path,
 };
 
 /// An age public key: X25519, or post-quantum.
@@ -40,7 +40,10 @@ const BUFFER_BYTES: usize = 256 * 1024;
 /// # Errors
 /// If a recipient is invalid, or a file has none. An error never quotes the text, because it may be
 /// a secret key.
-pub fn recipients(texts: &[String], recipient_files: &[PathBuf]) -> anyhow::Result<Vec<Recipient>> {
+pub fn parse_recipients(
+    texts: &[String],
+    recipient_files: &[PathBuf],
+) -> anyhow::Result<Vec<Recipient>> {
     let parse = |text: &str, location: String| {
         parse_recipient(text).ok_or_else(|| {
             anyhow!("{location} is not an age recipient: expected the public key (age1...) that `age-keygen` prints")
@@ -209,7 +212,9 @@ fn read_entries(
             ensure!(matches, "{DAMAGED}: its files do not match its digests");
             break;
         }
-        let Some(relative_path) = name.strip_prefix(NODE_PREFIX).filter(|it| is_within(it)) else {
+        let Some(relative_path) =
+            name.strip_prefix(NODE_PREFIX).filter(|it| is_safe_relative_path(it))
+        else {
             bail!("the backup contains a path outside the node's directory: {name:?}");
         };
         ensure!(

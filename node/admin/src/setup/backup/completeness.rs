@@ -3,14 +3,14 @@
 use anyhow::Context;
 use precinto_protocol::hash::tagged;
 use precinto_server::{
-    node::{COPIED_WITHIN_MS, ChannelFiles, each_expected},
+    node::{COPIED_WITHIN_MS, ChannelFiles, each_expected_record},
     vault_copy::StableCopy,
 };
 use precinto_storage::archive;
 
 /// Counts the member's records that are missing from `vault`. Also returns a digest of their
 /// commitments. `ledger` must not be newer than `vault`.
-pub(super) fn missing(
+pub(super) fn count_missing_records(
     channel: &ChannelFiles,
     ledger: &StableCopy,
     vault: &StableCopy,
@@ -34,7 +34,7 @@ pub(super) fn missing(
     let cutoff_ms =
         head.block.time_ms.saturating_sub(if has_sibling { COPIED_WITHIN_MS } else { 0 });
     let mut expected_commitments = Vec::new();
-    each_expected(view, member, |record| {
+    each_expected_record(view, member, |record| {
         expected_commitments.extend((record.recorded_ms <= cutoff_ms).then_some(record.commitment));
         Ok(())
     })?;

@@ -28,15 +28,15 @@ use precinto_server::{
 };
 use zeroize::Zeroizing;
 
-use super::{Kind, SavedChannel, create_below, is_within};
+use super::{Kind, SavedChannel, create_below, is_safe_relative_path};
 use crate::setup::successor::REQUEST_FILE;
 
 /// Directory of the plaintext tokens.
-pub(in crate::setup) const TOKENS: &str = "tokens";
+pub(in crate::setup) const TOKENS_DIRECTORY: &str = "tokens";
 
 /// Directory of the journal of idempotency keys. Backups omit it: a restored journal would look
 /// complete, but would lack the keys of all writes after the backup.
-pub(in crate::setup) const KEY_JOURNAL: &str = "saved/idempotency";
+pub(in crate::setup) const IDEMPOTENCY_JOURNAL: &str = "saved/idempotency";
 
 /// Entries that are skipped when a node's directory is scanned. Each is either added to the backup
 /// separately, or must not be passed on to a restored node.
@@ -56,7 +56,7 @@ const SKIPPED_ENTRIES: [&str; 18] = [
     LEAVING_FILE,
     RECOVERY_FILE,
     REQUEST_FILE,
-    TOKENS,
+    TOKENS_DIRECTORY,
     VAULT_DIRECTORY,
     vault_copy::REQUEST_FILE,
 ];
@@ -156,7 +156,7 @@ impl Contents {
     }
 
     /// Returns the size of all files, with their headers in the archive.
-    pub(super) fn bytes(&self) -> anyhow::Result<u64> {
+    pub(super) fn total_bytes(&self) -> anyhow::Result<u64> {
         self.items.iter().map(|it| Ok(it.open()?.0 + 1024)).sum()
     }
 
@@ -165,12 +165,15 @@ impl Contents {
     }
 
     /// Returns the names of the additional channels in which the node takes part.
-    pub(in crate::setup) fn channels(&mut self, node: &NodeConfig) -> anyhow::Result<Vec<String>> {
-        if let Some(name) = joined::missing(node).first() {
-            anyhow::bail!(joined::loss(&node.channels.join(name)));
+    pub(in crate::setup) fn additional_channels(
+        &mut self,
+        node: &NodeConfig,
+    ) -> anyhow::Result<Vec<String>> {
+        if let Some(name) = joined::missing_channels(node).first() {
+            anyhow::bail!(joined::missing_directory_message(&node.channels.join(name)));
         }
         let mut names = Vec::new();
-        for (name, path) in list(&node.channels)? {
+        for (name, path) in list_directory(&node.channels)? {
             if is_channel_name(&name) && path.is_dir() && !path.join(LEAVING_FILE).exists() {
                 names.push(name);
             } else {
@@ -182,7 +185,7 @@ impl Contents {
 
     /// Adds a channel's genesis, its lookup key and its id keys. Also adds the other files in the
     /// channel's directory, except those listed in [`SKIPPED_ENTRIES`].
-    pub(in crate::setup) fn configuration(
+    pub(in crate::setup) fn add_configuration(
         &mut self,
         dir: &Path,
         channel: &ChannelFiles,
@@ -200,7 +203,7 @@ impl Contents {
         // Compare canonical paths, because different paths can refer to one directory, and a
         // symbolic link may point into an excluded directory.
         let root = dir.canonicalize().with_context(|| read_error_context(dir))?;
-        let tokens = dir.join(TOKENS);
+        let tokens = dir.join(TOKENS_DIRECTORY);
         let excluded = [&config.data, &config.keys, &config.code, &config.vault, &tokens];
         let excluded: Vec<PathBuf> = excluded
             .iter()
@@ -209,10 +212,10 @@ impl Contents {
             .collect();
         let secret_files =
             Vec::from_iter(config.secret_files().iter().flat_map(|it| it.canonicalize()));
-        let mut unvisited = list(dir)?;
+        let mut unvisited = list_directory(dir)?;
         unvisited.retain(|(name, _)| !SKIPPED_ENTRIES.contains(&name.as_str()));
         while let Some((name, path)) = unvisited.pop() {
-            if name.split('/').any(is_temporary) || name == KEY_JOURNAL {
+            if name.split('/').any(is_temporary) || name == IDEMPOTENCY_JOURNAL {
                 continue;
             }
             let Ok(canonical_path) = path.canonicalize() else {
@@ -233,13 +236,16 @@ impl Contents {
                 );
             } else if canonical_path.is_dir() && !path.is_symlink() {
                 unvisited.extend(
-                    list(&path)?.into_iter().map(|(child, path)| (format!("{name}/{child}"), path)),
+                    list_directory(&path)?
+                        .into_iter()
+                        .map(|(child, path)| (format!("{name}/{child}"), path)),
                 );
             } else if !canonical_path.is_file() {
                 self.warn_of_skipped(&path, "it is neither a regular file nor a link to one");
             } else if is_signing_key(&path) || is_signing_key(&canonical_path) {
                 self.warn_of_skipped(&path, "it has the name of a signing key");
-            } else if Kind::of(&path).with_context(|| read_error_context(&path))? != Kind::Other {
+            } else if Kind::detect(&path).with_context(|| read_error_context(&path))? != Kind::Other
+            {
                 self.warn_of_skipped(&path, "it is a backup, or is encrypted with age");
             } else if secrets.encrypts() && secret_files.contains(&canonical_path) {
                 self.add_secret_file(format!("{prefix}{name}"), &path, secrets)?;
@@ -259,7 +265,7 @@ impl Contents {
                 let path = path.trim_start_matches("./");
                 let is_reserved =
                     SKIPPED_ENTRIES.iter().any(|name| Path::new(path).starts_with(name));
-                !path.is_empty() && (!is_within(path) || is_reserved)
+                !path.is_empty() && (!is_safe_relative_path(path) || is_reserved)
             };
             if let Some(path) = value.filter(is_outside) {
                 self.warnings.push(format!(
@@ -273,8 +279,8 @@ impl Contents {
     }
 
     /// Adds the contract modules.
-    pub(in crate::setup) fn modules(&mut self, node: &NodeConfig) -> anyhow::Result<()> {
-        for (name, path) in list(&node.code)? {
+    pub(in crate::setup) fn add_modules(&mut self, node: &NodeConfig) -> anyhow::Result<()> {
+        for (name, path) in list_directory(&node.code)? {
             if name.ends_with(".wasm") {
                 self.add(format!("code/{name}"), Source::File(path));
             }
@@ -283,8 +289,8 @@ impl Contents {
     }
 
     /// Adds the audit trail.
-    pub(super) fn trail(&mut self, node: &NodeConfig) -> anyhow::Result<()> {
-        for (name, path) in list(&node.audit)? {
+    pub(super) fn add_audit_trail(&mut self, node: &NodeConfig) -> anyhow::Result<()> {
+        for (name, path) in list_directory(&node.audit)? {
             if name.ends_with(".jsonl") && path.is_file() {
                 self.add(format!("{AUDIT_DIRECTORY}/{name}"), Source::Lines(path));
             } else {
@@ -296,16 +302,18 @@ impl Contents {
 
     /// Adds the plaintext tokens. This is only for copying a node on the same machine; backups omit
     /// them.
-    pub(in crate::setup) fn tokens(&mut self, dir: &Path) -> anyhow::Result<()> {
-        for (name, path) in list(&dir.join(TOKENS))?.into_iter().filter(|(_, path)| path.is_file())
+    pub(in crate::setup) fn add_tokens(&mut self, dir: &Path) -> anyhow::Result<()> {
+        for (name, path) in list_directory(&dir.join(TOKENS_DIRECTORY))?
+            .into_iter()
+            .filter(|(_, path)| path.is_file())
         {
-            self.add(format!("{TOKENS}/{name}"), Source::File(path));
+            self.add(format!("{TOKENS_DIRECTORY}/{name}"), Source::File(path));
         }
         Ok(())
     }
 
     /// Adds a channel's vault. Also adds the vault key, if that key is stored in a file.
-    pub(super) fn vault(
+    pub(super) fn add_vault(
         &mut self,
         name: &str,
         channel: &ChannelFiles,
@@ -327,7 +335,7 @@ impl Contents {
         let mut vault_bytes = 0;
         let mut vault_files = 0;
         if let Some(vault) = &snapshot.directory {
-            let contents = list(&vault.join("files"))?;
+            let contents = list_directory(&vault.join("files"))?;
             vault_files = contents.len() as u64;
             let contents = contents.into_iter().map(|(file, path)| (format!("files/{file}"), path));
             for (file, path) in database_files(vault)?.into_iter().chain(contents) {
@@ -366,7 +374,9 @@ impl Contents {
 /// Returns the digest of the token in each file of `tokens/`.
 pub(super) fn token_digests(dir: &Path) -> anyhow::Result<BTreeMap<String, String>> {
     let mut digests = BTreeMap::new();
-    for (name, path) in list(&dir.join(TOKENS))?.into_iter().filter(|(_, path)| path.is_file()) {
+    for (name, path) in
+        list_directory(&dir.join(TOKENS_DIRECTORY))?.into_iter().filter(|(_, path)| path.is_file())
+    {
         let bytes =
             Zeroizing::new(files::read_small(&path).with_context(|| read_error_context(&path))?);
         if let Ok(token) = str::from_utf8(&bytes) {
@@ -378,7 +388,7 @@ pub(super) fn token_digests(dir: &Path) -> anyhow::Result<BTreeMap<String, Strin
 
 /// Returns the files that make up a RocksDB database.
 pub(super) fn database_files(dir: &Path) -> anyhow::Result<Vec<(String, PathBuf)>> {
-    let mut files = list(dir)?;
+    let mut files = list_directory(dir)?;
     // Skip `LOCK`: opening and closing it would release this process's lock on a stopped node's
     // database.
     files.retain(|(name, path)| path.is_file() && name != "LOCK" && !name.starts_with("LOG"));
@@ -387,7 +397,7 @@ pub(super) fn database_files(dir: &Path) -> anyhow::Result<Vec<(String, PathBuf)
 
 /// Returns the name and the path of each entry in a directory, sorted by name. The list is empty if
 /// the directory does not exist.
-pub(crate) fn list(dir: &Path) -> anyhow::Result<Vec<(String, PathBuf)>> {
+pub(crate) fn list_directory(dir: &Path) -> anyhow::Result<Vec<(String, PathBuf)>> {
     let entries = match fs::read_dir(dir) {
         Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(Vec::new()),
         entries => entries.with_context(|| read_error_context(dir))?,

@@ -14,7 +14,7 @@ use precinto_protocol::{
 use precinto_server::{files, genesis::GENESIS_FILE, keyfile, node_config::NODE_FILE};
 use zeroize::Zeroizing;
 
-use super::{Description, create_below, private_directory};
+use super::{Description, create_below, create_private_directory};
 
 /// Maximum size of a backup, which is read into memory.
 const MAX_BYTES: u64 = 512 * 1024 * 1024;
@@ -84,7 +84,7 @@ pub(super) fn unpack(
             create_below(&target_dir, &file.path)?.write_all(&file.bytes)?;
         }
     }
-    private_directory(&dir.join("keys"))?;
+    create_private_directory(&dir.join("keys"))?;
     keyfile::create(&dir.join("keys/lookup.key"), &backup.lookup_key)?;
     fs::write(dir.join(GENESIS_FILE), cbor::encode(&backup.genesis))?;
     fs::write(dir.join(NODE_FILE), &backup.configuration)?;

@@ -12,8 +12,8 @@ use precinto_protocol::hash::tagged;
 use precinto_server::{last_backup, node::ChannelFiles, temporary::Temporary};
 
 use super::{
-    Description, Recipient, VaultCheck, check, contents::list, create, create_private, disk_space,
-    now_ms, retention::Name,
+    Description, Recipient, VaultCheck, check, contents::list_directory, create, create_private,
+    disk_space, now_ms, retention::BackupName,
 };
 
 /// The destination of a new backup.
@@ -35,7 +35,7 @@ pub struct BackupJob<'a> {
     pub with_ledger: bool,
     /// The directory in which the new backup is temporarily extracted for verification. `None`
     /// skips the verification.
-    pub check_in: Option<&'a Path>,
+    pub verification_dir: Option<&'a Path>,
 }
 
 impl BackupJob<'_> {
@@ -44,19 +44,19 @@ impl BackupJob<'_> {
     /// # Errors
     /// If the backup cannot be written, or fails its check. Earlier backups are then retained, and
     /// no success is recorded. Missing records are not an error here:
-    /// [`SavedChannel::shortfall`](super::SavedChannel::shortfall) reports them.
+    /// [`SavedChannel::missing_records_warning`](super::SavedChannel::missing_records_warning) reports them.
     pub fn run(mut self, dir: &Path) -> anyhow::Result<(PathBuf, Description, Vec<String>)> {
         let node = ChannelFiles::read(dir)?;
         let config = &node.config;
-        let mut name = Name::new(config.node, now_ms()?);
+        let mut name = BackupName::new(config.node, now_ms()?);
         let mut file = match self.target {
             Target::File(file) => file.to_owned(),
             Target::Directory(parent, _) => {
                 ensure!(parent.is_dir(), "the directory {} does not exist", parent.display());
-                parent.join(name.file())
+                parent.join(name.file_name())
             }
         };
-        let scratch = self.check_in.map(|parent| {
+        let scratch = self.verification_dir.map(|parent| {
             Temporary::directory_in(parent).with_context(|| {
                 format!("cannot create a temporary directory in {}", parent.display())
             })
@@ -99,8 +99,8 @@ impl BackupJob<'_> {
         let Target::Directory(parent, retention_days) = self.target else {
             return Ok((file, description, warnings));
         };
-        name.lacking = missing_data_digest(&description);
-        let final_path = parent.join(name.file());
+        name.missing_digest = missing_data_digest(&description);
+        let final_path = parent.join(name.file_name());
         fs::rename(std::mem::replace(&mut file, final_path), &file)?;
         if let Some(days) = retention_days
             .filter(|_| description.channels.iter().all(|it| it.missing_records.is_some()))
@@ -112,21 +112,23 @@ impl BackupJob<'_> {
             });
             let nodes = Vec::from_iter(predecessors.map(|peer| peer.id).chain([config.node]));
             let existing_backups = Vec::from_iter(
-                list(parent)?.iter().filter_map(|(file_name, _)| Name::parse(file_name)),
+                list_directory(parent)?
+                    .iter()
+                    .filter_map(|(file_name, _)| BackupName::parse(file_name)),
             );
             // Keep the last complete and verified backup until a newer one exists. Only such a
             // backup clears the node's `backup-overdue` problem.
             let name_at_verified_time = last_backup::read(&config.data)
                 .filter(|_| !is_complete_and_verified)
-                .map(|created_ms| Name::new(config.node, created_ms));
+                .map(|created_ms| BackupName::new(config.node, created_ms));
             let last_verified = name_at_verified_time.and_then(|limit| {
                 existing_backups.iter().filter(|old| **old <= limit).max().cloned()
             });
-            let replaced = name.replaces(existing_backups, &nodes, days);
+            let replaced = name.obsolete_backups(existing_backups, &nodes, days);
             for old in replaced
                 .iter()
                 .filter(|it| Some(*it) != last_verified.as_ref())
-                .map(|it| parent.join(it.file()))
+                .map(|it| parent.join(it.file_name()))
             {
                 fs::remove_file(&old)
                     .with_context(|| format!("cannot remove the old backup {}", old.display()))?;
@@ -182,14 +184,14 @@ fn verify_written_backup(
 ) -> anyhow::Result<()> {
     let config = ChannelFiles::read(dir)?.config;
     disk_space::check(&config, scratch, saved.channels.iter().map(|it| it.vault_bytes).sum())?;
-    let mut keys = Vec::from_iter(config.vault_key.external()?);
+    let mut keys = Vec::from_iter(config.vault_key.fetch_external_key()?);
     keys.extend(config.secrets.source().fetch()?);
     for channel in &saved.channels[1..] {
         keys.extend(
             ChannelFiles::read(&config.channels.join(&channel.name))?
                 .config
                 .vault_key
-                .external()?,
+                .fetch_external_key()?,
         );
     }
     let (reread, vaults) = check(file, identity, &keys, scratch)?;

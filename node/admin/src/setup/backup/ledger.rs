@@ -31,7 +31,7 @@ pub struct SavedLedger {
 
 impl Contents {
     /// Adds the ledger snapshot in `directory` to the backup, as the channel's archive.
-    pub(super) fn ledger(
+    pub(super) fn add_ledger(
         &mut self,
         name: &str,
         channel: &ChannelFiles,
@@ -40,7 +40,7 @@ impl Contents {
     ) -> anyhow::Result<SavedLedger> {
         let view = archive::read(directory, &channel.genesis.hash())?;
         let height = view.head()?.map_or(0, |head| head.block.height);
-        let history_from = view.history_from()?;
+        let history_from = view.history_start_height()?;
         let mut bytes = 0;
         if history_from > 0 || height == 0 {
             self.warnings.push(format!(
@@ -76,9 +76,9 @@ pub fn extract_archive(
     let no_ledger_message = format!(
         "{name} is not a backup with a ledger: create one with `precinto node backup --ledger`"
     );
-    let kind = Kind::of(file).with_context(|| format!("cannot read {name}"))?;
+    let kind = Kind::detect(file).with_context(|| format!("cannot read {name}"))?;
     ensure!(matches!(kind, Kind::Archive | Kind::Encrypted), "{no_ledger_message}");
-    successor::build(dir, |target_dir| {
+    successor::create_dir_atomically(dir, |target_dir| {
         let require_ledger = |description: &Description| {
             ensure!(
                 description.channels.iter().any(|it| it.ledger.is_some()),

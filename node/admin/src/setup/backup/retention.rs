@@ -9,36 +9,38 @@ use precinto_protocol::{aeo::Date, identity::NodeId};
 
 /// The parts of a backup's file name. Names sort by time.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) struct Name {
+pub(super) struct BackupName {
     /// `YYYYMMDDTHHMMSSZ`.
     stamp: String,
     node: NodeId,
     /// A digest of the records and blocks that the backup lacks.
-    pub(super) lacking: Option<String>,
+    pub(super) missing_digest: Option<String>,
 }
 
-impl Name {
-    pub(super) fn new(node: NodeId, time_ms: u64) -> Name {
+impl BackupName {
+    pub(super) fn new(node: NodeId, time_ms: u64) -> BackupName {
         let day = Date::of_ms(time_ms).to_string().replace('-', "");
         let seconds = time_ms / 1000 % 86_400;
         let stamp =
             format!("{day}T{:02}{:02}{:02}Z", seconds / 3600, seconds / 60 % 60, seconds % 60);
-        Name { stamp, node, lacking: None }
+        BackupName { stamp, node, missing_digest: None }
     }
 
-    pub(super) fn parse(file: &str) -> Option<Name> {
+    pub(super) fn parse(file: &str) -> Option<BackupName> {
         let (node, rest) = file.strip_prefix("node-")?.strip_suffix(".backup")?.split_once('-')?;
         let (stamp, lacking) = rest
             .split_once(".lacking-")
             .map_or((rest, None), |(stamp, digest)| (stamp, Some(digest.into())));
-        let name = Name { stamp: stamp.into(), node: node.parse().ok()?, lacking };
+        let name =
+            BackupName { stamp: stamp.into(), node: node.parse().ok()?, missing_digest: lacking };
         let has_valid_stamp =
             stamp.replace(|it: char| it.is_ascii_digit(), "0") == "00000000T000000Z";
-        (has_valid_stamp && name.file() == file).then_some(name)
+        (has_valid_stamp && name.file_name() == file).then_some(name)
     }
 
-    pub(super) fn file(&self) -> String {
-        let lacking = self.lacking.as_ref().map(|it| format!(".lacking-{it}")).unwrap_or_default();
+    pub(super) fn file_name(&self) -> String {
+        let lacking =
+            self.missing_digest.as_ref().map(|it| format!(".lacking-{it}")).unwrap_or_default();
         format!("node-{}-{}{lacking}.backup", self.node, self.stamp)
     }
 
@@ -51,16 +53,16 @@ impl Name {
     ///
     /// The newest backup of each day is retained, for the last `days` days that have a backup. An
     /// incomplete backup replaces only backups that lack the same data.
-    pub(super) fn replaces(
+    pub(super) fn obsolete_backups(
         &self,
-        mut candidates: Vec<Name>,
+        mut candidates: Vec<BackupName>,
         nodes: &[NodeId],
         days: usize,
-    ) -> Vec<Name> {
+    ) -> Vec<BackupName> {
         candidates.retain(|backup| {
             backup != self
                 && nodes.contains(&backup.node)
-                && (self.lacking.is_none() || backup.lacking == self.lacking)
+                && (self.missing_digest.is_none() || backup.missing_digest == self.missing_digest)
         });
         candidates.sort_by(|a, b| b.cmp(a));
         let mut retained_days = BTreeSet::from([self.day().to_owned()]);
@@ -89,10 +91,12 @@ mod tests {
             "node-2-20250101T010000Z.backup",
         ];
         let replaced = |new: &str| {
-            let candidates = files.iter().map(|it| Name::parse(it).unwrap()).collect();
-            let replaced = Name::parse(new).unwrap().replaces(candidates, &[1, 4], 3);
+            let candidates = files.iter().map(|it| BackupName::parse(it).unwrap()).collect();
+            let replaced = BackupName::parse(new).unwrap().obsolete_backups(candidates, &[1, 4], 3);
             Vec::from_iter(
-                replaced.iter().map(|name| files.iter().position(|it| *it == name.file()).unwrap()),
+                replaced
+                    .iter()
+                    .map(|name| files.iter().position(|it| *it == name.file_name()).unwrap()),
             )
         };
         assert_eq!(replaced("node-4-20260105T090000Z.backup"), [0, 1, 3, 5]);
@@ -101,7 +105,7 @@ mod tests {
         for other in
             ["node-1-mine.backup", "node-01-20260101T010000Z.backup", "node-1-failed.backup"]
         {
-            assert!(Name::parse(other).is_none(), "{other}");
+            assert!(BackupName::parse(other).is_none(), "{other}");
         }
     }
 }

@@ -69,7 +69,7 @@ impl Fixture {
         let identity = Identity::generate();
         let file = self.root.path().join(name);
         fs::write(&file, identity.to_string().expose_secret()).unwrap();
-        (file, recipients(&[identity.to_public().to_string()], &[]).unwrap().remove(0))
+        (file, parse_recipients(&[identity.to_public().to_string()], &[]).unwrap().remove(0))
     }
 }
 
@@ -100,7 +100,7 @@ fn a_restored_node_is_a_new_node_with_the_vault_accounts_and_files() {
     let too_low = successor::restore(&fixture.file, None, &[], &new_node(1), &new);
     assert!(format!("{:#}", too_low.unwrap_err()).contains("must be greater"));
 
-    let enabled = fixture.restore(None, &["analyst"]).unwrap().enabled.unwrap();
+    let enabled = fixture.restore(None, &["analyst"]).unwrap().enabled_accounts.unwrap();
     assert!(enabled.contains(&"officer".to_owned()) && !enabled.contains(&"analyst".to_owned()));
     assert!(!new.join("tokens/analyst").exists());
     let tokens = [old, &new].map(|dir| read_trimmed(dir.join("tokens/officer")));
@@ -245,7 +245,7 @@ fn a_backup_of_the_first_release_restores_with_a_warning() {
     assert!(extract.status().unwrap().success());
     let file = root.path().join("node-1.backup");
     let new_dir = root.path().join("new");
-    assert!(Kind::of(&file).unwrap() == Kind::Format1);
+    assert!(Kind::detect(&file).unwrap() == Kind::Format1);
     let error = crate::export::export(&file, &new_dir, &Default::default()).unwrap_err();
     assert!(error.to_string().contains("holds no private records"), "{error}");
     let restored = successor::restore(&file, None, &[], &new_node(9), &new_dir).unwrap();
@@ -420,7 +420,7 @@ fn an_unverified_backup_does_not_replace_the_last_verified_backup() {
     old.iter().for_each(|it| fs::write(it, "").unwrap());
     let run = || {
         let target = Target::Directory(&backup_dir, Some(1));
-        BackupJob { target, recipients: Vec::new(), with_ledger: false, check_in: None }
+        BackupJob { target, recipients: Vec::new(), with_ledger: false, verification_dir: None }
             .run(&fixture.old_dir)
     };
     // One second after the time in the later backup's name.
@@ -438,7 +438,7 @@ fn a_backup_respects_the_disk_reserve_and_is_recorded_only_if_full_and_verified(
     let fixture = Fixture::new();
     for (with_ledger, check_in) in [(true, None), (false, Some(fixture.root.path()))] {
         let target = Target::File(&fixture.file);
-        BackupJob { target, recipients: Vec::new(), with_ledger, check_in }
+        BackupJob { target, recipients: Vec::new(), with_ledger, verification_dir: check_in }
             .run(&fixture.old_dir)
             .unwrap();
         assert_eq!(precinto_server::last_backup::read(&fixture.old_dir.join("data")), None);

@@ -110,7 +110,7 @@ impl ExtractedBackup {
     ) -> anyhow::Result<ExtractedBackup> {
         let name = file.display();
         let scratch_name = scratch.display();
-        let kind = Kind::of(file).with_context(|| format!("cannot read {name}"))?;
+        let kind = Kind::detect(file).with_context(|| format!("cannot read {name}"))?;
         let directory = Temporary::directory_in(scratch)
             .with_context(|| format!("cannot create a temporary directory in {scratch_name}"))?;
         let destination = |name: &str| {
@@ -147,7 +147,10 @@ impl ExtractedBackup {
 
 /// Opens the vault in `directory` read-only with the first key that fits. Returns `None` if no key
 /// does.
-pub(crate) fn open_with(directory: &Path, keys: &VaultKeys) -> Result<Option<Vault>, VaultError> {
+pub(crate) fn open_with_any_key(
+    directory: &Path,
+    keys: &VaultKeys,
+) -> Result<Option<Vault>, VaultError> {
     let mut attempts = keys.iter().map(|key| Vault::open_read_only(directory, key));
     attempts.find(|it| !matches!(it, Err(VaultError::WrongKey))).unwrap_or(Ok(None))
 }
@@ -166,7 +169,7 @@ pub(crate) fn open_extracted(
         ensure!(saved.vault_bytes == 0, "the vault is missing from the backup");
         return Ok(None);
     }
-    if let Some(vault) = open_with(&directory, keys)? {
+    if let Some(vault) = open_with_any_key(&directory, keys)? {
         return Ok(Some(vault));
     }
     let settings = read_layered_settings(&channel_dir.join(NODE_FILE))
@@ -186,12 +189,13 @@ pub(crate) fn open_extracted(
     let candidates = match &key_file_text {
         Some(key_file_text) => {
             let file_keys = external_keys.iter().map(|it| Some(FileKey::new(it))).chain([None]);
-            let texts = file_keys.filter_map(|it| FileKey::read(it.as_ref(), key_file_text).ok());
+            let texts = file_keys
+                .filter_map(|it| FileKey::decrypt_if_encrypted(it.as_ref(), key_file_text).ok());
             texts.map(|it| keyfile::parse(&it)).collect::<anyhow::Result<_>>()?
         }
         None => external_keys.clone(),
     };
-    if let Some(vault) = open_with(&directory, &candidates)? {
+    if let Some(vault) = open_with_any_key(&directory, &candidates)? {
         return Ok(Some(vault));
     }
     ensure!(keys.is_empty(), "no key of --vault-key or --key-source opens the vault");

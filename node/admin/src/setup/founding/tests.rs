@@ -77,7 +77,7 @@ fn three_members_create_one_network_and_the_draft_holds_no_secret() {
         assert_eq!(files.genesis.hash(), last.channel);
         assert!(files.config.data.exists());
         let keys = fs::read_dir(&files.config.keys).unwrap().map(|key| key.unwrap().path());
-        for file in keys.chain(["root", "admin"].map(|key| member_key(&dir, member, key))) {
+        for file in keys.chain(["root", "admin"].map(|key| member_key_file(&dir, member, key))) {
             let secret = keyfile::read(&file).unwrap();
             assert!(!draft.windows(32).any(|bytes| bytes == secret.as_slice()), "{file:?}");
         }
@@ -135,12 +135,15 @@ fn a_modified_draft_is_refused() {
             .join_error_after(|draft| draft.entries[0] = impostor)
             .contains("member b was replaced")
     );
-    assert!(ceremony.join_error_after(|draft| draft.sealed = None).contains("no lookup key"));
+    assert!(
+        ceremony.join_error_after(|draft| draft.encrypted_key = None).contains("no lookup key")
+    );
     let swapped = ceremony.join_error_after(|draft| {
         let channel = draft.plan.genesis(draft.entries.iter().map(|entry| &entry.founder)).hash();
         let recipients = draft.entries.iter().map(|entry| &entry.recipient);
         let outsider_key = SigningKey::from_seed(&[1; 32]);
-        draft.sealed = Some(SealedKey::new(&[2; 32], recipients, &outsider_key, &channel).unwrap());
+        draft.encrypted_key =
+            Some(EncryptedLookupKey::new(&[2; 32], recipients, &outsider_key, &channel).unwrap());
     });
     assert!(swapped.contains("no valid signature"));
     assert!(matches!(ceremony.join("a"), JoinStatus::Ready(_)));
@@ -208,7 +211,7 @@ fn members_create_a_network_while_their_root_and_admin_keys_stay_elsewhere() {
         let attacker_keys = root_and_admin_keys(7);
         entry.founder.member.root_key = attacker_keys[0].public();
         entry.founder.admin_key = attacker_keys[1].public();
-        entry.sign(attacker_keys.each_ref(), &draft.plan.terms()).unwrap();
+        entry.sign(attacker_keys.each_ref(), &draft.plan.terms_hash()).unwrap();
     });
     assert!(replaced.contains("member a was replaced"), "{replaced}");
     ceremony.join("b");

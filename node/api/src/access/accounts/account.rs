@@ -98,7 +98,7 @@ impl Account {
             pseudonym_seed: Hash(random_bytes()),
             sso: None,
         };
-        account.check()?;
+        account.validate()?;
         Ok(account)
     }
 
@@ -113,7 +113,7 @@ impl Account {
             pseudonym_seed: person.pseudonym_seed,
             sso: Some(person.identity.clone()),
         };
-        account.check()?;
+        account.validate()?;
         Ok(account)
     }
 
@@ -141,12 +141,12 @@ impl Account {
             return Err(AccountError::Invalid(detail));
         }
         self.tokens.push(token);
-        self.check()
+        self.validate()
     }
 
     /// Returns the ledger identity of the account's holder when acting as `role`. The pseudonym
     /// differs between channels, so it cannot link a person's actions across channels.
-    pub fn on_behalf(&self, role: Role, channel: &Hash) -> OnBehalf {
+    pub fn ledger_identity(&self, role: Role, channel: &Hash) -> OnBehalf {
         OnBehalf { pseudonym: self.pseudonym(channel), role }
     }
 
@@ -183,7 +183,7 @@ impl Account {
     }
 
     /// Returns the scope of the account's token that has this digest.
-    pub(crate) fn scope_of(&self, digest: &Hash) -> Option<Scope> {
+    pub(crate) fn token_scope(&self, digest: &Hash) -> Option<Scope> {
         self.tokens.iter().find(|it| it.sha256 == *digest)?.scope()
     }
 
@@ -192,7 +192,7 @@ impl Account {
         !self.disabled && !self.uses_sso() && self.roles.contains(&Role::Admin)
     }
 
-    pub(super) fn check(&self) -> Result<(), AccountError> {
+    pub(super) fn validate(&self) -> Result<(), AccountError> {
         let invalid = |detail: String| Err(AccountError::Invalid(detail));
         let name = &self.name;
         check_name(name)?;
@@ -331,9 +331,18 @@ mod tests {
         let two = Hash([2; 32]);
         let ana = account("ana");
         let beto = account("beto");
-        assert_eq!(ana.on_behalf(Role::Officer, &one), ana.on_behalf(Role::Officer, &one));
-        assert_ne!(ana.on_behalf(Role::Officer, &one), ana.on_behalf(Role::Officer, &two));
-        assert_ne!(ana.on_behalf(Role::Officer, &one), beto.on_behalf(Role::Officer, &one));
+        assert_eq!(
+            ana.ledger_identity(Role::Officer, &one),
+            ana.ledger_identity(Role::Officer, &one)
+        );
+        assert_ne!(
+            ana.ledger_identity(Role::Officer, &one),
+            ana.ledger_identity(Role::Officer, &two)
+        );
+        assert_ne!(
+            ana.ledger_identity(Role::Officer, &one),
+            beto.ledger_identity(Role::Officer, &one)
+        );
     }
 
     #[test]

@@ -47,7 +47,7 @@ impl AccountSet {
             if account.sso.clone().is_some_and(|identity| !identities.insert(identity)) {
                 problems.push(format!("account {}: the subject is used twice", account.name));
             }
-            if let Err(error) = account.check() {
+            if let Err(error) = account.validate() {
                 problems.push(error.to_string());
             }
             for token in &account.tokens {
@@ -93,7 +93,7 @@ impl AccountSet {
     }
 
     /// The account of a single sign-on identity.
-    pub(super) fn of_identity(&self, identity: &SsoIdentity) -> Option<&Arc<Account>> {
+    pub(super) fn find_by_sso_identity(&self, identity: &SsoIdentity) -> Option<&Arc<Account>> {
         self.iter().find(|account| account.sso.as_ref() == Some(identity))
     }
 
@@ -103,7 +103,7 @@ impl AccountSet {
     }
 
     /// A token and its account, by the token's digest.
-    pub(super) fn token(&self, digest: &Hash) -> Option<(&Arc<Account>, &ApiToken)> {
+    pub(super) fn find_token(&self, digest: &Hash) -> Option<(&Arc<Account>, &ApiToken)> {
         let account = self.accounts.get(self.tokens.get(digest)?)?;
         let token = account.tokens.iter().find(|token| token.sha256 == *digest)?;
         Some((account, token))
@@ -134,7 +134,7 @@ impl AccountSet {
         let account = Arc::make_mut(account);
         let was_admin = account.is_local_admin();
         let output = change(account)?;
-        account.check()?;
+        account.validate()?;
         let lost_admin = was_admin && !account.is_local_admin();
         self.tokens.retain(|_, owner| owner != name);
         let tokens = self.accounts[name].tokens.iter();
@@ -166,9 +166,9 @@ mod tests {
         let (beto, token) = account("beto", Role::Admin);
         let account_set = AccountSet::new(vec![ana, beto]).unwrap();
         let reloaded = AccountSet::from_json(&account_set.to_json()).unwrap();
-        let (owner, stored) = reloaded.token(&token_digest(&token)).unwrap();
+        let (owner, stored) = reloaded.find_token(&token_digest(&token)).unwrap();
         assert_eq!((owner.name(), stored.name.as_str()), ("beto", "first"));
-        assert!(reloaded.token(&token_digest("")).is_none());
+        assert!(reloaded.find_token(&token_digest("")).is_none());
         assert!(!reloaded.to_json().contains(&token), "only digests are stored");
     }
 
@@ -223,6 +223,6 @@ mod tests {
             Ok(())
         };
         account_set.change("ana", revoke).unwrap();
-        assert!(account_set.token(&token_digest(&token)).is_none());
+        assert!(account_set.find_token(&token_digest(&token)).is_none());
     }
 }

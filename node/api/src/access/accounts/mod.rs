@@ -118,7 +118,7 @@ pub(crate) struct Login {
     pub(crate) account: Arc<Account>,
     /// The roles of this login: a subset of the account's roles.
     pub(crate) roles: BTreeSet<Role>,
-    pub(crate) by: Credential,
+    pub(crate) credential: Credential,
 }
 
 /// A session that has begun.
@@ -131,7 +131,7 @@ impl NewSession {
     fn begin(sessions: &mut Sessions, account: Arc<Account>) -> NewSession {
         let (token, remaining) = sessions.begin(account.name(), Instant::now());
         let credential = Credential::Session { digest: token_digest(&token), remaining };
-        NewSession { token, login: Login { roles: account.roles.clone(), account, by: credential } }
+        NewSession { token, login: Login { roles: account.roles.clone(), account, credential } }
     }
 }
 
@@ -202,7 +202,7 @@ impl Accounts {
     }
 
     /// Whether a credential is still valid. The check does not restart a session's idle timer.
-    pub(crate) fn is_in_force(&self, credential: &Credential) -> bool {
+    pub(crate) fn is_credential_valid(&self, credential: &Credential) -> bool {
         let (Credential::Session { digest, .. } | Credential::Token(digest)) = credential;
         let session = self.0.sessions.lock().get(digest, Instant::now());
         self.resolve_login(*digest, session).is_some()
@@ -217,10 +217,10 @@ impl Accounts {
             let account = account_set.get(&name).filter(|account| !account.disabled)?.clone();
             let roles = account.roles.clone();
             let credential = Credential::Session { digest, remaining };
-            return Some(Login { account, roles, by: credential });
+            return Some(Login { account, roles, credential });
         }
         let (account, token) =
-            account_set.token(&digest).filter(|(account, _)| !account.disabled)?;
+            account_set.find_token(&digest).filter(|(account, _)| !account.disabled)?;
         if token.expires_ms.is_some_and(|expires_ms| expires_ms <= now_ms()) {
             return None;
         }
@@ -229,7 +229,7 @@ impl Accounts {
         (token.scope().is_some() || !roles.is_empty()).then(|| Login {
             account: account.clone(),
             roles,
-            by: credential,
+            credential,
         })
     }
 
@@ -346,7 +346,7 @@ impl Accounts {
         self.require_local(name)?;
         password::check(name, &new_password)?;
         self.0.verify_password(name, old_password, source).await?;
-        let except = match &login.by {
+        let except = match &login.credential {
             Credential::Session { digest, .. } => Some(*digest),
             Credential::Token(_) => None,
         };
@@ -432,7 +432,7 @@ impl Accounts {
             json_file::replace(&shared.file, &account_set.to_json()).map_err(AccountError::File)?;
             *shared.account_set.write() = Arc::new(account_set);
             if let Some((account, except)) = sessions_to_end {
-                shared.sessions.lock().end_others(&account, except.as_ref());
+                shared.sessions.lock().end_all_except(&account, except.as_ref());
             }
             Ok(output)
         };
@@ -472,9 +472,9 @@ impl Shared {
             return Err(AccountError::WrongPassword);
         }
         self.throttle.lock().record_success(name, source);
-        self.throttle
-            .lock()
-            .forgive_misspellings(name, source, |tried_name| account_set.get(tried_name).is_some());
+        self.throttle.lock().clear_misspelled_attempts(name, source, |tried_name| {
+            account_set.get(tried_name).is_some()
+        });
         password_hash.ok_or(AccountError::WrongPassword)
     }
 }

@@ -45,7 +45,7 @@ pub fn restore_accounts(
     let mut restored = RestoredAccounts::default();
     let now_ms = now_ms();
     for (name, digest) in tokens_to_reissue {
-        let Some((account, old_token)) = account_set.token(digest) else { continue };
+        let Some((account, old_token)) = account_set.find_token(digest) else { continue };
         let has_expired = old_token.expires_ms.is_some_and(|end_ms| end_ms <= now_ms);
         if account.name() != name || account.is_disabled() || has_expired {
             continue;

@@ -107,7 +107,7 @@ impl Sessions {
     }
 
     /// Ends all sessions of an account, apart from `except`.
-    pub(super) fn end_others(&mut self, account: &str, except: Option<&Hash>) {
+    pub(super) fn end_all_except(&mut self, account: &str, except: Option<&Hash>) {
         self.sessions
             .retain(|digest, session| session.account != account || Some(digest) == except);
     }
@@ -180,7 +180,7 @@ mod tests {
         let (mut sessions, now) = sessions();
         let (current_token, _) = sessions.begin("ana", now);
         let (other_token, _) = sessions.begin("ana", now);
-        sessions.end_others("ana", Some(&token_digest(&current_token)));
+        sessions.end_all_except("ana", Some(&token_digest(&current_token)));
         assert!(sessions.get_and_refresh(&token_digest(&current_token), now).is_some());
         assert!(sessions.get_and_refresh(&token_digest(&other_token), now).is_none());
     }

@@ -17,41 +17,46 @@ pub(crate) struct SsoIdentity {
 
 impl Accounts {
     /// Begins a single sign-on attempt, and returns its start time. Fails if the address `source`
-    /// is throttled. The attempt counts as failed until [`Accounts::forgive_sso`] is called with
+    /// is throttled. The attempt counts as failed until [`Accounts::record_sso_success`] is called with
     /// the returned time.
-    pub(crate) fn throttle_sso(&self, source: IpAddr) -> Result<Instant, AccountError> {
+    pub(crate) fn begin_sso_attempt(&self, source: IpAddr) -> Result<Instant, AccountError> {
         let mut throttle = self.0.throttle.lock();
         let now = Instant::now();
         throttle.begin_sso(source, now).map(|()| now).map_err(AccountError::Throttled)
     }
 
     /// Stops counting an attempt as failed, after the provider has confirmed the login.
-    pub(crate) fn forgive_sso(&self, source: IpAddr, started_at: Instant) {
-        self.0.throttle.lock().forgive_sso(source, started_at);
+    pub(crate) fn record_sso_success(&self, source: IpAddr, started_at: Instant) {
+        self.0.throttle.lock().record_sso_success(source, started_at);
     }
 
     /// Returns the account of an identity.
-    pub(crate) fn of_identity(&self, identity: &SsoIdentity) -> Option<Arc<Account>> {
-        self.0.account_set().of_identity(identity).cloned()
+    pub(crate) fn find_by_sso_identity(&self, identity: &SsoIdentity) -> Option<Arc<Account>> {
+        self.0.account_set().find_by_sso_identity(identity).cloned()
     }
 
     /// Returns the name for a person's new account. Names that differ only in case count as taken.
-    pub(crate) fn name_for(&self, person: &Person) -> String {
+    pub(crate) fn new_account_name(&self, person: &Person) -> String {
         let account_set = self.0.account_set();
         let is_taken =
             account_set.iter().any(|account| account.name.eq_ignore_ascii_case(&person.name));
-        if is_taken { person.distinct_name.clone() } else { person.name.clone() }
+        if is_taken { person.fallback_name.clone() } else { person.name.clone() }
     }
 
     /// Replaces the roles of a person's account, or creates the account as `name`. If the person
     /// has no roles, ends the account's sessions.
-    pub(crate) async fn store_sso(&self, name: &str, person: &Person) -> Result<(), AccountError> {
+    pub(crate) async fn store_sso_account(
+        &self,
+        name: &str,
+        person: &Person,
+    ) -> Result<(), AccountError> {
         let identity = person.identity.clone();
         let new_account = Account::for_person(name, person)?;
         let sessions_to_end =
             person.roles.is_empty().then_some(SessionsToEnd { account: name, except: None });
         self.change(sessions_to_end, move |account_set| {
-            let Some(name) = account_set.of_identity(&identity).map(|account| account.name.clone())
+            let Some(name) =
+                account_set.find_by_sso_identity(&identity).map(|account| account.name.clone())
             else {
                 return account_set.add(new_account);
             };
@@ -70,7 +75,7 @@ impl Accounts {
         // afterwards.
         let mut sessions = self.0.sessions.lock();
         let account = self
-            .of_identity(identity)
+            .find_by_sso_identity(identity)
             .filter(|account| !account.disabled && !account.roles.is_empty())?;
         Some(NewSession::begin(&mut sessions, account))
     }

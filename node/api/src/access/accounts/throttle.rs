@@ -95,7 +95,7 @@ impl Throttle {
     }
 
     /// Removes the single sign-on attempt that began at `started_at`.
-    pub(super) fn forgive_sso(&mut self, source: IpAddr, started_at: Instant) {
+    pub(super) fn record_sso_success(&mut self, source: IpAddr, started_at: Instant) {
         self.remove_failures(&Key::Sso(source_network(source)), |failure| failure.at == started_at);
     }
 
@@ -136,7 +136,7 @@ impl Throttle {
 
     /// Clears the failures from `source` whose name differs from `account` by one typo. Failures
     /// for the name of an existing account still count.
-    pub(super) fn forgive_misspellings(
+    pub(super) fn clear_misspelled_attempts(
         &mut self,
         account: &str,
         source: IpAddr,
@@ -270,7 +270,8 @@ mod tests {
             let now = Instant::now();
             for n in 0..SOURCE_RULE.free_attempts {
                 throttle.begin(&format!("{typed}{n}"), source(1), now).unwrap();
-                throttle.forgive_misspellings(&format!("desk{n}"), source(1), |_| account_exists);
+                throttle
+                    .clear_misspelled_attempts(&format!("desk{n}"), source(1), |_| account_exists);
             }
             assert_eq!(throttle.begin("next", source(1), now).is_ok(), is_forgiven, "{typed}");
         }
@@ -309,7 +310,7 @@ mod tests {
         }
         let later = now + SECOND;
         throttle.begin_sso(source(1), later).unwrap();
-        throttle.forgive_sso(source(1), later);
+        throttle.record_sso_success(source(1), later);
         throttle.begin_sso(source(1), later).unwrap();
         assert_eq!(throttle.begin_sso(source(1), later), Err(2 * SECOND));
     }

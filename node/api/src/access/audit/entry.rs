@@ -201,7 +201,7 @@ pub fn verify(
             Some(head) => head,
             None => head.insert(Head::before(&line).map_err(broken)?),
         };
-        gaps.extend(Gap::of(&head.verify_next(&line).map_err(broken)?));
+        gaps.extend(Gap::from_entry(&head.verify_next(&line).map_err(broken)?));
     }
     unreachable!("no file has 2^64 lines")
 }

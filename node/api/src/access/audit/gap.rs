@@ -13,7 +13,7 @@ use std::{
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
-use super::{Act, Entry, Kind, entry::MAX_LINE_BYTES, file_name, files};
+use super::{Act, Entry, Kind, entry::MAX_LINE_BYTES, file_name, list_file_seqs};
 use crate::json_file;
 
 /// The `route` of the line that records a gap. A request's route always starts with an HTTP method,
@@ -56,22 +56,22 @@ impl Succession {
     ///
     /// # Errors
     /// If the file cannot be written.
-    pub fn note(self, directory: &Path) -> io::Result<()> {
+    pub fn write_marker(self, directory: &Path) -> io::Result<()> {
         // If the backup is of a restored node that never started, a marker already exists. Keep its
         // gap, which begins earlier.
-        let pending = Succession::pending(directory)?;
+        let pending = Succession::read_marker(directory)?;
         let succession = Succession { node: self.node, ..pending.unwrap_or(self) };
         json_file::write(&marker_file(directory), &succession)
     }
 
     /// Reads the marker file. Returns `None` if no gap is waiting to be recorded.
-    pub(super) fn pending(directory: &Path) -> io::Result<Option<Succession>> {
+    pub(super) fn read_marker(directory: &Path) -> io::Result<Option<Succession>> {
         json_file::read(&marker_file(directory))
     }
 
     /// Returns the action that records the gap as line `seq`; `None` if the operator has copied the
     /// trail, so that there is no gap.
-    pub(super) fn act(&self, seq: u64, time_ms: u64) -> Option<Act> {
+    pub(super) fn gap_action(&self, seq: u64, time_ms: u64) -> Option<Act> {
         // Without a backup, there is a gap only if the trail is empty. That gap covers all of the
         // old node's entries.
         let from_ms = if seq == 1 && self.backup_ms.is_none() { 0 } else { self.backup_ms? };
@@ -96,18 +96,18 @@ pub(super) fn marker_file(directory: &Path) -> PathBuf {
 
 impl Gap {
     /// Returns the gap that an entry records; `None` for an ordinary entry.
-    pub(super) fn of(Entry { act, .. }: &Entry) -> Option<Gap> {
+    pub(super) fn from_entry(Entry { act, .. }: &Entry) -> Option<Gap> {
         (act.route == ROUTE).then(|| Gap::deserialize(&act.asked).ok())?
     }
 
     /// Returns all gaps recorded in the trail files in `directory`.
-    pub(super) fn all(directory: &Path) -> io::Result<Vec<Gap>> {
+    pub(super) fn read_all(directory: &Path) -> io::Result<Vec<Gap>> {
         let mut gaps = Vec::new();
-        for first_seq in files(directory)? {
+        for first_seq in list_file_seqs(directory)? {
             let file = File::open(directory.join(file_name(first_seq)))?;
             let mut line = Vec::new();
             BufReader::new(file.take(MAX_LINE_BYTES as u64)).read_until(b'\n', &mut line)?;
-            gaps.extend(serde_json::from_slice(&line).ok().as_ref().and_then(Gap::of));
+            gaps.extend(serde_json::from_slice(&line).ok().as_ref().and_then(Gap::from_entry));
         }
         Ok(gaps)
     }

@@ -85,10 +85,10 @@ struct Shared {
     directory: PathBuf,
     head: Mutex<Head>,
     /// Whether the last write failed.
-    failing: AtomicBool,
+    is_failing: AtomicBool,
     /// Time at which the node found its trail missing and began a new chain, Unix time in
     /// milliseconds; 0 if that never happened.
-    restarted_ms: AtomicU64,
+    chain_restarted_ms: AtomicU64,
 }
 
 impl Trail {
@@ -108,11 +108,11 @@ impl Trail {
         let shared = Arc::new(Shared {
             directory: directory.into(),
             head: Mutex::new(Head::EMPTY),
-            failing: AtomicBool::new(false),
-            restarted_ms: AtomicU64::new(0),
+            is_failing: AtomicBool::new(false),
+            chain_restarted_ms: AtomicU64::new(0),
         });
         let writer = TrailWriter::open(inbox, shared.clone(), has_run_before)?;
-        let gaps = Gap::all(directory)
+        let gaps = Gap::read_all(directory)
             .map_err(|error| TrailError::Io { directory: directory.into(), error })?;
         Ok((Trail { queue, shared, gaps: gaps.into() }, writer))
     }
@@ -127,7 +127,7 @@ impl Trail {
     /// # Errors
     /// If the queue is full or lines cannot be written. The caller must then refuse the action.
     pub(crate) fn record(&self, act: Act) -> Result<(), Unavailable> {
-        if self.shared.failing.load(Ordering::Relaxed) {
+        if self.shared.is_failing.load(Ordering::Relaxed) {
             return Err(Unavailable);
         }
         let act = Act { asked: truncated(act.asked), ..act };
@@ -136,12 +136,13 @@ impl Trail {
 
     /// Whether the last write to the trail failed.
     pub(crate) fn is_failing(&self) -> bool {
-        self.shared.failing.load(Ordering::Relaxed)
+        self.shared.is_failing.load(Ordering::Relaxed)
     }
 
     /// Whether the node recently lost its trail, and began a new chain.
-    pub(crate) fn has_restarted(&self) -> bool {
-        crate::clock::now_ms().saturating_sub(self.shared.restarted_ms.load(Ordering::Relaxed))
+    pub(crate) fn has_recently_restarted_chain(&self) -> bool {
+        crate::clock::now_ms()
+            .saturating_sub(self.shared.chain_restarted_ms.load(Ordering::Relaxed))
             < RESTART_PROBLEM_MS
     }
 
@@ -154,7 +155,7 @@ impl Trail {
                 .metadata()
                 .is_ok_and(|metadata| metadata.len() > 0)
         };
-        files(self.directory())
+        list_file_seqs(self.directory())
             .unwrap_or_default()
             .into_iter()
             .find(has_lines)
@@ -198,7 +199,7 @@ fn file_name(seq: u64) -> String {
 }
 
 /// Returns the number of the first line of each trail file, in ascending order.
-fn files(directory: &Path) -> io::Result<Vec<u64>> {
+fn list_file_seqs(directory: &Path) -> io::Result<Vec<u64>> {
     let mut first_seqs = Vec::new();
     if !directory.try_exists()? {
         return Ok(first_seqs);

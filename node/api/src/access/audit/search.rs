@@ -12,7 +12,7 @@ use std::{
 use precinto_protocol::aeo::normalize_number;
 use serde_json::Value;
 
-use super::{Entry, Kind, entry::MAX_LINE_BYTES, file_name, files};
+use super::{Entry, Kind, entry::MAX_LINE_BYTES, file_name, list_file_seqs};
 
 /// Maximum number of lines scanned for one page. Scanning them takes a few hundred milliseconds.
 const MAX_SCANNED_LINES: usize = 50_000;
@@ -74,7 +74,9 @@ impl Search {
     pub(crate) fn run(&self, directory: &Path, position: Position) -> io::Result<SearchPage> {
         let mut entries = Vec::new();
         let mut scanned_lines = 0;
-        for first_seq in files(directory)?.into_iter().filter(|seq| *seq >= position.first_seq) {
+        for first_seq in
+            list_file_seqs(directory)?.into_iter().filter(|seq| *seq >= position.first_seq)
+        {
             let mut cursor = Position { first_seq, offset: 0 };
             if first_seq == position.first_seq {
                 cursor.offset = position.offset;
@@ -115,7 +117,7 @@ impl Search {
         let mut entries = Vec::new();
         let mut scanned_lines = 0;
         for first_seq in
-            files(directory)?.into_iter().rev().filter(|seq| *seq <= position.first_seq)
+            list_file_seqs(directory)?.into_iter().rev().filter(|seq| *seq <= position.first_seq)
         {
             let file = File::open(directory.join(file_name(first_seq)))?;
             let mut cursor = Position { first_seq, offset: file.metadata()?.len() };

@@ -15,7 +15,8 @@ use std::{
 };
 
 use super::{
-    Act, Head, Shared, Succession, TrailError, entry::MAX_LINE_BYTES, file_name, files, gap,
+    Act, Head, Shared, Succession, TrailError, entry::MAX_LINE_BYTES, file_name, gap,
+    list_file_seqs,
 };
 use crate::clock::now_ms;
 
@@ -63,12 +64,12 @@ impl TrailWriter {
         let directory = shared.directory.clone();
         let io_error = |error| TrailError::Io { directory: directory.clone(), error };
         create_directory(&directory).map_err(io_error)?;
-        let newest_file_seq = files(&directory).map_err(io_error)?.pop();
+        let newest_file_seq = list_file_seqs(&directory).map_err(io_error)?.pop();
         let (saved_head, restarted_ms) = load_head(&directory).unzip();
-        shared.restarted_ms.store(restarted_ms.unwrap_or(0), Ordering::Relaxed);
+        shared.chain_restarted_ms.store(restarted_ms.unwrap_or(0), Ordering::Relaxed);
         if has_run_before && newest_file_seq.is_none() && saved_head.is_none() {
             tracing::error!("the audit trail is missing; beginning a new chain");
-            shared.restarted_ms.store(now_ms(), Ordering::Relaxed);
+            shared.chain_restarted_ms.store(now_ms(), Ordering::Relaxed);
         }
         let first_seq = newest_file_seq.unwrap_or(saved_head.map_or(1, |head| head.seq + 1));
         let path = directory.join(file_name(first_seq));
@@ -117,8 +118,10 @@ impl TrailWriter {
 
     /// If this node replaces another node, records the resulting gap in the trail.
     fn record_succession(&mut self) -> io::Result<()> {
-        let Some(succession) = Succession::pending(&self.shared.directory)? else { return Ok(()) };
-        if let Some(act) = succession.act(self.head.seq + 1, now_ms()) {
+        let Some(succession) = Succession::read_marker(&self.shared.directory)? else {
+            return Ok(());
+        };
+        if let Some(act) = succession.gap_action(self.head.seq + 1, now_ms()) {
             self.begin_file()?;
             let mut head = self.head;
             self.append(&head.append(&act))?;
@@ -161,7 +164,7 @@ impl TrailWriter {
         while let Err(error) = self.append(&lines) {
             // Refuse new reads until writing works again. The actions in `lines` were already
             // accepted, so keep retrying them.
-            if !self.shared.failing.swap(true, Ordering::Relaxed) {
+            if !self.shared.is_failing.swap(true, Ordering::Relaxed) {
                 tracing::error!(%error, "failed to write the audit trail; refusing reads");
             }
             // Only the writer is left once every `Trail` is dropped, so the node is stopping.
@@ -174,7 +177,7 @@ impl TrailWriter {
             }
             thread::sleep(RETRY_AFTER);
         }
-        if self.shared.failing.swap(false, Ordering::Relaxed) {
+        if self.shared.is_failing.swap(false, Ordering::Relaxed) {
             tracing::info!("the audit trail is written again");
         }
         self.head = head;
@@ -229,7 +232,7 @@ impl TrailWriter {
         if let Err(error) = save_head(
             &self.shared.directory,
             self.head,
-            self.shared.restarted_ms.load(Ordering::Relaxed),
+            self.shared.chain_restarted_ms.load(Ordering::Relaxed),
         ) {
             tracing::warn!(%error, "failed to store the end of the audit trail");
         }
@@ -296,7 +299,8 @@ fn last_line(file: &mut File) -> io::Result<(u64, Option<Vec<u8>>)> {
 /// current file.
 fn previous_file_head(directory: &Path, first: u64) -> Result<Head, TrailError> {
     let io_error = |error| TrailError::Io { directory: directory.into(), error };
-    let earlier = files(directory).map_err(io_error)?.into_iter().rfind(|file| *file < first);
+    let earlier =
+        list_file_seqs(directory).map_err(io_error)?.into_iter().rfind(|file| *file < first);
     let path = directory.join(file_name(earlier.unwrap_or(1)));
     let broken = |reason| TrailError::Broken { file: path.clone(), reason };
     let mut file = File::open(&path).map_err(io_error)?;
@@ -320,7 +324,7 @@ mod tests {
 
     fn verified_head(directory: &Path) -> Head {
         let mut head = None;
-        for first in files(directory).unwrap() {
+        for first in list_file_seqs(directory).unwrap() {
             let file = File::open(directory.join(file_name(first))).unwrap();
             verify(io::BufReader::new(file), &mut head, &mut Vec::new()).unwrap();
         }
@@ -348,7 +352,7 @@ mod tests {
         writer.write(act("ana", 1));
         writer.file_bytes = MAX_FILE_BYTES;
         writer.write(act("beto", 2));
-        assert_eq!(files(&directory).unwrap(), [1, 2]);
+        assert_eq!(list_file_seqs(&directory).unwrap(), [1, 2]);
         assert_eq!(trail.head(), verified_head(&directory));
         // Simulate a stop right after a rotation: the new file exists, but is empty.
         writer.file_bytes = MAX_FILE_BYTES;
@@ -382,7 +386,7 @@ mod tests {
             lines.extend(std::fs::read(directory.join(file_name(2))).unwrap());
             let mut head = None;
             verify(&lines[..], &mut head, &mut Vec::new()).unwrap();
-            assert_eq!((head.unwrap().seq, trail.has_restarted()), (2, false));
+            assert_eq!((head.unwrap().seq, trail.has_recently_restarted_chain()), (2, false));
         }
     }
 
@@ -392,7 +396,10 @@ mod tests {
             let root = tempfile::tempdir().unwrap();
             for has_run_now in [has_run_before, true] {
                 let (trail, _) = Trail::open(&root.path().join("audit"), has_run_now).unwrap();
-                assert_eq!((trail.has_restarted(), trail.first_seq()), (has_run_before, 1));
+                assert_eq!(
+                    (trail.has_recently_restarted_chain(), trail.first_seq()),
+                    (has_run_before, 1)
+                );
             }
         }
     }
@@ -407,7 +414,7 @@ mod tests {
             let root = tempfile::tempdir().unwrap();
             let directory = root.path().join("audit");
             write(&directory, &["ana", "beto"][..earlier_lines]);
-            Succession { old_node: 1, node: 5, backup_ms }.note(&directory).unwrap();
+            Succession { old_node: 1, node: 5, backup_ms }.write_marker(&directory).unwrap();
             write(&directory, &["eva"]);
             let gaps = Trail::open(&directory, true).unwrap().0.gaps().to_vec();
             let actual = Vec::from_iter(
@@ -465,7 +472,7 @@ mod tests {
         let writable_file = std::mem::replace(&mut writer.file, File::open(&writer.path).unwrap());
         let line = writer.head.append(&act("lost", 1));
         assert!(writer.append(&line).is_err(), "appending to a read-only file fails");
-        writer.shared.failing.store(true, Ordering::Relaxed);
+        writer.shared.is_failing.store(true, Ordering::Relaxed);
         assert_eq!(trail.record(act("ana", 1)), Err(Unavailable));
         writer.file = writable_file;
         writer.head = Head::EMPTY;

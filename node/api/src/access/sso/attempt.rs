@@ -9,7 +9,7 @@ use serde_json::Value;
 use super::keyed_hash;
 use crate::{
     access::accounts::{random_bytes, token_digest},
-    http::limits::SSO_ATTEMPT,
+    http::limits::SSO_LOGIN_TIMEOUT,
 };
 
 /// Tolerance for clock skew: the provider's authentication time may precede the start of the login
@@ -50,7 +50,7 @@ impl Attempt {
                 "the state does not match this browser's latest login, or the node has restarted",
             );
         }
-        if u128::from(now_ms.abs_diff(attempt.began_ms)) > SSO_ATTEMPT.as_millis() {
+        if u128::from(now_ms.abs_diff(attempt.began_ms)) > SSO_LOGIN_TIMEOUT.as_millis() {
             return Err("the login took too long and has expired");
         }
         Ok(attempt)

@@ -14,7 +14,7 @@ pub(super) struct HttpError(pub(super) String);
 
 impl From<reqwest::Error> for HttpError {
     fn from(error: reqwest::Error) -> HttpError {
-        HttpError(causes(&error))
+        HttpError(error_chain(&error))
     }
 }
 
@@ -112,9 +112,9 @@ pub(super) fn check_url(url: &Url) -> Result<(), String> {
 }
 
 /// Returns an error's message followed by those of its sources.
-pub(super) fn causes(error: &dyn Error) -> String {
+pub(super) fn error_chain(error: &dyn Error) -> String {
     match error.source() {
-        Some(source) => format!("{error}: {}", causes(source)),
+        Some(source) => format!("{error}: {}", error_chain(source)),
         None => error.to_string(),
     }
 }

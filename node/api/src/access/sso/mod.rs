@@ -38,7 +38,7 @@ use crate::{
 };
 
 /// Path of the explorer's page to which the provider redirects the browser.
-pub(crate) const CALLBACK: &str = "/sso/callback";
+pub(crate) const CALLBACK_PATH: &str = "/sso/callback";
 
 /// The table `[sso]` of a node's configuration.
 #[derive(Debug, Clone)]
@@ -125,7 +125,7 @@ impl Sso {
         let issuer = IssuerUrl::new(settings.issuer.clone())
             .map_err(|error| invalid("sso.issuer", error.to_string()))?;
         http::check_url(issuer.url()).map_err(|reason| invalid("sso.issuer", reason))?;
-        let redirect = RedirectUrl::new(format!("{}{CALLBACK}", settings.public_url))
+        let redirect = RedirectUrl::new(format!("{}{CALLBACK_PATH}", settings.public_url))
             .map_err(|error| invalid("public_url", error.to_string()))?;
         http::check_url(redirect.url()).map_err(|reason| invalid("public_url", reason))?;
         if settings.client_id.is_empty() {
@@ -160,7 +160,7 @@ impl Sso {
 
     /// Returns a permit to contact the provider; `None` if too many requests are already waiting
     /// for the provider.
-    pub(crate) fn permit(&self) -> Option<SemaphorePermit<'_>> {
+    pub(crate) fn try_acquire_permit(&self) -> Option<SemaphorePermit<'_>> {
         self.0.login_permits.try_acquire().ok()
     }
 
@@ -179,7 +179,12 @@ impl Sso {
 
     /// Converts an error code in the provider's redirect (RFC 6749, section 4.1.2.1) into a
     /// [`Failure`].
-    pub(crate) fn refusal(&self, cookie: Option<&str>, state: &str, error: &str) -> Failure {
+    pub(crate) fn handle_redirect_error(
+        &self,
+        cookie: Option<&str>,
+        state: &str,
+        error: &str,
+    ) -> Failure {
         if let Err(reason) = Attempt::resume(&self.0.attempt_key, cookie, state, now_ms()) {
             return Failure::Refused(reason.into());
         }
@@ -196,7 +201,7 @@ impl Sso {
     /// refusals concern only one login, and are ignored.
     fn record_failure(&self, failure: &Failure) {
         match failure {
-            Failure::Refused(cause) if !cause.starts_with(provider::INVALID_TOKEN) => {}
+            Failure::Refused(cause) if !cause.starts_with(provider::INVALID_TOKEN_PREFIX) => {}
             Failure::Refused(cause) | Failure::Unavailable(cause) => {
                 *self.0.outage.lock() = Some(cause.clone())
             }
@@ -246,7 +251,7 @@ impl Sso {
                     // Fail the login if the groups must come from the UserInfo endpoint. Continuing
                     // without them would remove the person's roles. The exception is a "group
                     // overage": the provider has stated that there are too many groups to send.
-                    if lacks_groups && !person::has_overage(&grant.claims, groups_claim) {
+                    if lacks_groups && !person::has_group_overage(&grant.claims, groups_claim) {
                         return Err(Failure::Unavailable(cause));
                     }
                     tracing::warn!(cause, "single sign-on continues without UserInfo");
@@ -264,7 +269,8 @@ fn read_secret(file: &Path, key: Option<&FileKey>) -> Result<ClientSecret, Strin
         return Err(format!("other users can access {0}; run `chmod 600 {0}`", file.display()));
     }
     let text = Zeroizing::new(fs::read_to_string(file).map_err(unreadable)?);
-    let text = FileKey::read(key, &text).map_err(|error| format!("{}: {error}", file.display()))?;
+    let text = FileKey::decrypt_if_encrypted(key, &text)
+        .map_err(|error| format!("{}: {error}", file.display()))?;
     if text.trim().is_empty() {
         return Err(format!("{} is empty", file.display()));
     }

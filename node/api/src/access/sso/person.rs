@@ -17,12 +17,12 @@ pub(crate) struct Person {
     /// Name for a new account.
     pub(crate) name: String,
     /// Name for a new account if `name` is taken.
-    pub(crate) distinct_name: String,
+    pub(crate) fallback_name: String,
     pub(crate) pseudonym_seed: Hash,
     /// `None` if the provider did not send the groups claim.
     pub(crate) groups: Option<Vec<String>>,
     /// Whether the provider reports more groups than fit in a token.
-    pub(crate) has_overage: bool,
+    pub(crate) has_group_overage: bool,
     pub(crate) roles: BTreeSet<Role>,
 }
 
@@ -50,8 +50,16 @@ impl Person {
         let name = if name.is_empty() { format!("user-{suffix}") } else { name };
         let distinct_name = format!("{name}-{suffix}");
         let identity = SsoIdentity { issuer: settings.issuer.clone(), subject };
-        let has_overage = has_overage(claims, &settings.groups_claim);
-        Ok(Person { identity, name, distinct_name, pseudonym_seed, groups, has_overage, roles })
+        let has_overage = has_group_overage(claims, &settings.groups_claim);
+        Ok(Person {
+            identity,
+            name,
+            fallback_name: distinct_name,
+            pseudonym_seed,
+            groups,
+            has_group_overage: has_overage,
+            roles,
+        })
     }
 }
 
@@ -70,7 +78,7 @@ pub(super) fn claim<'a>(sources: &'a [Map<String, Value>], name: &str) -> Option
 
 /// Whether the provider sent a link to its user directory instead of the groups ("group overage").
 /// The node does not fetch that link.
-pub(super) fn has_overage(sources: &[Map<String, Value>], groups_claim: &str) -> bool {
+pub(super) fn has_group_overage(sources: &[Map<String, Value>], groups_claim: &str) -> bool {
     claim(sources, "_claim_names").is_some_and(|names| names.get(groups_claim).is_some())
         || (groups_claim == "groups" && claim(sources, "hasgroups") == Some(&Value::Bool(true)))
 }

@@ -21,13 +21,13 @@ use tokio::sync::Mutex;
 use super::{
     Failure, SsoSettings,
     attempt::{Attempt, MAX_AUTHENTICATION_AGE},
-    http::{FilteringClient, Http, HttpError, causes, check_url},
+    http::{FilteringClient, Http, HttpError, check_url, error_chain},
     id_token,
 };
 use crate::http::outbound::Outbound;
 
 /// The message prefix of a refusal that is caused by the provider's response, not by the user.
-pub(super) const INVALID_TOKEN: &str = "the ID token is invalid";
+pub(super) const INVALID_TOKEN_PREFIX: &str = "the ID token is invalid";
 
 /// Time for which metadata and keys are cached.
 const CACHE_LIFETIME: Duration = Duration::from_secs(10 * 60);
@@ -126,8 +126,8 @@ impl Provider {
             metadata = self.metadata(true).await?;
             verified = id_token::verify(token, &metadata, &self.client_id, &attempt.nonce);
         }
-        let refused = |cause: String| Failure::Refused(format!("{INVALID_TOKEN}: {cause}"));
-        let (subject, claims) = verified.map_err(|error| refused(causes(&error)))?;
+        let refused = |cause: String| Failure::Refused(format!("{INVALID_TOKEN_PREFIX}: {cause}"));
+        let (subject, claims) = verified.map_err(|error| refused(error_chain(&error)))?;
         let access_token = tokens.access_token().clone();
         Ok(Grant { subject, claims: vec![claims], access_token, metadata })
     }
@@ -199,7 +199,7 @@ impl Provider {
 
 async fn discover(issuer: IssuerUrl, http: Http) -> Result<Arc<CoreProviderMetadata>, String> {
     let metadata = CoreProviderMetadata::discover_async(issuer, &FilteringClient::new(http)).await;
-    let metadata = metadata.map_err(|error| causes(&error))?;
+    let metadata = metadata.map_err(|error| error_chain(&error))?;
     check_url(metadata.authorization_endpoint().url())?;
     check_url(metadata.token_endpoint().ok_or("the provider has no token endpoint")?.url())?;
     Ok(Arc::new(metadata))

@@ -153,7 +153,7 @@ impl Tls {
     }
 
     /// Reloads the files periodically, until the future is dropped. Each failure is logged once.
-    pub(crate) async fn keep_current(self) {
+    pub(crate) async fn reload_periodically(self) {
         let mut logged_failure = None;
         loop {
             sleep(RELOAD_EVERY).await;
@@ -237,7 +237,7 @@ impl Contents {
         let certificate = read(&files.certificate)?;
         let mut key = read(&files.key)?;
         if let Ok(stored) = str::from_utf8(&key) {
-            let text = FileKey::read(file_key, stored)
+            let text = FileKey::decrypt_if_encrypted(file_key, stored)
                 .map_err(|cause| TlsError::new(&files.key, cause))?;
             key = Zeroizing::new(text.as_bytes().to_vec());
         }

@@ -73,7 +73,7 @@ pub trait NodePort: crate::ProofPort + Send + Sync + 'static {
     ) -> BoxFuture<'_, Vec<Result<TransactionId, NodeError>>>;
 
     /// Like [`NodePort::call_as`], for calls that the node makes automatically, without an officer.
-    fn call_own(
+    fn call_as_node(
         &self,
         calls: Vec<OfficerCall>,
     ) -> BoxFuture<'_, Vec<Result<TransactionId, NodeError>>>;
@@ -183,7 +183,7 @@ pub trait NodePort: crate::ProofPort + Send + Sync + 'static {
 
     /// Watches the applied height, which changes once the block's events can be read. Closes when
     /// the node stops.
-    fn heights(&self) -> watch::Receiver<u64>;
+    fn watch_height(&self) -> watch::Receiver<u64>;
 
     /// Returns the current outage, if the node is cut off. Called for each request, so it must be
     /// cheap.
@@ -249,7 +249,7 @@ pub struct Wait {
     /// Whether to wait for attestation, and not only for a final status.
     pub attested: bool,
     /// The timeout.
-    pub within: Duration,
+    pub timeout: Duration,
 }
 
 /// A claim: a part of the ledger that a proof must cover.

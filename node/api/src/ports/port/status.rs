@@ -15,17 +15,17 @@ pub struct NodeView {
     /// Its registry entry.
     pub node: Node,
     /// Whether this entry describes the local node.
-    pub this: bool,
+    pub is_local: bool,
     /// Whether a connection to the node is open; true for the local node.
     pub connected: bool,
     /// Whether the local node regards the described node as the leader.
-    pub leader: bool,
+    pub is_leader: bool,
     /// Whether the node is a Raft voter, according to the entries that the local node has executed.
-    pub votes: bool,
+    pub is_voter: bool,
     /// Number of Raft entries that it is behind. Only the leader knows the lag of other nodes.
     pub lag: Option<u64>,
     /// Human-readable reason why its last connection was refused.
-    pub refused: Option<String>,
+    pub refusal_reason: Option<String>,
     /// 0 if the node holds the whole history, otherwise the height of its first block; `None` if
     /// unknown.
     pub history_from: Option<u64>,
@@ -80,7 +80,7 @@ pub struct NodeStatus {
     /// Protocol version in force.
     pub protocol_version: u32,
     /// Human-readable reason why the node has stopped executing; `None` if it has not.
-    pub halted: Option<String>,
+    pub halt_reason: Option<String>,
     /// Whether this node's history differs from the leader's, or from that of half of the members.
     pub disputed: bool,
     /// Active nodes whose misconduct is proven, ascending.
@@ -116,9 +116,9 @@ pub struct EvidenceView {
     /// The misconduct that the evidence proves; `None` if it proves none, or none yet.
     pub misconduct: Option<&'static str>,
     /// Ledger time at which this node detected the evidence, Unix time in milliseconds.
-    pub noticed_ms: u64,
+    pub detected_ms: u64,
     /// Height of the block that recorded this kind of misconduct by the accused node.
-    pub notarized: Option<u64>,
+    pub notarized_height: Option<u64>,
     /// Size of the evidence file, in bytes.
     pub bytes: usize,
 }
@@ -130,11 +130,11 @@ pub struct Health {
     pub leader_known: bool,
     /// Whether that leader can serve linearizable reads, because it has committed an entry in its
     /// term.
-    pub leader_settled: bool,
+    pub leader_serves_reads: bool,
     /// Committed Raft entries not executed yet.
     pub lag: u64,
     /// The reason why the node has stopped executing; `None` if it has not.
-    pub halted: Option<String>,
+    pub halt_reason: Option<String>,
     /// Whether this node's history differs from the leader's, or from that of half of the members.
     pub disputed: bool,
     /// Whether its own misconduct is proven.
@@ -142,9 +142,9 @@ pub struct Health {
     /// Whether it takes no writes because its disk is full.
     pub disk_full: bool,
     /// Whether the node's clock disagrees with the clocks of a majority of the voters.
-    pub clock_off: bool,
+    pub has_clock_skew: bool,
     /// The reason why the node cannot reach a quorum.
-    pub obstacle: Option<String>,
+    pub no_quorum_reason: Option<String>,
     /// The active nodes whose misconduct is proven.
     pub misconduct: Vec<NodeId>,
     /// The problems that the node's parts report, with their details.

@@ -9,7 +9,7 @@ use serde_json::json;
 use utoipa::{IntoParams, ToSchema};
 
 use super::{
-    answers::AliasAnswer, commands::ROLE, fields::Operator, forms::call, queries::read_operator,
+    answers::AliasAnswer, commands::ROLE, fields::Operator, forms::aeo_call, queries::read_operator,
 };
 use crate::{
     access::{auth::Caller, read_audit::ReadAudit},
@@ -18,7 +18,7 @@ use crate::{
     model::{AsOf, ConsistencyParam, WaitParams},
     ports::port::NodePort,
     routes::common::{
-        calls::{CommandResult, Submitted, query_aeo, run},
+        calls::{CommandResult, Submitted, query_aeo, submit_and_wait},
         fields::{self, FieldError},
         times,
     },
@@ -38,7 +38,7 @@ pub(crate) struct IdentifierForm {
 
 impl IdentifierForm {
     pub(in crate::routes) fn read(&self, node: &dyn NodePort) -> Result<Operator, FieldError> {
-        Operator::read(node, &self.scheme, &self.identifier)
+        Operator::parse(node, &self.scheme, &self.identifier)
     }
 }
 
@@ -88,10 +88,10 @@ pub(crate) async fn declare(
     let args = DeclareAlias {
         alias: alias.tag,
         operator: form.operator.read(&*node)?.tag,
-        mode: fields::named("mode", &form.mode)?,
-        identifier: alias.published(form.publish),
+        mode: fields::parse_enum("mode", &form.mode)?,
+        identifier: alias.into_public_identifier(form.publish),
     };
-    run(&*node, officer, &wait, call("declare-alias", &args)).await
+    submit_and_wait(&*node, officer, &wait, aeo_call("declare-alias", &args)).await
 }
 
 /// Retires an alias that the caller's member declared.
@@ -110,7 +110,13 @@ pub(crate) async fn retire(
     let officer = caller.acting_as(ROLE, &node.channel())?;
     let alias = form.alias.read(&*node)?.tag;
     let operator = form.operator.read(&*node)?.tag;
-    run(&*node, officer, &wait, call("retire-alias", &RetireAlias { alias, operator })).await
+    submit_and_wait(
+        &*node,
+        officer,
+        &wait,
+        aeo_call("retire-alias", &RetireAlias { alias, operator }),
+    )
+    .await
 }
 
 /// The recorded time and the read consistency of a list of aliases.
@@ -155,7 +161,7 @@ pub(crate) async fn list(
     ApiQuery(params): ApiQuery<AliasesParams>,
 ) -> Result<Json<AliasesAnswer>, ApiError> {
     let operator = read_operator(&*node, &scheme, &identifier)?.tag;
-    let known_ms = times::known(params.known.as_deref())?;
+    let known_ms = times::parse_known_ms(params.known.as_deref())?;
     let query = AliasesQuery { operator };
     let (aliases, as_of): (Vec<Alias>, _) =
         query_aeo(&*node, "aliases", &query, params.consistency).await?;

@@ -19,7 +19,7 @@ use crate::{
     idempotency::{Reply, is_repetition, submit},
     model::{TransactionAnswer, WaitParams},
     ports::port::{NodePort, OfficerCall},
-    routes::transactions::{ItemAnswer, check_count, settle_each},
+    routes::transactions::{ItemAnswer, check_count, wait_for_each},
 };
 
 /// A batch of operations on authorizations.
@@ -83,7 +83,7 @@ pub(crate) async fn run(
     ApiJson(form): ApiJson<BatchForm>,
 ) -> Result<(StatusCode, Json<BatchAnswer>), ApiError> {
     let officer = caller.acting_as(ROLE, &node.channel())?;
-    let wait_condition = wait.limit()?;
+    let wait_condition = wait.to_wait()?;
     check_count(form.rows.len())?;
     let mut rows = Vec::with_capacity(form.rows.len());
     for row in form.rows {
@@ -98,9 +98,9 @@ pub(crate) async fn run(
         } else {
             let submissions = submit(&*node, officer, rows, Reply::Custom).await;
             let outcomes =
-                settle_each(&*node, submissions, wait_condition).await.into_iter().map(|view| {
+                wait_for_each(&*node, submissions, wait_condition).await.into_iter().map(|view| {
                     let view = view?;
-                    ApiError::of_transaction(&view)
+                    ApiError::from_failed_transaction(&view)
                         .map(ApiError::explain_older_contract)
                         .map_or(Ok(view), Err)
                 });

@@ -18,8 +18,8 @@ use utoipa::{IntoParams, ToSchema};
 use super::{
     answers::StandingAnswer,
     fields::Operator,
-    names::{Names, key},
-    proving::named,
+    names::{Names, issuer_and_number},
+    proving::to_proof_operator,
     queries::read_operator,
 };
 use crate::{
@@ -36,10 +36,10 @@ use crate::{
         },
         filters,
         register::{
-            lookup::{IdentifierLookup, not_on_ledger},
+            lookup::{IdentifierLookup, not_on_ledger_error},
             withholdings::{
                 self,
-                release::{not_recorded, provable},
+                release::{provable_removals, unrecorded_extension_error},
             },
         },
     },
@@ -144,9 +144,10 @@ pub(crate) async fn benefit(
         member: params.member.unwrap_or_else(|| node.member()),
         partner: params.partner,
         tag: operator.tag,
-        role: fields::named("role", &params.role).map_err(FieldError::parameter)?,
-        aeo_type: fields::named("type", &params.aeo_type).map_err(FieldError::parameter)?,
-        as_of: times::on_date(params.date.as_deref(), params.known.as_deref())?,
+        role: fields::parse_enum("role", &params.role).map_err(FieldError::into_parameter_error)?,
+        aeo_type: fields::parse_enum("type", &params.aeo_type)
+            .map_err(FieldError::into_parameter_error)?,
+        as_of: times::parse_date_params(params.date.as_deref(), params.known.as_deref())?,
     };
     for (field, id) in [("member", &query.member), ("partner", &query.partner)] {
         if !is_member_id(id) {
@@ -186,13 +187,14 @@ pub(crate) async fn benefit(
     // rule out the benefit, and the proof must still name the operator.
     let issuer_authorizations =
         authorizations.iter().filter(|it| it.authorization.member == query.partner);
-    let keys: Vec<_> = issuer_authorizations.clone().map(|it| key(&it.authorization)).collect();
+    let keys: Vec<_> =
+        issuer_authorizations.clone().map(|it| issuer_and_number(&it.authorization)).collect();
     let discloses_names = params.names && params.proof.is_some_and(|it| it != ProofParam::Bare);
     let needs_names = discloses_names || lookup.is_private();
     let names = Names::read(&state, &caller, needs_names, keys.clone()).await;
     let result_count = usize::from(answer.authorization.is_some());
-    audit.record(names.audited(audit_params), lookup.height, result_count)?;
-    let names = lookup.report(&state, &caller, names, discloses_names).await?;
+    audit.record(names.extend_audit_params(audit_params), lookup.height, result_count)?;
+    let names = lookup.report_name_reads(&state, &caller, names, discloses_names).await?;
     if let Some(format) = params.proof {
         let company = if tag_matches.is_empty() {
             &operator
@@ -200,14 +202,20 @@ pub(crate) async fn benefit(
             choose_proof_identifier(&lookup, &query, mra, &answer)?
         };
         let parties = mra.map_or(&[][..], |it| &it.terms.parties);
-        let claims = proof::of_benefit(&*node, company.tag, &query.mra, parties)?;
+        let claims = proof::benefit_claims(&*node, company.tag, &query.mra, parties)?;
         let details =
             names.disclose(&state, keys.iter().map(|it| (it, &*company.identifier))).await?;
         let BenefitQuery { mra, member: party, partner: issuer, role, aeo_type, as_of, .. } = query;
         let name = format!("benefit-{mra}");
-        let subject =
-            Subject::Benefit { operator: named(company), party, issuer, mra, aeo_type, role };
-        return proof::answer(
+        let subject = Subject::Benefit {
+            operator: to_proof_operator(company),
+            party,
+            issuer,
+            mra,
+            aeo_type,
+            role,
+        };
+        return proof::query_proof_response(
             &*node,
             (format, recipient),
             &name,
@@ -263,7 +271,7 @@ fn choose_proof_identifier<'a>(
     mra: Option<&Mra>,
     answer: &aeo::BenefitAnswer,
 ) -> Result<&'a Operator, ApiError> {
-    let removals = provable(&lookup.removals);
+    let removals = provable_removals(&lookup.removals);
     let candidates =
         lookup.found.iter().filter_map(|tag_match| Some((tag_match.operator.as_ref()?, tag_match)));
     let decisions = Vec::from_iter(candidates.map(|(operator, tag_match)| {
@@ -277,7 +285,9 @@ fn choose_proof_identifier<'a>(
         .min_by_key(|(_, decision)| decision.authorization != answer.authorization);
     match (best_match, &answer.authorization) {
         (Some((operator, _)), _) => Ok(operator),
-        (None, Some(withheld)) if !decisions.is_empty() => Err(not_recorded(withheld)),
-        (None, _) => Err(not_on_ledger()),
+        (None, Some(withheld)) if !decisions.is_empty() => {
+            Err(unrecorded_extension_error(withheld))
+        }
+        (None, _) => Err(not_on_ledger_error()),
     }
 }

@@ -18,7 +18,7 @@ use crate::{
     http::extract::{ApiJson, ApiQuery},
     model::{ConsistencyParam, WaitParams},
     ports::port::{NodePort, OfficerCall},
-    routes::common::calls::{CommandResult, Submitted, run},
+    routes::common::calls::{CommandResult, Submitted, submit_and_wait},
 };
 
 /// A scheduled change to cancel.
@@ -52,27 +52,28 @@ pub(crate) async fn cancel(
     ApiJson(form): ApiJson<CancelScheduledForm>,
 ) -> CommandResult {
     let officer = caller.acting_as(ROLE, &node.channel())?;
-    run(&*node, officer, &wait, form.read(&*node).await?).await
+    submit_and_wait(&*node, officer, &wait, form.read(&*node).await?).await
 }
 
 impl CancelScheduledForm {
     async fn read(self, node: &dyn NodePort) -> Result<OfficerCall, ApiError> {
-        let number = fields::number(&self.number)?;
+        let number = fields::parse_number(&self.number)?;
         let operator =
             own_authorization(node, &number, None, ConsistencyParam::Linearizable).await?.operator;
         let history = History::read(node, operator, &node.member(), &number).await?;
-        let mut guard = guarding::following(self.follows.or(Some(history.all.len() as u32)));
+        let mut guard =
+            guarding::guard_for_version(self.follows.or(Some(history.entries.len() as u32)));
         guard
-            .check_version(history.all.len())
+            .check_version(history.entries.len())
             .map_err(|detail| ApiError::new("not-newest", detail))?;
         guard.cancels = true;
 
         let index = self.version.saturating_sub(1) as usize;
-        if phases(&history.all, history.at.time_ms).get(index) != Some(&Phase::Scheduled) {
+        if phases(&history.entries, history.read_at.time_ms).get(index) != Some(&Phase::Scheduled) {
             let detail = format!("version {} of {number} is not a scheduled change", self.version);
             return Err(ApiError::new("not-scheduled", detail));
         }
-        let scheduled = &history.all[index].transition;
+        let scheduled = &history.entries[index].transition;
         let effective_ms = Some(scheduled.effective_ms);
         // Find the history entries that set the status and the terms in force just before the
         // scheduled change. The cancellation restores their values.
@@ -80,7 +81,7 @@ impl CancelScheduledForm {
         let (action, class, reference) = match scheduled.action {
             Action::Amend => {
                 let terms = history.terms(previous_indexes.terms).clone();
-                return guarding::amendment(
+                return guarding::amendment_call(
                     node,
                     Amend { operator, number, effective_ms, terms },
                     guard,
@@ -89,7 +90,7 @@ impl CancelScheduledForm {
             }
             Action::Suspend => (Action::Reinstate, None, scheduled.reference.clone()),
             Action::Reinstate => {
-                let suspension = &history.all[previous_indexes.status].transition;
+                let suspension = &history.entries[previous_indexes.status].transition;
                 (Action::Suspend, suspension.class, suspension.reference.clone())
             }
             Action::Certify | Action::Revoke | Action::Withdraw | Action::Annul => {
@@ -99,6 +100,6 @@ impl CancelScheduledForm {
         };
         let class = class.unwrap_or(ReasonClass::Correction);
         let args = ChangeStatus { operator, number, effective_ms, class, reference };
-        guarding::status_change(node, action, args, guard).await
+        guarding::status_change_call(node, action, args, guard).await
     }
 }

@@ -11,7 +11,7 @@ use crate::{
     http::extract::{ApiJson, ApiQuery},
     model::WaitParams,
     ports::port::NodePort,
-    routes::common::calls::{CommandResult, Submitted, run},
+    routes::common::calls::{CommandResult, Submitted, submit_and_wait},
 };
 
 /// The role in which the officers of a member change its authorizations.
@@ -29,7 +29,7 @@ pub(crate) async fn certify(
     ApiJson(form): ApiJson<CertifyForm>,
 ) -> CommandResult {
     let officer = caller.acting_as(ROLE, &node.channel())?;
-    run(&*node, officer, &wait, form.read(&*node)?).await
+    submit_and_wait(&*node, officer, &wait, form.into_call(&*node)?).await
 }
 
 /// Amends or renews an authorization of the caller's member.
@@ -48,7 +48,7 @@ pub(crate) async fn amend(
     ApiJson(form): ApiJson<AmendForm>,
 ) -> CommandResult {
     let officer = caller.acting_as(ROLE, &node.channel())?;
-    run(&*node, officer, &wait, form.read(&*node).await?).await
+    submit_and_wait(&*node, officer, &wait, form.into_call(&*node).await?).await
 }
 
 /// Defines a route that changes an authorization's status. The five routes differ only in name,
@@ -67,7 +67,7 @@ macro_rules! change {
             ApiJson(form): ApiJson<ChangeForm>,
         ) -> CommandResult {
             let officer = caller.acting_as(ROLE, &node.channel())?;
-            run(&*node, officer, &wait, form.read(&*node, $action).await?).await
+            submit_and_wait(&*node, officer, &wait, form.into_call(&*node, $action).await?).await
         }
     };
 }

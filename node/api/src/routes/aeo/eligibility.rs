@@ -11,11 +11,11 @@ use serde::{Deserialize, Serialize};
 use serde_json::json;
 use utoipa::{IntoParams, ToSchema};
 
-use super::queries::by_number;
+use super::queries::find_by_number;
 use crate::{
     access::read_audit::ReadAudit,
     error::ApiError,
-    extender::{Naming, Snapshot},
+    extender::{NameRequirement, Snapshot},
     http::extract::{ApiPath, ApiQuery},
     model::{AsKnownExt, AsOfExt, ConsistencyParam},
     routes::{common::times, register::withholdings},
@@ -71,16 +71,17 @@ pub(crate) async fn eligibility(
     ApiQuery(params): ApiQuery<EligibilityParams>,
 ) -> Result<Json<EligibilityAnswer>, ApiError> {
     let node = state.node.clone();
-    let as_of = times::on_date(params.date.as_deref(), params.known.as_deref())?;
+    let as_of = times::parse_date_params(params.date.as_deref(), params.known.as_deref())?;
     let audit_params = json!({ "member": member, "number": number });
     let query = NumberQuery { member, number, as_of };
-    let (standing, read_at) = by_number(&*node, query, params.consistency).await?;
+    let (standing, read_at) = find_by_number(&*node, query, params.consistency).await?;
     // All further queries use the same two times, whatever the ledger records meanwhile.
-    let as_of = as_of.unwrap_or_else(|| read_at.present());
+    let as_of = as_of.unwrap_or_else(|| read_at.current_times());
     let as_of = aeo::AsOf { recorded_ms: as_of.recorded_ms.min(read_at.time_ms), ..as_of };
     let party = node.member();
     let issuer = &standing.authorization.member;
-    let Snapshot { register, removals, .. } = state.extender.snapshot(Naming::Unneeded).await?;
+    let Snapshot { register, removals, .. } =
+        state.extender.snapshot(NameRequirement::Unneeded).await?;
     let inquiry = Inquiry::new(party.clone(), as_of);
     let verdict = inquiry.verdict(std::slice::from_ref(&standing), register.mras(), &removals);
     let mut arrangements = verdict.map(|it| it.arrangements).unwrap_or_default();

@@ -13,7 +13,7 @@ use crate::{error::ApiError, ports::port::NodePort};
 /// * For `expired`, every contract module returns the end of the last day of validity, even if the
 ///   amendment that set this day took effect later.
 /// * For `not-yet-valid`, modules before release 0.6 can return a time after the `requested` one.
-pub(in crate::routes) async fn date_statuses(
+pub(in crate::routes) async fn correct_status_times(
     node: &dyn NodePort,
     results: Vec<&mut StandingAuthorization>,
     requested: Option<AsOf>,
@@ -35,7 +35,7 @@ pub(in crate::routes) async fn date_statuses(
         // These times select the same terms as the query did, whatever the ledger has recorded
         // since.
         let as_of = AsOf { effective_ms: result.terms_ms, recorded_ms: authorization.recorded_ms };
-        if let Some(actual) = standing(&history.all, as_of) {
+        if let Some(actual) = standing(&history.entries, as_of) {
             result.since_ms = actual.since_ms;
         }
     }

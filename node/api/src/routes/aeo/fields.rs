@@ -11,7 +11,7 @@ use precinto_protocol::{
 use crate::{
     error::Cause,
     ports::port::NodePort,
-    routes::common::fields::{FieldError, bounded, named, set},
+    routes::common::fields::{FieldError, check_text_length, parse_enum, parse_enum_set},
 };
 
 /// An operator's validated identifier, with its lookup tag.
@@ -25,14 +25,15 @@ pub(in crate::routes) struct Operator {
 
 impl Operator {
     /// Validates and normalizes an identifier, and computes its lookup tag.
-    pub(super) fn read(
+    pub(super) fn parse(
         node: &dyn NodePort,
         scheme: &str,
         identifier: &str,
     ) -> Result<Operator, FieldError> {
-        let scheme: Scheme = named("scheme", &bounded("scheme", scheme)?.to_ascii_lowercase())?;
+        let scheme: Scheme =
+            parse_enum("scheme", &check_text_length("scheme", scheme)?.to_ascii_lowercase())?;
         let identifier = scheme
-            .normalize_lenient(bounded("identifier", identifier)?)
+            .normalize_lenient(check_text_length("identifier", identifier)?)
             .map_err(FieldError::identifier)?;
         if scheme == Scheme::Tin && identifier.len() > node.tin_max_length() {
             let longest = node.tin_max_length();
@@ -47,7 +48,7 @@ impl Operator {
 
     /// Refuses a Mexican tax number (RFC) with a wrong check digit: most such numbers are typing
     /// errors.
-    pub(super) fn check_regular(&self) -> Result<(), FieldError> {
+    pub(super) fn verify_check_digit(&self) -> Result<(), FieldError> {
         self.scheme.normalize(&self.identifier).map(drop).map_err(|error| {
             let option = "`accept_irregular_rfc` (in the CLI: --accept-irregular-rfc)";
             let rule = format!("{error}; if the RFC was issued like this, specify {option}");
@@ -56,29 +57,29 @@ impl Operator {
     }
 
     /// Returns the identifier in plaintext, if it is to be published.
-    pub(super) fn published(self, publish: bool) -> Option<PublicIdentifier> {
+    pub(super) fn into_public_identifier(self, publish: bool) -> Option<PublicIdentifier> {
         let public = PublicIdentifier { scheme: self.scheme.name().into(), value: self.identifier };
         publish.then_some(public)
     }
 }
 
 /// Parses one or more AEO types, and sorts them. `AEOF` means both `AEOC` and `AEOS`.
-pub(super) fn types(names: &[String]) -> Result<Vec<AeoType>, FieldError> {
+pub(super) fn parse_aeo_types(names: &[String]) -> Result<Vec<AeoType>, FieldError> {
     let expand = |name: &String| match parse_types(name) {
         Some(types) => types.iter().map(ToString::to_string).collect(),
         None => vec![name.clone()],
     };
-    set("types", &names.iter().flat_map(expand).collect::<Vec<String>>())
+    parse_enum_set("types", &names.iter().flat_map(expand).collect::<Vec<String>>())
 }
 
 /// Parses one or more supply chain roles, and sorts them.
-pub(super) fn roles(names: &[String]) -> Result<Vec<SupplyChainRole>, FieldError> {
-    set("roles", names)
+pub(super) fn parse_roles(names: &[String]) -> Result<Vec<SupplyChainRole>, FieldError> {
+    parse_enum_set("roles", names)
 }
 
 /// Validates and normalizes an authorization number.
-pub(in crate::routes) fn number(text: &str) -> Result<String, FieldError> {
-    normalize_number(bounded("number", text)?).ok_or_else(|| {
+pub(in crate::routes) fn parse_number(text: &str) -> Result<String, FieldError> {
+    normalize_number(check_text_length("number", text)?).ok_or_else(|| {
         let rule = format!(
             "{text:?} must have 1 to {MAX_NUMBER_BYTES} letters, digits, hyphens, spaces and slashes"
         );

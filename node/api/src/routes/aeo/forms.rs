@@ -15,14 +15,14 @@ use utoipa::ToSchema;
 use super::{
     fields::{self, Operator},
     guarding,
-    queries::by_number,
+    queries::find_by_number,
 };
 use crate::{
     error::{ApiError, Cause},
     model::ConsistencyParam,
     ports::port::{NodePort, OfficerCall},
     routes::common::{
-        fields::{FieldError, date, hash, named, set},
+        fields::{FieldError, date, hash, parse_enum, parse_enum_set},
         times::{self, TimeForm},
     },
 };
@@ -73,10 +73,10 @@ pub(crate) struct CertifyForm {
 
 impl CertifyForm {
     /// Validates the request body, and builds the contract call `certify`.
-    pub(super) fn read(self, node: &dyn NodePort) -> Result<OfficerCall, ApiError> {
-        let operator = Operator::read(node, &self.scheme, &self.identifier)?;
+    pub(super) fn into_call(self, node: &dyn NodePort) -> Result<OfficerCall, ApiError> {
+        let operator = Operator::parse(node, &self.scheme, &self.identifier)?;
         if !self.accept_irregular_rfc {
-            operator.check_regular()?;
+            operator.verify_check_digit()?;
         }
         let valid_from = date("valid_from", &self.valid_from)?;
         let raw_terms = RawTerms {
@@ -86,15 +86,15 @@ impl CertifyForm {
             consent: self.consent,
             record: self.record,
         };
-        let number = fields::number(&self.number)?;
+        let number = fields::parse_number(&self.number)?;
         let tag = operator.tag;
-        let terms = raw_terms.read(operator.published(self.publish))?;
+        let terms = raw_terms.read(operator.into_public_identifier(self.publish))?;
         if terms.valid_until.is_some_and(|until| until < valid_from) {
             return Err(FieldError::new("valid_until", "must not be before valid_from")
                 .because(Cause::EndsBeforeStart)
                 .into());
         }
-        Ok(call("certify", &Certify { operator: tag, number, valid_from, terms }))
+        Ok(aeo_call("certify", &Certify { operator: tag, number, valid_from, terms }))
     }
 }
 
@@ -152,12 +152,14 @@ pub(crate) struct AmendForm {
 
 impl AmendForm {
     /// Validates the request body, and builds the contract call `amend`.
-    pub(super) async fn read(self, node: &dyn NodePort) -> Result<OfficerCall, ApiError> {
+    pub(super) async fn into_call(self, node: &dyn NodePort) -> Result<OfficerCall, ApiError> {
         let operator = specified_operator(node, self.scheme, self.identifier)?;
-        let number = fields::number(&self.number)?;
-        let effective_ms = times::takes_effect(self.effective.as_ref())?;
+        let number = fields::parse_number(&self.number)?;
+        let effective_ms = times::parse_effective_ms(self.effective.as_ref())?;
         let (operator, identifier) = match operator {
-            Some(operator) => (operator.tag, operator.published(self.publish == Some(true))),
+            Some(operator) => {
+                (operator.tag, operator.into_public_identifier(self.publish == Some(true)))
+            }
             None => {
                 // Use a linearizable read. With stale terms, the amendment could republish an
                 // identifier that was just removed.
@@ -182,7 +184,7 @@ impl AmendForm {
             record: self.record,
         };
         let args = Amend { operator, number, effective_ms, terms: raw_terms.read(identifier)? };
-        let mut guard = guarding::following(self.follows);
+        let mut guard = guarding::guard_for_version(self.follows);
         guard.renews_from = self.renew_from.map(|it| date("renew_from", &it)).transpose()?;
         guard.corrected_from = self.correct_from.map(|it| date("correct_from", &it)).transpose()?;
         let time_field_count =
@@ -198,9 +200,9 @@ impl AmendForm {
             .into());
         }
         if !self.overwrite.is_empty() {
-            guard.overwrite = set("overwrite", &self.overwrite)?;
+            guard.overwrite = parse_enum_set("overwrite", &self.overwrite)?;
         }
-        guarding::amendment(node, args, guard).await
+        guarding::amendment_call(node, args, guard).await
     }
 }
 
@@ -211,7 +213,7 @@ fn specified_operator(
     identifier: Option<String>,
 ) -> Result<Option<Operator>, FieldError> {
     match (scheme, identifier) {
-        (Some(scheme), Some(identifier)) => Operator::read(node, &scheme, &identifier).map(Some),
+        (Some(scheme), Some(identifier)) => Operator::parse(node, &scheme, &identifier).map(Some),
         (None, None) => Ok(None),
         (Some(_), None) => Err(FieldError::new("identifier", "is required together with `scheme`")
             .because(Cause::Required)),
@@ -230,7 +232,7 @@ pub(super) async fn own_authorization(
 ) -> Result<Authorization, ApiError> {
     let as_of = effective_ms.map(|effective_ms| AsOf { effective_ms, recorded_ms: u64::MAX });
     let query = NumberQuery { member: node.member(), number: number.into(), as_of };
-    Ok(by_number(node, query, consistency).await?.0.authorization)
+    Ok(find_by_number(node, query, consistency).await?.0.authorization)
 }
 
 /// The fields of [`Terms`] as the client sent them, before validation.
@@ -247,8 +249,8 @@ impl RawTerms {
         let valid_until = self.valid_until.as_deref();
         let record = self.record.as_deref();
         Ok(Terms {
-            types: fields::types(&self.types)?,
-            roles: fields::roles(&self.roles)?,
+            types: fields::parse_aeo_types(&self.types)?,
+            roles: fields::parse_roles(&self.roles)?,
             valid_until: valid_until.map(|it| date("valid_until", it)).transpose()?,
             consent: self.consent,
             identifier,
@@ -294,13 +296,13 @@ pub(crate) struct ChangeForm {
 
 impl ChangeForm {
     /// Validates the request body, and builds the contract call for `action`.
-    pub(super) async fn read(
+    pub(super) async fn into_call(
         self,
         node: &dyn NodePort,
         action: Action,
     ) -> Result<OfficerCall, ApiError> {
         let operator = specified_operator(node, self.scheme, self.identifier)?;
-        let number = fields::number(&self.number)?;
+        let number = fields::parse_number(&self.number)?;
         let operator = match operator {
             Some(operator) => operator.tag,
             None => own_authorization(node, &number, None, ConsistencyParam::Local).await?.operator,
@@ -308,21 +310,21 @@ impl ChangeForm {
         let args = ChangeStatus {
             operator,
             number,
-            effective_ms: times::takes_effect(self.effective.as_ref())?,
-            class: named("class", &self.class)?,
-            reference: reference(self.reference)?,
+            effective_ms: times::parse_effective_ms(self.effective.as_ref())?,
+            class: parse_enum("class", &self.class)?,
+            reference: validate_reference(self.reference)?,
         };
         if self.suspend && action != Action::Revoke {
             return Err(FieldError::new("suspend", "applies only to a revocation").into());
         }
-        let mut guard = guarding::following(self.follows);
+        let mut guard = guarding::guard_for_version(self.follows);
         guard.suspends = self.suspend.then_some(true);
-        guarding::status_change(node, action, args, guard).await
+        guarding::status_change_call(node, action, args, guard).await
     }
 }
 
 /// Validates a member's reference for its decision.
-pub(in crate::routes) fn reference(text: String) -> Result<String, FieldError> {
+pub(in crate::routes) fn validate_reference(text: String) -> Result<String, FieldError> {
     let allowed = |b: u8| b.is_ascii_alphanumeric() || matches!(b, b'.' | b'/' | b'-');
     if text.len() <= MAX_REFERENCE_BYTES && text.bytes().all(allowed) {
         return Ok(text);
@@ -358,14 +360,14 @@ pub(in crate::routes) async fn read_row(
     };
     let action = match row.remove("action") {
         None => Action::Certify,
-        Some(Value::String(name)) => named("action", &name)?,
+        Some(Value::String(name)) => parse_enum("action", &name)?,
         Some(_) => return Err(FieldError::new("action", "expected a string").into()),
     };
     match action {
-        Action::Certify => parse_form::<CertifyForm>(row)?.read(node),
-        Action::Amend => parse_form::<AmendForm>(row)?.read(node).await,
+        Action::Certify => parse_form::<CertifyForm>(row)?.into_call(node),
+        Action::Amend => parse_form::<AmendForm>(row)?.into_call(node).await,
         Action::Suspend | Action::Reinstate | Action::Revoke | Action::Withdraw | Action::Annul => {
-            parse_form::<ChangeForm>(row)?.read(node, action).await
+            parse_form::<ChangeForm>(row)?.into_call(node, action).await
         }
     }
 }
@@ -376,6 +378,6 @@ fn parse_form<T: DeserializeOwned>(row: Map<String, Value>) -> Result<T, FieldEr
 }
 
 /// Builds a call of the `aeo` contract.
-pub(super) fn call<T: Encode<()>>(method: &str, args: &T) -> OfficerCall {
+pub(super) fn aeo_call<T: Encode<()>>(method: &str, args: &T) -> OfficerCall {
     OfficerCall { contract: CONTRACT.into(), method: method.into(), args: cbor::encode(args) }
 }

@@ -17,30 +17,30 @@ use precinto_protocol::{
     hash::Hash,
 };
 
-use super::{forms::call, versions::History};
+use super::{forms::aeo_call, versions::History};
 use crate::{
     codes,
     error::ApiError,
-    idempotency::is_keyed,
+    idempotency::request_has_key,
     model::ConsistencyParam,
     ports::port::{NodePort, OfficerCall},
     routes::common::calls::query_aeo,
 };
 
 /// Returns a guard that requires `version` to be the authorization's newest version.
-pub(super) fn following(version: Option<u32>) -> Guard {
+pub(super) fn guard_for_version(version: Option<u32>) -> Guard {
     let mut guard = Guard::default();
     guard.follows = version;
     guard
 }
 
 /// Builds the contract call for an amendment.
-pub(super) async fn amendment(
+pub(super) async fn amendment_call(
     node: &dyn NodePort,
     args: Amend,
     guard: Guard,
 ) -> Result<OfficerCall, ApiError> {
-    let revision = revision(node).await?;
+    let revision = contract_revision(node).await?;
     if revision < RENEWING_REVISION {
         refuse_unsupported_amendment(node, &args, &guard).await?;
     }
@@ -59,24 +59,25 @@ pub(super) async fn amendment(
                 .map_err(|detail| ApiError::new("later-amendment", detail))?;
         }
         let terms_in_force = history
-            .terms(deciding_at(&history.moments, effective_ms.max(history.at.time_ms)).terms);
+            .terms(deciding_at(&history.moments, effective_ms.max(history.read_at.time_ms)).terms);
         // An older contract module compares the new terms only with the last recorded ones, even if
         // those are still scheduled. It would conclude that this amendment changes nothing.
-        if args.terms == *history.terms(history.all.len() - 1) && args.terms != *terms_in_force {
+        if args.terms == *history.terms(history.entries.len() - 1) && args.terms != *terms_in_force
+        {
             return Err(scheduled_change_conflict());
         }
     }
-    Ok(call(Action::Amend.name(), &args))
+    Ok(aeo_call(Action::Amend.name(), &args))
 }
 
 /// Builds the contract call for a status change.
-pub(super) async fn status_change(
+pub(super) async fn status_change_call(
     node: &dyn NodePort,
     action: Action,
     args: ChangeStatus,
     guard: Guard,
 ) -> Result<OfficerCall, ApiError> {
-    let revision = revision(node).await?;
+    let revision = contract_revision(node).await?;
     if revision < RENEWING_REVISION && guard.suspends.is_some() {
         return Err(contract_outdated_error("suspend an authorization together with a proposal"));
     }
@@ -88,7 +89,7 @@ pub(super) async fn status_change(
     {
         // Refuse a change that conflicts with scheduled ones: an older contract module looks only
         // at the last recorded status, and drops all scheduled changes.
-        let from_ms = effective_ms.max(history.at.time_ms);
+        let from_ms = effective_ms.max(history.read_at.time_ms);
         let status_in_force_index = [deciding_at(&history.moments, from_ms).status];
         let indexes =
             status_in_force_index.into_iter().chain(statuses_after(&history.moments, from_ms));
@@ -104,21 +105,21 @@ pub(super) async fn status_change(
             return Err(scheduled_change_conflict());
         }
     }
-    Ok(call(action.name(), &args))
+    Ok(aeo_call(action.name(), &args))
 }
 
 fn guarded_call<T: Encode<()>>(action: Action, args: T, guard: Guard) -> OfficerCall {
     // Omit an empty guard, unless the request has an idempotency key. For such a request, the node
     // later writes the authorization's version into the guard.
-    if guard == Guard::default() && !is_keyed() {
-        call(action.name(), &args)
+    if guard == Guard::default() && !request_has_key() {
+        aeo_call(action.name(), &args)
     } else {
-        call(action.name(), &(args, guard))
+        aeo_call(action.name(), &(args, guard))
     }
 }
 
 /// Returns the revision of the channel's contract.
-pub(crate) async fn revision(node: &dyn NodePort) -> Result<u32, ApiError> {
+pub(crate) async fn contract_revision(node: &dyn NodePort) -> Result<u32, ApiError> {
     match query_aeo(node, "revision", &(), ConsistencyParam::Local).await {
         Err(error) if error.problem().code == "unknown-method" => Ok(1),
         answer => Ok(answer?.0),
@@ -138,12 +139,12 @@ async fn refuse_unsupported_amendment(
         ));
     }
     let history = History::read(node, args.operator, &node.member(), &args.number).await?;
-    let Some(last) = history.all.last().map(|it| &it.transition.authorization) else {
+    let Some(last) = history.entries.last().map(|it| &it.transition.authorization) else {
         return Ok(());
     };
     let end_ms = |terms: &Terms| terms.valid_until.map_or(u64::MAX, Date::end_ms);
-    let has_ended = last.status.is_terminal() && last.effective_ms <= history.at.time_ms;
-    let has_expired = end_ms(&last.terms) <= history.at.time_ms;
+    let has_ended = last.status.is_terminal() && last.effective_ms <= history.read_at.time_ms;
+    let has_expired = end_ms(&last.terms) <= history.read_at.time_ms;
     if (has_ended || has_expired) && last.terms.consent && !args.terms.consent {
         return Err(contract_outdated_error("withdraw a consent after the authorization's end"));
     }
@@ -172,8 +173,10 @@ async fn checked_history(
 ) -> Result<Option<(History, u64)>, ApiError> {
     let history = History::read(node, operator, &node.member(), number).await?;
     let Some(grant) = history.moments.first() else { return Ok(None) };
-    guard.check_version(history.all.len()).map_err(|detail| ApiError::new("not-newest", detail))?;
-    let effective_ms = stated_ms.unwrap_or(history.at.time_ms.max(grant.effective_ms));
+    guard
+        .check_version(history.entries.len())
+        .map_err(|detail| ApiError::new("not-newest", detail))?;
+    let effective_ms = stated_ms.unwrap_or(history.read_at.time_ms.max(grant.effective_ms));
     Ok(Some((history, effective_ms)))
 }
 

@@ -18,7 +18,7 @@ use utoipa::{IntoParams, ToSchema};
 
 use super::{
     answers::TransitionAnswer,
-    queries::{by_number, read_operator, unknown_authorization},
+    queries::{find_by_number, read_operator, unknown_authorization},
 };
 use crate::{
     access::read_audit::ReadAudit,
@@ -157,7 +157,7 @@ pub(crate) async fn of_number(
     ApiQuery(params): ApiQuery<NumberHistoryParams>,
 ) -> Result<Json<HistoryAnswer>, ApiError> {
     let query = NumberQuery { member, number, as_of: None };
-    let (standing, _) = by_number(&*node, query.clone(), params.consistency).await?;
+    let (standing, _) = find_by_number(&*node, query.clone(), params.consistency).await?;
     let operator = standing.authorization.operator;
     let answer = read_history_page(&*node, operator, (query.member, query.number), params).await?;
     answer.audit_and_respond(audit, &operator)
@@ -169,7 +169,7 @@ async fn read_history_page(
     (member, number): (String, String),
     page_params: NumberHistoryParams,
 ) -> Result<HistoryAnswer, ApiError> {
-    let known_ms = times::known(page_params.known.as_deref())?;
+    let known_ms = times::parse_known_ms(page_params.known.as_deref())?;
     let number = precinto_protocol::aeo::normalize_number(&number).unwrap_or(number);
     let query = HistoryQuery { operator, member, number, from: page_params.from };
     let (log_entries, as_of): (Vec<RecordLogEntry>, _) =

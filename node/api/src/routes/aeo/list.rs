@@ -26,8 +26,8 @@ use utoipa::{IntoParams, ToSchema};
 
 use super::{
     answers::StandingAnswer,
-    expiry::date_statuses,
-    names::{Names, key},
+    expiry::correct_status_times,
+    names::{Names, issuer_and_number},
     versions::History,
 };
 use crate::{
@@ -144,7 +144,7 @@ pub(crate) async fn list(
         let remaining = limit - items.len();
         let page;
         (page, read_at) = cursor.next_page(&*node, remaining, params.consistency).await?;
-        as_of = AsKnown::new(read_at, cursor.as_of.unwrap_or(read_at.present()));
+        as_of = AsKnown::new(read_at, cursor.as_of.unwrap_or(read_at.current_times()));
         removals = state.extender.removals().await?;
         items.extend(page.into_iter().filter(|it| cursor.matches_filter(it, &removals, as_of)));
         query_count += 1;
@@ -159,18 +159,18 @@ pub(crate) async fn list(
         .filter(|recorded_ms| *recorded_ms < read_at.time_ms)
         .unwrap_or(read_at.now_ms());
     let changes_ms =
-        if params.changes { next_change(&*node, &items, changes_after_ms).await? } else { None };
-    let keys = items.iter().map(|it| key(&it.authorization)).collect();
+        if params.changes { next_change_ms(&*node, &items, changes_after_ms).await? } else { None };
+    let keys = items.iter().map(|it| issuer_and_number(&it.authorization)).collect();
     let names = Names::read(&state, &caller, params.names, keys).await;
-    audit.record(names.audited(cursor.audit_params()), read_at.height, items.len())?;
-    let names = names.reported(&state, &caller).await;
-    let items = items.into_iter().map(|it| names.standing(it, &removals, as_of)).collect();
+    audit.record(names.extend_audit_params(cursor.audit_params()), read_at.height, items.len())?;
+    let names = names.report_reads_or_clear(&state, &caller).await;
+    let items = items.into_iter().map(|it| names.standing_answer(it, &removals, as_of)).collect();
     let next = (!cursor.after.is_empty()).then(|| hex::encode(cbor::encode(&cursor)));
     Ok(Json(ListAnswer { authorizations: items, next, changes_ms, as_of }))
 }
 
 /// Returns the effective time of the first change after `after_ms` to any of these authorizations.
-pub(in crate::routes) async fn next_change(
+pub(in crate::routes) async fn next_change_ms(
     node: &dyn NodePort,
     authorizations: &[StandingAuthorization],
     after_ms: u64,
@@ -230,10 +230,10 @@ impl ListCursor {
             let rule = "belongs to a query with a different filter; repeat the original filter or omit the filter";
             return Err(ApiError::parameter("cursor", rule));
         }
-        let mut heights = node.heights();
+        let mut heights = node.watch_height();
         let catch_up = heights.wait_for(|height| *height >= cursor.height);
         if !matches!(timeout(CATCH_UP_TIMEOUT, catch_up).await, Ok(Ok(_))) {
-            let height = *node.heights().borrow();
+            let height = *node.watch_height().borrow();
             let detail = format!(
                 "the previous pages were read at height {}, but this node has only reached height {height}",
                 cursor.height
@@ -244,8 +244,8 @@ impl ListCursor {
     }
 
     async fn first(node: &dyn NodePort, params: &ListParams) -> Result<ListCursor, ApiError> {
-        let as_of = times::as_of(params.effective.as_deref(), params.known.as_deref())?;
-        let mut filter = params.filter().map_err(FieldError::parameter)?;
+        let as_of = times::parse_as_of(params.effective.as_deref(), params.known.as_deref())?;
+        let mut filter = params.filter().map_err(FieldError::into_parameter_error)?;
         let mut ends_from = None;
         if let Some(days) = params.ends_within_days {
             if days > MAX_DAYS || filter.ends_by.is_some() {
@@ -289,7 +289,7 @@ impl ListCursor {
         };
         let (mut page, read_at): (ListPage, _) =
             query_aeo(node, "list", &query, consistency).await?;
-        date_statuses(node, page.items.iter_mut().collect(), query.as_of).await?;
+        correct_status_times(node, page.items.iter_mut().collect(), query.as_of).await?;
         if self.height == 0 {
             self.height = read_at.height;
             let recorded_ms = page.as_of.recorded_ms.min(read_at.time_ms);
@@ -331,12 +331,12 @@ impl ListParams {
         let ends_by = self.ends_by.as_deref();
         Ok(ListFilter {
             member: self.member.clone(),
-            standing: fields::optional(
+            standing: fields::parse_optional_enum(
                 "standing",
                 self.standing.as_deref().filter(|it| *it != ISSUER_LEFT),
             )?,
-            aeo_type: fields::optional("type", self.aeo_type.as_deref())?,
-            role: fields::optional("role", self.role.as_deref())?,
+            aeo_type: fields::parse_optional_enum("type", self.aeo_type.as_deref())?,
+            role: fields::parse_optional_enum("role", self.role.as_deref())?,
             mra: self.mra.clone(),
             ends_by: ends_by.map(|text| fields::date("ends_by", text)).transpose()?,
         })

@@ -23,7 +23,7 @@ use utoipa::{IntoParams, ToSchema};
 use super::{
     answers::{FormerPartyAnswer, MraAnswer},
     fields,
-    forms::call,
+    forms::aeo_call,
 };
 use crate::{
     access::auth::Caller,
@@ -37,7 +37,7 @@ use crate::{
     },
     routes::{
         common::{
-            calls::{CommandResult, Submitted, query_aeo, run},
+            calls::{CommandResult, Submitted, query_aeo, submit_and_wait},
             fields::{FieldError, date, hash, read_limit},
             times::{self, TimeForm},
         },
@@ -107,8 +107,8 @@ impl MraForm {
         let text = self.text.as_deref();
         let terms = MraTerms {
             parties: parties.into_iter().collect(),
-            types: fields::types(&self.types)?,
-            roles: fields::roles(&self.roles)?,
+            types: fields::parse_aeo_types(&self.types)?,
+            roles: fields::parse_roles(&self.roles)?,
             needs_consent: self.needs_consent,
             valid_from: date("valid_from", &self.valid_from)?,
             valid_until: valid_until.map(|it| date("valid_until", it)).transpose()?,
@@ -152,7 +152,7 @@ pub(crate) async fn propose(
     let supervisor = caller.acting_as(ROLE, &node.channel())?;
     let proposal = form.read()?;
     filters::check_parties(&*node, &proposal.terms.parties).await?;
-    run(&*node, supervisor, &wait, call("propose-mra", &proposal)).await
+    submit_and_wait(&*node, supervisor, &wait, aeo_call("propose-mra", &proposal)).await
 }
 
 /// Accepts a mutual recognition arrangement for the caller's member.
@@ -168,7 +168,7 @@ pub(crate) async fn accept(
     ApiQuery(wait): ApiQuery<WaitParams>,
 ) -> CommandResult {
     let supervisor = caller.acting_as(ROLE, &node.channel())?;
-    let id = parse_mra_id(&mra).map_err(FieldError::parameter)?;
+    let id = parse_mra_id(&mra).map_err(FieldError::into_parameter_error)?;
     let stored = node.state_value(aeo::CONTRACT, &[aeo::MRA, id.as_bytes()]);
     if let Some(arrangement) = stored.and_then(|it| cbor::decode::<Mra>(&it.value).ok()) {
         // Refuse if fewer than two parties are still members. An acceptance would then only change
@@ -181,7 +181,7 @@ pub(crate) async fn accept(
             ));
         }
     }
-    run(&*node, supervisor, &wait, call("accept-mra", &AcceptMra { id })).await
+    submit_and_wait(&*node, supervisor, &wait, aeo_call("accept-mra", &AcceptMra { id })).await
 }
 
 /// A request to leave an arrangement.
@@ -208,10 +208,10 @@ pub(crate) async fn leave(
 ) -> CommandResult {
     let supervisor = caller.acting_as(ROLE, &node.channel())?;
     let args = LeaveMra {
-        id: parse_mra_id(&mra).map_err(FieldError::parameter)?,
-        effective_ms: times::takes_effect(form.effective.as_ref())?.unwrap_or(0),
+        id: parse_mra_id(&mra).map_err(FieldError::into_parameter_error)?,
+        effective_ms: times::parse_effective_ms(form.effective.as_ref())?.unwrap_or(0),
     };
-    run(&*node, supervisor, &wait, call("leave-mra", &args)).await
+    submit_and_wait(&*node, supervisor, &wait, aeo_call("leave-mra", &args)).await
 }
 
 /// The pagination and the read consistency of the list of arrangements.
@@ -331,7 +331,7 @@ pub(crate) async fn show(
     ApiPath(mra): ApiPath<String>,
     ApiQuery(params): ApiQuery<MraParams>,
 ) -> Result<Response, ApiError> {
-    let query = MraQuery { id: parse_mra_id(&mra).map_err(FieldError::parameter)? };
+    let query = MraQuery { id: parse_mra_id(&mra).map_err(FieldError::into_parameter_error)? };
     let (arrangement, as_of): (Option<Mra>, _) =
         query_aeo(&*node, "mra", &query, params.consistency).await?;
     let arrangement = arrangement.ok_or_else(|| {
@@ -344,8 +344,8 @@ pub(crate) async fn show(
             Ok(Json(OneMraAnswer { mra, as_of }).into_response())
         }
         Some(format) => {
-            let claims = vec![proof::of_mra(&query.id)];
-            proof::bundle(&*node, format, &mra, claims).await
+            let claims = vec![proof::mra_claim(&query.id)];
+            proof::bundle_response(&*node, format, &mra, claims).await
         }
     }
 }

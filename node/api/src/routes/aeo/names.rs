@@ -47,7 +47,7 @@ impl FromIterator<OperatorDetails> for Names {
 }
 
 /// Returns the member and number of an authorization.
-pub(in crate::routes) fn key(authorization: &Authorization) -> (MemberId, String) {
+pub(in crate::routes) fn issuer_and_number(authorization: &Authorization) -> (MemberId, String) {
     (authorization.member.clone(), authorization.number.clone())
 }
 
@@ -77,7 +77,7 @@ impl Names {
     }
 
     /// Adds the number of names to the description of a request in the audit trail.
-    pub(in crate::routes) fn audited(
+    pub(in crate::routes) fn extend_audit_params(
         &self,
         mut audit_params: serde_json::Value,
     ) -> serde_json::Value {
@@ -89,13 +89,17 @@ impl Names {
 
     /// Records the reads for the owners' access reports. If that fails, drops all names, because an
     /// unreported name must not be returned.
-    pub(in crate::routes) async fn reported(self, state: &AppState, caller: &Caller) -> Names {
-        self.report(state, caller).await.unwrap_or_default()
+    pub(in crate::routes) async fn report_reads_or_clear(
+        self,
+        state: &AppState,
+        caller: &Caller,
+    ) -> Names {
+        self.report_reads(state, caller).await.unwrap_or_default()
     }
 
     /// Records the reads for the owners' access reports, and fails if that is impossible. Use this
     /// for a result that depends on the names.
-    pub(in crate::routes) async fn report(
+    pub(in crate::routes) async fn report_reads(
         self,
         state: &AppState,
         caller: &Caller,
@@ -109,7 +113,10 @@ impl Names {
             id: details.id,
         };
         let records = self.by_authorization.values().map(record).collect();
-        state.records.report_reads(ReadContext::of(caller), Content::Document, records).await?;
+        state
+            .records
+            .report_reads(ReadContext::for_caller(caller), Content::Document, records)
+            .await?;
         Ok(self)
     }
 
@@ -117,7 +124,11 @@ impl Names {
         self.by_authorization.get(&(member.to_owned(), number.to_owned()))
     }
 
-    pub(super) fn answer(&self, member: &str, number: &str) -> Option<OperatorDetailsAnswer> {
+    pub(super) fn details_answer(
+        &self,
+        member: &str,
+        number: &str,
+    ) -> Option<OperatorDetailsAnswer> {
         self.get(member, number).map(|details| OperatorDetailsAnswer {
             record: details.id.to_string(),
             name: details.name.clone(),
@@ -126,13 +137,14 @@ impl Names {
     }
 
     /// Returns an authorization with its details.
-    pub(super) fn standing(
+    pub(super) fn standing_answer(
         &self,
         standing: precinto_protocol::aeo::StandingAuthorization,
         removals: &Removals,
         as_of: AsKnown,
     ) -> StandingAnswer {
-        let details = self.answer(&standing.authorization.member, &standing.authorization.number);
+        let details =
+            self.details_answer(&standing.authorization.member, &standing.authorization.number);
         let mut answer = StandingAnswer::new(standing, removals, as_of);
         answer.details = details;
         answer

@@ -15,7 +15,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::json;
 use utoipa::{IntoParams, ToSchema};
 
-use super::{answers::PendingAnswer, fields, forms::call, names::Names};
+use super::{answers::PendingAnswer, fields, forms::aeo_call, names::Names};
 use crate::{
     access::{auth::Caller, read_audit::ReadAudit},
     error::ApiError,
@@ -23,7 +23,7 @@ use crate::{
     model::{AsOf, ConsistencyParam, WaitParams},
     ports::port::{NodePort, OfficerCall},
     routes::common::{
-        calls::{CommandResult, Submitted, query_aeo, run},
+        calls::{CommandResult, Submitted, query_aeo, submit_and_wait},
         fields::{FieldError, read_limit},
     },
     state::AppState,
@@ -46,8 +46,8 @@ impl DecideForm {
         let proposal: TransactionId = self.proposal.parse().map_err(|_| {
             FieldError::new("proposal", "expected a transaction id, 64 hexadecimal characters")
         })?;
-        let args = Decide { number: fields::number(&self.number)?, proposal };
-        Ok(call(method, &args))
+        let args = Decide { number: fields::parse_number(&self.number)?, proposal };
+        Ok(aeo_call(method, &args))
     }
 }
 
@@ -65,7 +65,7 @@ pub(crate) async fn approve(
     ApiJson(form): ApiJson<DecideForm>,
 ) -> CommandResult {
     let supervisor = caller.acting_as(Role::Supervisor, &node.channel())?;
-    run(&*node, supervisor, &wait, form.read("approve")?).await
+    submit_and_wait(&*node, supervisor, &wait, form.read("approve")?).await
 }
 
 /// Declines a revocation or annulment that a person of the caller's member proposed.
@@ -83,7 +83,7 @@ pub(crate) async fn decline(
     let person = caller
         .acting_as(Role::Supervisor, &node.channel())
         .or_else(|_| caller.acting_as(Role::Officer, &node.channel()))?;
-    run(&*node, person, &wait, form.read("decline")?).await
+    submit_and_wait(&*node, person, &wait, form.read("decline")?).await
 }
 
 /// The pagination and the options of the list of pending proposals.
@@ -137,11 +137,11 @@ pub(crate) async fn list(
         query_aeo(&*node, "pending", &query, params.consistency).await?;
     let keys = page.items.iter().map(|it| (it.member.clone(), it.number.clone())).collect();
     let names = Names::read(&state, &caller, params.names, keys).await;
-    let audit_params = names.audited(json!({ "member": query.member }));
+    let audit_params = names.extend_audit_params(json!({ "member": query.member }));
     audit.record(audit_params, as_of.height, page.items.len())?;
-    let names = names.reported(&state, &caller).await;
+    let names = names.report_reads_or_clear(&state, &caller).await;
     let pending = page.items.into_iter().map(|proposal: PendingAction| {
-        let details = names.answer(&proposal.member, &proposal.number);
+        let details = names.details_answer(&proposal.member, &proposal.number);
         let mut answer = PendingAnswer::at(proposal, as_of.now_ms());
         answer.details = details;
         answer

@@ -15,7 +15,7 @@ use super::{fields::Operator, names::Names};
 use crate::{error::ApiError, ports::port::ProofOf, state::AppState};
 
 /// Converts an operator to the format in which a proof's query identifies it.
-pub(super) fn named(operator: &Operator) -> Named {
+pub(super) fn to_proof_operator(operator: &Operator) -> Named {
     let identifier = PublicIdentifier {
         scheme: operator.scheme.name().into(),
         value: operator.identifier.clone(),

@@ -21,10 +21,10 @@ use utoipa::{IntoParams, ToSchema};
 
 use super::{
     answers::StandingAnswer,
-    expiry::date_statuses,
+    expiry::correct_status_times,
     fields::{self, Operator},
-    names::{Names, key},
-    proving::named,
+    names::{Names, issuer_and_number},
+    proving::to_proof_operator,
 };
 use crate::{
     access::{auth::Caller, read_audit::ReadAudit},
@@ -38,7 +38,7 @@ use crate::{
     },
     routes::{
         common::{calls::query_aeo, fields::FieldError, times},
-        register::lookup::{IdentifierLookup, TagMatch, not_on_ledger},
+        register::lookup::{IdentifierLookup, TagMatch, not_on_ledger_error},
     },
     state::AppState,
 };
@@ -78,7 +78,7 @@ impl AsOfParams {
 
     /// Parses the requested effective and recorded times.
     fn as_of(&self) -> Result<Option<precinto_protocol::aeo::AsOf>, ApiError> {
-        times::as_of(self.effective.as_deref(), self.known.as_deref())
+        times::parse_as_of(self.effective.as_deref(), self.known.as_deref())
     }
 }
 
@@ -192,7 +192,7 @@ pub(crate) async fn find(
         result.operators = matched_operators(&*node, &lookup, &query, result.operators).await?;
     }
     let authorizations = result.operators.iter().flat_map(|it| &it.authorizations);
-    let keys: Vec<_> = authorizations.map(|it| key(&it.authorization)).collect();
+    let keys: Vec<_> = authorizations.map(|it| issuer_and_number(&it.authorization)).collect();
     let needs_names = params.has_names() || lookup.is_private();
     let names = Names::read(&state, &caller, needs_names, keys.clone()).await;
     let is_valid = |candidate: &&TagMatch| {
@@ -200,18 +200,19 @@ pub(crate) async fn find(
     };
     let best_match = lookup.found.iter().find(is_valid).or(lookup.found.first());
     let audit_params = json!({ "operator": best_match.map_or(operator.tag, |it| it.tag).to_hex() });
-    audit.record(names.audited(audit_params), read_at.height, keys.len())?;
-    let names = lookup.report(&state, &caller, names, params.has_names()).await?;
+    audit.record(names.extend_audit_params(audit_params), read_at.height, keys.len())?;
+    let names = lookup.report_name_reads(&state, &caller, names, params.has_names()).await?;
     if let Some(format) = params.proof {
         let company = best_match.map_or(Some(&operator), |it| it.operator.as_ref());
-        let company = company.ok_or_else(not_on_ledger)?;
+        let company = company.ok_or_else(not_on_ledger_error)?;
         let name = format!("{}-{}", company.scheme, company.identifier);
         let operators = result.operators.iter().map(|it| it.operator);
-        let claims = proof::of_identifier(company.tag, operators);
-        let subject = Subject::Operator { operator: named(company), party: node.member() };
+        let claims = proof::identifier_claims(company.tag, operators);
+        let subject =
+            Subject::Operator { operator: to_proof_operator(company), party: node.member() };
         let details =
             names.disclose(&state, keys.iter().map(|it| (it, &*company.identifier))).await?;
-        return proof::answer(
+        return proof::query_proof_response(
             &*node,
             (format, recipient),
             &name,
@@ -219,7 +220,7 @@ pub(crate) async fn find(
         )
         .await;
     }
-    let to_answer = |it| names.standing(it, &lookup.removals, times);
+    let to_answer = |it| names.standing_answer(it, &lookup.removals, times);
     let answer = FoundOperatorsAnswer {
         scheme: operator.scheme.to_string(),
         identifier: operator.identifier,
@@ -255,7 +256,7 @@ async fn matched_operators(
         for mut operator in candidates {
             let already_listed = Vec::from_iter(operators.iter().flat_map(|it| &it.authorizations));
             let is_same = |one: &StandingAuthorization, other: &StandingAuthorization| {
-                key(&one.authorization) == key(&other.authorization)
+                issuer_and_number(&one.authorization) == issuer_and_number(&other.authorization)
             };
             operator.authorizations.retain(|candidate| {
                 tag_match.authorizations.iter().any(|other| is_same(candidate, other))
@@ -277,7 +278,7 @@ async fn find_by_tag(
     let (mut result, read_at): (FindAnswer, _) =
         query_aeo(node, "find", query, consistency).await?;
     let authorizations = result.operators.iter_mut().flat_map(|it| &mut it.authorizations);
-    date_statuses(node, authorizations.collect(), query.as_of).await?;
+    correct_status_times(node, authorizations.collect(), query.as_of).await?;
     Ok((result, read_at))
 }
 
@@ -320,8 +321,9 @@ pub(crate) async fn number(
     // index of authorization numbers.
     if let (Some(format), ConsistencyParam::Local) = (params.proof, params.consistency)
         && !params.has_names()
-        && let Ok(number) = fields::number(&query.number)
-        && let Some((operator, height)) = proof::operator_of(&*node, &query.member, &number)
+        && let Ok(number) = fields::parse_number(&query.number)
+        && let Some((operator, height)) =
+            proof::operator_tag_by_number(&*node, &query.member, &number)
     {
         audit.record(audit_params, height, 1)?;
         return prove_number(
@@ -334,19 +336,20 @@ pub(crate) async fn number(
         )
         .await;
     }
-    let (authorization, read_at) = by_number(&*node, query, params.consistency).await?;
-    let keys = vec![key(&authorization.authorization)];
+    let (authorization, read_at) = find_by_number(&*node, query, params.consistency).await?;
+    let keys = vec![issuer_and_number(&authorization.authorization)];
     let names = Names::read(&state, &caller, params.has_names(), keys).await;
-    audit.record(names.audited(audit_params), read_at.height, 1)?;
-    let names = names.reported(&state, &caller).await;
+    audit.record(names.extend_audit_params(audit_params), read_at.height, 1)?;
+    let names = names.report_reads_or_clear(&state, &caller).await;
     if let Some(format) = params.proof {
-        let key = key(&authorization.authorization);
+        let key = issuer_and_number(&authorization.authorization);
         let operator = &authorization.authorization.operator;
         let details = names.disclose(&state, [(&key, "")]).await?;
         return prove_number(&*node, (format, recipient), operator, key, as_of, details).await;
     }
-    let as_of = AsKnown::new(read_at, as_of.unwrap_or_else(|| read_at.present()));
-    let authorization = names.standing(authorization, &state.extender.removals().await?, as_of);
+    let as_of = AsKnown::new(read_at, as_of.unwrap_or_else(|| read_at.current_times()));
+    let authorization =
+        names.standing_answer(authorization, &state.extender.removals().await?, as_of);
     Ok(Json(NumberAnswer { authorization, as_of }).into_response())
 }
 
@@ -359,24 +362,30 @@ async fn prove_number(
     as_of: Option<precinto_protocol::aeo::AsOf>,
     details: Vec<(ProofOf, Disclosure)>,
 ) -> Result<Response, ApiError> {
-    let claims = vec![proof::of_authorization(operator, &issuer, &number)];
+    let claims = vec![proof::authorization_claim(operator, &issuer, &number)];
     let name = format!("{issuer}-{number}");
     let subject = Subject::Authorization { issuer, number };
-    proof::answer(node, format, &name, ProofRequest { subject, as_of, claims, details }).await
+    proof::query_proof_response(
+        node,
+        format,
+        &name,
+        ProofRequest { subject, as_of, claims, details },
+    )
+    .await
 }
 
 /// Looks up an authorization by its number. Fails with `unknown-authorization` if there is none.
-pub(super) async fn by_number(
+pub(super) async fn find_by_number(
     node: &dyn NodePort,
     mut query: NumberQuery,
     consistency: ConsistencyParam,
 ) -> Result<(StandingAuthorization, AsOf), ApiError> {
-    query.number = fields::number(&query.number).map_err(FieldError::parameter)?;
+    query.number = fields::parse_number(&query.number).map_err(FieldError::into_parameter_error)?;
     let (authorization, read_at): (Option<StandingAuthorization>, _) =
         query_aeo(node, "number", &query, consistency).await?;
     let mut authorization = authorization
         .ok_or_else(|| unknown_authorization(&query.member, &query.number, read_at))?;
-    date_statuses(node, vec![&mut authorization], query.as_of).await?;
+    correct_status_times(node, vec![&mut authorization], query.as_of).await?;
     Ok((authorization, read_at))
 }
 
@@ -395,5 +404,5 @@ pub(super) fn read_operator(
     scheme: &str,
     identifier: &str,
 ) -> Result<Operator, ApiError> {
-    Operator::read(node, scheme, identifier).map_err(FieldError::parameter)
+    Operator::parse(node, scheme, identifier).map_err(FieldError::into_parameter_error)
 }

@@ -19,7 +19,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::json;
 use utoipa::{IntoParams, ToSchema};
 
-use super::{answers::TermsAnswer, expiry::KeptStatusAnswer, queries::by_number};
+use super::{answers::TermsAnswer, expiry::KeptStatusAnswer, queries::find_by_number};
 use crate::{
     access::read_audit::ReadAudit,
     error::ApiError,
@@ -35,12 +35,12 @@ use crate::{
 /// The whole history of an authorization; empty if the authorization does not exist.
 pub(in crate::routes) struct History {
     /// The grant and every change, in order of recording.
-    pub(in crate::routes) all: Vec<Recorded>,
+    pub(in crate::routes) entries: Vec<Recorded>,
     /// A summary of each change, at the same index. The summaries determine which change is in
     /// force at a given time.
     pub(super) moments: Vec<Moment>,
     /// The ledger state from which the history was read.
-    pub(super) at: AsOf,
+    pub(super) read_at: AsOf,
 }
 
 impl History {
@@ -63,14 +63,18 @@ impl History {
                 all.push(Recorded { recorded_ms: entry.time_ms, transition });
             }
             if page.len() < MAX_PAGE as usize {
-                return Ok(History { moments: all.iter().map(Moment::of).collect(), all, at });
+                return Ok(History {
+                    moments: all.iter().map(Moment::of).collect(),
+                    entries: all,
+                    read_at: at,
+                });
             }
             query.from = all.len() as u64;
         }
     }
 
     pub(super) fn terms(&self, index: usize) -> &Terms {
-        &self.all[index].transition.authorization.terms
+        &self.entries[index].transition.authorization.terms
     }
 }
 
@@ -152,16 +156,16 @@ fn format_term(term: Term, terms: &Terms) -> String {
 }
 
 fn describe_version(history: &History, index: usize, phase: Phase) -> AuthorizationVersion {
-    let transition = &history.all[index].transition;
+    let transition = &history.entries[index].transition;
     // Compare a scheduled amendment with the terms just before its effective time. This skips any
     // amendment with the same effective time that it replaces.
-    let was_scheduled = transition.effective_ms > history.all[index].recorded_ms;
+    let was_scheduled = transition.effective_ms > history.entries[index].recorded_ms;
     let before_ms = transition.effective_ms - u64::from(was_scheduled);
     let previous_index = deciding_at(&history.moments[..index], before_ms).terms;
     let before = history.terms(previous_index);
     let after = history.terms(index);
     let [from, to] = [previous_index, index]
-        .map(|position| history.all[position].transition.authorization.valid_from.to_string());
+        .map(|position| history.entries[position].transition.authorization.valid_from.to_string());
     let valid_from_change = (from != to && transition.action == Action::Amend)
         .then(|| ChangedTerm { term: "valid_from".into(), from, to: to.clone() });
     let changed_terms = Term::ALL
@@ -199,19 +203,25 @@ pub(crate) async fn list(
     ApiPath((member, number)): ApiPath<(String, String)>,
     ApiQuery(params): ApiQuery<VersionsParams>,
 ) -> Result<Json<AuthorizationVersions>, ApiError> {
-    let as_of = times::as_of(None, params.known.as_deref())?;
+    let as_of = times::parse_as_of(None, params.known.as_deref())?;
     let query = NumberQuery { member, number, as_of };
-    let authorization = by_number(&*node, query, params.consistency).await?.0.authorization;
+    let authorization = find_by_number(&*node, query, params.consistency).await?.0.authorization;
     let history =
         History::read(&*node, authorization.operator, &authorization.member, &authorization.number)
             .await?;
-    let known_ms = as_of.map_or(u64::MAX, |it| it.recorded_ms).min(history.at.time_ms);
-    let now_ms = if known_ms == history.at.time_ms { history.at.now_ms() } else { known_ms };
-    let count = history.all.partition_point(|it| it.recorded_ms <= known_ms);
-    let phases = phases(&history.all[..count], now_ms).into_iter().enumerate();
+    let known_ms = as_of.map_or(u64::MAX, |it| it.recorded_ms).min(history.read_at.time_ms);
+    let now_ms =
+        if known_ms == history.read_at.time_ms { history.read_at.now_ms() } else { known_ms };
+    let count = history.entries.partition_point(|it| it.recorded_ms <= known_ms);
+    let phases = phases(&history.entries[..count], now_ms).into_iter().enumerate();
     let versions = phases.map(|(index, phase)| describe_version(&history, index, phase)).collect();
-    let kept = kept_statuses(&history.all[..count]).into_iter().map(Into::into).collect();
+    let kept = kept_statuses(&history.entries[..count]).into_iter().map(Into::into).collect();
     let audit_params = json!({ "operator": authorization.operator.to_hex(), "history": true });
-    audit.record(audit_params, history.at.height, count)?;
-    Ok(Json(AuthorizationVersions { version: count as u32, versions, kept, as_of: history.at }))
+    audit.record(audit_params, history.read_at.height, count)?;
+    Ok(Json(AuthorizationVersions {
+        version: count as u32,
+        versions,
+        kept,
+        as_of: history.read_at,
+    }))
 }

@@ -68,8 +68,10 @@ pub(crate) async fn show(
     if from.zip(until).is_some_and(|(from, until)| from > until) {
         return Err(ApiError::parameter("until", "must not be before `from`"));
     }
-    let evaluation =
-        state.analytics.evaluate(EvaluationQuery { model, against, from, until }).await?;
+    let evaluation = state
+        .analytics
+        .evaluate(EvaluationQuery { model, comparison_model: against, from, until })
+        .await?;
     audit.record(audit_params, None, None)?;
     Ok(Json(evaluation))
 }

@@ -28,7 +28,7 @@ pub(crate) async fn show(
     ApiPath(id): ApiPath<String>,
 ) -> Result<Json<ModelHealth>, ApiError> {
     check_reader(&caller, RecordType::ControlResult)?;
-    Ok(Json(state.analytics.health(read_id(&id)?).await?))
+    Ok(Json(state.analytics.model_health(read_id(&id)?).await?))
 }
 
 /// Returns the exchange rates and HS correlations that the member's risk models use.

@@ -19,7 +19,7 @@ use crate::{
     model::WaitParams,
     ports::port::OfficerCall,
     routes::{
-        common::calls::{CommandResult, Submitted, run},
+        common::calls::{CommandResult, Submitted, submit_and_wait},
         records::read_id,
     },
     state::AppState,
@@ -60,9 +60,10 @@ pub(crate) async fn activate(
     state.analytics.check_model(id).await?;
     let mut activation = call("activate", id);
     if let Some(reason) = reason {
-        activation.args = reasons::arguments(&*state.node, &*state.records, id, reason).await?;
+        activation.args =
+            reasons::encode_args_with_reason(&*state.node, &*state.records, id, reason).await?;
     }
-    run(&*state.node, supervisor, &wait, activation).await
+    submit_and_wait(&*state.node, supervisor, &wait, activation).await
 }
 
 /// Approves an external model. The active model does not change.
@@ -89,10 +90,11 @@ pub(crate) async fn approve(
     state.analytics.check_external(id).await?;
     let mut approval = call("approve", id);
     if let Some(reason) = reason {
-        approval.args = reasons::arguments(&*state.node, &*state.records, id, reason).await?;
+        approval.args =
+            reasons::encode_args_with_reason(&*state.node, &*state.records, id, reason).await?;
     }
-    run(&*state.node, supervisor, &wait, approval).await.map_err(|error| {
-        if !reasons::is_outdated(&error) {
+    submit_and_wait(&*state.node, supervisor, &wait, approval).await.map_err(|error| {
+        if !reasons::is_contract_outdated(&error) {
             return error;
         }
         let hint = "Upgrade the contract by a proposal (docs/operating/UPGRADING.md).";
@@ -119,7 +121,7 @@ pub(crate) async fn retire(
     ApiQuery(wait): ApiQuery<WaitParams>,
 ) -> CommandResult {
     let supervisor = caller.acting_as(Role::Supervisor, &state.node.channel())?;
-    run(&*state.node, supervisor, &wait, call("retire", read_id(&id)?)).await
+    submit_and_wait(&*state.node, supervisor, &wait, call("retire", read_id(&id)?)).await
 }
 
 fn call(method: &str, id: RecordId) -> OfficerCall {

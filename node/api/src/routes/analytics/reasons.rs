@@ -45,7 +45,7 @@ pub(super) fn validate(reason: Option<&str>) -> Result<Option<&str>, ApiError> {
 }
 
 /// Returns the arguments of an activation with a reason.
-pub(super) async fn arguments(
+pub(super) async fn encode_args_with_reason(
     node: &dyn NodePort,
     records_port: &dyn RecordsPort,
     id: RecordId,
@@ -54,7 +54,7 @@ pub(super) async fn arguments(
     // Check that the contract can store reasons: an older contract lacks this query. The query's
     // result is not needed.
     query_encrypted_reason(node, id, 1).await.map_err(|error| {
-        if !is_outdated(&error) {
+        if !is_contract_outdated(&error) {
             return error;
         }
         let detail = "this channel's contract `models` cannot record a reason; nothing was changed";
@@ -68,7 +68,7 @@ pub(super) async fn arguments(
 impl ActivationReason {
     /// Reads the reason stored with `version`, which may belong to a record of any type. The result
     /// is empty unless the version activates or approves one of this member's models.
-    pub(in crate::routes) async fn of(
+    pub(in crate::routes) async fn read_for_version(
         node: &dyn NodePort,
         records_port: &dyn RecordsPort,
         version: &Version<Facts>,
@@ -79,7 +79,7 @@ impl ActivationReason {
             return Ok(ActivationReason::default());
         }
         let encrypted = match query_encrypted_reason(node, version.id, version.number).await {
-            Err(error) if is_outdated(&error) => None,
+            Err(error) if is_contract_outdated(&error) => None,
             result => result?,
         };
         let Some(encrypted) = encrypted else { return Ok(ActivationReason::default()) };
@@ -99,6 +99,6 @@ async fn query_encrypted_reason(
 }
 
 /// Whether the error means that the channel's contract is too old to have the called method.
-pub(super) fn is_outdated(error: &ApiError) -> bool {
+pub(super) fn is_contract_outdated(error: &ApiError) -> bool {
     error.problem().code == "unknown-method"
 }

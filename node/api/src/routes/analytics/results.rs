@@ -126,14 +126,14 @@ pub(crate) async fn list(
     }
     check_member(&*state.node, "member", member.as_deref()).await?;
     let audit_params = json!({ "member": member, "outline": outline, "export": export });
-    let query = ResultsQuery { member, after: cursor, limit, outline };
-    let ResultsPage { results, next } = state.analytics.results(query).await?;
+    let query = ResultsQuery { member, after: cursor, limit, omits_documents: outline };
+    let ResultsPage { results, next } = state.analytics.training_results(query).await?;
     audit.record(audit_params, None, results.len())?;
     let records_read = results.iter().filter(|it| it.document.is_some());
     let records_read = records_read.map(|it| (it.version.member.clone(), it.version.id));
     let records_read =
         records_read.map(|(owner, id)| RecordRef { owner, record_type, id }).collect();
-    let reader = ReadContext { trains: !export, ..ReadContext::training(&caller) };
+    let reader = ReadContext { is_training: !export, ..ReadContext::for_training(&caller) };
     state.records.report_reads(reader, Content::Document, records_read).await?;
     let results = results.into_iter().map(ResultAnswer::try_from).collect::<Result<_, _>>()?;
     Ok(Json(ResultsAnswer { results, next }))

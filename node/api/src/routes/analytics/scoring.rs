@@ -123,9 +123,9 @@ impl From<Result<DeclarationScore, Vec<ValidationError>>> for ScoreAnswer {
                     reasons,
                     threats: details.threats,
                     at_stake: details.at_stake,
-                    absent: details.absent,
-                    unchecked: details.unchecked,
-                    later_results: details.later_results,
+                    absent: details.absent_fields,
+                    unchecked: details.unchecked_fields,
+                    later_results: details.uses_later_results,
                     faults: Vec::new(),
                 }
             }
@@ -169,8 +169,9 @@ pub(crate) async fn score(
     let declarations = list.unwrap_or_else(|| vec![body]);
     check_count(declarations.len())?;
     let declarations = declarations.into_iter().map(|it| Box::<str>::from(it).into()).collect();
-    let request = ScoreRequest { model: params.model, declarations, reasons, random_share };
-    let Scores { model, results, warnings, since_training, scores } =
+    let request =
+        ScoreRequest { model: params.model, declarations, max_reasons: reasons, random_share };
+    let Scores { model, result_count: results, warnings, since_training, scores } =
         state.analytics.score(request).await?;
     if let (true, Some(Err(faults))) = (is_single, scores.first()) {
         let faults: Vec<String> = faults.iter().map(ToString::to_string).collect();

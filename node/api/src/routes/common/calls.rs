@@ -14,7 +14,7 @@ use crate::{
     idempotency::{Reply, submit_one},
     model::{AsOf, AsOfExt, ConsistencyParam, TransactionAnswer, WaitParams},
     ports::port::{NodePort, OfficerCall, QueryCall, Wait},
-    routes::transactions::{missing_result, settle_each},
+    routes::transactions::{missing_result_error, wait_for_each},
 };
 
 pub(in crate::routes) type CommandResult = Result<TransactionAnswer, ApiError>;
@@ -76,13 +76,13 @@ where
 ///
 /// Handlers check the role before they validate the fields, so that a caller without the role
 /// learns only that the role is missing.
-pub(in crate::routes) async fn run(
+pub(in crate::routes) async fn submit_and_wait(
     node: &dyn NodePort,
     officer: OnBehalf,
     wait: &WaitParams,
     call: OfficerCall,
 ) -> CommandResult {
-    let wait_condition = wait.limit()?;
+    let wait_condition = wait.to_wait()?;
     let id = submit_one(node, officer, call, Reply::Transaction).await?;
     command_outcome(node, id, wait_condition).await
 }
@@ -93,9 +93,9 @@ pub(crate) async fn command_outcome(
     id: TransactionId,
     wait_condition: Option<Wait>,
 ) -> CommandResult {
-    let outcome = settle_each(node, vec![Ok(id)], wait_condition).await.pop();
-    let view = outcome.ok_or_else(missing_result)??;
-    match ApiError::of_transaction(&view) {
+    let outcome = wait_for_each(node, vec![Ok(id)], wait_condition).await.pop();
+    let view = outcome.ok_or_else(missing_result_error)??;
+    match ApiError::from_failed_transaction(&view) {
         Some(error) => Err(error.explain_older_contract()),
         None => Ok(view.into()),
     }

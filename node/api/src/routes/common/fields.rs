@@ -52,24 +52,24 @@ impl FieldError {
     }
 
     /// Converts to the API error for a path or query parameter.
-    pub(in crate::routes) fn parameter(self) -> ApiError {
-        ApiError::parameter(self.name, self.rule).because(self.cause)
+    pub(in crate::routes) fn into_parameter_error(self) -> ApiError {
+        ApiError::parameter(self.name, self.rule).with_cause(self.cause)
     }
 }
 
 /// Converts to the API error for a field of the request body.
 impl From<FieldError> for ApiError {
     fn from(error: FieldError) -> ApiError {
-        ApiError::field(error.name, error.rule).because(error.cause)
+        ApiError::field(error.name, error.rule).with_cause(error.cause)
     }
 }
 
 /// Parses an enum value from its name. The error suggests similar names.
-pub(in crate::routes) fn named<T: FromStr<Err = UnknownName>>(
+pub(in crate::routes) fn parse_enum<T: FromStr<Err = UnknownName>>(
     name: &'static str,
     text: &str,
 ) -> Result<T, FieldError> {
-    bounded(name, text)?.parse().map_err(|unknown: UnknownName| {
+    check_text_length(name, text)?.parse().map_err(|unknown: UnknownName| {
         let similar_names = nearest(text, &unknown.known);
         let suggestion = match similar_names[..] {
             [] => String::new(),
@@ -79,17 +79,17 @@ pub(in crate::routes) fn named<T: FromStr<Err = UnknownName>>(
     })
 }
 
-/// Like [`named`], for an optional field.
-pub(in crate::routes) fn optional<T: FromStr<Err = UnknownName>>(
+/// Like [`parse_enum`], for an optional field.
+pub(in crate::routes) fn parse_optional_enum<T: FromStr<Err = UnknownName>>(
     name: &'static str,
     text: Option<&str>,
 ) -> Result<Option<T>, FieldError> {
-    text.map(|text| named(name, text)).transpose()
+    text.map(|text| parse_enum(name, text)).transpose()
 }
 
 /// Parses a non-empty list of names. Returns the values without duplicates, in the protocol's
 /// order.
-pub(in crate::routes) fn set<T: FromStr<Err = UnknownName> + Ord>(
+pub(in crate::routes) fn parse_enum_set<T: FromStr<Err = UnknownName> + Ord>(
     name: &'static str,
     names: &[String],
 ) -> Result<Vec<T>, FieldError> {
@@ -98,13 +98,14 @@ pub(in crate::routes) fn set<T: FromStr<Err = UnknownName> + Ord>(
             FieldError::new(name, "at least one value is required").because(Cause::Required)
         );
     }
-    let set = names.iter().map(|text| named(name, text)).collect::<Result<BTreeSet<T>, _>>()?;
+    let set =
+        names.iter().map(|text| parse_enum(name, text)).collect::<Result<BTreeSet<T>, _>>()?;
     Ok(set.into_iter().collect())
 }
 
 /// Parses a date in the format `YYYY-MM-DD`.
 pub(in crate::routes) fn date(name: &'static str, text: &str) -> Result<Date, FieldError> {
-    let text = bounded(name, text)?;
+    let text = check_text_length(name, text)?;
     Date::parse(text).ok_or_else(|| {
         FieldError::new(
             name,
@@ -120,7 +121,7 @@ pub(in crate::routes) fn hash(name: &'static str, text: &str) -> Result<Hash, Fi
 }
 
 /// Checks that a text has at most [`MAX_TEXT_BYTES`] bytes.
-pub(in crate::routes) fn bounded<'a>(
+pub(in crate::routes) fn check_text_length<'a>(
     name: &'static str,
     text: &'a str,
 ) -> Result<&'a str, FieldError> {
@@ -140,6 +141,6 @@ pub(in crate::routes) fn read_limit(limit: Option<u32>) -> Result<u32, ApiError>
     match limit.unwrap_or(DEFAULT_PAGE) {
         limit @ 1..=MAX_PAGE => Ok(limit),
         _ => Err(ApiError::parameter("limit", format!("must be between 1 and {MAX_PAGE}"))
-            .because(Cause::OutOfRange)),
+            .with_cause(Cause::OutOfRange)),
     }
 }

@@ -11,7 +11,7 @@ use precinto_protocol::aeo::{self, Date};
 use serde::Deserialize;
 use utoipa::ToSchema;
 
-use super::fields::{FieldError, bounded};
+use super::fields::{FieldError, check_text_length};
 use crate::error::{ApiError, Cause};
 
 const FORMAT_HINT: &str =
@@ -29,7 +29,9 @@ pub(crate) enum TimeForm {
 
 /// Parses the effective time of a change. Returns `None` if the client omitted it, so that the
 /// ledger's time applies and not this node's clock.
-pub(in crate::routes) fn takes_effect(form: Option<&TimeForm>) -> Result<Option<u64>, FieldError> {
+pub(in crate::routes) fn parse_effective_ms(
+    form: Option<&TimeForm>,
+) -> Result<Option<u64>, FieldError> {
     let name = "effective";
     let effective_ms = match form {
         None => return Ok(None),
@@ -46,23 +48,24 @@ pub(in crate::routes) fn takes_effect(form: Option<&TimeForm>) -> Result<Option<
 /// means the present.
 ///
 /// `effective` defaults to the value of `known`. Without `known`, the query uses all recorded data.
-pub(in crate::routes) fn as_of(
+pub(in crate::routes) fn parse_as_of(
     effective: Option<&str>,
     known: Option<&str>,
 ) -> Result<Option<aeo::AsOf>, ApiError> {
-    parse_effective_and_known(("effective", effective), known).map_err(FieldError::parameter)
+    parse_effective_and_known(("effective", effective), known)
+        .map_err(FieldError::into_parameter_error)
 }
 
-/// Like [`as_of`], for the query parameters `date` and `known`.
-pub(in crate::routes) fn on_date(
+/// Like [`parse_as_of`], for the query parameters `date` and `known`.
+pub(in crate::routes) fn parse_date_params(
     date: Option<&str>,
     known: Option<&str>,
 ) -> Result<Option<aeo::AsOf>, ApiError> {
-    parse_effective_and_known(("date", date), known).map_err(FieldError::parameter)
+    parse_effective_and_known(("date", date), known).map_err(FieldError::into_parameter_error)
 }
 
-/// Like [`as_of`], for the fields `date` and `known` of a request body.
-pub(in crate::routes) fn in_body(
+/// Like [`parse_as_of`], for the fields `date` and `known` of a request body.
+pub(in crate::routes) fn parse_date_fields(
     date: Option<&str>,
     known: Option<&str>,
 ) -> Result<Option<aeo::AsOf>, FieldError> {
@@ -86,8 +89,8 @@ fn parse_effective_and_known(
 }
 
 /// Parses the parameter `known` as the latest recorded time to include; `u64::MAX` if it is absent.
-pub(in crate::routes) fn known(text: Option<&str>) -> Result<u64, ApiError> {
-    Ok(as_of(None, text)?.map_or(u64::MAX, |as_of| as_of.recorded_ms))
+pub(in crate::routes) fn parse_known_ms(text: Option<&str>) -> Result<u64, ApiError> {
+    Ok(parse_as_of(None, text)?.map_or(u64::MAX, |as_of| as_of.recorded_ms))
 }
 
 /// Parses the time of a query as Unix time in milliseconds. A date means its last millisecond.
@@ -113,7 +116,7 @@ impl Time {
 }
 
 fn parse_time(name: &'static str, text: &str) -> Result<Time, FieldError> {
-    let text = bounded(name, text)?;
+    let text = check_text_length(name, text)?;
     if let Some(day) = Date::parse(text) {
         return Ok(Time::Day(day));
     }
@@ -201,15 +204,15 @@ mod tests {
 
     #[test]
     fn a_date_means_its_end_in_a_query_and_its_start_in_a_change() {
-        let query_times = as_of(Some("2026-11-22"), None).unwrap().unwrap();
+        let query_times = parse_as_of(Some("2026-11-22"), None).unwrap().unwrap();
         assert_eq!(query_times.effective_ms, DAY_START_MS + aeo::DAY_MS - 1);
         let form = TimeForm::Text("2026-11-22".into());
-        assert_eq!(takes_effect(Some(&form)).unwrap(), Some(DAY_START_MS));
+        assert_eq!(parse_effective_ms(Some(&form)).unwrap(), Some(DAY_START_MS));
     }
 
     #[test]
     fn effective_defaults_to_known_and_known_defaults_to_all_recorded_data() {
-        let parse = |effective, known| as_of(effective, known).unwrap();
+        let parse = |effective, known| parse_as_of(effective, known).unwrap();
         let at = |effective_ms, recorded_ms| Some(aeo::AsOf { effective_ms, recorded_ms });
         assert_eq!(parse(None, None), None);
         assert_eq!(parse(Some("5"), None), at(5, u64::MAX));
@@ -220,8 +223,8 @@ mod tests {
     #[test]
     fn times_that_are_malformed_or_after_the_year_9999_are_refused() {
         for text in ["253402300800000", "99999999999999999999", "soon", "-1"] {
-            assert!(as_of(Some(text), None).is_err(), "{text}");
+            assert!(parse_as_of(Some(text), None).is_err(), "{text}");
         }
-        assert!(takes_effect(Some(&TimeForm::Milliseconds(u64::MAX))).is_err());
+        assert!(parse_effective_ms(Some(&TimeForm::Milliseconds(u64::MAX))).is_err());
     }
 }

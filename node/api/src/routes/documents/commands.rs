@@ -15,7 +15,7 @@ use precinto_protocol::{
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
-use super::logs::require_notes;
+use super::logs::require_movement_notes_support;
 use crate::{
     access::auth::Caller,
     error::ApiError,
@@ -23,8 +23,8 @@ use crate::{
     model::WaitParams,
     ports::port::{NodePort, OfficerCall},
     routes::common::{
-        calls::{CommandResult, Submitted, run},
-        fields::{FieldError, date, hash, named},
+        calls::{CommandResult, Submitted, submit_and_wait},
+        fields::{FieldError, date, hash, parse_enum},
     },
 };
 
@@ -82,7 +82,7 @@ pub(crate) async fn issue(
     let officer = caller.acting_as(ROLE, &node.channel())?;
     let issue = Issue {
         digest: hash("document", &form.document)?,
-        kind: named::<DocumentKind>("kind", &form.kind)?,
+        kind: parse_enum::<DocumentKind>("kind", &form.kind)?,
         valid_from: date("valid_from", &form.valid_from)?,
         valid_until: form.valid_until.map(|day| date("valid_until", &day)).transpose()?,
         holder: form.holder.as_ref().map(first_holder).transpose()?,
@@ -92,13 +92,13 @@ pub(crate) async fn issue(
         None => call("issue", &issue),
         Some(old) => call("replace", &Replace { document: hash("replaces", &old)?, by: issue }),
     };
-    run(&*node, officer, &wait, call).await
+    submit_and_wait(&*node, officer, &wait, call).await
 }
 
 fn first_holder(form: &HolderForm) -> Result<FirstHolder, FieldError> {
     Ok(FirstHolder {
-        key: bytes("holder.key", &form.key)?,
-        acceptance: bytes("holder.acceptance", &form.acceptance)?,
+        key: parse_hex_bytes("holder.key", &form.key)?,
+        acceptance: parse_hex_bytes("holder.acceptance", &form.acceptance)?,
     })
 }
 
@@ -127,9 +127,9 @@ pub(crate) async fn revoke(
     ApiJson(form): ApiJson<RevokeForm>,
 ) -> CommandResult {
     let officer = caller.acting_as(ROLE, &node.channel())?;
-    let reason = named::<RevokeReason>("reason", &form.reason)?;
-    let revoke = Revoke { document: read_document(&document)?, reason };
-    run(&*node, officer, &wait, call("revoke", &revoke)).await
+    let reason = parse_enum::<RevokeReason>("reason", &form.reason)?;
+    let revoke = Revoke { document: parse_document_digest(&document)?, reason };
+    submit_and_wait(&*node, officer, &wait, call("revoke", &revoke)).await
 }
 
 /// A transfer of a title, signed by both sides.
@@ -164,13 +164,13 @@ pub(crate) async fn transfer(
     ApiJson(form): ApiJson<TransferForm>,
 ) -> CommandResult {
     let officer = caller.acting_as(ROLE, &node.channel())?;
-    let document = read_document(&document)?;
+    let document = parse_document_digest(&document)?;
     let number = form.number;
-    let signature = bytes("signature", &form.signature)?;
+    let signature = parse_hex_bytes("signature", &form.signature)?;
     let call = match (form.to, form.acceptance) {
         (Some(to), Some(acceptance)) => {
-            let to = bytes("to", &to)?;
-            let acceptance = bytes("acceptance", &acceptance)?;
+            let to = parse_hex_bytes("to", &to)?;
+            let acceptance = parse_hex_bytes("acceptance", &acceptance)?;
             call("transfer", &Transfer { document, to, number, signature, acceptance })
         }
         (None, None) => call("surrender", &Surrender { document, number, signature }),
@@ -181,7 +181,7 @@ pub(crate) async fn transfer(
             ));
         }
     };
-    run(&*node, officer, &wait, call).await
+    submit_and_wait(&*node, officer, &wait, call).await
 }
 
 /// Goods under an ATA carnet that crossed the border of the caller's member.
@@ -229,15 +229,21 @@ pub(crate) async fn record_movement(
     let officer = caller.acting_as(ROLE, &node.channel())?;
     let goods = form.goods.iter().map(|it| ItemQuantity { item: it.item, pieces: it.pieces });
     let movement = Move {
-        carnet: read_document(&document)?,
-        movement: named::<Movement>("movement", &form.movement)?,
+        carnet: parse_document_digest(&document)?,
+        movement: parse_enum::<Movement>("movement", &form.movement)?,
         day: date("day", &form.day)?,
         goods: goods.collect(),
     };
     if form.voucher.is_some() {
-        require_notes(&*node, movement.carnet, "record a voucher number").await?;
+        require_movement_notes_support(&*node, movement.carnet, "record a voucher number").await?;
     }
-    run(&*node, officer, &wait, call("move", &MoveWithVoucher::new(movement, form.voucher))).await
+    submit_and_wait(
+        &*node,
+        officer,
+        &wait,
+        call("move", &MoveWithVoucher::new(movement, form.voucher)),
+    )
+    .await
 }
 
 /// A request to cancel a movement.
@@ -265,9 +271,9 @@ pub(crate) async fn cancel_movement(
     ApiJson(form): ApiJson<CancelMovementForm>,
 ) -> CommandResult {
     let officer = caller.acting_as(ROLE, &node.channel())?;
-    let cancel = CancelMovement::new(read_document(&document)?, form.number);
-    require_notes(&*node, cancel.carnet, "cancel a movement").await?;
-    run(&*node, officer, &wait, call("cancel-movement", &cancel)).await
+    let cancel = CancelMovement::new(parse_document_digest(&document)?, form.number);
+    require_movement_notes_support(&*node, cancel.carnet, "cancel a movement").await?;
+    submit_and_wait(&*node, officer, &wait, call("cancel-movement", &cancel)).await
 }
 
 fn call(method: &str, args: &impl minicbor::Encode<()>) -> OfficerCall {
@@ -277,12 +283,15 @@ fn call(method: &str, args: &impl minicbor::Encode<()>) -> OfficerCall {
 }
 
 /// Parses a document's SHA-256 from a path.
-pub(super) fn read_document(text: &str) -> Result<Hash, ApiError> {
-    hash("document", text).map_err(FieldError::parameter)
+pub(super) fn parse_document_digest(text: &str) -> Result<Hash, ApiError> {
+    hash("document", text).map_err(FieldError::into_parameter_error)
 }
 
 /// Parses a field that holds exactly `N` bytes in hexadecimal.
-pub(super) fn bytes<const N: usize>(name: &'static str, text: &str) -> Result<[u8; N], FieldError> {
+pub(super) fn parse_hex_bytes<const N: usize>(
+    name: &'static str,
+    text: &str,
+) -> Result<[u8; N], FieldError> {
     let mut bytes = [0; N];
     hex::decode_to_slice(text, &mut bytes)
         .map_err(|_| FieldError::new(name, format!("must be {} hexadecimal characters", 2 * N)))?;

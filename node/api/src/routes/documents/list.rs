@@ -18,8 +18,8 @@ use serde_json::{Value, json};
 use utoipa::{IntoParams, ToSchema};
 
 use super::{
-    commands::bytes,
-    queries::{DocumentView, view},
+    commands::parse_hex_bytes,
+    queries::{DocumentView, document_view},
 };
 use crate::{
     access::{auth::Caller, read_audit::ReadAudit},
@@ -34,12 +34,12 @@ use crate::{
     routes::{
         common::{
             calls::query_contract,
-            fields::{FieldError, named, read_limit},
+            fields::{FieldError, parse_enum, read_limit},
         },
         filters::{check_member, check_range, check_words},
         records::{
             check_reader, report_reads,
-            search::{first_ms, last_ms},
+            search::{parse_end_ms, parse_start_ms},
         },
     },
 };
@@ -134,7 +134,7 @@ pub(crate) async fn list(
         });
         let views = answers
             .filter(|it| filter.matches_document(&it.document))
-            .map(|it| view(it, &removals, as_of.time_ms));
+            .map(|it| document_view(it, &removals, as_of.time_ms));
         documents
             .extend(views.filter(|it| filter.standing.is_none_or(|wanted| wanted == it.standing)));
         if after.is_empty() || documents.len() >= limit {
@@ -161,19 +161,22 @@ struct Filter {
 
 impl Filter {
     fn read(params: &ListParams) -> Result<Filter, ApiError> {
-        let holder = params.holder.as_deref().map(|it| bytes("holder", it)).transpose();
-        let kind = params.kind.as_deref().map(|it| named("kind", it)).transpose();
+        let holder = params.holder.as_deref().map(|it| parse_hex_bytes("holder", it)).transpose();
+        let kind = params.kind.as_deref().map(|it| parse_enum("kind", it)).transpose();
         let standing = params.standing.as_deref().map(|name| match name {
             ISSUER_LEFT => Ok(ISSUER_LEFT),
-            _ => named("standing", name).map(DocumentStanding::name),
+            _ => parse_enum("standing", name).map(DocumentStanding::name),
         });
         Ok(Filter {
             issuer: params.issuer.clone(),
-            holder: holder.map_err(FieldError::parameter)?,
-            kind: kind.map_err(FieldError::parameter)?,
-            standing: standing.transpose().map_err(FieldError::parameter)?,
-            from_ms: params.from.as_deref().map_or(Ok(0), first_ms)?,
-            until_ms: params.until.as_deref().map_or(Ok(u64::MAX), |it| last_ms("until", it))?,
+            holder: holder.map_err(FieldError::into_parameter_error)?,
+            kind: kind.map_err(FieldError::into_parameter_error)?,
+            standing: standing.transpose().map_err(FieldError::into_parameter_error)?,
+            from_ms: params.from.as_deref().map_or(Ok(0), parse_start_ms)?,
+            until_ms: params
+                .until
+                .as_deref()
+                .map_or(Ok(u64::MAX), |it| parse_end_ms("until", it))?,
         })
     }
 
@@ -248,7 +251,7 @@ impl Source<'_> {
 
 fn text_query(text: &str, after: Option<String>, limit: usize) -> RecordSearch {
     let mut terms = Terms::default();
-    terms.words(text);
+    terms.add_words(text);
     RecordSearch {
         terms,
         from_ms: 0,
@@ -258,7 +261,7 @@ fn text_query(text: &str, after: Option<String>, limit: usize) -> RecordSearch {
         purpose: None,
         changed_since: None,
         oldest_first: false,
-        withdrawn: false,
+        includes_withdrawn: false,
     }
 }
 
@@ -270,8 +273,13 @@ async fn search_records(
     text_query: RecordSearch,
 ) -> Result<(Vec<Document>, String), ApiError> {
     let page = records_port.find(RecordType::Document, text_query).await?;
-    report_reads(records_port, ReadContext::of(caller), RecordType::Document, &page.records)
-        .await?;
+    report_reads(
+        records_port,
+        ReadContext::for_caller(caller),
+        RecordType::Document,
+        &page.records,
+    )
+    .await?;
     let file_digest = |text: &String| -> Option<Hash> {
         serde_json::from_str::<Value>(text).ok()?.pointer("/file/sha256")?.as_str()?.parse().ok()
     };

@@ -84,7 +84,7 @@ async fn read_movement_notes(
 }
 
 /// Refuses an `action` that needs notes, if the channel's contract is too old to store any.
-pub(super) async fn require_notes(
+pub(super) async fn require_movement_notes_support(
     node: &dyn NodePort,
     carnet: Hash,
     action: &str,

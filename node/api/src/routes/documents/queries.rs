@@ -21,7 +21,7 @@ use serde_json::json;
 use utoipa::{IntoParams, ToSchema};
 
 use super::{
-    commands::read_document,
+    commands::parse_document_digest,
     logs::{self, MovementView},
 };
 use crate::{
@@ -145,7 +145,7 @@ pub(crate) async fn show(
     ApiPath(document): ApiPath<String>,
     ApiQuery(params): ApiQuery<DocumentParams>,
 ) -> Result<Response, ApiError> {
-    let digest = read_document(&document)?;
+    let digest = parse_document_digest(&document)?;
     let at = params.at.as_deref().map(read_time).transpose();
     let as_of_ms = at.map_err(|rule| ApiError::parameter("at", rule))?;
     let audit_params = json!({ "document": document, "at_ms": as_of_ms });
@@ -158,7 +158,7 @@ pub(crate) async fn show(
         });
         let request =
             ProofRequest { subject: Subject::Document(digest), as_of, claims, details: Vec::new() };
-        return proof::answer(
+        return proof::query_proof_response(
             &*node,
             (format, recipient),
             &format!("document-{}", digest.short()),
@@ -209,7 +209,8 @@ async fn read_view(
         (locations, as_of) = read_goods_locations(node, digest).await?;
         movements = logs::movements(node, digest, as_of.time_ms).await?;
     } else if at_ms.is_none() {
-        let view = view(current, &Removals::new(node.former_members().await?), as_of.time_ms);
+        let view =
+            document_view(current, &Removals::new(node.former_members().await?), as_of.time_ms);
         return Ok((Some(DocumentView { as_of: Some(as_of), ..view }), as_of.height));
     }
     // Filter by `recorded_ms` to exclude anything committed since the query above. This works
@@ -231,7 +232,7 @@ async fn read_view(
                 movements,
                 goods: locations,
                 as_of: Some(as_of),
-                ..view(at_requested_time, &removals, recorded_ms)
+                ..document_view(at_requested_time, &removals, recorded_ms)
             }
         },
     );
@@ -255,7 +256,11 @@ async fn read_goods_locations(
 }
 
 /// Describes a document, without its goods, as known at `recorded_ms`.
-pub(super) fn view(answer: DocumentAnswer, removals: &Removals, recorded_ms: u64) -> DocumentView {
+pub(super) fn document_view(
+    answer: DocumentAnswer,
+    removals: &Removals,
+    recorded_ms: u64,
+) -> DocumentView {
     let standing =
         removals.document(&answer, aeo::AsOf { effective_ms: answer.as_of_ms, recorded_ms });
     let Document { digest, kind, issuer, issued_ms, issue, valid_from, valid_until, .. } =

@@ -49,7 +49,7 @@ impl NodeContext {
 
     /// Like [`NodeContext::read`], and also counts the records of each member that one of the
     /// proposals removes.
-    pub(super) async fn of(
+    pub(super) async fn read_for_proposals(
         app: &AppState,
         proposals: &[Proposal],
         state: &GovernanceState,
@@ -103,7 +103,7 @@ impl NodeContext {
                 code: STAYS_IN_CHANNEL,
                 message: format!(
                     "{member} stays a member of channel {name}, but receives no records there. To end that, run `{}`",
-                    removal(name, channel, member).join("`, then `")
+                    removal_commands(name, channel, member).join("`, then `")
                 ),
             })
         });
@@ -126,7 +126,7 @@ impl NodeContext {
 
     /// Returns a blocking warning for each additional channel that the change would stop
     /// permanently.
-    pub(super) fn lost_channels(
+    pub(super) fn lost_channel_warnings(
         &self,
         before: &Configuration,
         after: &Configuration,
@@ -162,7 +162,11 @@ impl NodeContext {
 }
 
 /// Returns the commands that remove a member from an additional channel.
-pub(in crate::routes) fn removal(name: &str, channel: &Configuration, member: &str) -> Vec<String> {
+pub(in crate::routes) fn removal_commands(
+    name: &str,
+    channel: &Configuration,
+    member: &str,
+) -> Vec<String> {
     // Suggest leaving the channel if the member cannot be removed by vote. In a channel of two
     // members, the remaining member could not govern alone. In a channel without governance,
     // enabling governance would need the consent of every member, including the removed one.

@@ -55,26 +55,26 @@ where
 
 /// Signs and submits a call of the governance contract on behalf of `admin`, and waits for its
 /// commit.
-async fn commit(
+async fn commit_governance_call(
     node: &dyn NodePort,
     admin: OnBehalf,
     method: &str,
     args: Vec<u8>,
 ) -> Result<(TransactionId, OutcomeRecord), ApiError> {
     let call = OfficerCall { contract: CONTRACT.into(), method: method.into(), args };
-    committed(node, submit_one(node, admin, call, Reply::Custom).await?).await
+    wait_for_commit(node, submit_one(node, admin, call, Reply::Custom).await?).await
 }
 
 /// Waits for the commit of a transaction.
-async fn committed(
+async fn wait_for_commit(
     node: &dyn NodePort,
     id: TransactionId,
 ) -> Result<(TransactionId, OutcomeRecord), ApiError> {
     let missing_result =
         || ApiError::new(codes::INTERNAL, "the node returned no result for the call");
-    let wait = Wait { attested: false, within: COMMIT_TIMEOUT };
+    let wait = Wait { attested: false, timeout: COMMIT_TIMEOUT };
     let view = node.wait(vec![id], wait).await?.pop().ok_or_else(missing_result)?;
-    if let Some(refusal) = ApiError::of_transaction(&view) {
+    if let Some(refusal) = ApiError::from_failed_transaction(&view) {
         return Err(refusal);
     }
     view.outcome.map(|outcome| (id, outcome)).ok_or_else(|| {

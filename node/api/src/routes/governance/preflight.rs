@@ -112,7 +112,7 @@ fn retirement_warnings(
     seal_warning(before, after, &connected_node_ids(&context.nodes))
         .into_iter()
         .chain(history_loss_warning(after, &context.nodes))
-        .chain(context.lost_channels(before, after))
+        .chain(context.lost_channel_warnings(before, after))
         .collect()
 }
 
@@ -125,7 +125,8 @@ fn seal_warning(
 ) -> Option<Objection> {
     let is_being_retired =
         |id| before.node(id).map(|it| it.is_active()) != after.node(id).map(|it| it.is_active());
-    let PendingSeal { needed, signing, offline, .. } = PendingSeal::of(after, connected);
+    let PendingSeal { needed, signing, offline, .. } =
+        PendingSeal::for_configuration(after, connected);
     if signing.len() >= needed || !before.signers.nodes().any(|it| is_being_retired(it.node)) {
         return None;
     }

@@ -14,7 +14,7 @@ use utoipa::{IntoParams, ToSchema};
 use super::{
     answers::{ProposalDetail, ProposalPreview},
     cautions::NodeContext,
-    commit,
+    commit_governance_call,
     forms::GovernanceProposalForm,
     preflight, require_enabled,
 };
@@ -97,7 +97,7 @@ pub(crate) async fn list(
     }
     let query = ProposalQuery { status, before: params.before, limit: limit as usize };
     let page = app.governance.proposals(query).await?;
-    let context = NodeContext::of(&app, &page.proposals, &page.state).await?;
+    let context = NodeContext::read_for_proposals(&app, &page.proposals, &page.state).await?;
     let proposals =
         page.proposals.iter().map(|it| ProposalDetail::new(it, &page.state, &context)).collect();
     let as_of = AsOf::new(&*app.node, page.state.height, page.state.time_ms);
@@ -128,7 +128,8 @@ pub(crate) async fn preview(
     ApiJson(form): ApiJson<GovernanceProposalForm>,
 ) -> Result<Json<ProposalPreview>, ApiError> {
     let (proposal, state) = draft_proposal(&app, form).await?;
-    let context = NodeContext::of(&app, std::slice::from_ref(&proposal), &state).await?;
+    let context =
+        NodeContext::read_for_proposals(&app, std::slice::from_ref(&proposal), &state).await?;
     let as_of = AsOf::new(&*app.node, state.height, state.time_ms);
     Ok(Json(ProposalPreview::new(&proposal, &state, &context, as_of)))
 }
@@ -151,9 +152,15 @@ pub(crate) async fn propose(
     // If the client repeats a request with the same idempotency key, wait for the transaction of
     // the first attempt instead of opening a second proposal.
     let (_, outcome) = match earlier_transaction() {
-        Some(id) => super::committed(&*app.node, id).await?,
+        Some(id) => super::wait_for_commit(&*app.node, id).await?,
         None => {
-            commit(&*app.node, admin, "propose", check_and_encode_terms(&app, form).await?).await?
+            commit_governance_call(
+                &*app.node,
+                admin,
+                "propose",
+                check_and_encode_terms(&app, form).await?,
+            )
+            .await?
         }
     };
     let id: ProposalId = cbor::decode(&outcome.result)
@@ -206,7 +213,7 @@ pub(crate) async fn vote(
         preflight::check(&app, &proposal, &state).await?;
     }
     let args = cbor::encode(&Vote { proposal: id, approve: form.approve });
-    commit(&*app.node, admin, "vote", args).await?;
+    commit_governance_call(&*app.node, admin, "vote", args).await?;
     proposal_response(&app, id).await
 }
 
@@ -226,7 +233,7 @@ pub(crate) async fn withdraw(
     let admin = caller.acting_as(Role::Admin, &app.node.channel())?;
     require_enabled(&app.governance.state().await?.configuration)?;
     find_proposal(&app, id).await?;
-    commit(&*app.node, admin, "withdraw", cbor::encode(&id)).await?;
+    commit_governance_call(&*app.node, admin, "withdraw", cbor::encode(&id)).await?;
     proposal_response(&app, id).await
 }
 
@@ -281,7 +288,8 @@ async fn proposal_response(
     id: ProposalId,
 ) -> Result<Json<ProposalAnswer>, ApiError> {
     let (proposal, state) = find_proposal(app, id).await?;
-    let context = NodeContext::of(app, std::slice::from_ref(&proposal), &state).await?;
+    let context =
+        NodeContext::read_for_proposals(app, std::slice::from_ref(&proposal), &state).await?;
     Ok(Json(ProposalAnswer {
         proposal: ProposalDetail::new(&proposal, &state, &context),
         as_of: AsOf::new(&*app.node, state.height, state.time_ms),

@@ -6,7 +6,7 @@ use precinto_protocol::{cbor, identity::Role, proof::Seal, statement::OnBehalf};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
-use super::{commit, decode_field, uploads::RootAnswer};
+use super::{commit_governance_call, decode_field, uploads::RootAnswer};
 use crate::{access::auth::Caller, error::ApiError, http::extract::ApiJson, state::AppState};
 
 /// The seal of the next signer set.
@@ -49,6 +49,7 @@ pub(crate) async fn submit(
     // Submit in the role `node`, because only nodes may call this method. The seal is authorized by
     // its cosignatures, not by its sender.
     let author = OnBehalf { role: Role::Node, ..admin };
-    let (id, outcome) = commit(&*app.node, author, "seal", cbor::encode(&seal)).await?;
+    let (id, outcome) =
+        commit_governance_call(&*app.node, author, "seal", cbor::encode(&seal)).await?;
     Ok(Json(RootAnswer { transaction: id.to_string(), height: outcome.height }))
 }

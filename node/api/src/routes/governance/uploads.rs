@@ -10,7 +10,7 @@ use precinto_protocol::{
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
-use super::{commit, decode_field, require_enabled};
+use super::{commit_governance_call, decode_field, require_enabled};
 use crate::{
     access::auth::Caller,
     codes,
@@ -99,7 +99,7 @@ pub(crate) async fn root_statement(
     if !is_repetition() {
         app.governance.check_statement(signed_statement).await?;
     }
-    let (id, outcome) = commit(&*app.node, admin, ROOT_STATEMENT, args).await?;
+    let (id, outcome) = commit_governance_call(&*app.node, admin, ROOT_STATEMENT, args).await?;
     Ok(Json(RootAnswer { transaction: id.to_string(), height: outcome.height }))
 }
 
@@ -120,6 +120,7 @@ pub(crate) async fn root_call(
     let admin = caller.acting_as(Role::Admin, &app.node.channel())?;
     let call: RootCall = decode_field("call", &form.call)?;
     require_enabled(&app.governance.state().await?.configuration)?;
-    let (id, outcome) = commit(&*app.node, admin, "root-call", cbor::encode(&call)).await?;
+    let (id, outcome) =
+        commit_governance_call(&*app.node, admin, "root-call", cbor::encode(&call)).await?;
     Ok(Json(RootAnswer { transaction: id.to_string(), height: outcome.height }))
 }

@@ -21,7 +21,7 @@ use crate::{
 };
 
 /// The hint for a file that exceeds a limit of previews.
-pub(super) const USE_CLI: &str = "Split the file, or use `precinto record import`, `precinto aeo import`, `precinto table publish` or `precinto score`, which read larger files.";
+pub(super) const USE_CLI_HINT: &str = "Split the file, or use `precinto record import`, `precinto aeo import`, `precinto table publish` or `precinto score`, which read larger files.";
 
 /// Approximate JSON overhead of one error or difference in the response (its field names), in
 /// bytes.
@@ -294,7 +294,7 @@ impl From<StatusChange> for ImportStatusAnswer {
             detail,
             undoes,
             effective_ms,
-            request: request.as_ref().map(raw),
+            request: request.as_ref().map(to_raw_json),
         }
     }
 }
@@ -417,7 +417,7 @@ impl ImportRowAnswer {
     }
 
     /// Marks an authorization's row as being in conflict with the ledger.
-    pub(super) fn conflict(&mut self, Refusal { error, cause, status }: Refusal) {
+    pub(super) fn mark_conflict(&mut self, Refusal { error, cause, status }: Refusal) {
         self.verdict = Some("conflict");
         self.status_change = status.map(Into::into);
         self.errors.push(ImportErrorAnswer { cause, ..error.into() });
@@ -430,7 +430,7 @@ impl ImportRowAnswer {
     }
 
     /// Records that the operator's name in this row already awaits approval.
-    pub(super) fn name_is_proposed(&mut self) {
+    pub(super) fn mark_name_proposed(&mut self) {
         self.append_change_description("the name awaits a second person's approval".into());
         self.name_status = Some("proposed");
     }
@@ -531,10 +531,10 @@ pub(super) fn check_size(bytes: usize) -> Result<(), ApiError> {
 
 pub(super) fn limit_exceeded(limit: &str) -> ApiError {
     let detail = format!("a node reads at most {limit}");
-    ApiError::new(codes::TOO_MANY_ITEMS, detail).with_hint(USE_CLI)
+    ApiError::new(codes::TOO_MANY_ITEMS, detail).with_hint(USE_CLI_HINT)
 }
 
 /// Serializes a value to JSON text, which takes far less memory than a `serde_json::Value`.
-pub(super) fn raw(value: &impl Serialize) -> Box<RawValue> {
+pub(super) fn to_raw_json(value: &impl Serialize) -> Box<RawValue> {
     to_raw_value(value).expect("a JSON value can be encoded")
 }

@@ -39,20 +39,22 @@ pub(super) fn read(
     }
     let list = match List::read(Cursor::new(file), mapping, accept_irregular_rfc) {
         Ok(list) => list,
-        Err(error) => return survey.refused(error, mapping, fields, aeo::likely_field),
+        Err(error) => {
+            return survey.into_problem_preview(error, mapping, fields, aeo::likely_field);
+        }
     };
-    let mut answer = survey.answer(&list.head);
-    answer.total_rows = (list.rows.len() + list.bad()) as u64;
+    let mut answer = survey.into_preview(&list.head);
+    answer.total_rows = (list.rows.len() + list.invalid_row_count()) as u64;
     answer.set_fields(fields, list.columns);
     answer.unread = list.unread;
     answer.sender = list.sender;
     answer.partial = list.is_partial;
-    let unknown_columns = list.unknown.into_iter();
+    let unknown_columns = list.unknown_columns.into_iter();
     answer.unknown = unknown_columns
         .map(|column| ImportColumnAnswer { heading: column.heading, samples: column.samples })
         .collect();
     answer.notices = list.notices.into_iter().map(Into::into).collect();
     send_errors(&list.errors, output);
-    list.rows.into_iter().for_each(|row| output.message(&Message::Authorization(row)));
+    list.rows.into_iter().for_each(|row| output.send_message(&Message::Authorization(row)));
     Ok(answer)
 }

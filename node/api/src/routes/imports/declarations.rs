@@ -25,13 +25,14 @@ pub(super) fn read(
         Ok(rows_and_summary) => rows_and_summary,
         Err(error) => {
             let plan = Plan::new(&survey.head, mapping, defaults)?;
-            let mut answer = survey.refused(error, &plan.mapping, declarations::fields(), field)?;
+            let mut answer =
+                survey.into_problem_preview(error, &plan.mapping, declarations::fields(), field)?;
             answer.missing = plan.missing;
             return Ok(answer);
         }
     };
     for declaration in converted_rows {
-        output.message(&match declaration {
+        output.send_message(&match declaration {
             Ok(Declaration { place, lines, text, .. }) => {
                 let document = RawValue::from_string(text).expect("a declaration is JSON");
                 Message::Declaration(place, lines, document)

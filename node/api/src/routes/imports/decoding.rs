@@ -10,7 +10,7 @@ use serde_json::value::RawValue;
 
 use super::{
     Kind,
-    answers::{ImportPreviewAnswer, ImportRowAnswer, Rows, USE_CLI, check_size},
+    answers::{ImportPreviewAnswer, ImportRowAnswer, Rows, USE_CLI_HINT, check_size},
     authorizations, declarations,
     draft::ImportDraftAnswer,
     entries,
@@ -58,7 +58,7 @@ pub(super) enum Message {
 
 impl Job for ImportJob {
     // `seconds` limits processor time, not elapsed time, so a busy node does not cause a timeout.
-    const LIMITS: Limits = Limits { memory_mib: 512, seconds: 120, message_mib: 16 };
+    const LIMITS: Limits = Limits { memory_mib: 512, cpu_seconds: 120, message_mib: 16 };
 
     fn run(self, file: &[u8], output: &mut Output) {
         let ImportJob {
@@ -91,17 +91,17 @@ impl Job for ImportJob {
             answer.draft = kind
                 .draft_kind()
                 .filter(|_| draft)
-                .and_then(|draft_kind| ImportDraftAnswer::of(file, draft_kind, &mapping));
+                .and_then(|draft_kind| ImportDraftAnswer::from_file(file, draft_kind, &mapping));
             Ok(answer)
         });
-        output.message(&Message::End(Box::new(answer)));
+        output.send_message(&Message::End(Box::new(answer)));
     }
 }
 
 /// Sends one message for each row that has errors. `errors` must be sorted by position.
 pub(super) fn send_errors(errors: &[RowError], output: &mut Output) {
     for row_errors in errors.chunk_by(|one, next| one.place() == next.place()) {
-        output.message(&Message::Refused(
+        output.send_message(&Message::Refused(
             row_errors[0].place(),
             vec![row_errors[0].line],
             row_errors.to_vec(),
@@ -119,7 +119,7 @@ pub(super) fn receive(
     let mut rows = Rows::default();
     let mut authorization_rows = Vec::new();
     loop {
-        match child.message()? {
+        match child.read_message()? {
             Message::Refused(place, lines, errors) => {
                 rows.push(ImportRowAnswer::refused(place, lines, errors))?
             }
@@ -159,7 +159,7 @@ pub(super) fn receive(
                 })?;
             }
             Message::Authorization(row) => {
-                check_size(child.received())?;
+                check_size(child.received_bytes())?;
                 authorization_rows.push(row);
             }
             Message::Record(record) => {
@@ -179,7 +179,7 @@ impl From<Failure> for ApiError {
         match failure {
             Failure::Unavailable(_) => ApiError::new(codes::OVERLOADED, detail).retryable(),
             Failure::Crashed => ApiError::new(codes::BAD_FILE, detail),
-            _ => ApiError::new(codes::TOO_MANY_ITEMS, detail).with_hint(USE_CLI),
+            _ => ApiError::new(codes::TOO_MANY_ITEMS, detail).with_hint(USE_CLI_HINT),
         }
     }
 }

@@ -83,7 +83,11 @@ pub(crate) struct ImportDraftConditionAnswer {
 impl ImportDraftAnswer {
     /// Returns the draft for a file, or `None` if the file is not a table. The preview reports that
     /// error separately.
-    pub(super) fn of(file: &[u8], kind: Kind, mapping: &Mapping) -> Option<ImportDraftAnswer> {
+    pub(super) fn from_file(
+        file: &[u8],
+        kind: Kind,
+        mapping: &Mapping,
+    ) -> Option<ImportDraftAnswer> {
         let Draft { mapping, columns, fields, questions, .. } =
             Draft::new(Cursor::new(file), kind, mapping).ok()?;
         let describe_field = |draft_field: DraftField| ImportDraftFieldAnswer {
@@ -100,7 +104,7 @@ impl ImportDraftAnswer {
                 .condition
                 .map(|(field, values)| ImportDraftConditionAnswer { field, values }),
             when: draft_field.when,
-            offers: draft_field.offers,
+            offers: draft_field.suggested_sources,
         };
         Some(ImportDraftAnswer {
             mapping: json!(mapping),

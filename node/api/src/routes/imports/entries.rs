@@ -15,7 +15,7 @@ use utoipa::ToSchema;
 use super::{
     answers::ImportPreviewAnswer,
     decoding::Message,
-    survey::{SAMPLE_LENGTH, SAMPLES},
+    survey::{MAX_SAMPLE_CHARS, SAMPLES_PER_COLUMN},
 };
 use crate::{codes, error::ApiError, routes::common::fields};
 
@@ -51,11 +51,11 @@ pub(super) fn read(
     let sheet = Sheet::read(file, column, &mapping.options()?).map_err(to_api_error)?;
     let mut answer = ImportPreviewAnswer::new(&sheet.head);
     for (index, column) in answer.columns.iter_mut().enumerate() {
-        let samples = sheet.values(index).take(SAMPLES);
-        column.samples = samples.map(|it| it.chars().take(SAMPLE_LENGTH).collect()).collect();
+        let samples = sheet.values(index).take(SAMPLES_PER_COLUMN);
+        column.samples = samples.map(|it| it.chars().take(MAX_SAMPLE_CHARS).collect()).collect();
     }
     let mut field_columns = Vec::new();
-    let selection = sheet.entries(parts, fields::optional("role", role)?);
+    let selection = sheet.entries(parts, fields::parse_optional_enum("role", role)?);
     let describe_party = |party: Party| ImportPartyAnswer {
         column: sheet.head.headings[party.column].clone(),
         role: party.role.map(|it| it.to_string()),
@@ -76,7 +76,7 @@ pub(super) fn read(
             );
             answer.notices = selection.notices.into_iter().map(Into::into).collect();
             answer.total_rows = selection.entries.len() as u64;
-            selection.entries.into_iter().for_each(|it| output.message(&Message::Entry(it)));
+            selection.entries.into_iter().for_each(|it| output.send_message(&Message::Entry(it)));
         }
         Err(error) => answer.problem = Some(error.into()),
     }

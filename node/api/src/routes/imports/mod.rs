@@ -26,7 +26,7 @@ use precinto_import::{
     Error, Mapping, aeo::Decision, declarations::Defaults, draft::Kind as DraftKind,
 };
 use precinto_protocol::identity::Role;
-use precinto_records::{FILED, RecordType};
+use precinto_records::{FILEABLE_TYPES, RecordType};
 use serde::{Deserialize, Deserializer, de};
 use serde_json::{json, value::RawValue};
 use tokio::{sync::OwnedSemaphorePermit, task::spawn_blocking, time::timeout};
@@ -35,7 +35,7 @@ use utoipa::ToSchema;
 pub(super) use self::answers::ImportProblemAnswer;
 pub use self::decoding::ImportJob;
 use self::{answers::ImportPreviewAnswer, records::Checker, table::ImportTableForm};
-use super::records::{authors, check_reader};
+use super::records::{author_roles, check_reader};
 use crate::{
     access::{auth::Caller, read_audit::ReadAudit},
     codes,
@@ -141,14 +141,14 @@ enum Kind {
 
 impl Kind {
     fn read(text: &str) -> Result<Kind, ApiError> {
-        match (text, FILED.into_iter().find(|it| it.name() == text)) {
+        match (text, FILEABLE_TYPES.into_iter().find(|it| it.name() == text)) {
             ("authorizations", _) => Ok(Kind::Authorizations),
             ("declarations", _) => Ok(Kind::Declarations),
             ("entries", _) => Ok(Kind::Entries),
             ("table", _) => Ok(Kind::Table),
             (_, Some(record_type)) => Ok(Kind::Records(record_type)),
             _ => {
-                let known = FILED.map(RecordType::name).join(", ");
+                let known = FILEABLE_TYPES.map(RecordType::name).join(", ");
                 let rule = format!(
                     "{text:?} is not one of authorizations, declarations, entries, table, {known}"
                 );
@@ -180,7 +180,7 @@ impl Kind {
     fn responsible_roles(self) -> &'static [Role] {
         match self {
             Kind::Authorizations => &[Role::Officer],
-            Kind::Records(record_type) => authors(record_type),
+            Kind::Records(record_type) => author_roles(record_type),
             Kind::Declarations => &[Role::Analyst, Role::Officer, Role::Inspector],
             Kind::Entries => &[Role::Officer, Role::Inspector],
             // Supervisors publish the tables that are common to all members.
@@ -201,7 +201,7 @@ pub(super) fn check_importer(kind: &str, caller: &Caller) -> Result<(), ApiError
 
 /// Refuses an unknown kind of import, and a caller without a role that is responsible for this
 /// kind.
-pub(super) fn check_responsible(kind: &str, caller: &Caller) -> Result<(), ApiError> {
+pub(super) fn check_responsible_role(kind: &str, caller: &Caller) -> Result<(), ApiError> {
     require_any_role(caller, Kind::read(kind)?.responsible_roles())
 }
 
@@ -210,7 +210,7 @@ pub(super) struct Slot(Arc<OwnedSemaphorePermit>);
 
 impl Slot {
     pub(super) async fn take(state: &AppState) -> Result<Slot, ApiError> {
-        match timeout(PREVIEW_WAIT, state.previews.clone().acquire_owned()).await {
+        match timeout(PREVIEW_WAIT, state.preview_slots.clone().acquire_owned()).await {
             Ok(Ok(permit)) => Ok(Slot(Arc::new(permit))),
             _ => {
                 let detail = "the node is reading other files";
@@ -220,7 +220,7 @@ impl Slot {
     }
 
     /// Waits for the body of a request, for a limited time.
-    pub(super) async fn upload<T>(
+    pub(super) async fn receive_body<T>(
         &self,
         body: impl Future<Output = Result<T, ApiError>>,
     ) -> Result<T, ApiError> {
@@ -280,7 +280,8 @@ pub(crate) async fn preview(
     let kind = Kind::read(&name)?;
     kind.check_role(&caller)?;
     let slot = Slot::take(&state).await?;
-    let ApiJson::<ImportForm>(form) = slot.upload(ApiJson::from_request(request, &state)).await?;
+    let ApiJson::<ImportForm>(form) =
+        slot.receive_body(ApiJson::from_request(request, &state)).await?;
     let ImportForm {
         file,
         mapping,
@@ -328,7 +329,8 @@ pub(crate) async fn preview(
     if role.is_some() && !matches!(kind, Kind::Entries) {
         return Err(ApiError::field("role", "applies only to entries"));
     }
-    let options = planning::options([statuses, suspend_missing, first_day], restore, no_amend)?;
+    let options =
+        planning::parse_options([statuses, suspend_missing, first_day], restore, no_amend)?;
     let file = slot.run(move || decode_file(&file)).await?;
     let audit_params = json!({ "kind": name, "bytes": file.len() });
     let checker = match kind {
@@ -354,10 +356,10 @@ pub(crate) async fn preview(
     if answer.problem.is_none() {
         let field_error = |field| move |rule: String| ApiError::field(field, rule);
         Decision::Reinstate
-            .set(&mut authorization_rows, &reinstate)
+            .apply_to_rows(&mut authorization_rows, &reinstate)
             .map_err(field_error("reinstate"))?;
         Decision::KeepSuspended
-            .set(&mut authorization_rows, &keep_suspended)
+            .apply_to_rows(&mut authorization_rows, &keep_suspended)
             .map_err(field_error("keep_suspended"))?;
     }
     planner::plan_all(&state, &caller, &authorization_rows, options, &mut rows).await?;
@@ -377,7 +379,7 @@ fn decode_file(text: &str) -> Result<Vec<u8>, ApiError> {
     let file = Base64::decode_vec(text).map_err(|_| ApiError::field("file", "is not base64"))?;
     if file.len() > MAX_IMPORT_BYTES {
         let detail = format!("the file exceeds {} MiB", MAX_IMPORT_BYTES >> 20);
-        return Err(ApiError::new(codes::BODY_TOO_LARGE, detail).with_hint(answers::USE_CLI));
+        return Err(ApiError::new(codes::BODY_TOO_LARGE, detail).with_hint(answers::USE_CLI_HINT));
     }
     if file.is_empty() {
         return Err(ApiError::new(codes::BAD_FILE, "the file is empty"));

@@ -10,7 +10,7 @@ use precinto_protocol::identity::Role;
 use precinto_records::{RecordType, Terms};
 use serde_json::Value;
 
-use super::answers::{ImportRowAnswer, raw};
+use super::answers::{ImportRowAnswer, to_raw_json};
 use crate::{
     access::auth::Caller,
     error::ApiError,
@@ -56,7 +56,7 @@ impl<'a> Names<'a> {
             no_amend,
         };
         match names.load(caller).await {
-            Err(error) if error.is_of_node() => return Err(error),
+            Err(error) if error.is_caused_by_node() => return Err(error),
             load_result => names.general_refusal = load_result.err().map(to_name_refusal),
         }
         Ok(names)
@@ -84,7 +84,7 @@ impl<'a> Names<'a> {
 
     /// Adds to each row the record that stores its name, or the reason why the name cannot be
     /// stored.
-    pub(super) async fn add(
+    pub(super) async fn add_to_rows(
         &self,
         rows: Vec<(&Row, &Facts, &mut ImportRowAnswer)>,
     ) -> Result<(), ApiError> {
@@ -93,36 +93,37 @@ impl<'a> Names<'a> {
         for (row, facts, answer) in rows {
             let Some(name) = &row.name else { continue };
             let name_change = |from| Change { field: "name", from, to: name.clone() };
-            let (version, document, change) = match self.decide(&facts.row(row), facts).await? {
-                (_, Ok(Naming::Unchanged)) => continue,
-                (_, Ok(Naming::Proposed)) => {
-                    answer.name_is_proposed();
-                    continue;
-                }
-                (_, Ok(Naming::Renamed { from, .. })) if self.no_amend => {
-                    answer.add_difference(name_change(from));
-                    continue;
-                }
-                (_, Ok(Naming::Merged(_))) if self.no_amend => continue,
-                (version, Ok(Naming::Merged(document))) => {
-                    let to = row.parsed_values().remove("identifier").unwrap_or_default();
-                    (
-                        version,
-                        document,
-                        Some(Change { field: "identifier", from: String::new(), to }),
-                    )
-                }
-                (_, Err(refusal)) => {
-                    answer.refuse_name(refusal);
-                    continue;
-                }
-                (version, Ok(Naming::New(document))) => (version, document, None),
-                (version, Ok(Naming::Renamed { from, document })) => {
-                    (version, document, Some(name_change(from)))
-                }
-            };
+            let (version, document, change) =
+                match self.decide(&facts.with_resolved_number(row), facts).await? {
+                    (_, Ok(Naming::Unchanged)) => continue,
+                    (_, Ok(Naming::Proposed)) => {
+                        answer.mark_name_proposed();
+                        continue;
+                    }
+                    (_, Ok(Naming::Renamed { from, .. })) if self.no_amend => {
+                        answer.add_difference(name_change(from));
+                        continue;
+                    }
+                    (_, Ok(Naming::Merged(_))) if self.no_amend => continue,
+                    (version, Ok(Naming::Merged(document))) => {
+                        let to = row.parsed_values().remove("identifier").unwrap_or_default();
+                        (
+                            version,
+                            document,
+                            Some(Change { field: "identifier", from: String::new(), to }),
+                        )
+                    }
+                    (_, Err(refusal)) => {
+                        answer.refuse_name(refusal);
+                        continue;
+                    }
+                    (version, Ok(Naming::New(document))) => (version, document, None),
+                    (version, Ok(Naming::Renamed { from, document })) => {
+                        (version, document, Some(name_change(from)))
+                    }
+                };
             submissions.push(Submission::new(AEO, &document.to_string(), None, Some(version)));
-            rows_to_check.push((answer, raw(&document), change));
+            rows_to_check.push((answer, to_raw_json(&document), change));
         }
         if rows_to_check.is_empty() {
             return Ok(());
@@ -142,9 +143,9 @@ impl<'a> Names<'a> {
                     answer.document = Some(document);
                     change.into_iter().for_each(|it| answer.add_difference(it));
                 }
-                Err(FilingError::Invalid(errors)) => {
-                    answer.refuse_name(NameRefusal::of_invalid(&errors[0].pointer, &errors[0].hint))
-                }
+                Err(FilingError::Invalid(errors)) => answer.refuse_name(
+                    NameRefusal::from_validation_error(&errors[0].pointer, &errors[0].hint),
+                ),
                 Err(other) => answer.refuse_name(to_name_refusal(other.into())),
             }
         }
@@ -168,7 +169,7 @@ impl<'a> Names<'a> {
             (None, Some(filed)) => DetailsRecordState::Filed(filed),
             (None, None) => DetailsRecordState::Absent { is_behind: self.is_behind },
         };
-        let mut naming = Naming::of(row, record_state);
+        let mut naming = Naming::for_row(row, record_state);
         if facts.is_merged() {
             let identifiers: Vec<_> =
                 facts.identifier.iter().chain(&row.identifier).cloned().collect();
@@ -181,8 +182,8 @@ impl<'a> Names<'a> {
     /// that version's document.
     async fn find_record(&self, number: &str) -> Result<Option<(u32, Value)>, ApiError> {
         let mut terms = Terms::default();
-        terms.member(&self.member);
-        terms.reference(number);
+        terms.add_member(&self.member);
+        terms.add_reference(number);
         let mut search = RecordSearch {
             terms,
             from_ms: 0,
@@ -192,7 +193,7 @@ impl<'a> Names<'a> {
             purpose: None,
             changed_since: None,
             oldest_first: false,
-            withdrawn: true,
+            includes_withdrawn: true,
         };
         loop {
             let page = self.records_port.find(AEO, search.clone()).await?;

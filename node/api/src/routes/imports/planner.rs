@@ -1,4 +1,4 @@
-//! Plans the import of authorizations: fetches the inputs of [`Plan::of`], and simulates the
+//! Plans the import of authorizations: fetches the inputs of [`Plan::for_row`], and simulates the
 //! resulting calls. It serves both previews and rows that a client has parsed itself.
 
 use std::collections::BTreeSet;
@@ -16,7 +16,7 @@ use precinto_protocol::{
 use tokio::task::yield_now;
 
 use super::{
-    answers::{ImportRecordedAnswer, ImportRowAnswer, Rows, raw},
+    answers::{ImportRecordedAnswer, ImportRowAnswer, Rows, to_raw_json},
     names::Names,
 };
 use crate::{
@@ -26,9 +26,9 @@ use crate::{
     model::ConsistencyParam,
     ports::port::NodePort,
     routes::{
-        aeo::{self, guarding::revision, read_row, versions::History},
+        aeo::{self, guarding::contract_revision, read_row, versions::History},
         common::calls::query_aeo,
-        transactions::missing_result,
+        transactions::missing_result_error,
     },
     state::AppState,
 };
@@ -52,7 +52,7 @@ struct Planner<'a> {
     node: &'a dyn NodePort,
     officer: OnBehalf,
     options: PlanOptions,
-    /// Whether the active `aeo` contract supports renewals. See [`Facts::renews`].
+    /// Whether the active `aeo` contract supports renewals. See [`Facts::supports_renewals`].
     supports_renewals: bool,
     /// The authorization numbers that have an unexpired proposal.
     proposed_numbers: BTreeSet<String>,
@@ -81,7 +81,7 @@ pub(super) async fn plan_all(
     // Make one linearizable read and discard the result. This node's state is then at least as new
     // as the request, so the remaining reads can be local.
     planner.facts(first, ConsistencyParam::Linearizable).await?;
-    planner.supports_renewals = revision(node).await? >= RENEWING_REVISION;
+    planner.supports_renewals = contract_revision(node).await? >= RENEWING_REVISION;
     planner.reload_proposals().await?;
     let names = match import_rows.iter().any(|row| row.name.is_some()) {
         true => Some(Names::read(state, caller, options.no_amend).await?),
@@ -103,7 +103,7 @@ pub(super) async fn plan_all(
                 .zip(has_authorization)
                 .filter(|(_, has_authorization)| *has_authorization);
             names
-                .add(
+                .add_to_rows(
                     authorized_rows
                         .map(|(((row, facts), answer), _)| (row, facts, answer))
                         .collect(),
@@ -124,14 +124,23 @@ fn row_answer(row: &Row, facts: &Facts, plan_result: PlanResult) -> ImportRowAns
         ..ImportRowAnswer::default()
     };
     match plan_result {
-        Ok(Plan { verdict, changes, amendment, kept, partner, request, status, standing }) => {
+        Ok(Plan {
+            verdict,
+            changes,
+            amendment,
+            unchanged_periods: kept,
+            partner,
+            request,
+            status,
+            standing,
+        }) => {
             answer.kept = kept.into_iter().map(Into::into).collect();
             answer.amendment = amendment.and_then(|it| it.name());
             answer.partner = partner;
             changes.into_iter().for_each(|it| answer.add_difference(it));
             answer.verdict = Some(verdict);
             answer.standing = Some(standing.name());
-            answer.request = request.as_ref().map(raw);
+            answer.request = request.as_ref().map(to_raw_json);
             answer.status_change = status.map(Into::into);
         }
         Err(refusal) => {
@@ -149,7 +158,7 @@ fn row_answer(row: &Row, facts: &Facts, plan_result: PlanResult) -> ImportRowAns
                     standing: entry.standing.name(),
                 }
             });
-            answer.conflict(refusal);
+            answer.mark_conflict(refusal);
         }
     }
     answer
@@ -161,7 +170,7 @@ impl Planner<'_> {
         let mut plans = Vec::with_capacity(rows.len());
         for row in rows {
             let facts = self.facts(row, ConsistencyParam::Local).await?;
-            plans.push(Plan::of(row, &facts, self.options));
+            plans.push(Plan::for_row(row, &facts, self.options));
             all_facts.push(facts);
             // Yield after each row: the queries run on this thread, which also serves other
             // requests.
@@ -179,7 +188,7 @@ impl Planner<'_> {
             for attempt in 1..=MAX_ATTEMPTS {
                 let Some(error) = rejection else { break };
                 *facts = self.facts(row, ConsistencyParam::Local).await?;
-                let new_plan = Plan::of(row, facts, self.options);
+                let new_plan = Plan::for_row(row, facts, self.options);
                 if new_plan == *plan_result || attempt == MAX_ATTEMPTS {
                     let problem = error.explain_older_contract().problem();
                     let refusal =
@@ -215,11 +224,13 @@ impl Planner<'_> {
         let mut simulation_results = self.node.simulate_as(self.officer, calls).await.into_iter();
         let rejection = |result: Option<Result<(), ApiError>>| {
             let result = result.map(|parsed| {
-                parsed.and_then(|()| Ok(simulation_results.next().ok_or_else(missing_result)??))
+                parsed.and_then(|()| {
+                    Ok(simulation_results.next().ok_or_else(missing_result_error)??)
+                })
             });
             match result.and_then(Result::err) {
                 // An error of the node says nothing about the row, so it fails the whole request.
-                Some(error) if error.is_of_node() => Err(error),
+                Some(error) if error.is_caused_by_node() => Err(error),
                 rejection => Ok(rejection),
             }
         };
@@ -231,7 +242,7 @@ impl Planner<'_> {
         let mut query =
             PendingQuery { member: self.node.member(), after: Vec::new(), limit: MAX_PAGE };
         // Proposals are read only if the import applies statuses. The loop ends at the last page.
-        while self.options.statuses.is_some() {
+        while self.options.status_reason.is_some() {
             let (page, as_of): (PendingPage, _) =
                 query_aeo(self.node, "pending", &query, ConsistencyParam::Local).await?;
             let unexpired = page.items.into_iter().filter(|it| as_of.time_ms <= it.expires_ms);
@@ -295,7 +306,7 @@ impl Planner<'_> {
             let history = History::read(node, operator, &query.member, &number).await?;
             facts.add_history(
                 row,
-                &history.all,
+                &history.entries,
                 as_of.time_ms,
                 self.proposed_numbers.contains(&number),
             );
@@ -308,11 +319,11 @@ impl Planner<'_> {
     /// read that record.
     async fn identifier(&self, authorization: &Authorization) -> Option<(Scheme, String)> {
         let published_identifier = &authorization.terms.identifier;
-        let keys = vec![aeo::names::key(authorization)];
+        let keys = vec![aeo::names::issuer_and_number(authorization)];
         let names =
             aeo::names::Names::read(self.state, self.caller, published_identifier.is_none(), keys)
                 .await;
-        let names = names.reported(self.state, self.caller).await;
+        let names = names.report_reads_or_clear(self.state, self.caller).await;
         let private_identifiers = names
             .get(&authorization.member, &authorization.number)
             .into_iter()

@@ -1,7 +1,7 @@
 //! Plans rows that a client has parsed itself, so that an import file can have any size.
 
 use axum::{Json, extract::State};
-use precinto_import::aeo::{FirstDay, PlanOptions, Row, wco};
+use precinto_import::aeo::{FirstDayChoice, PlanOptions, Row, wco};
 use precinto_protocol::aeo::ReasonClass;
 use serde::{Deserialize, Serialize};
 use serde_json::{json, value::RawValue};
@@ -16,7 +16,7 @@ use crate::{
     codes,
     error::ApiError,
     http::extract::ApiJson,
-    routes::{common::fields::named, transactions::check_count},
+    routes::{common::fields::parse_enum, transactions::check_count},
     state::AppState,
 };
 
@@ -145,22 +145,23 @@ pub(crate) struct PlanAnswer {
 }
 
 /// Reads the options that the plan and the preview have in common.
-pub(super) fn options(
+pub(super) fn parse_options(
     [statuses, suspend_missing, first_day]: [Option<String>; 3],
     restore: bool,
     no_amend: bool,
 ) -> Result<PlanOptions, ApiError> {
-    let parse_reason =
-        |field, text: Option<String>| text.map(|it| named::<ReasonClass>(field, &it)).transpose();
+    let parse_reason = |field, text: Option<String>| {
+        text.map(|it| parse_enum::<ReasonClass>(field, &it)).transpose()
+    };
     let first_day = match first_day.as_deref() {
         None => None,
-        Some("renew") => Some(FirstDay::Renew),
-        Some("correct") => Some(FirstDay::Correct),
+        Some("renew") => Some(FirstDayChoice::Renew),
+        Some("correct") => Some(FirstDayChoice::Correct),
         Some(_) => return Err(ApiError::field("first_day", "must be renew or correct")),
     };
     let statuses = parse_reason("statuses", statuses)?;
     let suspend_missing = parse_reason("suspend_missing", suspend_missing)?;
-    Ok(PlanOptions { statuses, restore, no_amend, first_day, suspend_missing })
+    Ok(PlanOptions { status_reason: statuses, restore, no_amend, first_day, suspend_missing })
 }
 
 /// Refuses an XML message that another administration sent. Importing the message would grant that
@@ -198,7 +199,7 @@ pub(crate) async fn plan(
     ApiJson(form): ApiJson<PlanForm>,
 ) -> Result<Json<PlanAnswer>, ApiError> {
     check_count(form.rows.len())?;
-    let options = options(
+    let options = parse_options(
         [form.statuses, form.suspend_missing, form.first_day],
         form.restore,
         form.no_amend,

@@ -19,7 +19,7 @@ use serde_json::{Value, value::RawValue};
 use tokio::runtime::Handle;
 
 use super::{
-    answers::{ImportPreviewAnswer, ImportRowAnswer, Rows, raw},
+    answers::{ImportPreviewAnswer, ImportRowAnswer, Rows, to_raw_json},
     decoding::Message,
     survey::Survey,
 };
@@ -68,10 +68,10 @@ pub(super) fn read(
     let field_for_heading = |heading: &str| names.get(&fold(heading)).cloned();
     let survey = Survey::read(file, mapping, field_for_heading)?;
     let send_record = |record: Result<Record, RefusedRecord>| {
-        output.message(&match record.and_then(|it| it.of_member(member)) {
+        output.send_message(&match record.and_then(|it| it.require_owner(member)) {
             Ok(record) => {
-                let document = raw(&record.document);
-                let origins = raw(&record.origins());
+                let document = to_raw_json(&record.document);
+                let origins = to_raw_json(&record.origins());
                 Message::Record(UncheckedRecord {
                     place: record.place,
                     lines: record.lines,
@@ -85,10 +85,12 @@ pub(super) fn read(
     };
     let mut summary = match records::read(Cursor::new(file), record_type, mapping, send_record) {
         Ok(summary) => summary,
-        Err(error) => return survey.refused(error, mapping, known_fields, field_for_heading),
+        Err(error) => {
+            return survey.into_problem_preview(error, mapping, known_fields, field_for_heading);
+        }
     };
     // Tell the node which records to refuse because their rows are not adjacent in the file.
-    output.message(&Message::Spoiled(take(&mut summary.incomplete)));
+    output.send_message(&Message::Spoiled(take(&mut summary.incomplete)));
     Ok(survey.build_preview(summary, known_fields))
 }
 
@@ -131,7 +133,7 @@ impl Checker {
                 let reason = "the record's reference appears again further down";
                 let hint =
                     "sort the table by reference: only adjacent rows are merged into one record";
-                row.refuse(RowError::of_row(place, reason, hint).coded("repeated-reference"));
+                row.refuse(RowError::for_row(place, reason, hint).coded("repeated-reference"));
             }
         }
         Ok(())

@@ -9,10 +9,10 @@ use super::answers::{ImportPreviewAnswer, limit_exceeded};
 use crate::{error::ApiError, http::limits::MAX_PREVIEW_ROWS};
 
 /// Number of sample values of a column.
-pub(super) const SAMPLES: usize = 3;
+pub(super) const SAMPLES_PER_COLUMN: usize = 3;
 
 /// Maximum length of a sample value, in characters.
-pub(super) const SAMPLE_LENGTH: usize = 60;
+pub(super) const MAX_SAMPLE_CHARS: usize = 60;
 
 /// The outline of a file. It is available even if the columns do not match the import's fields.
 pub(super) struct Survey {
@@ -31,7 +31,7 @@ impl Survey {
     ) -> Result<Survey, ApiError> {
         precinto_tabular::read::<Survey, ApiError>(
             Cursor::new(file),
-            &Options { ignores_sheets: true, ..mapping.options()? },
+            &Options { ignores_other_sheets: true, ..mapping.options()? },
             |heading| mapping.is_known(heading, &field_for_heading),
             |head| Ok(Survey::new(head)),
             |survey, row| survey.add(&row),
@@ -48,8 +48,8 @@ impl Survey {
             return Err(limit_exceeded(&format!("{MAX_PREVIEW_ROWS} rows")));
         }
         for (samples, cell) in self.samples.iter_mut().zip(&row.cells) {
-            if samples.len() < SAMPLES && !cell.is_empty() {
-                let sample: String = cell.text().chars().take(SAMPLE_LENGTH).collect();
+            if samples.len() < SAMPLES_PER_COLUMN && !cell.is_empty() {
+                let sample: String = cell.text().chars().take(MAX_SAMPLE_CHARS).collect();
                 if !samples.contains(&sample) {
                     samples.push(sample);
                 }
@@ -59,7 +59,7 @@ impl Survey {
     }
 
     /// Returns a preview without rows, for the headings that the import found.
-    pub(super) fn answer(self, head: &Head) -> ImportPreviewAnswer {
+    pub(super) fn into_preview(self, head: &Head) -> ImportPreviewAnswer {
         let mut answer = ImportPreviewAnswer::new(head);
         answer.total_rows = self.row_count;
         if head.headings == self.head.headings {
@@ -77,7 +77,7 @@ impl Survey {
         summary: Summary,
         known_fields: Vec<(String, bool)>,
     ) -> ImportPreviewAnswer {
-        let mut answer = self.answer(&summary.head);
+        let mut answer = self.into_preview(&summary.head);
         answer.set_fields(known_fields, summary.columns);
         answer.unread = summary.unread;
         answer.total_rows = summary.rows;
@@ -87,7 +87,7 @@ impl Survey {
 
     /// Handles a file that the import refused. If a mapping could fix `error`, returns a preview
     /// that describes the problem. Otherwise returns the error.
-    pub(super) fn refused(
+    pub(super) fn into_problem_preview(
         self,
         error: Error,
         mapping: &Mapping,
@@ -98,7 +98,7 @@ impl Survey {
             return Err(error.into());
         }
         let head = self.head.clone();
-        let mut answer = self.answer(&head);
+        let mut answer = self.into_preview(&head);
         let mut field_columns = Vec::new();
         // Report the columns that do match, so that the user has to map only the others.
         if let Ok(binding) = mapping.bind_partly(&head, field_for_heading) {

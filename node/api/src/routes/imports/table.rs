@@ -16,7 +16,7 @@ use super::{
 use crate::{
     codes,
     error::ApiError,
-    routes::common::fields::{bounded, named},
+    routes::common::fields::{check_text_length, parse_enum},
 };
 
 /// With at most this many bad rows, the remedy lists their line numbers. This supports clients that
@@ -71,9 +71,9 @@ pub(super) fn read(
             "of a reference table may have only `sheet`, `heading_row`, `encoding` and `separator`";
         return Err(ApiError::field("mapping", rule));
     }
-    let kind = named::<TableKind>("kind", &form.kind)?;
-    let name = bounded("name", &form.name)?;
-    let label = bounded("label", &form.label)?;
+    let kind = parse_enum::<TableKind>("kind", &form.kind)?;
+    let name = check_text_length("name", &form.name)?;
+    let label = check_text_length("label", &form.label)?;
     let choices = tables::Choices {
         options: mapping.options()?,
         columns: form.columns,
@@ -99,14 +99,18 @@ pub(super) fn read(
             true => table.columns.iter().cloned().zip(codes.iter().cloned()).collect(),
             false => [(table.columns.join(", "), codes.join(", "))].into(),
         };
-        output.message(&Message::Codes(*place, codes_by_column));
+        output.send_message(&Message::Codes(*place, codes_by_column));
     }
     send_errors(&table.errors, output);
     if table.errors.is_empty() {
         answer.source = form.source.map(|it| publication.source(&it)).transpose()?;
     }
-    let bad_lines: BTreeSet<u64> =
-        table.accepted.iter().map(|it| it.line).chain(table.bad.iter().copied()).collect();
+    let bad_lines: BTreeSet<u64> = table
+        .skipped_bad_rows
+        .iter()
+        .map(|it| it.line)
+        .chain(table.bad_lines.iter().copied())
+        .collect();
     let with_line_numbers = |remedy| match bad_lines.len() {
         ..=MAX_LISTED_BAD_ROWS => {
             Remedy::new("accept_rows", &Vec::from_iter(bad_lines.iter().map(u64::to_string)))

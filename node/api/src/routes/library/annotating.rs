@@ -8,7 +8,7 @@ use serde::Deserialize;
 use serde_json::Value;
 use utoipa::ToSchema;
 
-use super::scans::{compute, document};
+use super::scans::{parse_document, run_blocking};
 use crate::{
     access::auth::Caller,
     clock::now_rfc3339,
@@ -19,8 +19,8 @@ use crate::{
     model::WaitParams,
     ports::submission::Submission,
     routes::records::{
-        authors,
-        filing::{FilingAnswer, settle_one},
+        author_roles,
+        filing::{FilingAnswer, await_filing},
         read_id, unknown_record,
     },
     state::AppState,
@@ -114,9 +114,9 @@ pub(crate) async fn adjudicate(
     edit_scan(&state, &caller, (&id, form.version), &wait, move |document, person| {
         let choice = Ruling::Choice { accept: &form.accept, reject: &form.reject };
         let decision = Decision {
-            by: &hex::encode(person.pseudonym),
+            adjudicator: &hex::encode(person.pseudonym),
             role: person.role.name(),
-            decided: &now_rfc3339(),
+            decided_at: &now_rfc3339(),
             taxonomy: form.taxonomy.as_ref(),
             ruling: form.annotations.as_deref().map_or(choice, Ruling::Shapes),
             reason: form.reason.as_deref(),
@@ -134,16 +134,16 @@ async fn edit_scan(
     wait: &WaitParams,
     edit: impl FnOnce(&Value, OnBehalf) -> Result<Value, EditError> + Send + 'static,
 ) -> Result<Json<FilingAnswer>, ApiError> {
-    let person = caller.acting_as_one_of(authors(ReferenceData), &state.node.channel())?;
+    let person = caller.acting_as_one_of(author_roles(ReferenceData), &state.node.channel())?;
     let id = read_id(id)?;
-    let wait_limit = wait.limit()?;
+    let wait_limit = wait.to_wait()?;
     let record = RecordRef { owner: state.node.member(), record_type: ReferenceData, id };
     let stored = state.records.show(record, Some(version)).await?;
     let stored = stored.filter(|it| it.document.is_some()).ok_or_else(|| unknown_record(id))?;
     let tables = state.records.label_tables().await;
-    let edit_task = compute(move || {
+    let edit_task = run_blocking(move || {
         let invalid = |detail| ApiError::new(codes::INVALID_FIELD, detail);
-        let original = document(&stored)?;
+        let original = parse_document(&stored)?;
         let edited = edit(&original, person).map_err(|error| invalid(error.to_string()))?;
         let old_labelling = Labelling::of(&stored.version.member, &original, stored.filed_ms);
         let new_labelling = Labelling::of(&stored.version.member, &edited, u64::MAX);
@@ -153,7 +153,7 @@ async fn edit_scan(
         let annotations = edited["annotations"].as_array().into_iter().flatten();
         let labels =
             annotations.filter(|it| it["author"] != author).filter_map(|it| it["label"].as_str());
-        let table_check = tables.check_move(&old_labelling, &new_labelling, labels);
+        let table_check = tables.check_meanings_preserved(&old_labelling, &new_labelling, labels);
         table_check.map_err(|cause| invalid(format!("taxonomy: {cause}")))?;
         Ok(edited)
     });
@@ -165,5 +165,5 @@ async fn edit_scan(
     };
     let filed = change_records(vec![submission], file_record).await.pop();
     let filed = filed.expect("the node returns one result for each document")?;
-    settle_one(&*state.node, &filed, wait_limit).await.map(Json)
+    await_filing(&*state.node, &filed, wait_limit).await.map(Json)
 }

@@ -18,7 +18,7 @@ use crate::{
     routes::{
         common::fields::read_limit,
         filters::{check_known, check_member},
-        records::{check_reader, search::read},
+        records::{check_reader, search::parse_parameter},
     },
     state::AppState,
 };
@@ -100,7 +100,7 @@ pub(crate) async fn list(
         limit,
     } = params;
     if let Some(threat) = threat.as_deref().filter(|it| !["none", "unknown"].contains(it)) {
-        read::<Category>("threat", threat)?;
+        parse_parameter::<Category>("threat", threat)?;
     }
     let text_filters =
         [("member", &member), ("label", &label), ("scanner", &scanner), ("reference", &reference)];
@@ -117,11 +117,12 @@ pub(crate) async fn list(
     let has_text_filter = label.is_some() || scanner.is_some() || reference.is_some();
     let mut audit_params =
         json!({ "member": member, "nature": nature, "threat": threat, "review": review });
-    let nature = nature.map(|it| read("nature", &it)).transpose()?;
-    let after = cursor.map(|it| read("cursor", &it)).transpose()?;
+    let nature = nature.map(|it| parse_parameter("nature", &it)).transpose()?;
+    let after = cursor.map(|it| parse_parameter("cursor", &it)).transpose()?;
     let answered =
         answered.map(|has_answered| (caller.pseudonym(&state.node.channel()), has_answered));
-    let control_result = control_result.map(|it| read("control_result", &it)).transpose()?;
+    let control_result =
+        control_result.map(|it| parse_parameter("control_result", &it)).transpose()?;
     let filter = ScanFilter {
         member,
         nature,
@@ -130,7 +131,7 @@ pub(crate) async fn list(
         scanner,
         review,
         reference,
-        answered,
+        annotated_by: answered,
         control_result,
     };
     let page = state.library.scans(tables, filter, after, read_limit(limit)? as usize).await?;
@@ -150,7 +151,7 @@ async fn check_label(
     label: &str,
 ) -> Result<(), ApiError> {
     let mut known_labels: Vec<String> =
-        tables.held().into_iter().flat_map(|it| it.labels).collect();
+        tables.available_tables().into_iter().flat_map(|it| it.labels).collect();
     known_labels.sort_unstable();
     known_labels.dedup();
     let Err(unknown_label_error) =
@@ -228,5 +229,5 @@ pub(crate) async fn labels(
     caller: Caller,
 ) -> Result<Json<LabelsAnswer>, ApiError> {
     check_reader(&caller, ReferenceData)?;
-    Ok(Json(LabelsAnswer { tables: state.records.label_tables().await.held() }))
+    Ok(Json(LabelsAnswer { tables: state.records.label_tables().await.available_tables() }))
 }

@@ -34,7 +34,7 @@ pub(crate) struct ScanAnswer {
 }
 
 /// Parses the document of a record; `Null` if the node does not hold the document.
-pub(super) fn document(stored: &StoredRecord) -> Result<Value, ApiError> {
+pub(super) fn parse_document(stored: &StoredRecord) -> Result<Value, ApiError> {
     serde_json::from_str(stored.document.as_deref().unwrap_or("null")).map_err(|error| {
         ApiError::new(
             codes::INTERNAL,
@@ -44,7 +44,7 @@ pub(super) fn document(stored: &StoredRecord) -> Result<Value, ApiError> {
 }
 
 /// Runs a comparison of shapes, which can take a second, outside the threads that serve requests.
-pub(super) async fn compute<T: Send + 'static>(
+pub(super) async fn run_blocking<T: Send + 'static>(
     work: impl FnOnce() -> Result<T, ApiError> + Send + 'static,
 ) -> Result<T, ApiError> {
     let to_api_error =
@@ -53,13 +53,15 @@ pub(super) async fn compute<T: Send + 'static>(
 }
 
 fn scan_answer(stored: StoredRecord, tables: &LabelTables) -> Result<ScanAnswer, ApiError> {
-    let document = document(&stored)?;
+    let document = parse_document(&stored)?;
     let review = match &stored.version.facts {
-        Facts::Reference(facts) => ScanReview::of_copy(&document, facts, &stored.withheld),
+        Facts::Reference(facts) => {
+            ScanReview::from_partial_copy(&document, facts, &stored.withheld)
+        }
         _ => ScanReview::of(&document),
     };
     let labelling = Labelling::of(&stored.version.member, &document, stored.filed_ms);
-    let labels = tables.of_scan(&labelling, &document);
+    let labels = tables.describe_scan_labels(&labelling, &document);
     Ok(ScanAnswer { review, labels, record: stored.try_into()? })
 }
 
@@ -87,13 +89,13 @@ pub(crate) async fn show(
     let stored = stored.ok_or_else(|| unknown_record(id))?;
     report_reads(
         &*state.records,
-        ReadContext::of(&caller),
+        ReadContext::for_caller(&caller),
         ReferenceData,
         std::slice::from_ref(&stored),
     )
     .await?;
     let tables = state.records.label_tables().await;
-    compute(move || scan_answer(stored, &tables)).await.map(Json)
+    run_blocking(move || scan_answer(stored, &tables)).await.map(Json)
 }
 
 /// Selects a page of training data.
@@ -145,14 +147,14 @@ pub(crate) async fn training(
         purpose: Some(Purpose::RiskModels),
         changed_since: None,
         oldest_first: false,
-        withdrawn: false,
+        includes_withdrawn: false,
     };
     let page = state.records.find(ReferenceData, search).await?;
     audit.record(json!({ "type": ReferenceData.name() }), None, page.records.len())?;
-    report_reads(&*state.records, ReadContext::training(&caller), ReferenceData, &page.records)
+    report_reads(&*state.records, ReadContext::for_training(&caller), ReferenceData, &page.records)
         .await?;
     let tables = state.records.label_tables().await;
     let records = page.records.into_iter();
-    let scans = compute(move || records.map(|it| scan_answer(it, &tables)).collect()).await?;
-    Ok(Json(TrainingScans { scans, next: page.next, excluded: page.excluded }))
+    let scans = run_blocking(move || records.map(|it| scan_answer(it, &tables)).collect()).await?;
+    Ok(Json(TrainingScans { scans, next: page.next, excluded: page.excluded_count }))
 }

@@ -201,9 +201,9 @@ impl FactsAnswer {
 impl RecordAnswer {
     /// Returns the outline of a control result with its operators and goods. For a partner's
     /// result, the caller must report this as a read.
-    pub(super) fn with_subject(stored: StoredRecord) -> Result<RecordAnswer, ApiError> {
+    pub(super) fn outline_with_subject(stored: StoredRecord) -> Result<RecordAnswer, ApiError> {
         let document = stored.document.as_ref().and_then(|it| serde_json::from_str(it).ok());
-        let subject = document.as_ref().map(ControlSubject::of);
+        let subject = document.as_ref().map(ControlSubject::from_document);
         Ok(RecordAnswer { subject, ..RecordAnswer::outline(stored)? })
     }
 
@@ -256,8 +256,8 @@ impl TryFrom<StoredRecord> for RecordAnswer {
             },
             delay: delay.map(DelayAnswer::from),
             record,
-            replaces_held: stored.earlier.as_ref().map(|it| it.version),
-            reference: stored.earlier.and_then(|it| it.reference),
+            replaces_held: stored.earlier_copy.as_ref().map(|it| it.version),
+            reference: stored.earlier_copy.and_then(|it| it.reference),
             withheld: stored.withheld,
             happened: None,
             subject: None,

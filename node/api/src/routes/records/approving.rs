@@ -10,8 +10,8 @@ use serde_json::{json, value::RawValue};
 use utoipa::{IntoParams, ToSchema};
 
 use super::{
-    authors, check_reader,
-    filing::{FiledAnswer, settle},
+    author_roles, check_reader,
+    filing::{FiledAnswer, await_filings},
     read_id, read_type,
 };
 use crate::{
@@ -78,11 +78,11 @@ struct WaitingProposal {
 impl From<PendingChange> for WaitingProposal {
     fn from(pending: PendingChange) -> WaitingProposal {
         let PendingChange {
-            proposed,
+            proposal: proposed,
             withdrawal,
             erases_replaced,
-            newest,
-            by: proposer,
+            newest_version: newest,
+            proposer,
             proposed_ms,
             document,
         } = pending;
@@ -173,14 +173,14 @@ pub(crate) async fn approve(
 ) -> Result<Json<FiledAnswer>, ApiError> {
     let record_type = read_type(&record_type)?;
     let supervisor = caller.acting_as(Role::Supervisor, &node.channel())?;
-    let wait_limit = wait.limit()?;
+    let wait_limit = wait.to_wait()?;
     check_count(form.proposals.len())?;
     let proposals = form.proposals.into_iter().map(ProposalForm::read).collect::<Result<_, _>>()?;
     let approve = move |proposals| async move {
         records_port.approve(supervisor, record_type, proposals).await
     };
     let changes = change_records(proposals, approve).await;
-    Ok(Json(FiledAnswer::new(settle(&*node, changes, wait_limit).await?)))
+    Ok(Json(FiledAnswer::new(await_filings(&*node, changes, wait_limit).await?)))
 }
 
 /// Declines a proposal that a person of the caller's member made, and discards its document.
@@ -204,7 +204,7 @@ pub(crate) async fn decline(
     let proposal_ref = form.read()?;
     // A caller who is not a supervisor may decline only their own proposal.
     if !caller.roles().contains(&Role::Supervisor) {
-        let author = caller.acting_as_one_of(authors(record_type), &node.channel())?;
+        let author = caller.acting_as_one_of(author_roles(record_type), &node.channel())?;
         let proposed_by = find_proposer(&*records_port, record_type, proposal_ref).await?;
         if proposed_by.is_some_and(|proposed_by| proposed_by.pseudonym != author.pseudonym) {
             caller.require(Role::Supervisor)?;
@@ -229,5 +229,5 @@ async fn find_proposer(
     let preceding_id = u128::from_be_bytes(proposal_ref.id.0).checked_sub(1);
     let preceding_id = preceding_id.map(|id| RecordId(id.to_be_bytes()));
     let proposals = records_port.pending(record_type, preceding_id, 1).await?.pending;
-    Ok(proposals.into_iter().find(|it| it.proposed == proposal_ref).map(|it| it.by))
+    Ok(proposals.into_iter().find(|it| it.proposal == proposal_ref).map(|it| it.proposer))
 }

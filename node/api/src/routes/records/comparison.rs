@@ -32,7 +32,14 @@ pub(crate) struct ComparisonAnswer {
 
 impl From<Comparison> for ComparisonAnswer {
     fn from(comparison: Comparison) -> ComparisonAnswer {
-        let Comparison { verdict, newest, repeats, changes, more_changes, warnings } = comparison;
+        let Comparison {
+            verdict,
+            newest_version: newest,
+            repeated_version: repeats,
+            changes,
+            omitted_change_count: more_changes,
+            warnings,
+        } = comparison;
         ComparisonAnswer {
             verdict,
             newest,

@@ -24,7 +24,7 @@ use crate::{
         port::{NodePort, OfficerCall},
         records::RecordsPort,
     },
-    routes::common::calls::{CommandResult, Submitted, run},
+    routes::common::calls::{CommandResult, Submitted, submit_and_wait},
 };
 
 /// The owner of the record whose annotations the caller agrees with.
@@ -68,5 +68,5 @@ pub(crate) async fn agree(
     }
     let args = cbor::encode(&Agree { member, id, commitment: stored.version.commitment });
     let call = OfficerCall { contract: reference::CONTRACT.into(), method: "agree".into(), args };
-    run(&*node, annotator, &wait, call).await
+    submit_and_wait(&*node, annotator, &wait, call).await
 }

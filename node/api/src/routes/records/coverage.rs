@@ -6,7 +6,7 @@ use axum::{Json, extract::State};
 use serde::Deserialize;
 use utoipa::IntoParams;
 
-use super::{check_reader, read_type, search::read};
+use super::{check_reader, read_type, search::parse_parameter};
 use crate::{
     access::auth::Caller,
     error::ApiError,
@@ -42,6 +42,7 @@ pub(crate) async fn coverage(
 ) -> Result<Json<Coverage>, ApiError> {
     let record_type = read_type(&record_type)?;
     check_reader(&caller, record_type)?;
-    let purpose = params.purpose.as_deref().map(|text| read("purpose", text)).transpose()?;
+    let purpose =
+        params.purpose.as_deref().map(|text| parse_parameter("purpose", text)).transpose()?;
     Ok(Json(records.coverage(record_type, purpose).await?))
 }

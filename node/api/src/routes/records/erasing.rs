@@ -9,7 +9,7 @@ use serde::Deserialize;
 use utoipa::ToSchema;
 
 use super::{
-    filing::{FilingAnswer, settle_one},
+    filing::{FilingAnswer, await_filing},
     read_id, read_type,
 };
 use crate::{
@@ -20,7 +20,7 @@ use crate::{
     model::{TransactionAnswer, WaitParams},
     ports::{port::NodePort, records::RecordsPort},
     routes::{
-        common::calls::{CommandResult, run},
+        common::calls::{CommandResult, submit_and_wait},
         filters::check_member,
     },
 };
@@ -60,11 +60,11 @@ pub(crate) async fn replaced(
     let supervisor = caller.acting_as(Role::Supervisor, &node.channel())?;
     let record_type = read_type(&record_type)?;
     let id = read_id(&id)?;
-    let wait_limit = wait.limit()?;
+    let wait_limit = wait.to_wait()?;
     let erasure =
         async move { records_port.erase_replaced(supervisor, record_type, id, form.follows).await };
     let change = change_record(erasure).await?;
-    settle_one(&*node, &change, wait_limit).await.map(Json)
+    await_filing(&*node, &change, wait_limit).await.map(Json)
 }
 
 /// A request to erase received copies: either `type` and `id`, or `all`.
@@ -115,6 +115,6 @@ pub(crate) async fn copies(
         (None, None, true) => None,
         _ => return Err(ApiError::field("all", "pass either `all`, or both `type` and `id`")),
     };
-    let call = records_port.copies_erasure(EraseCopies::new(form.member, record)).await?;
-    run(&*node, supervisor, &wait, call).await
+    let call = records_port.erase_copies_call(EraseCopies::new(form.member, record)).await?;
+    submit_and_wait(&*node, supervisor, &wait, call).await
 }

@@ -16,7 +16,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::{json, value::RawValue};
 use utoipa::{IntoParams, ToSchema};
 
-use super::{answers::FaultAnswer, authors, comparison::ComparisonAnswer, read_id, read_type};
+use super::{answers::FaultAnswer, author_roles, comparison::ComparisonAnswer, read_id, read_type};
 use crate::{
     access::{auth::Caller, read_audit::OccasionalReadAudit},
     clock::now_rfc3339,
@@ -35,7 +35,7 @@ use crate::{
     },
     routes::{
         aeo::batch::BatchMode,
-        transactions::{check_count, missing_result, settle_each},
+        transactions::{check_count, missing_result_error, wait_for_each},
     },
 };
 
@@ -204,8 +204,8 @@ pub(crate) async fn file(
     let node = state.node.clone();
     let records_port = state.records.clone();
     let record_type = read_type(&record_type)?;
-    let officer = caller.acting_as_one_of(authors(record_type), &node.channel())?;
-    let wait_limit = WaitParams { wait: params.wait, timeout_ms: params.timeout_ms }.limit()?;
+    let officer = caller.acting_as_one_of(author_roles(record_type), &node.channel())?;
+    let wait_limit = WaitParams { wait: params.wait, timeout_ms: params.timeout_ms }.to_wait()?;
     if params.complete && record_type != RecordType::ControlResult {
         return Err(ApiError::parameter("complete", "is supported only for control results"));
     }
@@ -245,7 +245,7 @@ pub(crate) async fn file(
             filing_port.file(officer, record_type, documents, strict).await
         })
         .await;
-        let mut results = settle(&*node, changes, wait_limit).await?;
+        let mut results = await_filings(&*node, changes, wait_limit).await?;
         // Check each conflict again. The competing transaction may be an earlier attempt of this
         // request. If its content is the same, report the document as unchanged.
         let conflict_indexes: Vec<_> =
@@ -286,8 +286,8 @@ async fn await_final(
     ids: Vec<TransactionId>,
     wait_limit: Option<Wait>,
 ) -> Result<Vec<TransactionView>, ApiError> {
-    let wait_limit = wait_limit.unwrap_or(Wait { attested: false, within: DEFAULT_WAIT });
-    let views = settle_each(node, ids.into_iter().map(Ok).collect(), Some(wait_limit)).await;
+    let wait_limit = wait_limit.unwrap_or(Wait { attested: false, timeout: DEFAULT_WAIT });
+    let views = wait_for_each(node, ids.into_iter().map(Ok).collect(), Some(wait_limit)).await;
     let views: Vec<_> = views.into_iter().collect::<Result<_, _>>()?;
     let unfinished =
         views.iter().filter(|it| matches!(it.status, Status::Pending | Status::Unknown));
@@ -304,7 +304,7 @@ async fn await_final(
 }
 
 /// Waits until the transactions of `changes` are final, and returns one result for each change.
-pub(super) async fn settle(
+pub(super) async fn await_filings(
     node: &dyn NodePort,
     changes: Vec<Result<AcceptedChange, FilingError>>,
     wait_limit: Option<Wait>,
@@ -319,9 +319,9 @@ pub(super) async fn settle(
             Err(filing_error) => FilingAnswer::refused(&filing_error.into()),
             Ok(change) => {
                 let transaction =
-                    change.transaction.map(|_| final_views.next().ok_or_else(missing_result));
+                    change.transaction.map(|_| final_views.next().ok_or_else(missing_result_error));
                 let transaction = transaction.transpose()?;
-                match transaction.as_ref().and_then(ApiError::of_transaction) {
+                match transaction.as_ref().and_then(ApiError::from_failed_transaction) {
                     Some(error) => FilingAnswer::refused(&error),
                     None => FilingAnswer::accepted(&change, transaction),
                 }
@@ -384,25 +384,25 @@ pub(crate) async fn withdraw(
     let supervisor = caller.acting_as(Role::Supervisor, &node.channel())?;
     let record_type = read_type(&record_type)?;
     let id = read_id(&id)?;
-    let wait_limit = wait.limit()?;
+    let wait_limit = wait.to_wait()?;
     let reason: WithdrawalReason =
         form.reason.parse().map_err(|error| ApiError::field("reason", error))?;
     let withdrawal = async move {
         records_port.withdraw(supervisor, record_type, id, reason, form.follows).await
     };
     let change = change_record(withdrawal).await?;
-    settle_one(&*node, &change, wait_limit).await.map(Json)
+    await_filing(&*node, &change, wait_limit).await.map(Json)
 }
 
 /// Waits for one change. A refusal by the ledger is an error.
-pub(in crate::routes) async fn settle_one(
+pub(in crate::routes) async fn await_filing(
     node: &dyn NodePort,
     change: &AcceptedChange,
     wait_limit: Option<Wait>,
 ) -> Result<FilingAnswer, ApiError> {
     let transaction =
         await_final(node, Vec::from_iter(change.transaction), wait_limit).await?.pop();
-    match transaction.as_ref().and_then(ApiError::of_transaction) {
+    match transaction.as_ref().and_then(ApiError::from_failed_transaction) {
         Some(refused) => Err(refused),
         None => Ok(FilingAnswer::accepted(change, transaction)),
     }

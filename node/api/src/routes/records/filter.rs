@@ -10,12 +10,12 @@ use precinto_records::{CodeList, CodedField, RecordType, Terms};
 use serde::Deserialize;
 use utoipa::IntoParams;
 
-use super::search::read;
+use super::search::parse_parameter;
 use crate::{
     error::{ApiError, Cause},
     routes::{
         common::fields::read_limit,
-        filters::{check_known, check_words, unknown},
+        filters::{check_known, check_words, unknown_value_message},
     },
 };
 
@@ -169,7 +169,7 @@ impl FindParams {
                 ));
             }
         }
-        match self.result_filter() {
+        match self.first_control_result_filter() {
             Some(name) if record_type != ControlResult => {
                 Err(ApiError::parameter(name, "applies only to control results"))
             }
@@ -178,7 +178,7 @@ impl FindParams {
     }
 
     /// Returns the name of the first specified filter that applies only to control results.
-    pub(super) fn result_filter(&self) -> Option<&'static str> {
+    pub(super) fn first_control_result_filter(&self) -> Option<&'static str> {
         let filters = [
             ("country", &self.country),
             ("departure", &self.departure),
@@ -222,19 +222,19 @@ impl FindParams {
             if reference.is_empty() {
                 return Err(ApiError::parameter("reference", "must not be empty"));
             }
-            terms.reference(reference);
+            terms.add_reference(reference);
         }
         if let Some(place) = &self.place {
             let rule = "must be a UN/LOCODE: two letters of a country and three letters or digits, such as UYMVD";
             let code = read_place(&place.replace(' ', ""))
                 .ok_or_else(|| ApiError::parameter("place", rule))?;
-            terms.coded(CodedField::Place, &code);
+            terms.add_coded_field(CodedField::Place, &code);
         }
         let text = self.text.as_deref().unwrap_or_default();
         check_words(text)?;
         match record_type {
             RecordType::ControlResult => add_words_and_names(text, terms),
-            _ => terms.words(text),
+            _ => terms.add_words(text),
         }
         Ok(())
     }
@@ -243,24 +243,24 @@ impl FindParams {
     pub(super) fn coded_terms(&self) -> Result<Terms, ApiError> {
         let mut terms = Terms::default();
         if let Some(member) = &self.member {
-            terms.member(member);
+            terms.add_member(member);
         }
         if let Some(code) = &self.hs {
             if ![2, 4, 6].contains(&code.len()) || !code.bytes().all(|it| it.is_ascii_digit()) {
                 let rule = "must be 2, 4 or 6 digits, without dots";
-                return Err(ApiError::parameter("hs", rule).because(Cause::BadHsCode));
+                return Err(ApiError::parameter("hs", rule).with_cause(Cause::BadHsCode));
             }
             if !CodeList::named("hs-chapters").codes.iter().any(|it| code.starts_with(&it.code)) {
                 let cause = format!("the Harmonized System has no chapter {}", &code[..2]);
-                return Err(ApiError::parameter("hs", cause).because(Cause::UnknownValue));
+                return Err(ApiError::parameter("hs", cause).with_cause(Cause::UnknownValue));
             }
-            terms.hs(code);
+            terms.add_hs(code);
         }
         if let Some(finding) = &self.finding {
-            terms.finding(read::<Finding>("finding", finding)?);
+            terms.add_finding(parse_parameter::<Finding>("finding", finding)?);
         }
         if let Some(category) = &self.category {
-            terms.category(read::<Category>("category", category)?);
+            terms.add_category(parse_parameter::<Category>("category", category)?);
         }
         if let Some(code) = &self.irregularity {
             let mut list = CodeList::named("irregularity-types").codes;
@@ -271,17 +271,17 @@ impl FindParams {
                 None => "in the code list irregularity-types".into(),
             };
             check_known("irregularity", code, &expected, &codes)?;
-            terms.irregularity(code);
+            terms.add_irregularity(code);
         }
-        terms.route(
+        terms.add_route(
             read_country("departure", &self.departure)?,
             read_country("destination", &self.destination)?,
         );
         if let Some(country) = self.country()? {
-            terms.any_of(Terms::of_route_through(country));
+            terms.require_any_of(Terms::queries_for_route_through(country));
         }
         if let Some(country) = read_country("origin", &self.origin)? {
-            terms.coded(CodedField::Origin, country);
+            terms.add_coded_field(CodedField::Origin, country);
         }
         let coded = [
             ("transport_mode", &self.transport_mode),
@@ -290,11 +290,14 @@ impl FindParams {
         ];
         for ((name, text), (list, field)) in coded.into_iter().zip(NAMED_CODE_LISTS) {
             if let Some(text) = text {
-                terms.coded(field, &read_code(name, list, text)?);
+                terms.add_coded_field(field, &read_code(name, list, text)?);
             }
         }
         if let Some(id) = &self.prompted_by {
-            terms.coded(CodedField::PromptedBy, &read::<RecordId>("prompted_by", id)?.to_string());
+            terms.add_coded_field(
+                CodedField::PromptedBy,
+                &parse_parameter::<RecordId>("prompted_by", id)?.to_string(),
+            );
         }
         Ok(terms)
     }
@@ -303,7 +306,7 @@ impl FindParams {
 fn read_country(name: &str, text: &Option<String>) -> Result<Option<&'static str>, ApiError> {
     let unknown_country = || {
         let rule = "must be the ISO 3166-1 code or the name of a country, such as PY or Paraguay";
-        ApiError::parameter(name, rule).because(Cause::UnknownValue)
+        ApiError::parameter(name, rule).with_cause(Cause::UnknownValue)
     };
     text.as_deref().map(|it| country(it.trim()).ok_or_else(unknown_country)).transpose()
 }
@@ -321,9 +324,12 @@ fn read_code(name: &str, list: &str, text: &str) -> Result<String, ApiError> {
             let is_number = |code: &str| code.bytes().all(|it| it.is_ascii_digit());
             let suggestions =
                 codes.iter().map(|it| if is_number(&it.code) { &it.text } else { &it.code });
-            let message =
-                unknown(text, &format!("in the code list {list}"), &Vec::from_iter(suggestions));
-            Err(ApiError::parameter(name, message).because(Cause::UnknownValue))
+            let message = unknown_value_message(
+                text,
+                &format!("in the code list {list}"),
+                &Vec::from_iter(suggestions),
+            );
+            Err(ApiError::parameter(name, message).with_cause(Cause::UnknownValue))
         }
     }
 }
@@ -347,10 +353,10 @@ fn add_words_and_names(text: &str, terms: &mut Terms) {
             candidates.find(|(_, queries)| !queries.is_empty()).unwrap_or((1, Vec::new()));
         let phrase = remaining_words[..word_count].join(" ");
         if queries.is_empty() {
-            terms.words(&phrase);
+            terms.add_words(&phrase);
         } else {
-            queries.push(build_query(|it| it.words(&phrase)));
-            terms.any_of(queries);
+            queries.push(build_query(|it| it.add_words(&phrase)));
+            terms.require_any_of(queries);
         }
         remaining_words = &remaining_words[word_count..];
     }
@@ -364,22 +370,22 @@ fn code_queries(phrase: &str) -> Vec<Terms> {
     if let Some(code) =
         country(phrase).filter(|_| is_capitals || phrase.chars().count() > MIN_NAME_CHARS)
     {
-        queries.extend(Terms::of_route_through(code));
-        queries.push(build_query(|it| it.coded(CodedField::Origin, code)));
+        queries.extend(Terms::queries_for_route_through(code));
+        queries.push(build_query(|it| it.add_coded_field(CodedField::Origin, code)));
     }
     if let Some(code) = read_place(phrase).filter(|it| country(&it[..2]).is_some()) {
-        queries.push(build_query(|it| it.coded(CodedField::Place, &code)));
+        queries.push(build_query(|it| it.add_coded_field(CodedField::Place, &code)));
     }
     if phrase.chars().count() >= MIN_NAME_CHARS {
         for (list, field) in NAMED_CODE_LISTS {
             queries.extend(
                 codes_named(list, phrase)
                     .iter()
-                    .map(|code| build_query(|it| it.coded(field, code))),
+                    .map(|code| build_query(|it| it.add_coded_field(field, code))),
             );
         }
         let irregularities = codes_named("irregularity-types", phrase).iter();
-        queries.extend(irregularities.map(|code| build_query(|it| it.irregularity(code))));
+        queries.extend(irregularities.map(|code| build_query(|it| it.add_irregularity(code))));
     }
     queries
 }
@@ -411,7 +417,7 @@ mod tests {
     fn a_text_search_matches_coded_fields_by_name_in_every_language() {
         let seizure = r#"{"place": "UYMVD", "transport_mode": "1", "route": {"departure": "PY", "via": ["CR"]},
             "irregularities": [{"type": "drugs", "goods": "Pressed bricks", "drug": {"type": "cocaine"}, "concealment": "reefer-unit"}]}"#;
-        let record = Record::stored(Schema::newest(RecordType::ControlResult).hash(), seizure)
+        let record = Record::from_stored(Schema::newest(RecordType::ControlResult).hash(), seizure)
             .unwrap()
             .terms();
         let finds = |text: &str| build_query(|it| add_words_and_names(text, it)).matches(&record);

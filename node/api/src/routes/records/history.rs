@@ -178,14 +178,16 @@ pub(crate) async fn versions(
     // Report a single read, however many of the documents this node holds.
     let read_version = stored_versions.iter().find(|it| it.document.is_some());
     let read_version = read_version.map(std::slice::from_ref).unwrap_or_default();
-    report_reads(&*records_port, ReadContext::of(&caller), record_type, read_version).await?;
+    report_reads(&*records_port, ReadContext::for_caller(&caller), record_type, read_version)
+        .await?;
     let mut versions = Vec::new();
     let mut previous_document = None;
     for stored in stored_versions {
         // The vault holds only validated documents, so parsing does not fail.
         let document = stored.document.as_ref().and_then(|it| serde_json::from_str(it).ok());
         if stored.version.number >= first {
-            let reason = ActivationReason::of(&*node, &*records_port, &stored.version).await?;
+            let reason =
+                ActivationReason::read_for_version(&*node, &*records_port, &stored.version).await?;
             versions.push(VersionAnswer::new(
                 stored,
                 document.as_ref(),

@@ -10,10 +10,10 @@ use precinto_protocol::{
 use precinto_register::Firm;
 use precinto_wire::mentions::{AnswerPart, LedgerMention};
 
-use super::subject_access::{Scope, time};
+use super::subject_access::{Scope, format_time};
 use crate::{
     error::ApiError,
-    grounds::{self, Place},
+    grounds::{self, GroundsLocation},
     state::AppState,
 };
 
@@ -31,7 +31,7 @@ struct Entry {
 }
 
 /// Returns the ledger's entries about `firms`.
-pub(super) async fn of_firms(
+pub(super) async fn find_for_firms(
     state: &AppState,
     firms: &[Firm],
     scope: &Scope<'_>,
@@ -43,7 +43,7 @@ pub(super) async fn of_firms(
     let register = state.search.register().await?;
     let time_ms = register.state().time_ms;
     let now = AsOf { effective_ms: time_ms, recorded_ms: time_ms };
-    let register_entries = tags.iter().flat_map(|it| register.of_operator(it, now));
+    let register_entries = tags.iter().flat_map(|it| register.operator_authorizations_at(it, now));
     let authorizations = Vec::from_iter(register_entries.map(|it| it.authorization));
     drop(register);
     let mut mentions = Vec::new();
@@ -99,7 +99,7 @@ fn change_facts(change: &Transition) -> Facts {
     let identifier = terms.identifier.as_ref().map(|it| format!("{} {}", it.scheme, it.value));
     vec![
         ("change", change.action.name().into()),
-        ("effective", time(change.effective_ms)),
+        ("effective", format_time(change.effective_ms)),
         ("reason", change.class.map(|it| it.to_string()).unwrap_or_default()),
         ("reference", change.reference.clone()),
         ("types", Vec::from_iter(terms.types.iter().map(|it| it.name())).join(", ")),
@@ -123,14 +123,18 @@ fn withholding_mention(
     for RecordedWithholding { recorded_ms, decision, .. } in log {
         let action = if decision.is_withheld { "withhold" } else { "lift" };
         let mut public =
-            vec![("decision", action.into()), ("effective", time(decision.effective_ms))];
+            vec![("decision", action.into()), ("effective", format_time(decision.effective_ms))];
         if decision.is_automatic() {
             public.push(("basis", "the decision on a linked operator".into()));
         }
         let mut private = Vec::new();
         let (grounds_location, reference) = grounds::locate(decision);
-        if scope.selection && grounds_location != Place::Unavailable {
-            let facts = if grounds_location == Place::Ledger { &mut public } else { &mut private };
+        if scope.includes_selection && grounds_location != GroundsLocation::Unavailable {
+            let facts = if grounds_location == GroundsLocation::Ledger {
+                &mut public
+            } else {
+                &mut private
+            };
             facts.push(("reason", decision.class.to_string()));
             facts.push(("reference", reference.into()));
             facts.extend(decision.result.map(|it| ("control result", it.to_string())));
@@ -140,9 +144,11 @@ fn withholding_mention(
     }
     let mut mention =
         build_mention("withholding", &log[0].decision.party, authorization, entries, scope);
-    mention.erasable_grounds = grounds_locations.contains(&Place::Private);
-    mention.permanent_grounds = grounds_locations.contains(&Place::Ledger);
-    if !scope.selection && grounds_locations.iter().any(|it| *it != Place::Unavailable) {
+    mention.erasable_grounds = grounds_locations.contains(&GroundsLocation::Private);
+    mention.permanent_grounds = grounds_locations.contains(&GroundsLocation::Ledger);
+    if !scope.includes_selection
+        && grounds_locations.iter().any(|it| *it != GroundsLocation::Unavailable)
+    {
         mention.answer.left_out.get_or_insert_with(|| "selection".into());
     }
     mention
@@ -164,7 +170,7 @@ fn build_mention(
                 &authorization.number,
                 &version.to_string(),
                 storage,
-                &time(entry.recorded_ms),
+                &format_time(entry.recorded_ms),
             ];
             let leading_cells = leading_cells.map(str::to_owned);
             let nonempty_facts = facts.iter().filter(|(_, value)| !value.is_empty());

@@ -12,7 +12,7 @@ use serde_json::{json, value::RawValue};
 
 use super::{
     ledger_mentions,
-    search::{read, read_identifiers},
+    search::{parse_parameter, read_identifiers},
     subject_access::{COLUMNS, Scope},
 };
 use crate::{
@@ -35,9 +35,20 @@ fn mention_answer(
     let parse_error =
         |error| ApiError::new(codes::INTERNAL, format!("failed to parse record {id}: {error}"));
     let state = mention.notarized.as_ref().map_or("draft", |(_, copy_state, _)| copy_state.name());
-    let answer =
-        scope.part(&mention, state, serde_json::from_str(&mention.document).map_err(parse_error)?);
-    let MentioningDocument { record, newest, notarized, document, places, holders, .. } = mention;
+    let answer = scope.answer_part(
+        &mention,
+        state,
+        serde_json::from_str(&mention.document).map_err(parse_error)?,
+    );
+    let MentioningDocument {
+        record,
+        newest,
+        notarized,
+        document,
+        matching_fields: places,
+        holders,
+        ..
+    } = mention;
     Ok(MentionAnswer {
         record: RawValue::from_string(document).map_err(parse_error)?,
         record_type: record.record_type.name().into(),
@@ -92,19 +103,21 @@ pub(crate) async fn find(
     let query = Mention::new(&text, &operators).ok_or_else(|| {
         ApiError::parameter("text", "must have a word, unless `identifier` is present")
     })?;
-    let cursor = params.cursor.as_deref().map_or(Ok(Hash::ZERO), |it| read("cursor", it))?;
+    let cursor =
+        params.cursor.as_deref().map_or(Ok(Hash::ZERO), |it| parse_parameter("cursor", it))?;
     let excluded = read_identifiers(params.exclude.as_deref(), &mut Terms::default())?;
     let node = state.node.clone();
     let lookup_tag = move |scheme: Scheme, identifier: &str| node.lookup_tag(scheme, identifier);
-    let is_excluded =
-        |firm: &Firm| excluded.iter().any(|(scheme, value)| firm.has(*scheme, value, &lookup_tag));
-    let matching_firms = firms::mentioned(&state, &caller, &operators, &query).await?;
+    let is_excluded = |firm: &Firm| {
+        excluded.iter().any(|(scheme, value)| firm.has_identifier(*scheme, value, &lookup_tag))
+    };
+    let matching_firms = firms::find_mentioned_firms(&state, &caller, &operators, &query).await?;
     let (excluded_firms, firms): (Vec<_>, Vec<_>) =
         matching_firms.into_iter().partition(is_excluded);
     let query = query.with_firms(&firms, &excluded_firms, Arc::new(lookup_tag));
     // Only the first page, whose cursor is zero, lists import mappings and ledger entries.
     let mappings = match cursor {
-        Hash::ZERO => mappings::mentioning(state.clone(), query.clone()).await?,
+        Hash::ZERO => mappings::find_mentions(state.clone(), query.clone()).await?,
         _ => Vec::new(),
     };
     let page = state.records.mentions(query, cursor).await?;
@@ -112,29 +125,38 @@ pub(crate) async fn find(
     let member = state.node.member();
     let scope = Scope {
         member: &member,
-        owners: owners.collect(),
-        selection: params.include_selection == Some(true),
+        included_partners: owners.collect(),
+        includes_selection: params.include_selection == Some(true),
     };
     let ledger = match cursor {
-        Hash::ZERO => ledger_mentions::of_firms(&state, &firms, &scope).await?,
+        Hash::ZERO => ledger_mentions::find_for_firms(&state, &firms, &scope).await?,
         _ => Vec::new(),
     };
-    let mut records: Vec<_> = page.found.iter().map(|it| it.record.clone()).collect();
+    let mut records: Vec<_> = page.documents.iter().map(|it| it.record.clone()).collect();
     records.sort();
     records.dedup();
     // The query is personal data, so the audit trail records the ids of the results instead.
     let ids: Vec<_> = records.iter().map(|it| it.id.to_string()).collect();
     let mut audit_details = json!({ "records": ids });
-    let included =
-        records.iter().map(|it| it.owner.as_str()).filter(|it| scope.owners.contains(it));
-    let included: BTreeSet<_> = included.chain(scope.selection.then_some("selection")).collect();
+    let included = records
+        .iter()
+        .map(|it| it.owner.as_str())
+        .filter(|it| scope.included_partners.contains(it));
+    let included: BTreeSet<_> =
+        included.chain(scope.includes_selection.then_some("selection")).collect();
     if !included.is_empty() {
         audit_details["included"] = json!(included);
     }
-    audit.record(audit_details, None, page.found.len())?;
-    state.records.report_reads(ReadContext::of(&caller), Content::Document, records).await?;
-    let mentions =
-        page.found.into_iter().map(|it| mention_answer(it, &scope)).collect::<Result<_, _>>()?;
+    audit.record(audit_details, None, page.documents.len())?;
+    state
+        .records
+        .report_reads(ReadContext::for_caller(&caller), Content::Document, records)
+        .await?;
+    let mentions = page
+        .documents
+        .into_iter()
+        .map(|it| mention_answer(it, &scope))
+        .collect::<Result<_, _>>()?;
     Ok(Json(MentionsAnswer {
         mentions,
         mappings,
@@ -145,7 +167,7 @@ pub(crate) async fn find(
             .map(|it| additional_identifiers(it, &operators))
             .filter(|it| !it.is_empty())
             .collect(),
-        damaged: page.damaged,
+        damaged: page.damaged_count,
         next: page.next.map(|it| it.to_hex()),
     }))
 }

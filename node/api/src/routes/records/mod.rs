@@ -24,7 +24,7 @@ use precinto_protocol::{
     identity::Role,
     records::RecordId,
 };
-use precinto_records::{NOTARIZED, RecordType};
+use precinto_records::{NOTARIZED_TYPES, RecordType};
 
 use crate::{
     access::auth::Caller,
@@ -38,9 +38,9 @@ use crate::{
 
 /// Parses a record type from a path. Only types that a contract notarizes are accepted.
 pub(super) fn read_type(text: &str) -> Result<RecordType, ApiError> {
-    let record_type = text.parse().ok().filter(|it| NOTARIZED.contains(it));
+    let record_type = text.parse().ok().filter(|it| NOTARIZED_TYPES.contains(it));
     record_type.ok_or_else(|| {
-        let known_types = NOTARIZED.map(RecordType::name).join(", ");
+        let known_types = NOTARIZED_TYPES.map(RecordType::name).join(", ");
         ApiError::parameter("type", format!("{text:?} is not one of {known_types}"))
     })
 }
@@ -65,7 +65,7 @@ pub(super) fn read_id(text: &str) -> Result<RecordId, ApiError> {
 }
 
 /// Returns the roles that may file records of a type. The first role is the usual one.
-pub(super) fn authors(record_type: RecordType) -> &'static [Role] {
+pub(super) fn author_roles(record_type: RecordType) -> &'static [Role] {
     match record_type {
         RecordType::ReferenceData => &[Role::Annotator, Role::Officer],
         RecordType::Aeo | RecordType::ReferenceTable | RecordType::Document => &[Role::Officer],
@@ -81,7 +81,7 @@ pub(crate) fn check_reader(caller: &Caller, record_type: RecordType) -> Result<(
     // also read the model's card.
     let effective_type =
         if record_type == RecordType::Model { RecordType::ControlResult } else { record_type };
-    let mut readers = authors(effective_type).iter().chain(&GENERAL_READERS);
+    let mut readers = author_roles(effective_type).iter().chain(&GENERAL_READERS);
     match readers.any(|role| caller.roles().contains(role)) {
         true => Ok(()),
         false => caller.require(Role::Analyst),

@@ -69,6 +69,6 @@ pub(crate) async fn prove(
     let contract =
         contract(record_type).expect("a record type parsed from the path always has a contract");
     let claims =
-        records.iter().map(|(member, id)| proof::of_record(contract, member, id)).collect();
-    proof::bundle(&*node, proof::ProofParam::Bundle, record_type.name(), claims).await
+        records.iter().map(|(member, id)| proof::record_claim(contract, member, id)).collect();
+    proof::bundle_response(&*node, proof::ProofParam::Bundle, record_type.name(), claims).await
 }

@@ -145,7 +145,7 @@ pub(crate) async fn find(
     let match_discloses_field =
         !operators.is_empty() || params.text.as_ref().is_some_and(|it| !it.is_empty());
     let counts_as_read = match_discloses_field
-        || params.result_filter().is_some()
+        || params.first_control_result_filter().is_some()
         || params.subjects
         || !params.outline;
     let withdrawn = params.withdrawn.unwrap_or(!params.is_for_findings());
@@ -163,25 +163,32 @@ pub(crate) async fn find(
         _ => (operators, false),
     };
     for (scheme, identifier) in operators {
-        terms.operator(scheme, &identifier);
+        terms.add_operator(scheme, &identifier);
     }
     let search = RecordSearch {
         terms,
-        from_ms: params.from.as_deref().map_or(Ok(0), first_ms)?,
-        until_ms: params.until.as_deref().map_or(Ok(u64::MAX), |text| last_ms("until", text))?,
+        from_ms: params.from.as_deref().map_or(Ok(0), parse_start_ms)?,
+        until_ms: params
+            .until
+            .as_deref()
+            .map_or(Ok(u64::MAX), |text| parse_end_ms("until", text))?,
         limit: params.limit()? as usize,
-        purpose: params.purpose.as_deref().map(|text| read("purpose", text)).transpose()?,
+        purpose: params
+            .purpose
+            .as_deref()
+            .map(|text| parse_parameter("purpose", text))
+            .transpose()?,
         changed_since: params.changed_since.as_deref().map(read_changed_since).transpose()?,
         after: params.cursor,
         oldest_first: params.oldest_first,
-        withdrawn,
+        includes_withdrawn: withdrawn,
     };
     if search.changed_since.is_some() && (params.oldest_first || params.total) {
         let rule = "cannot be combined with `oldest_first` or `total`";
         return Err(ApiError::parameter("changed_since", rule));
     }
     check_range(("from", search.from_ms), ("until", search.until_ms))?;
-    let reader = ReadContext { purpose: search.purpose, ..ReadContext::of(&caller) };
+    let reader = ReadContext { purpose: search.purpose, ..ReadContext::for_caller(&caller) };
     // Hide external models by default. Clients of earlier releases treat every card without
     // `classifier` as a built-in risk model.
     let hides_external =
@@ -233,12 +240,12 @@ pub(crate) async fn find(
             && (counts_as_read || stored.version.member == member)
     };
     let answer = |stored| match params.outline {
-        true if has_subject(&stored) => RecordAnswer::with_subject(stored),
+        true if has_subject(&stored) => RecordAnswer::outline_with_subject(stored),
         true => RecordAnswer::outline(stored),
         false => RecordAnswer::try_from(stored),
     };
     let records = page.records.into_iter().map(answer).collect::<Result<_, _>>()?;
-    let excluded = params.purpose.map(|_| page.excluded);
+    let excluded = params.purpose.map(|_| page.excluded_count);
     let resume = page.resume.map(|it| format!("{}.{}", it.time_ms, it.arrival.unwrap_or(0)));
     Ok(Json(FoundAnswer { records, next: page.next, excluded, resume, total, unknown_identifiers }))
 }
@@ -256,18 +263,18 @@ fn read_changed_since(text: &str) -> Result<ChangedSince, ApiError> {
         return Ok(ChangedSince { time_ms, arrival: Some(arrival) });
     }
     let day = Date::parse(text).map(Date::start_ms);
-    let time_ms = day.map_or_else(|| last_ms("changed_since", text), Ok)?;
+    let time_ms = day.map_or_else(|| parse_end_ms("changed_since", text), Ok)?;
     Ok(ChangedSince { time_ms, arrival: None })
 }
 
 /// Parses the parameter `from` as Unix time in milliseconds. A date means its first millisecond.
-pub(in crate::routes) fn first_ms(text: &str) -> Result<u64, ApiError> {
-    Date::parse(text).map_or_else(|| last_ms("from", text), |day| Ok(day.start_ms()))
+pub(in crate::routes) fn parse_start_ms(text: &str) -> Result<u64, ApiError> {
+    Date::parse(text).map_or_else(|| parse_end_ms("from", text), |day| Ok(day.start_ms()))
 }
 
 /// Parses the parameter `name` as Unix time in milliseconds. A date means its last millisecond.
-pub(in crate::routes) fn last_ms(name: &str, text: &str) -> Result<u64, ApiError> {
-    read_time(text).map_err(|rule| ApiError::parameter(name, rule).because(Cause::BadTime))
+pub(in crate::routes) fn parse_end_ms(name: &str, text: &str) -> Result<u64, ApiError> {
+    read_time(text).map_err(|rule| ApiError::parameter(name, rule).with_cause(Cause::BadTime))
 }
 
 /// Parses the parameter `identifier`. A consignment identifier is added to `terms`. Operator
@@ -277,7 +284,7 @@ pub(super) fn read_identifiers(
     terms: &mut Terms,
 ) -> Result<Vec<(Scheme, String)>, ApiError> {
     let identifier_texts: Vec<&str> = identifier.iter().flat_map(|it| it.split(',')).collect();
-    let parameter_error = |error| FieldError::identifier(error).parameter();
+    let parameter_error = |error| FieldError::identifier(error).into_parameter_error();
     let consignments = ConsignmentScheme::ALL.iter().map(|it| it.name());
     let mut operators = Vec::new();
     for text in &identifier_texts {
@@ -288,13 +295,15 @@ pub(super) fn read_identifiers(
                 operators.push((scheme, scheme.normalize_lenient(value).map_err(parameter_error)?));
             }
             (_, Ok(scheme)) if identifier_texts.len() == 1 => {
-                terms.identifier(scheme, &scheme.normalize(value).map_err(parameter_error)?);
+                terms.add_identifier(scheme, &scheme.normalize(value).map_err(parameter_error)?);
             }
             (Err(_), Err(_)) => {
                 let known = consignments.chain(Scheme::ALL.iter().map(|it| it.name()));
                 let known = known.collect::<Vec<_>>().join(", ");
                 let cause = format!("{scheme:?} is not a scheme; start with one of {known}");
-                return Err(ApiError::parameter("identifier", cause).because(Cause::UnknownValue));
+                return Err(
+                    ApiError::parameter("identifier", cause).with_cause(Cause::UnknownValue)
+                );
             }
             _ => {
                 let rule = format!("must be one consignment, or up to {MAX_OPERATORS} operators");
@@ -305,7 +314,7 @@ pub(super) fn read_identifiers(
     Ok(operators)
 }
 
-pub(in crate::routes) fn read<T: std::str::FromStr<Err: std::fmt::Display>>(
+pub(in crate::routes) fn parse_parameter<T: std::str::FromStr<Err: std::fmt::Display>>(
     name: &str,
     text: &str,
 ) -> Result<T, ApiError> {
@@ -360,7 +369,7 @@ pub(crate) async fn show(
     let id = read_id(&id)?;
     check_reader(&caller, record_type)?;
     let ShowParams { member, version, purpose, proof, fields } = params;
-    let purpose = purpose.as_deref().map(|text| read("purpose", text)).transpose()?;
+    let purpose = purpose.as_deref().map(|text| parse_parameter("purpose", text)).transpose()?;
     if purpose.is_some() && (version.is_some() || proof.is_some()) {
         return Err(ApiError::parameter("purpose", "cannot be combined with `version` or `proof`"));
     }
@@ -376,7 +385,7 @@ pub(crate) async fn show(
     }
     let record = RecordRef { owner, record_type, id };
     let stored = match purpose {
-        Some(purpose) => records_port.show_for(record.clone(), purpose).await?,
+        Some(purpose) => records_port.show_for_purpose(record.clone(), purpose).await?,
         None => records_port.show(record.clone(), version).await?,
     };
     let audit_params = json!({
@@ -391,7 +400,7 @@ pub(crate) async fn show(
         ),
         None => unknown_record(id),
     })?;
-    let reader = ReadContext { purpose, ..ReadContext::of(&caller) };
+    let reader = ReadContext { purpose, ..ReadContext::for_caller(&caller) };
     report_reads(&*records_port, reader, record_type, std::slice::from_ref(&stored)).await?;
     let Some(format) = proof else {
         if fields.is_some() {
@@ -401,14 +410,14 @@ pub(crate) async fn show(
     };
     let contract =
         contract(record_type).expect("a record type parsed from the path always has a contract");
-    let claims = vec![proof::of_record(contract, &stored.version.member, &id)];
+    let claims = vec![proof::record_claim(contract, &stored.version.member, &id)];
     let name = format!("{record_type}-{id}");
     match fields {
-        None => proof::bundle(&*node, format, &name, claims).await,
+        None => proof::bundle_response(&*node, format, &name, claims).await,
         Some(fields) => {
             let fields = fields.split(',').map(str::to_owned).collect();
             let disclosure = records_port.disclose(record, version, fields).await?;
-            proof::bundle_with(&*node, format, &name, claims, disclosure).await
+            proof::disclosure_response(&*node, format, &name, claims, disclosure).await
         }
     }
 }

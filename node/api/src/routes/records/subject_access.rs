@@ -18,19 +18,19 @@ const SELECTION: &str = "selection";
 /// control (`selection`).
 pub(super) struct Scope<'a> {
     pub(super) member: &'a str,
-    pub(super) owners: Vec<&'a str>,
-    pub(super) selection: bool,
+    pub(super) included_partners: Vec<&'a str>,
+    pub(super) includes_selection: bool,
 }
 
 impl Scope<'_> {
     /// Whether the answer includes the records and the ledger entries of `owner`.
     pub(super) fn includes(&self, owner: &str) -> bool {
-        owner == self.member || self.owners.contains(&owner)
+        owner == self.member || self.included_partners.contains(&owner)
     }
 
     /// Builds the rows for one document that mentions the data subject. The result also says which
     /// data this scope leaves out.
-    pub(super) fn part(
+    pub(super) fn answer_part(
         &self,
         mention: &MentioningDocument,
         state: &str,
@@ -44,7 +44,7 @@ impl Scope<'_> {
         if !self.includes(&record.owner) {
             return AnswerPart { rows: Vec::new(), left_out: Some("record".into()), onward };
         }
-        let fields_to_redact = document.as_object_mut().filter(|_| !self.selection);
+        let fields_to_redact = document.as_object_mut().filter(|_| !self.includes_selection);
         let left_out =
             fields_to_redact.and_then(|it| it.remove(SELECTION)).map(|_| SELECTION.to_owned());
 
@@ -58,7 +58,7 @@ impl Scope<'_> {
         };
         let filing = notarized
             .as_ref()
-            .map(|(version, ..)| (version.number.to_string(), time(version.recorded_ms)));
+            .map(|(version, ..)| (version.number.to_string(), format_time(version.recorded_ms)));
         let (number, recorded) = filing.unwrap_or_default();
         let version = [number, state.into(), recorded];
         let mut rows: Vec<_> = items.into_iter().map(|it| row(&version, it)).collect();
@@ -68,7 +68,7 @@ impl Scope<'_> {
     }
 }
 
-pub(super) fn time(time_ms: u64) -> String {
+pub(super) fn format_time(time_ms: u64) -> String {
     let time = Timestamp::from_millisecond(time_ms.try_into().unwrap_or_default());
     time.unwrap_or_default().strftime("%F %T UTC").to_string()
 }
@@ -90,17 +90,27 @@ fn add_fields(pointer: String, value: &Value, fields: &mut Vec<(String, String)>
 
 /// Describes a delivery and the holder's reads, as cells for the columns `item` and `value`.
 fn delivery_items((holder, is_certain): &(Holder, bool)) -> Vec<(String, String)> {
-    let Holder { member, node, agreement, given_ms, destroyed_ms, replaced, readers, .. } = holder;
+    let Holder {
+        member,
+        node,
+        agreement,
+        delivered_ms: given_ms,
+        destroyed_ms,
+        replaced_erasure: replaced,
+        readers,
+        ..
+    } = holder;
     let old_versions_erasure = replaced.map(|old_versions| {
         format!(
             "versions before {}: {}",
             old_versions.before,
-            old_versions.destroyed_ms.map_or("not yet".into(), time)
+            old_versions.destroyed_ms.map_or("not yet".into(), format_time)
         )
     });
     let erased =
-        destroyed_ms.map(time).or(old_versions_erasure).map(|it| format!("; erased: {it}"));
-    let last_delivery = format!("{member}, node {node}, under {agreement}, {}", time(*given_ms));
+        destroyed_ms.map(format_time).or(old_versions_erasure).map(|it| format!("; erased: {it}"));
+    let last_delivery =
+        format!("{member}, node {node}, under {agreement}, {}", format_time(*given_ms));
     let (item, value) = match is_certain {
         true => ("last delivered to", last_delivery),
         false => ("possibly delivered earlier to", format!("{member}, node {node}")),
@@ -108,7 +118,7 @@ fn delivery_items((holder, is_certain): &(Holder, bool)) -> Vec<(String, String)
     let mut items = vec![(item.into(), value + &erased.unwrap_or_default())];
     for reader in readers {
         let reads = &reader.reads;
-        let until = time(reader.until_ms);
+        let until = format_time(reader.until_ms);
         let roles = Vec::from_iter(reads.roles.iter().map(|it| it.name())).join(", ");
         let read_by = if reads.is_training() { "model training" } else { &roles };
         let purposes = Vec::from_iter(reads.purposes.iter().map(|it| it.name())).join(", ");

@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::json;
 use utoipa::{IntoParams, ToSchema};
 
-use super::{check_reader, search::read};
+use super::{check_reader, search::parse_parameter};
 use crate::{
     access::{auth::Caller, read_audit::ReadAudit},
     error::ApiError,
@@ -63,8 +63,10 @@ pub(crate) async fn summary(
 ) -> Result<Json<SummaryAnswer>, ApiError> {
     check_reader(&caller, RecordType::ControlResult)?;
     check_member(&*state.node, "member", params.member.as_deref()).await?;
-    let first_month = params.from.as_deref().map_or(Ok(Month(0)), |it| read("from", it))?;
-    let last_month = params.until.as_deref().map_or(Ok(Month(u32::MAX)), |it| read("until", it))?;
+    let first_month =
+        params.from.as_deref().map_or(Ok(Month(0)), |it| parse_parameter("from", it))?;
+    let last_month =
+        params.until.as_deref().map_or(Ok(Month(u32::MAX)), |it| parse_parameter("until", it))?;
     check_range(("from", first_month.0.into()), ("until", last_month.0.into()))?;
     let scope = SummaryScope { member: params.member.clone(), months: first_month..=last_month };
     let audit_params = json!({ "member": params.member });
@@ -72,7 +74,8 @@ pub(crate) async fn summary(
         Some(false) => (Vec::new(), true),
         _ => state.analytics.hit_rates(params.member.clone()).await?,
     };
-    hit_rates.retain(|rate| rate.month.parse().is_ok_and(|month| scope.has(&rate.member, month)));
+    hit_rates
+        .retain(|rate| rate.month.parse().is_ok_and(|month| scope.includes(&rate.member, month)));
     let summary = state.search.control_summary(scope).await?;
     let summary = ControlSummary {
         hit_rates,

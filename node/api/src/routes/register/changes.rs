@@ -31,15 +31,15 @@ use super::{
         open_agreements, open_arrangements, open_changes, open_extensions, open_losses,
         open_withholdings,
     },
-    results::{OpenResults, named_holder, open_results, record_shown},
-    rows::Rows,
+    results::{OpenResults, named_holder, open_results, record_shown_findings},
+    rows::RowBuilder,
     watch,
     withholdings::WithholdingHistory,
 };
 use crate::{
     access::{auth::Caller, read_audit::ReadAudit},
     error::ApiError,
-    extender::Naming,
+    extender::NameRequirement,
     feed::findings::finding_answer,
     http::{
         extract::ApiQuery,
@@ -85,23 +85,24 @@ pub(crate) async fn list(
     if limit > MAX_BATCH {
         return Err(ApiError::parameter("limit", format!("must be between 0 and {MAX_BATCH}")));
     }
-    let results = open_results(&state, &caller, &state.watching.read(caller.name())?, limit).await;
-    let total_results = results.as_ref().map(|it| it.all.len());
+    let results =
+        open_results(&state, &caller, &state.watch_lists.read(caller.name())?, limit).await;
+    let total_results = results.as_ref().map(|it| it.newest_versions.len());
     let results_digest = results.as_ref().map(OpenResults::digest);
-    let total_findings = results.as_ref().map(|it| it.on_authorizations.len());
-    let OpenResults { first: results, on_authorizations: findings, own: own_findings, .. } =
+    let total_findings = results.as_ref().map(|it| it.authorization_findings.len());
+    let OpenResults { detailed: results, authorization_findings: findings, own_findings, .. } =
         results.unwrap_or_default();
     let total_own_findings = own_findings.len();
     let signed_agreements = state.search.agreements().await?;
-    let naming = if limit == 0 { Naming::Unneeded } else { Naming::Preferred };
+    let naming = if limit == 0 { NameRequirement::Unneeded } else { NameRequirement::Preferred };
     let reader = RegisterReader::new(&state, &caller, naming).await?;
     let RegisterState { height, time_ms } = reader.register.state();
     let member = state.node.member();
-    let watch = state.watching.change(caller.name(), |watch| {
+    let watch = state.watch_lists.change(caller.name(), |watch| {
         watch.seen_ms.get_or_insert(time_ms.saturating_sub(INITIAL_PERIOD_MS));
         Ok(())
     })?;
-    let watched_operators = watch::operators(&watch);
+    let watched_operators = watch::watched_tags(&watch);
     let is_watched =
         |it: &StandingAuthorization| watched_operators.contains(&it.authorization.operator);
     let register = &**reader.register;
@@ -124,21 +125,24 @@ pub(crate) async fn list(
     };
     let withholding_logs = open_withholdings(&view, &watch);
     let withholdings = Vec::from_iter(
-        withholding_logs.iter().take(limit).map(|it| WithholdingHistory::of(it, register, now)),
+        withholding_logs
+            .iter()
+            .take(limit)
+            .map(|it| WithholdingHistory::from_log(it, register, now)),
     );
     let total_withholdings = withholding_logs.len();
     let is_supervisor = caller.require(Role::Supervisor).is_ok();
     let extension_logs = if is_supervisor { open_extensions(&view, &watch) } else { Vec::new() };
     let extensions = Vec::from_iter(
-        extension_logs.iter().take(limit).map(|it| WithholdingHistory::of(it, register, now)),
+        extension_logs.iter().take(limit).map(|it| WithholdingHistory::from_log(it, register, now)),
     );
     let total_extensions = extension_logs.len();
     let to_open_change = |change| {
         let backdated_ms = register.backdated_ms(&change);
         let losses = open_losses(&view, &watch, &change);
-        let Change { authorization, lost, changed_ms, cause } = change;
+        let Change { authorization, is_loss: lost, changed_ms, cause } = change;
         let operator_authorizations =
-            register.reach(authorization.authorization.operator, &member, now);
+            register.resolve_authorizations(authorization.authorization.operator, &member, now);
         let is_valid = |it: &_| view.removals.authorization(it, now).0 == Standing::Valid.name();
         let valid_alternative = operator_authorizations
             .into_iter()
@@ -158,8 +162,8 @@ pub(crate) async fn list(
     let with_verdict = |holder: Holder| {
         Some((
             verdict_on(&register.authorization(
-                &holder.named.member,
-                &holder.named.number,
+                &holder.authorization.member,
+                &holder.authorization.number,
                 now,
             )?)?,
             holder,
@@ -186,8 +190,9 @@ pub(crate) async fn list(
     let shown_authorizations = undismissed
         .iter()
         .flat_map(|it| it.valid_instead.iter().chain([&it.verdict.authorization]));
-    let shown_authorizations = shown_authorizations
-        .chain(withholdings.iter().chain(&extensions).flat_map(WithholdingHistory::shown));
+    let shown_authorizations = shown_authorizations.chain(
+        withholdings.iter().chain(&extensions).flat_map(WithholdingHistory::shown_authorizations),
+    );
     let all_holders =
         findings.iter().chain(&own_findings).map(|(_, holders)| holders).chain(&holders).flatten();
     let (names, removals) = reader
@@ -201,14 +206,18 @@ pub(crate) async fn list(
     read_versions.extend(findings.iter().chain(&own_findings).map(|(finding, _)| finding.clone()));
     let finding_ids = BTreeSet::from_iter(read_versions.iter().map(|it| it.key.1.to_string()));
     audit.record(
-        names.audited(json!({ "findings": finding_ids })),
+        names.extend_audit_params(json!({ "findings": finding_ids })),
         height,
         undismissed.len() + withholdings.len() + extensions.len() + finding_ids.len(),
     )?;
-    record_shown(&state, &caller, read_versions).await?;
+    record_shown_findings(&state, &caller, read_versions).await?;
     let has_findings = total_findings.is_some() && limit > 0;
     let unpermitted = state.feed.findings.unpermitted_partners(has_findings).await?;
-    let rows = Rows { names: names.reported(&state, &caller).await, removals, as_of: now };
+    let rows = RowBuilder {
+        names: names.report_reads_or_clear(&state, &caller).await,
+        removals,
+        as_of: now,
+    };
     // Convert the notices to the types of the response.
     let changes = undismissed.into_iter().map(|change| {
         let OpenChange { verdict, valid_instead, lost, cause, changed_ms, backdated_ms, losses } =
@@ -325,6 +334,12 @@ fn past_loss_answer(loss: PastLoss) -> PastLossAnswer {
 }
 
 fn arrangement_notice(change: ArrangementChange) -> ArrangementNotice {
-    let ArrangementChange { mra, partner, lost, changed_ms, authorizations } = change;
+    let ArrangementChange {
+        mra,
+        partner,
+        has_ended: lost,
+        changed_ms,
+        authorization_count: authorizations,
+    } = change;
     ArrangementNotice { mra, partner, lost, changed_ms, authorizations }
 }

@@ -19,21 +19,21 @@ use utoipa::{IntoParams, ToSchema};
 
 use super::{
     RegisterReader,
-    rows::{Rows, audit_summary, public_identifier, shown},
+    rows::{RowBuilder, audit_summary, authorizations_in_result, public_identifier},
     spellings,
-    withholdings::release::{not_recorded, provable},
+    withholdings::release::{provable_removals, unrecorded_extension_error},
 };
 use crate::{
     access::{auth::Caller, read_audit::ReadAudit},
     codes,
     error::ApiError,
-    extender::Naming,
+    extender::NameRequirement,
     grounds::discloses_grounds,
     http::extract::{ApiJson, ApiQuery},
     model::AsKnownExt,
     ports::proof::{self, ProofParam},
     routes::{
-        aeo::names::{Names, key},
+        aeo::names::{Names, issuer_and_number},
         common::{fields, times},
     },
     state::AppState,
@@ -145,15 +145,15 @@ pub(crate) async fn check(
             ApiError::new(codes::TOO_MANY_ITEMS, detail).with_hint("Check the list in parts.")
         );
     }
-    let scheme: Option<Scheme> = fields::optional("scheme", form.scheme.as_deref())?;
-    let aeo_type = fields::optional("type", form.aeo_type.as_deref())?;
-    let role = fields::optional("role", form.role.as_deref())?;
-    let requested_times = times::in_body(form.date.as_deref(), form.known.as_deref())?;
-    let _slot = state.checks.acquire().await;
+    let scheme: Option<Scheme> = fields::parse_optional_enum("scheme", form.scheme.as_deref())?;
+    let aeo_type = fields::parse_optional_enum("type", form.aeo_type.as_deref())?;
+    let role = fields::parse_optional_enum("role", form.role.as_deref())?;
+    let requested_times = times::parse_date_fields(form.date.as_deref(), form.known.as_deref())?;
+    let _slot = state.check_slots.acquire().await;
     // Repeat the check if it reveals a new link between operators, because a withholding may extend
     // to the linked operator.
     let (reader, mut results, inquiry, height, as_of) = loop {
-        let reader = RegisterReader::new(&state, &caller, Naming::Required).await?;
+        let reader = RegisterReader::new(&state, &caller, NameRequirement::Required).await?;
         let as_of = reader.as_of(requested_times);
         let mut inquiry = Inquiry::new(state.node.member(), as_of.times());
         inquiry.aeo_type = aeo_type;
@@ -168,7 +168,7 @@ pub(crate) async fn check(
     };
     let (reader, confirmed_spellings) =
         spellings::apply(&state, reader, &mut results, &inquiry).await?;
-    let audit_details = audit_summary(results.iter().flat_map(shown));
+    let audit_details = audit_summary(results.iter().flat_map(authorizations_in_result));
     let texts = entries.iter().map(|it| it.text().to_owned());
     let texts: Vec<String> = texts.collect();
     if let Some(format) = params.proof {
@@ -182,33 +182,37 @@ pub(crate) async fn check(
         let named_verdicts =
             results.iter().filter_map(|it| it.verdict.as_ref().filter(|_| has_names));
         let read_authorizations: Vec<_> = private_matches
-            .flat_map(shown)
+            .flat_map(authorizations_in_result)
             .chain(named_verdicts.map(|it| &it.authorization))
             .cloned()
             .collect();
         let rows =
             texts.into_iter().zip(results).map(|it| proof_row(it, &reader.register)).collect();
         let (names, _) = reader.finish(read_authorizations.iter());
-        audit.record(names.audited(audit_details), height, None)?;
-        let names = Some(names.report(&state, &caller).await?).filter(|_| has_names);
+        audit.record(names.extend_audit_params(audit_details), height, None)?;
+        let names = Some(names.report_reads(&state, &caller).await?).filter(|_| has_names);
         return prove(&state, format, inquiry, rows, &names.unwrap_or_default()).await;
     }
     let has_names = reader.names.is_some();
     let unnamed = reader.register.count_unnamed(reader.name_index());
-    let (names, removals) = reader.finish(results.iter().flat_map(shown));
-    audit.record(names.audited(audit_details), height, results.len())?;
+    let (names, removals) = reader.finish(results.iter().flat_map(authorizations_in_result));
+    audit.record(names.extend_audit_params(audit_details), height, results.len())?;
     let finding_counts = match params.findings {
-        true => state.feed.findings.count(&caller, &results).await?,
+        true => state.feed.findings.count_serious_findings(&caller, &results).await?,
         false => vec![None; results.len()],
     };
-    let rows = Rows { names: names.report(&state, &caller).await?, removals, as_of: as_of.times() };
+    let rows = RowBuilder {
+        names: names.report_reads(&state, &caller).await?,
+        removals,
+        as_of: as_of.times(),
+    };
     let eligible = results
         .iter()
         .filter(|result| result.verdict.as_ref().is_some_and(|verdict| verdict.is_due()))
         .count();
     let row = |(((entry, checked), findings), confirmed): (((_, CheckedEntry), _), _)| {
-        let spelling = checked.open_name.map(|it| it.spelling.to_hex());
-        CheckRow { entry, result: rows.checked(checked), findings, spelling, confirmed }
+        let spelling = checked.confirmable_name.map(|it| it.spelling.to_hex());
+        CheckRow { entry, result: rows.checked_answer(checked), findings, spelling, confirmed }
     };
     let rows = texts
         .into_iter()
@@ -235,12 +239,13 @@ fn check_provable(
     results: &[CheckedEntry],
     inquiry: &Inquiry,
 ) -> Result<(), ApiError> {
-    let removals = provable(&reader.removals);
+    let removals = provable_removals(&reader.removals);
     for checked in results.iter().filter(|it| it.reason() == "withheld") {
         let Some(verdict) = &checked.verdict else { continue };
         let queried_tags = Vec::from_iter(checked.subjects.iter().map(|(tag, _)| *tag));
-        let authorizations_for =
-            |tag: &Hash| reader.register.reach(*tag, &inquiry.party, inquiry.as_of);
+        let authorizations_for = |tag: &Hash| {
+            reader.register.resolve_authorizations(*tag, &inquiry.party, inquiry.as_of)
+        };
         let authorizations = match checked.matched {
             Match::Number => vec![verdict.authorization.clone()],
             _ => queried_tags.iter().flat_map(authorizations_for).collect(),
@@ -248,7 +253,7 @@ fn check_provable(
         let provable_verdict =
             inquiry.verdict_for(&queried_tags, &authorizations, reader.register.mras(), &removals);
         if let Some(eligible_verdict) = provable_verdict.filter(|it| it.is_due()) {
-            return Err(not_recorded(&eligible_verdict.authorization));
+            return Err(unrecorded_extension_error(&eligible_verdict.authorization));
         }
     }
     Ok(())
@@ -265,9 +270,9 @@ struct ProofRow {
 
 fn proof_row((entry, checked): (String, CheckedEntry), register: &Register) -> ProofRow {
     let deciding_authorization =
-        checked.verdict.as_ref().map(|it| key(&it.authorization.authorization));
+        checked.verdict.as_ref().map(|it| issuer_and_number(&it.authorization.authorization));
     let alias_targets =
-        checked.subjects.iter().flat_map(|(tag, _)| register.meanings(tag)).collect();
+        checked.subjects.iter().flat_map(|(tag, _)| register.alias_targets(tag)).collect();
     let matched_by_number = checked
         .verdict
         .filter(|_| checked.matched == Match::Number)
@@ -304,13 +309,13 @@ async fn prove(
         let tags: BTreeSet<Hash> =
             part.iter().flat_map(|it| &it.row.subjects).map(|it| it.tag).collect();
         let alias_targets = part.iter().flat_map(|it| it.alias_targets.iter().copied());
-        let selection = proof::of_list(&tags, alias_targets);
+        let selection = proof::list_check_claims(&tags, alias_targets);
         let count = part.len();
         let disclosed_entries: Vec<_> = part
             .iter()
             .filter_map(|it| Some((it.deciding_authorization.as_ref()?, &*it.row.entry)))
             .collect();
-        match proof::with_details(
+        match proof::prove_with_details(
             &*state.node,
             format,
             selection,
@@ -336,7 +341,7 @@ async fn prove(
             ApiError::new(codes::PROOF_TOO_LARGE, detail).with_hint("Check the list in parts.")
         );
     }
-    let mut response = proof::download("list", file);
+    let mut response = proof::file_response("list", file);
     if list.parts.iter().any(|it| discloses_grounds(&it.bundle)) {
         response
             .headers_mut()

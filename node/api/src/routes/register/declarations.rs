@@ -14,13 +14,13 @@ use utoipa::{IntoParams, ToSchema};
 
 use super::{
     RegisterReader,
-    rows::{Rows, audit_summary, shown},
+    rows::{RowBuilder, audit_summary, authorizations_in_result},
 };
 use crate::{
     access::{auth::Caller, read_audit::ReadAudit},
     codes,
     error::ApiError,
-    extender::Naming,
+    extender::NameRequirement,
     feed::findings::finding_answer,
     http::{
         extract::{ApiJson, ApiQuery},
@@ -138,7 +138,7 @@ pub(crate) async fn check(
         let faults: Vec<String> = faults.iter().map(ToString::to_string).collect();
         return Err(ApiError::new(codes::INVALID_FIELD, faults.join("; ")));
     }
-    let _slot = state.checks.acquire().await;
+    let _slot = state.check_slots.acquire().await;
     let matches = match params.findings {
         true => Some(matching_findings(&state, &caller, &parsed).await?),
         false => None,
@@ -147,7 +147,7 @@ pub(crate) async fn check(
     // Repeat the check if it reveals a new link between operators, because a withholding may extend
     // to the linked operator.
     let (reader, checked_declarations, RegisterState { height, time_ms }) = loop {
-        let reader = RegisterReader::new(&state, &caller, Naming::Required).await?;
+        let reader = RegisterReader::new(&state, &caller, NameRequirement::Required).await?;
         let register_state = reader.register.state();
         let check = |checker: &Checker<'_>, index: usize| {
             let declaration = parsed[index].as_ref().map_err(Clone::clone);
@@ -159,7 +159,7 @@ pub(crate) async fn check(
             break (reader, checked_declarations, register_state);
         }
     };
-    let all_shown = || operator_results(&checked_declarations).flat_map(shown);
+    let all_shown = || operator_results(&checked_declarations).flat_map(authorizations_in_result);
     let (names, removals) = reader.finish(all_shown());
     let refused = checked_declarations.iter().filter(|it| it.is_err()).count();
     let shown_findings = matches
@@ -168,16 +168,17 @@ pub(crate) async fn check(
         .flat_map(|(_, listed_matches)| listed_matches)
         .map(|it| it.finding.clone());
     let shown_findings = Vec::from_iter(shown_findings);
-    let mut audit_details = names.audited(audit_summary(all_shown()));
+    let mut audit_details = names.extend_audit_params(audit_summary(all_shown()));
     if params.findings {
         audit_details["findings"] = shown_findings.len().into();
     }
     audit.record(audit_details, height, checked_declarations.len() - refused)?;
     if !shown_findings.is_empty() {
-        super::results::record_shown(&state, &caller, shown_findings).await?;
+        super::results::record_shown_findings(&state, &caller, shown_findings).await?;
     }
     let as_of = aeo::AsOf { effective_ms: time_ms, recorded_ms: time_ms };
-    let mut rows = Rows { names: names.report(&state, &caller).await?, removals, as_of };
+    let mut rows =
+        RowBuilder { names: names.report_reads(&state, &caller).await?, removals, as_of };
     let answer = |declaration: Result<CheckedDeclaration, Vec<Fault>>| match declaration {
         Err(faults) => DeclarationEligibility {
             faults: faults.into_iter().map(Into::into).collect(),
@@ -188,7 +189,7 @@ pub(crate) async fn check(
             let operator = |CheckedOperator { role, checked }| {
                 let (checked_as, result) = checked
                     .map(|(checked_role, entry)| {
-                        (checked_role.name().to_owned(), rows.checked(entry))
+                        (checked_role.name().to_owned(), rows.checked_answer(entry))
                     })
                     .unzip();
                 OperatorEligibility { role, checked_as, result }
@@ -252,7 +253,7 @@ async fn matching_findings(
     declarations: &[Result<Value, Vec<Fault>>],
 ) -> Result<Vec<(usize, Vec<FindingMatch>)>, ApiError> {
     check_reader(caller, RecordType::ControlResult)?;
-    let lookup = state.feed.findings.read(INDEX_WAIT, |index| {
+    let lookup = state.feed.findings.with_links(INDEX_WAIT, |index| {
         let match_declaration = |declaration: &Result<Value, _>| {
             let shipment = declaration.as_ref().map(Shipment::read).unwrap_or_default();
             let finding_matches =

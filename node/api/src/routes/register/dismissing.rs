@@ -2,12 +2,12 @@
 
 use axum::{extract::State, http::StatusCode};
 use precinto_protocol::{aeo, proof::Removals};
-use precinto_register::{ANNOUNCED_MS, Cause, Notice};
+use precinto_register::{Cause, NOTIFICATION_PERIOD_MS, Notice};
 use serde::Deserialize;
 use utoipa::ToSchema;
 
 use super::{
-    notices::{agreement_key, cause_key, key, mra_key},
+    notices::{agreement_key, cause_key, dismissal_key, mra_key},
     results::{finding_key, findings_list_key, open_results},
     withholdings,
 };
@@ -15,7 +15,7 @@ use crate::{
     access::auth::Caller,
     codes,
     error::ApiError,
-    http::{extract::ApiJson, limits::MAX_WATCHED},
+    http::{extract::ApiJson, limits::MAX_WATCHED_OPERATORS},
     model::{AsOf, AsOfExt},
     routes::common::fields,
     state::AppState,
@@ -140,10 +140,13 @@ pub(crate) async fn dismiss(
         form.until_ms.map(|it| require_past("until_ms", it, ledger_state.time_ms)).transpose()?;
     let mut dismissals = Vec::new();
     for DismissedFinding { member, id, recorded_ms, awaited } in form.findings.iter().flatten() {
-        let key = key(fields::bounded("member", member)?, fields::bounded("id", id)?);
+        let key = dismissal_key(
+            fields::check_text_length("member", member)?,
+            fields::check_text_length("id", id)?,
+        );
         dismissals.push((
             key,
-            Notice::stamp(
+            Notice::dismissal_stamp(
                 require_past("recorded_ms", *recorded_ms, ledger_state.time_ms)?,
                 *awaited,
             ),
@@ -151,8 +154,8 @@ pub(crate) async fn dismiss(
     }
     for DismissedAgreement { agreement, partner, changed_ms } in &form.agreements {
         let key = agreement_key(
-            fields::bounded("agreement", agreement)?,
-            fields::bounded("partner", partner)?,
+            fields::check_text_length("agreement", agreement)?,
+            fields::check_text_length("partner", partner)?,
         );
         dismissals.push((key, require_past("changed_ms", *changed_ms, ledger_state.time_ms)?));
     }
@@ -162,18 +165,22 @@ pub(crate) async fn dismiss(
     if let Some(until_ms) = until_ms.filter(|_| form.findings.is_none() || form.all_results) {
         // If the node cannot list the findings, the caller has not seen them, so none is dismissed.
         let undismissed =
-            open_results(&state, &caller, &state.watching.read(caller.name())?, 0).await;
+            open_results(&state, &caller, &state.watch_lists.read(caller.name())?, 0).await;
         let undismissed = undismissed.unwrap_or_default();
         if form.all_results {
-            for (finding, is_awaited) in
-                undismissed.all.iter().filter(|(finding, _)| finding.recorded_ms <= until_ms)
+            for (finding, is_awaited) in undismissed
+                .newest_versions
+                .iter()
+                .filter(|(finding, _)| finding.recorded_ms <= until_ms)
             {
-                dismissals
-                    .push((finding_key(finding), Notice::stamp(finding.recorded_ms, *is_awaited)));
+                dismissals.push((
+                    finding_key(finding),
+                    Notice::dismissal_stamp(finding.recorded_ms, *is_awaited),
+                ));
             }
         } else {
             let shown = undismissed
-                .on_authorizations
+                .authorization_findings
                 .iter()
                 .filter(|(finding, _)| finding.recorded_ms <= until_ms);
             dismissals.extend(
@@ -186,7 +193,7 @@ pub(crate) async fn dismiss(
         false => state.extender.removals().await?,
     };
     let withholdings = removals.withholdings();
-    state.watching.change(caller.name(), |watch: &mut Watch| {
+    state.watch_lists.change(caller.name(), |watch: &mut Watch| {
         for &DismissedWithholding { ref party, ref operator, recorded_ms } in &form.withholdings {
             let as_of = aeo::AsOf { effective_ms: recorded_ms, recorded_ms };
             let operator = fields::hash("operator", operator)?;
@@ -201,11 +208,15 @@ pub(crate) async fn dismiss(
                 recorded.or_else(|| withholdings.deciding(&operator, party, as_of));
             let unknown_decision = || ApiError::field("withholdings", "names no recorded decision");
             let dismissed_entry = dismissed_entry.ok_or_else(unknown_decision)?;
-            let seen_ms = watch.withholdings.entry(withholdings::key(dismissed_entry)).or_default();
+            let seen_ms =
+                watch.withholdings.entry(withholdings::log_key(dismissed_entry)).or_default();
             *seen_ms = dismissed_entry.recorded_ms.max(*seen_ms);
         }
         for DismissedChange { member, number, cause, changed_ms } in &form.changes {
-            let key = key(fields::bounded("member", member)?, fields::bounded("number", number)?);
+            let key = dismissal_key(
+                fields::check_text_length("member", member)?,
+                fields::check_text_length("number", number)?,
+            );
             let key = match cause.as_deref() {
                 None => key,
                 Some(cause) if Cause::NAMES.contains(&cause) => cause_key(cause, &key),
@@ -221,7 +232,10 @@ pub(crate) async fn dismiss(
                 require_past("changed_ms", *changed_ms, ledger_state.now_ms())?.max(*seen_ms);
         }
         for DismissedArrangement { mra, partner, changed_ms } in &form.arrangements {
-            let key = mra_key(fields::bounded("mra", mra)?, fields::bounded("partner", partner)?);
+            let key = mra_key(
+                fields::check_text_length("mra", mra)?,
+                fields::check_text_length("partner", partner)?,
+            );
             let seen_ms = watch.dismissed.entry(key).or_default();
             *seen_ms =
                 require_past("changed_ms", *changed_ms, ledger_state.now_ms())?.max(*seen_ms);
@@ -231,17 +245,19 @@ pub(crate) async fn dismiss(
             *seen_ms = recorded_ms.max(*seen_ms);
         }
         // Forget the dismissals of notices that are too old to be listed.
-        watch
-            .findings
-            .retain(|_, dismissed_ms| *dismissed_ms + ANNOUNCED_MS >= ledger_state.time_ms);
+        watch.findings.retain(|_, dismissed_ms| {
+            *dismissed_ms + NOTIFICATION_PERIOD_MS >= ledger_state.time_ms
+        });
         watch.seen_ms = watch.seen_ms.max(until_ms);
         let seen_ms = watch.seen_ms;
         watch.dismissed.retain(|_, dismissed_ms| Some(*dismissed_ms) > seen_ms);
         let has_individual_dismissals =
             form.findings.iter().any(|it| !it.is_empty()) || !form.agreements.is_empty();
-        let has_too_many_findings = has_individual_dismissals && watch.findings.len() > MAX_WATCHED;
-        if watch.dismissed.len() > MAX_WATCHED || has_too_many_findings {
-            let detail = format!("an account can dismiss up to {MAX_WATCHED} single changes");
+        let has_too_many_findings =
+            has_individual_dismissals && watch.findings.len() > MAX_WATCHED_OPERATORS;
+        if watch.dismissed.len() > MAX_WATCHED_OPERATORS || has_too_many_findings {
+            let detail =
+                format!("an account can dismiss up to {MAX_WATCHED_OPERATORS} single changes");
             return Err(ApiError::new(codes::TOO_MANY_ITEMS, detail)
                 .with_hint("Dismiss all changes at once."));
         }

@@ -59,12 +59,14 @@ pub(crate) async fn list(
     ApiQuery(params): ApiQuery<FindingsParams>,
 ) -> Result<Json<FindingsAnswer>, ApiError> {
     check_reader(&caller, RecordType::ControlResult)?;
-    let operator = fields::hash("operator", &params.operator).map_err(FieldError::parameter)?;
+    let operator =
+        fields::hash("operator", &params.operator).map_err(FieldError::into_parameter_error)?;
     let findings_index = &state.feed.findings;
-    let lookup = findings_index.read(INDEX_WAIT, |index| {
-        let firm_findings = index
-            .links
-            .of_firm(&index.checker.firm_of(operator, index.party).tags, index.now.effective_ms);
+    let lookup = findings_index.with_links(INDEX_WAIT, |index| {
+        let firm_findings = index.links.recent_serious_findings(
+            &index.checker.firm_of(operator, index.party).tags,
+            index.now.effective_ms,
+        );
         (Vec::from_iter(firm_findings.into_iter().cloned()), index.checker.register.state().height)
     });
     let (mut firm_findings, height) = lookup.await?;
@@ -73,7 +75,7 @@ pub(crate) async fn list(
     firm_findings.truncate(MAX_LISTED);
     audit.record(json!({ "operator": params.operator }), height, firm_findings.len())?;
     let findings = firm_findings.iter().map(|finding| finding_answer(finding)).collect();
-    super::results::record_shown(&state, &caller, firm_findings).await?;
+    super::results::record_shown_findings(&state, &caller, firm_findings).await?;
     Ok(Json(FindingsAnswer {
         findings,
         total,

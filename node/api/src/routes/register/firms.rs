@@ -15,7 +15,7 @@ use crate::{
     access::{auth::Caller, read_audit::ReadAudit},
     codes,
     error::ApiError,
-    extender::Naming,
+    extender::NameRequirement,
     http::{extract::ApiJson, limits::INDEX_WAIT},
     routes::{
         common::fields::{self, FieldError},
@@ -91,8 +91,8 @@ pub(crate) async fn link(
     drop(register);
     let mut linked = Vec::new();
     for (index, requested) in form.identifiers.iter().enumerate() {
-        let scheme: Scheme = fields::named("scheme", &requested.scheme)?;
-        let identifier = fields::bounded("identifier", &requested.identifier)?;
+        let scheme: Scheme = fields::parse_enum("scheme", &requested.scheme)?;
+        let identifier = fields::check_text_length("identifier", &requested.identifier)?;
         let identifier = scheme.normalize_stored(identifier).map_err(FieldError::identifier)?;
         let firm = links.firm(scheme, &identifier, &tag);
         linked.extend(firm.map(|it| LinkedIdentifier { index, firm: it.to_hex() }));
@@ -111,7 +111,7 @@ pub(in crate::routes) async fn expand_identifiers(
     if operators.is_empty() {
         return Ok((Vec::new(), false));
     }
-    let reader = RegisterReader::new(state, caller, Naming::Required).await?;
+    let reader = RegisterReader::new(state, caller, NameRequirement::Required).await?;
     let party = state.node.member();
     let find_firm = |checker: &Checker<'_>, (scheme, identifier): (Scheme, String)| {
         checker.firm(scheme, &identifier, &party)
@@ -121,7 +121,9 @@ pub(in crate::routes) async fn expand_identifiers(
         state
             .feed
             .findings
-            .read(INDEX_WAIT, |index| index.links.complete(firm, index.checker))
+            .with_links(INDEX_WAIT, |index| {
+                index.links.add_identifiers_to_firm(firm, index.checker)
+            })
             .await?;
     }
     let identifiers: BTreeSet<_> = firms.iter().flat_map(|it| &it.identifiers).cloned().collect();
@@ -138,7 +140,7 @@ pub(in crate::routes) async fn expand_identifiers(
 
 /// Returns the issuer and the number of each authorization that `identifiers` lead to. The flag is
 /// true if the name index was available.
-pub(in crate::routes) async fn authorizations(
+pub(in crate::routes) async fn find_authorization_keys(
     state: &AppState,
     caller: &Caller,
     identifiers: Vec<(Scheme, String)>,
@@ -148,7 +150,7 @@ pub(in crate::routes) async fn authorizations(
         let authorizations = checker.authorizations(&identifier, &party).into_iter();
         authorizations.map(|it| (it.member.clone(), it.number.clone())).collect::<Vec<_>>()
     };
-    let reader = RegisterReader::new(state, caller, Naming::Preferred).await?;
+    let reader = RegisterReader::new(state, caller, NameRequirement::Preferred).await?;
     let (reader, authorizations) =
         reader.check_all(state, identifiers, find_authorizations).await?;
     Ok((authorizations.concat(), reader.names.is_some()))
@@ -156,7 +158,7 @@ pub(in crate::routes) async fn authorizations(
 
 /// Returns the distinct firms that a data subject's request matches, by an identifier in
 /// `operators` or by the name in `query`.
-pub(in crate::routes) async fn mentioned(
+pub(in crate::routes) async fn find_mentioned_firms(
     state: &AppState,
     caller: &Caller,
     operators: &[(Scheme, String)],
@@ -166,11 +168,11 @@ pub(in crate::routes) async fn mentioned(
     let find = |checker: &Checker<'_>, ()| {
         let mut seen_tags = BTreeSet::new();
         let firms = checker
-            .mentioned(operators, query, &party)
+            .mentioned_firms(operators, query, &party)
             .filter(|it| seen_tags.insert(it.tags.clone()));
         firms.take(MAX_MENTIONED_FIRMS + 1).collect::<Vec<_>>()
     };
-    let reader = RegisterReader::new(state, caller, Naming::Required).await?;
+    let reader = RegisterReader::new(state, caller, NameRequirement::Required).await?;
     let firms = reader.check_all(state, [()], find).await?.1.concat();
     if firms.len() > MAX_MENTIONED_FIRMS {
         let detail =

@@ -18,12 +18,12 @@ use serde::{Deserialize, Serialize};
 use serde_json::json;
 use utoipa::{IntoParams, ToSchema};
 
-use super::{RegisterReader, rows::Rows, watch};
+use super::{RegisterReader, rows::RowBuilder, watch};
 use crate::{
     access::{auth::Caller, read_audit::ReadAudit},
     codes,
     error::ApiError,
-    extender::Naming,
+    extender::NameRequirement,
     http::{
         extract::ApiQuery,
         limits::{DEFAULT_PAGE, MAX_BATCH},
@@ -170,18 +170,18 @@ pub(crate) async fn list(
     let decode_cursor = |text: &String| cbor::decode::<PageCursor>(&hex::decode(text).ok()?).ok();
     let cursor =
         params.cursor.as_ref().map(|it| decode_cursor(it).ok_or_else(bad_cursor)).transpose()?;
-    let requested_times = times::as_of(params.effective.as_deref(), params.known.as_deref())?;
+    let requested_times = times::parse_as_of(params.effective.as_deref(), params.known.as_deref())?;
     let operator = params.operator.as_deref().map(|it| fields::hash("operator", it));
-    let operator = operator.transpose().map_err(FieldError::parameter)?;
-    let mut filter = params.filter().map_err(FieldError::parameter)?;
+    let operator = operator.transpose().map_err(FieldError::into_parameter_error)?;
+    let mut filter = params.filter().map_err(FieldError::into_parameter_error)?;
     check_member(&*state.node, "member", filter.member).await?;
-    let watched = watch::operators(&state.watching.read(caller.name())?);
+    let watched = watch::watched_tags(&state.watch_lists.read(caller.name())?);
     let party = state.node.member();
 
     let naming = if cursor.as_ref().is_some_and(|it| it.has_names) {
-        Naming::Required
+        NameRequirement::Required
     } else {
-        Naming::Preferred
+        NameRequirement::Preferred
     };
     let mut reader = RegisterReader::new(&state, &caller, naming).await?;
     if cursor.as_ref().is_some_and(|it| !it.has_names) {
@@ -201,9 +201,10 @@ pub(crate) async fn list(
             Some(&register.mras().iter().find(|it| it.id == *id).ok_or_else(unknown_mra)?.terms);
     }
     let today = Date::of_ms(inquiry.as_of.effective_ms);
-    filter.ends = params.ends_within_days.map(|days| (today, Date(today.0.saturating_add(days))));
+    filter.last_day_range =
+        params.ends_within_days.map(|days| (today, Date(today.0.saturating_add(days))));
     let operator_authorizations =
-        operator.map(|tag| register.reach(tag, &inquiry.party, inquiry.as_of));
+        operator.map(|tag| register.resolve_authorizations(tag, &inquiry.party, inquiry.as_of));
     let mut operators: Option<BTreeSet<_>> = operator_authorizations
         .map(|authorizations| authorizations.iter().map(|it| it.authorization.operator).collect());
     if params.watched {
@@ -223,7 +224,7 @@ pub(crate) async fn list(
     let verdicts: Vec<_> = page.authorizations.iter().filter_map(verdict).collect();
     let has_names = reader.names.is_some();
     let changes_ms = register.next_status_change_ms();
-    let next = page.authorizations.last().filter(|_| page.more).map(|last| {
+    let next = page.authorizations.last().filter(|_| page.has_more).map(|last| {
         let member = last.authorization.member.clone();
         let number = last.authorization.number.clone();
         hex::encode(cbor::encode(&PageCursor { as_of: inquiry.as_of, member, number, has_names }))
@@ -231,9 +232,12 @@ pub(crate) async fn list(
 
     let (names, removals) = reader.finish(page.authorizations.iter());
     let audit_details = json!({ "member": params.member, "standing": params.standing, "mra": params.mra, "operator": params.operator });
-    audit.record(names.audited(audit_details), height, verdicts.len())?;
-    let rows =
-        Rows { names: names.reported(&state, &caller).await, removals, as_of: inquiry.as_of };
+    audit.record(names.extend_audit_params(audit_details), height, verdicts.len())?;
+    let rows = RowBuilder {
+        names: names.report_reads_or_clear(&state, &caller).await,
+        removals,
+        as_of: inquiry.as_of,
+    };
     let row = |verdict: aeo::verdict::Verdict| {
         let watched = watched.contains(&verdict.authorization.authorization.operator);
         let (authorization, decision) = rows.verdict(verdict);
@@ -255,15 +259,15 @@ pub(crate) async fn list(
 impl RegisterParams {
     /// Returns the conditions that do not depend on the register.
     fn filter(&self) -> Result<Filter<'_>, FieldError> {
-        fields::optional::<Standing>(
+        fields::parse_optional_enum::<Standing>(
             "standing",
             self.standing.as_deref().filter(|it| *it != ISSUER_LEFT),
         )?;
         Ok(Filter {
             member: self.member.as_deref(),
             standing: self.standing.as_deref(),
-            aeo_type: fields::optional("type", self.aeo_type.as_deref())?,
-            role: fields::optional("role", self.role.as_deref())?,
+            aeo_type: fields::parse_optional_enum("type", self.aeo_type.as_deref())?,
+            role: fields::parse_optional_enum("role", self.role.as_deref())?,
             ..Filter::default()
         })
     }

@@ -12,7 +12,7 @@ use super::{RegisterReader, may_read_names};
 use crate::{
     access::auth::Caller,
     error::ApiError,
-    extender::Naming,
+    extender::NameRequirement,
     model::AsKnownExt,
     routes::aeo::{fields::Operator, names::Names},
     state::AppState,
@@ -54,7 +54,7 @@ impl IdentifierLookup {
     ) -> Result<IdentifierLookup, ApiError> {
         // Try without the name index first, because it may still be loading. That index covers the
         // private records, so it is needed only if the ledger has no match.
-        let mut naming = Naming::Unneeded;
+        let mut naming = NameRequirement::Unneeded;
         loop {
             let reader = RegisterReader::new(state, caller, naming).await?;
             let inquiry = Inquiry::new(party.into(), reader.as_of(requested_times).times());
@@ -62,10 +62,10 @@ impl IdentifierLookup {
             let checked =
                 reader.with_checker(|checker| checker.identify(text, identifier, &inquiry));
             if checked.matched == Match::None
-                && naming == Naming::Unneeded
+                && naming == NameRequirement::Unneeded
                 && may_read_names(caller)
             {
-                naming = Naming::Required;
+                naming = NameRequirement::Required;
             } else if !reader.learn_links(state, vec![&checked]).await {
                 let head_office = head_office(operator.scheme, &operator.identifier);
                 return Ok(IdentifierLookup {
@@ -94,7 +94,7 @@ impl IdentifierLookup {
 
     /// Reports the reads of `names` to their owners. Returns the names if `include_names` is set,
     /// and no names otherwise.
-    pub(in crate::routes) async fn report(
+    pub(in crate::routes) async fn report_name_reads(
         &self,
         state: &AppState,
         caller: &Caller,
@@ -102,8 +102,8 @@ impl IdentifierLookup {
         include_names: bool,
     ) -> Result<Names, ApiError> {
         let names = match self.is_private() {
-            true => names.report(state, caller).await?,
-            false => names.reported(state, caller).await,
+            true => names.report_reads(state, caller).await?,
+            false => names.report_reads_or_clear(state, caller).await,
         };
         Ok(if include_names { names } else { Names::default() })
     }
@@ -117,7 +117,8 @@ fn tag_matches(
     let match_by_number = checked.verdict.as_ref().filter(|_| checked.matched == Match::Number);
     let mut matches = Vec::new();
     for (tag, identifier) in checked.subjects.iter().cloned() {
-        let mut authorizations = reader.register.reach(tag, &inquiry.party, inquiry.as_of);
+        let mut authorizations =
+            reader.register.resolve_authorizations(tag, &inquiry.party, inquiry.as_of);
         authorizations
             .retain(|it| match_by_number.is_none_or(|verdict| verdict.authorization == *it));
         authorizations.sort_by_cached_key(|standing| {
@@ -140,7 +141,7 @@ fn tag_matches(
 }
 
 /// Returns the error for a proof request whose identifier is not on the ledger.
-pub(in crate::routes) fn not_on_ledger() -> ApiError {
+pub(in crate::routes) fn not_on_ledger_error() -> ApiError {
     let rule = "the ledger has the operator under another identifier; prove the authorization by its number, or in a list check";
     ApiError::parameter("proof", rule)
 }

@@ -13,17 +13,17 @@ use utoipa::ToSchema;
 
 use super::{
     RegisterReader,
-    rows::{Rows, audit_summary},
+    rows::{RowBuilder, audit_summary},
 };
 use crate::{
     access::{auth::Caller, read_audit::ReadAudit},
     error::ApiError,
-    extender::Naming,
+    extender::NameRequirement,
     http::{extract::ApiJson, limits::MAX_BATCH},
     model::{AsKnownExt, ConsistencyParam},
     routes::{
-        aeo::fields::number,
-        common::{calls::query_aeo, fields::optional},
+        aeo::fields::parse_number,
+        common::{calls::query_aeo, fields::parse_optional_enum},
         imports::{ImportProblemAnswer, Slot},
     },
     state::AppState,
@@ -91,15 +91,18 @@ pub(crate) async fn missing(
 ) -> Result<Json<MissingAnswer>, ApiError> {
     // The body may be as large as an import file, so the request needs an import slot.
     let slot = Slot::take(&state).await?;
-    let ApiJson::<MissingForm>(form) = slot.upload(ApiJson::from_request(request, &state)).await?;
+    let ApiJson::<MissingForm>(form) =
+        slot.receive_body(ApiJson::from_request(request, &state)).await?;
     let completeness = Completeness {
-        suspend: optional("suspend_missing", form.suspend_missing.as_deref())?,
-        expected: form.expect_missing,
+        suspension_reason: parse_optional_enum("suspend_missing", form.suspend_missing.as_deref())?,
+        confirmed_count: form.expect_missing,
         unread_rows: form.unread_rows,
         is_partial: form.partial,
     };
     let numbers = slot
-        .run(move || Ok(form.numbers.iter().map(|it| number(it)).collect::<Result<Vec<_>, _>>()?))
+        .run(move || {
+            Ok(form.numbers.iter().map(|it| parse_number(it)).collect::<Result<Vec<_>, _>>()?)
+        })
         .await?;
     // Run a linearizable query and discard its result. Afterwards, this node's state includes every
     // change that was committed before the request.
@@ -112,10 +115,10 @@ pub(crate) async fn missing(
         ConsistencyParam::Linearizable,
     )
     .await?;
-    let reader = RegisterReader::new(&state, &caller, Naming::Preferred).await?;
+    let reader = RegisterReader::new(&state, &caller, NameRequirement::Preferred).await?;
     let compare = move || {
         Ok((
-            MissingAuthorizations::of(
+            MissingAuthorizations::find(
                 &numbers,
                 reader.register.issued_by(&barrier_query.member),
                 completeness,
@@ -123,7 +126,7 @@ pub(crate) async fn missing(
             reader,
         ))
     };
-    let (MissingAuthorizations { authorizations, in_force, refusal }, reader) =
+    let (MissingAuthorizations { authorizations, in_force_count: in_force, refusal }, reader) =
         slot.run(compare).await?;
     let as_of = reader.as_of(None).times();
     let height = reader.register.state().height;
@@ -131,11 +134,12 @@ pub(crate) async fn missing(
         || authorizations.iter().take(MAX_BATCH).map(|(authorization, _)| authorization);
     let (names, removals) = reader.finish(authorizations_to_name());
     audit.record(
-        names.audited(audit_summary(authorizations_to_name())),
+        names.extend_audit_params(audit_summary(authorizations_to_name())),
         height,
         authorizations.len(),
     )?;
-    let rows = Rows { names: names.reported(&state, &caller).await, removals, as_of };
+    let rows =
+        RowBuilder { names: names.report_reads_or_clear(&state, &caller).await, removals, as_of };
     let row =
         |(standing, request)| MissingRow { authorization: rows.authorization(standing), request };
     let authorizations = authorizations.into_iter().map(row).collect();

@@ -35,8 +35,8 @@ use super::{
 use crate::{
     access::auth::Caller,
     error::ApiError,
-    extender::{Naming, Snapshot},
-    http::limits::{CHECK_SLICE, INDEX_WAIT},
+    extender::{NameRequirement, Snapshot},
+    http::limits::{CHECK_TIME_SLICE, INDEX_WAIT},
     model::{AsKnownExt, AsOf, AsOfExt},
     ports::{port::NodePort, search::IndexGuard},
     state::AppState,
@@ -64,17 +64,17 @@ impl RegisterReader {
     async fn new(
         state: &AppState,
         caller: &Caller,
-        naming: Naming,
+        naming: NameRequirement,
     ) -> Result<RegisterReader, ApiError> {
         let (members, countries) =
             state.node.members().await?.into_iter().map(|it| (it.id, it.country)).unzip();
         let naming = match naming {
-            Naming::Required if may_read_names(caller) => naming,
-            Naming::Preferred if may_read(state, caller, RecordType::Aeo).await => naming,
-            _ => Naming::Unneeded,
+            NameRequirement::Required if may_read_names(caller) => naming,
+            NameRequirement::Preferred if may_read(state, caller, RecordType::Aeo).await => naming,
+            _ => NameRequirement::Unneeded,
         };
         let Snapshot { names, register, removals, .. } = state.extender.snapshot(naming).await?;
-        let names = names.filter(|_| naming != Naming::Unneeded);
+        let names = names.filter(|_| naming != NameRequirement::Unneeded);
         Ok(RegisterReader {
             node: state.node.clone(),
             register,
@@ -89,7 +89,7 @@ impl RegisterReader {
     fn as_of(&self, requested_times: Option<aeo::AsOf>) -> AsKnown {
         let RegisterState { height, time_ms } = self.register.state();
         let state = AsOf::new(&*self.node, height, time_ms);
-        AsKnown::new(state, requested_times.unwrap_or(state.present()))
+        AsKnown::new(state, requested_times.unwrap_or(state.current_times()))
     }
 
     fn name_index(&self) -> Option<&NameIndex> {
@@ -111,7 +111,7 @@ impl RegisterReader {
         let learn = |extensions: &mut Extensions| {
             self.with_checker(|checker| extensions.learn(checker, results.into_iter()))
         };
-        state.extender.learn(learn).await
+        state.extender.learn_links(learn).await
     }
 
     /// Runs `check` on each item, and returns the reader with the results.
@@ -128,7 +128,7 @@ impl RegisterReader {
         let mut results = Vec::new();
         let mut slice_start = Instant::now();
         for item in items {
-            if slice_start.elapsed() > CHECK_SLICE {
+            if slice_start.elapsed() > CHECK_TIME_SLICE {
                 let has_names = self.names.take().is_some();
                 drop(self.register);
                 tokio::task::yield_now().await;

@@ -7,7 +7,7 @@ use precinto_protocol::{
     agreements::{Agreement, Party},
 };
 use precinto_register::{
-    ANNOUNCED_MS, ArrangementChange, Cause, Change, PastLoss, View, without_repetitions,
+    ArrangementChange, Cause, Change, NOTIFICATION_PERIOD_MS, PastLoss, View, without_repetitions,
 };
 use precinto_wire::changes::AgreementNotice;
 
@@ -15,7 +15,7 @@ use super::{watch, withholdings};
 use crate::watching::Watch;
 
 /// Returns the key under which an account's [`Watch`] stores the dismissal of a notice.
-pub(super) fn key(member: &str, name: &str) -> String {
+pub(super) fn dismissal_key(member: &str, name: &str) -> String {
     format!("{member}/{name}")
 }
 
@@ -36,7 +36,7 @@ pub(super) fn agreement_key(agreement: &str, partner: &str) -> String {
 /// both general dismissals and those limited to one of `causes`.
 fn dismissed_ms(watch: &Watch, change: &Change<'_>, causes: &[&Cause]) -> u64 {
     let authorization = &change.authorization.authorization;
-    let authorization_key = key(&authorization.member, &authorization.number);
+    let authorization_key = dismissal_key(&authorization.member, &authorization.number);
     let keys = causes
         .iter()
         .map(|it| cause_key(it.name(), &authorization_key))
@@ -56,7 +56,7 @@ pub(super) fn open_losses(view: &View<'_>, watch: &Watch, change: &Change<'_>) -
 /// Returns the open changes of partners' authorizations and of watched authorizations. Losses of
 /// status or eligibility sort first. Ties put watched operators first, and then newer changes.
 pub(super) fn open_changes<'a>(view: &View<'a>, watch: &Watch) -> Vec<Change<'a>> {
-    let watched = watch::operators(watch);
+    let watched = watch::watched_tags(watch);
     let after_ms = watch.seen_ms.unwrap_or_default();
     let is_watched = |it: &Change<'_>| watched.contains(&it.authorization.authorization.operator);
     let is_open = |change: &Change<'_>| {
@@ -64,12 +64,12 @@ pub(super) fn open_changes<'a>(view: &View<'a>, watch: &Watch) -> Vec<Change<'a>
             && dismissed_ms(watch, change, &[&change.cause]) < change.changed_ms
     };
     let mut open: Vec<_> = (view.register.changes(after_ms, view.removals))
-        .chain(view.backdated(after_ms))
-        .chain(view.register.scheduled(after_ms, view.now, view.removals))
+        .chain(view.backdated_changes(after_ms))
+        .chain(view.register.scheduled_changes(after_ms, view.now, view.removals))
         .chain(view.eligibility_changes(after_ms, &watched))
         .filter(is_open)
         .collect();
-    open.sort_by_cached_key(|it| Reverse((it.lost, is_watched(it), it.changed_ms)));
+    open.sort_by_cached_key(|it| Reverse((it.is_loss, is_watched(it), it.changed_ms)));
     open
 }
 
@@ -83,7 +83,7 @@ pub(super) fn open_arrangements(view: &View<'_>, watch: &Watch) -> Vec<Arrangeme
             .get(&mra_key(&change.mra, &change.partner))
             .is_none_or(|seen_ms| *seen_ms < change.changed_ms)
     });
-    open.sort_by_key(|it| Reverse((it.lost, it.changed_ms)));
+    open.sort_by_key(|it| Reverse((it.has_ended, it.changed_ms)));
     open
 }
 
@@ -95,13 +95,14 @@ pub(super) fn open_withholdings<'a>(
     watch: &Watch,
 ) -> Vec<&'a [RecordedWithholding]> {
     let is_open = |last: &RecordedWithholding| {
-        let authorizations = || view.register.of_operator(&last.decision.operator, view.now);
+        let authorizations =
+            || view.register.operator_authorizations_at(&last.decision.operator, view.now);
         last.decision.party != view.party
             && (last.decision.is_withheld
-                || last.recorded_ms + ANNOUNCED_MS >= view.now.recorded_ms)
+                || last.recorded_ms + NOTIFICATION_PERIOD_MS >= view.now.recorded_ms)
             && watch
                 .withholdings
-                .get(&withholdings::key(last))
+                .get(&withholdings::log_key(last))
                 .is_none_or(|seen_ms| *seen_ms < last.recorded_ms)
             && authorizations().iter().any(|it| it.authorization.member == view.party)
     };
@@ -125,12 +126,15 @@ fn ends_with_past_extension(log: &[RecordedWithholding]) -> bool {
 
 /// Returns the logs that end with an open extension, newest first. An extension applies one of this
 /// member's withholdings to a linked operator.
-pub(super) fn open_extensions<'a>(view: &View<'a>, watch: &Watch) -> Vec<withholdings::Log<'a>> {
+pub(super) fn open_extensions<'a>(
+    view: &View<'a>,
+    watch: &Watch,
+) -> Vec<withholdings::WithholdingLog<'a>> {
     let is_open = |last: &RecordedWithholding| {
         last.decision.party == view.party
             && watch
                 .withholdings
-                .get(&withholdings::key(last))
+                .get(&withholdings::log_key(last))
                 .is_none_or(|seen_ms| *seen_ms < last.recorded_ms)
     };
     let mut open = withholdings::logs(view.removals.withholdings());
@@ -176,7 +180,7 @@ pub(super) fn open_agreements(
             .chain(successors.map(began_ms))
             .flatten()
             .any(|it| it <= changed_ms);
-        let is_open = changed_ms + ANNOUNCED_MS >= view.now.recorded_ms
+        let is_open = changed_ms + NOTIFICATION_PERIOD_MS >= view.now.recorded_ms
             && watch
                 .findings
                 .get(&agreement_key(&shared_agreement.id, &partner.member))

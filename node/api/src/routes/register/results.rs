@@ -25,12 +25,12 @@ use precinto_wire::{
 };
 use serde_json::Value;
 
-use super::{notices::key, rows::Rows, watch};
+use super::{notices::dismissal_key, rows::RowBuilder, watch};
 use crate::{
     access::auth::Caller,
     error::ApiError,
     feed::findings::{finding_answer, measures_against},
-    http::limits::MAX_WATCHED,
+    http::limits::MAX_WATCHED_OPERATORS,
     routes::records::check_reader,
     state::AppState,
     watching::Watch,
@@ -54,14 +54,14 @@ fn unlinked_measures(measures: &[Measure]) -> Option<UnlinkedMeasures> {
 }
 
 pub(super) fn named_holder(
-    rows: &Rows,
+    rows: &RowBuilder,
     verdict: Verdict,
     holder: Holder,
     watched: bool,
 ) -> NamedHolder {
     let (authorization, decision) = rows.verdict(verdict);
     let measures = measures_against(&holder);
-    NamedHolder { role: holder.named.role, authorization, decision, watched, measures }
+    NamedHolder { role: holder.authorization.role, authorization, decision, watched, measures }
 }
 
 /// A [`Notice`] that the account has not dismissed, copied out of the index of findings.
@@ -82,10 +82,10 @@ impl OpenResult {
     fn new(notice: &Notice<'_>, view: &View<'_>, audience: &Audience) -> OpenResult {
         OpenResult {
             newest: notice.newest.clone(),
-            before: notice.before().cloned(),
+            before: notice.replaced_finding().cloned(),
             change: notice.change(),
             withdrawn: notice.revision.and_then(|it| it.withdrawn),
-            is_awaited: notice.is_awaited(),
+            is_awaited: notice.awaits_document(),
             concerns: notice.concerns(view, audience).collect(),
             holders: notice.holders(view),
             unlinked: unlinked_measures(notice.unlinked_measures(view, audience)),
@@ -120,7 +120,7 @@ impl OpenResult {
             Some(NoticedFinding {
                 result: finding_answer(version),
                 reference: document["reference"].as_str().map(str::to_owned),
-                subject: (!document.is_null()).then(|| ControlSubject::of(&document)),
+                subject: (!document.is_null()).then(|| ControlSubject::from_document(&document)),
                 prompted_by: version.prompted_by.as_ref().map(|(_, id)| id.to_string()),
             })
         });
@@ -146,25 +146,25 @@ impl OpenResult {
 #[derive(Default)]
 pub(super) struct OpenResults {
     /// The details of the first results, up to the requested limit.
-    pub(super) first: Vec<OpenResult>,
+    pub(super) detailed: Vec<OpenResult>,
     /// The newest version of every result, and whether its document has yet to arrive.
-    pub(super) all: Vec<(Arc<Finding>, bool)>,
+    pub(super) newest_versions: Vec<(Arc<Finding>, bool)>,
     /// The findings about one of this member's AEOs or a watched authorization. Serious findings
     /// come first, and each group is sorted newest first.
-    pub(super) on_authorizations: Vec<(Arc<Finding>, Vec<NamedAuthorization>)>,
+    pub(super) authorization_findings: Vec<(Arc<Finding>, Vec<NamedAuthorization>)>,
     /// For a supervisor: the member's own findings on eligible partner operators.
-    pub(super) own: Vec<(Arc<Finding>, Vec<NamedAuthorization>)>,
+    pub(super) own_findings: Vec<(Arc<Finding>, Vec<NamedAuthorization>)>,
 }
 
 impl OpenResults {
     /// Returns a short digest of the versions in the list.
     pub(super) fn digest(&self) -> String {
         let mut hasher = DefaultHasher::new();
-        for (finding, is_awaited) in &self.all {
+        for (finding, is_awaited) in &self.newest_versions {
             let (_, id) = &finding.key;
             (id.0, finding.version, is_awaited).hash(&mut hasher);
         }
-        for (finding, authorizations) in &self.own {
+        for (finding, authorizations) in &self.own_findings {
             let (_, id) = &finding.key;
             (id.0, finding.version, authorizations.len()).hash(&mut hasher);
         }
@@ -174,7 +174,7 @@ impl OpenResults {
 
 pub(super) fn finding_key(finding: &Finding) -> String {
     let (owner, id) = &finding.key;
-    key(owner, &id.to_string())
+    dismissal_key(owner, &id.to_string())
 }
 
 /// Returns the key that dismisses a finding from the response's `findings`, but not from its
@@ -205,7 +205,7 @@ pub(super) async fn open_results(
         state.node.members().await.ok()?.into_iter().find(|it| it.id == state.node.member());
     let audience = Audience {
         country: own_member.map(|it| it.country).unwrap_or_default(),
-        watched: watch::operators(watch),
+        watched: watch::watched_tags(watch),
         dismissed: watch
             .findings
             .iter()
@@ -214,12 +214,14 @@ pub(super) async fn open_results(
         notified: watch.told.keys().filter_map(|it| parse_finding_key(it)).collect(),
         ..Audience::default()
     };
-    let lookup = state.feed.findings.read(FINDINGS_WAIT, |index| {
+    let lookup = state.feed.findings.with_links(FINDINGS_WAIT, |index| {
         let view = index.view();
         let notices = index.links.notices(&view, &audience);
         let mut on_authorizations = Vec::new();
-        for linked in
-            notices.iter().filter_map(|it| it.usable_finding).filter(|it| !it.named.is_empty())
+        for linked in notices
+            .iter()
+            .filter_map(|it| it.usable_finding)
+            .filter(|it| !it.authorizations.is_empty())
         {
             let mut authorizations = index.affected_authorizations(linked, &audience.watched);
             authorizations
@@ -243,14 +245,17 @@ pub(super) async fn open_results(
             audience.dismissed.get(&finding.key).is_none_or(|it| *it < finding.recorded_ms)
         });
         OpenResults {
-            own,
-            first: notices
+            own_findings: own,
+            detailed: notices
                 .iter()
                 .take(limit)
                 .map(|it| OpenResult::new(it, &view, &audience))
                 .collect(),
-            all: notices.iter().map(|it| (it.newest.clone(), it.is_awaited())).collect(),
-            on_authorizations,
+            newest_versions: notices
+                .iter()
+                .map(|it| (it.newest.clone(), it.awaits_document()))
+                .collect(),
+            authorization_findings: on_authorizations,
         }
     });
     lookup.await.ok()
@@ -258,7 +263,7 @@ pub(super) async fn open_results(
 
 /// Records that the caller is shown these findings. Their owners get an access report, and the
 /// account is notified if a finding is later corrected or withdrawn.
-pub(super) async fn record_shown(
+pub(super) async fn record_shown_findings(
     state: &AppState,
     caller: &Caller,
     findings: Vec<Arc<Finding>>,
@@ -266,18 +271,18 @@ pub(super) async fn record_shown(
     let member = state.node.member();
     let partner_findings = Vec::from_iter(findings.iter().filter(|it| it.key.0 != member));
     if !partner_findings.is_empty() {
-        state.watching.change(caller.name(), |watch| {
+        state.watch_lists.change(caller.name(), |watch| {
             // `told` holds the findings that the account has been shown.
             for finding in partner_findings {
                 watch.told.entry(finding_key(finding)).or_insert(finding.recorded_ms);
             }
-            if watch.told.len() > MAX_WATCHED {
+            if watch.told.len() > MAX_WATCHED_OPERATORS {
                 let mut newest = Vec::from_iter(std::mem::take(&mut watch.told));
                 newest.sort_unstable_by_key(|(_, recorded_ms)| Reverse(*recorded_ms));
-                watch.told = newest.into_iter().take(MAX_WATCHED).collect();
+                watch.told = newest.into_iter().take(MAX_WATCHED_OPERATORS).collect();
             }
             Ok(())
         })?;
     }
-    state.feed.findings.report(caller.roles().iter().copied().collect(), findings).await
+    state.feed.findings.report_reads(caller.roles().iter().copied().collect(), findings).await
 }

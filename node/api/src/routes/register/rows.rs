@@ -24,13 +24,13 @@ use crate::routes::aeo::{
 const MAX_AUDITED: usize = 100;
 
 /// Builds the rows of one response. Its fields hold the data that all rows share.
-pub(crate) struct Rows {
+pub(crate) struct RowBuilder {
     pub(crate) names: Names,
     pub(crate) removals: Removals,
     pub(crate) as_of: AsOf,
 }
 
-impl Rows {
+impl RowBuilder {
     pub(super) fn authorization(&self, standing: StandingAuthorization) -> AuthorizationRow {
         let (status, since_ms) = self.removals.authorization(&standing, self.as_of);
         let own = own_standing(status, &standing);
@@ -83,13 +83,16 @@ impl Rows {
         )
     }
 
-    pub(super) fn withheld(&self, standing: &StandingAuthorization) -> WithheldAuthorization {
+    pub(super) fn withheld_authorization(
+        &self,
+        standing: &StandingAuthorization,
+    ) -> WithheldAuthorization {
         let AuthorizationRow { member, number, operator, standing, name, .. } =
             self.authorization(standing.clone());
         WithheldAuthorization { member, number, operator, standing, name }
     }
 
-    pub(super) fn checked(&self, checked: CheckedEntry) -> CheckedAnswer {
+    pub(super) fn checked_answer(&self, checked: CheckedEntry) -> CheckedAnswer {
         let undecided =
             DecisionAnswer { reason: checked.reason().into(), ..DecisionAnswer::default() };
         let (authorization, decision) = checked.verdict.map(|it| self.verdict(it)).unzip();
@@ -102,7 +105,11 @@ impl Rows {
             unreadable_country: checked.unreadable_country,
             read_as: read_as.map(|it| identifier_answer(public_identifier(it))),
             authorization,
-            others: checked.others.into_iter().map(|it| self.authorization(it)).collect(),
+            others: checked
+                .other_authorizations
+                .into_iter()
+                .map(|it| self.authorization(it))
+                .collect(),
             flaw: checked.flaw.map(flaw_answer),
         }
     }
@@ -121,8 +128,10 @@ pub(super) fn public_identifier((scheme, value): (Scheme, String)) -> PublicIden
 }
 
 /// Returns the authorizations that a result shows.
-pub(super) fn shown(checked: &CheckedEntry) -> impl Iterator<Item = &StandingAuthorization> {
-    checked.verdict.iter().map(|it| &it.authorization).chain(&checked.others)
+pub(super) fn authorizations_in_result(
+    checked: &CheckedEntry,
+) -> impl Iterator<Item = &StandingAuthorization> {
+    checked.verdict.iter().map(|it| &it.authorization).chain(&checked.other_authorizations)
 }
 
 /// Describes results for the audit trail. It lists the authorizations that were found, and never

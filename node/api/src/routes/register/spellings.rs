@@ -19,16 +19,16 @@ use crate::{
     access::{
         audit::{Act, Kind},
         auth::Caller,
-        read_audit::act,
+        read_audit::new_action,
     },
     clock::now_ms,
     codes,
     error::ApiError,
-    extender::Naming,
+    extender::NameRequirement,
     http::{extract::ApiJson, limits::MAX_SPELLINGS},
     model::AsKnownExt,
     routes::{common::fields, records::check_reader},
-    spellings::Stored,
+    spellings::StoredSpelling,
     state::AppState,
 };
 
@@ -44,7 +44,7 @@ pub(crate) async fn list(
     caller: Caller,
 ) -> Result<Json<SpellingsAnswer>, ApiError> {
     check_reader(&caller, RecordType::Aeo)?;
-    let reader = RegisterReader::new(&state, &caller, Naming::Required).await?;
+    let reader = RegisterReader::new(&state, &caller, NameRequirement::Required).await?;
     let decisions = reader.with_checker(|checker| state.spellings.read(checker))?;
     let mut spellings = Vec::from_iter(decisions.into_values().map(|it| it.decision));
     spellings.sort_by_key(|it| it.confirmed_ms);
@@ -68,7 +68,7 @@ pub(crate) async fn confirm(
     ApiJson(form): ApiJson<ConfirmSpellingForm>,
 ) -> Result<Json<ConfirmedSpelling>, ApiError> {
     caller.require(Role::Officer)?;
-    let reader = RegisterReader::new(&state, &caller, Naming::Required).await?;
+    let reader = RegisterReader::new(&state, &caller, NameRequirement::Required).await?;
     let inquiry = Inquiry::new(state.node.member(), reader.as_of(None).times());
     let confirm = |checker: &Checker<'_>| {
         state.spellings.change(checker, |decisions| {
@@ -80,7 +80,9 @@ pub(crate) async fn confirm(
             // An earlier decision may be replaced if checks no longer apply it, for example after a
             // renewal under another name.
             let applies = |earlier: &&ConfirmedSpelling| {
-                checker.confirmed(&unresolved, &earlier.member, &earlier.number, &inquiry).is_some()
+                checker
+                    .apply_confirmation(&unresolved, &earlier.member, &earlier.number, &inquiry)
+                    .is_some()
             };
             let earlier = decisions.get(&decision.spelling).map(|it| &it.decision);
             match earlier.filter(applies) {
@@ -124,7 +126,7 @@ pub(crate) async fn delete(
 ) -> Result<Json<DeletedSpellingAnswer>, ApiError> {
     caller.require(Role::Officer)?;
     let id = fields::hash("spelling", &form.spelling)?.to_hex();
-    let reader = RegisterReader::new(&state, &caller, Naming::Required).await?;
+    let reader = RegisterReader::new(&state, &caller, NameRequirement::Required).await?;
     let deleted = reader.with_checker(|checker| {
         state.spellings.change(checker, |decisions| {
             let deleted = decisions.remove(&id).map(|it| it.decision);
@@ -143,8 +145,8 @@ fn build_decision(
     ConfirmSpellingForm { number, member, .. }: &ConfirmSpellingForm,
     inquiry: &Inquiry,
     caller: &Caller,
-) -> Result<Stored, ApiError> {
-    let Some(spelling) = unresolved.open_name.map(|it| it.spelling) else {
+) -> Result<StoredSpelling, ApiError> {
+    let Some(spelling) = unresolved.confirmable_name.map(|it| it.spelling) else {
         let rule = format!(
             "must be only a similar or ambiguous name, but its check gives the match `{}` and the reason `{}`",
             unresolved.matched.name(),
@@ -153,10 +155,11 @@ fn build_decision(
         return Err(ApiError::field("name", rule));
     };
     let number = normalize_number(number);
-    let candidates = unresolved.others.iter().map(|it| &it.authorization).filter(|candidate| {
-        Some(&candidate.number) == number.as_ref()
-            && member.as_ref().is_none_or(|id| *id == candidate.member)
-    });
+    let candidates =
+        unresolved.other_authorizations.iter().map(|it| &it.authorization).filter(|candidate| {
+            Some(&candidate.number) == number.as_ref()
+                && member.as_ref().is_none_or(|id| *id == candidate.member)
+        });
     let chosen = match Vec::from_iter(candidates)[..] {
         [only] => only,
         [] => return Err(ApiError::field("number", "is not among the candidates for this name")),
@@ -168,7 +171,7 @@ fn build_decision(
         }
     };
     let name_hash = checker
-        .confirmed(unresolved, &chosen.member, &chosen.number, inquiry)
+        .apply_confirmation(unresolved, &chosen.member, &chosen.number, inquiry)
         .and_then(|_| checker.name_hash(spelling, &chosen.member, &chosen.number))
         .ok_or_else(|| {
             ApiError::field(
@@ -184,7 +187,7 @@ fn build_decision(
         confirmed_by: caller.name().to_owned(),
         confirmed_ms: now_ms(),
     };
-    Ok(Stored { decision, name_hash: name_hash.to_hex() })
+    Ok(StoredSpelling { decision, name_hash: name_hash.to_hex() })
 }
 
 /// Writes a change to the audit trail. The spelling's id is omitted, because anyone with the lookup
@@ -196,7 +199,9 @@ fn audit_change(
     ConfirmedSpelling { operator, member, number, .. }: &ConfirmedSpelling,
 ) -> Result<(), ApiError> {
     let audit_params = json!({ "operator": operator, "member": member, "number": number });
-    Ok(state.trail.record(Act { asked: audit_params, ..act(parts, caller, Kind::Account) })?)
+    Ok(state
+        .trail
+        .record(Act { asked: audit_params, ..new_action(parts, caller, Kind::Account) })?)
 }
 
 /// Replaces each result whose name an officer has confirmed, and returns the decision that applied
@@ -207,16 +212,17 @@ pub(super) async fn apply(
     results: &mut [CheckedEntry],
     inquiry: &Inquiry,
 ) -> Result<(RegisterReader, Vec<Option<ConfirmedSpelling>>), ApiError> {
-    if reader.names.is_none() || results.iter().all(|it| it.open_name.is_none()) {
+    if reader.names.is_none() || results.iter().all(|it| it.confirmable_name.is_none()) {
         return Ok((reader, vec![None; results.len()]));
     }
     let decisions = reader.with_checker(|checker| state.spellings.read(checker))?;
     let apply = |checker: &Checker<'_>, result: &mut CheckedEntry| {
-        let stored = decisions.get(&result.open_name?.spelling.to_hex())?;
+        let stored = decisions.get(&result.confirmable_name?.spelling.to_hex())?;
         // Validate the decision again here, because the operator's legal name can change whenever
         // `check_all` releases the indexes.
-        let decision = stored.holds(checker).then_some(&stored.decision)?;
-        *result = checker.confirmed(result, &decision.member, &decision.number, inquiry)?;
+        let decision = stored.is_current(checker).then_some(&stored.decision)?;
+        *result =
+            checker.apply_confirmation(result, &decision.member, &decision.number, inquiry)?;
         Some(decision.clone())
     };
     reader.check_all(state, results.iter_mut(), apply).await

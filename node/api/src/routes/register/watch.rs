@@ -13,7 +13,7 @@ use crate::{
     access::auth::Caller,
     codes,
     error::ApiError,
-    http::{extract::ApiJson, limits::MAX_WATCHED},
+    http::{extract::ApiJson, limits::MAX_WATCHED_OPERATORS},
     routes::{aeo::aliases::IdentifierForm, common::fields},
     state::AppState,
     watching::Watch,
@@ -60,7 +60,7 @@ pub(crate) async fn show(
     State(state): State<AppState>,
     caller: Caller,
 ) -> Result<Json<WatchAnswer>, ApiError> {
-    answer(&state, state.watching.read(caller.name())?).await
+    answer(&state, state.watch_lists.read(caller.name())?).await
 }
 
 /// Adds operators to the caller's watch list, and removes others.
@@ -101,7 +101,7 @@ pub(crate) async fn change(
         ));
     }
     drop(register);
-    let watch = state.watching.change(caller.name(), |watch| {
+    let watch = state.watch_lists.change(caller.name(), |watch| {
         for tag in removed_tags {
             watch.operators.remove(&tag.to_hex());
             watch.firms.remove(&tag.to_hex());
@@ -110,9 +110,9 @@ pub(crate) async fn change(
         watch.firms.extend(firms);
         check_firm_count(watch.firms.len())?;
         watch.operators.extend(added_tags.iter().map(Hash::to_hex));
-        if watch.operators.len() > MAX_WATCHED {
+        if watch.operators.len() > MAX_WATCHED_OPERATORS {
             let detail = format!(
-                "the watch list would have {} operators, but the limit is {MAX_WATCHED}",
+                "the watch list would have {} operators, but the limit is {MAX_WATCHED_OPERATORS}",
                 watch.operators.len()
             );
             return Err(ApiError::new(codes::TOO_MANY_ITEMS, detail)
@@ -162,6 +162,6 @@ async fn answer(state: &AppState, watch: Watch) -> Result<Json<WatchAnswer>, Api
 }
 
 /// Returns the lookup tags on a watch list.
-pub(in crate::routes) fn operators(watch: &Watch) -> BTreeSet<Hash> {
+pub(in crate::routes) fn watched_tags(watch: &Watch) -> BTreeSet<Hash> {
     watch.operators.iter().filter_map(|it| it.parse().ok()).collect()
 }

@@ -12,7 +12,7 @@ use super::{
     report,
 };
 use crate::{
-    WAIT,
+    TRANSACTION_TIMEOUT,
     commands::network::print_as_of,
     named::EnumParser,
     output::{self, Table, received::Receive, short},
@@ -77,14 +77,17 @@ pub async fn run(command: AliasCommand, client: &Client, json: bool) -> anyhow::
     let outcome = match command {
         AliasCommand::Declare { pair, mode, publish } => {
             let alias = pair.alias();
-            let operator = pair.operator.written();
+            let operator = pair.operator.to_request_identifier();
             let mode = mode.to_string();
             let request = AliasRequest { alias, operator, mode, publish };
-            client.aeo_declare_alias(&request, Some(WAIT)).received().await?
+            client.aeo_declare_alias(&request, Some(TRANSACTION_TIMEOUT)).keep_json().await?
         }
         AliasCommand::Retire { pair } => {
-            let request = RetireRequest { alias: pair.alias(), operator: pair.operator.written() };
-            client.aeo_retire_alias(&request, Some(WAIT)).received().await?
+            let request = RetireRequest {
+                alias: pair.alias(),
+                operator: pair.operator.to_request_identifier(),
+            };
+            client.aeo_retire_alias(&request, Some(TRANSACTION_TIMEOUT)).keep_json().await?
         }
         AliasCommand::List { operator, linearizable } => {
             return list(client, &operator, linearizable, json).await;
@@ -102,7 +105,7 @@ async fn list(
     let scheme = operator.scheme.name();
     let identifier = &operator.identifier;
     let response =
-        client.aeo_aliases(scheme, identifier, consistency(linearizable)).received().await?;
+        client.aeo_aliases(scheme, identifier, consistency(linearizable)).keep_json().await?;
     if json {
         output::json(&response);
         return Ok(());

@@ -26,7 +26,7 @@ pub struct Operator {
 
 impl Operator {
     /// Returns the identifier in the format of a request.
-    pub fn written(&self) -> WrittenIdentifier {
+    pub fn to_request_identifier(&self) -> WrittenIdentifier {
         WrittenIdentifier { scheme: self.scheme.to_string(), identifier: self.identifier.clone() }
     }
 }
@@ -68,7 +68,7 @@ impl TypedValueParser for SchemeOrNumberParser {
     ) -> Result<SchemeOrNumber, clap::Error> {
         let text = value.to_string_lossy();
         if text.contains(|it: char| it.is_ascii_digit()) || text.to_ascii_uppercase() == text {
-            return Ok(SchemeOrNumber::Number(normal_number(&text)));
+            return Ok(SchemeOrNumber::Number(normalized_number(&text)));
         }
         SCHEMES.parse_ref(command, arg, value).map(SchemeOrNumber::Scheme)
     }
@@ -100,15 +100,15 @@ impl ExistingAuthorization {
                 Ok((String::new(), String::new(), number.clone()))
             }
             (SchemeOrNumber::Scheme(scheme), Some((identifier, number))) => {
-                Ok((scheme.to_string(), identifier, normal_number(&number)))
+                Ok((scheme.to_string(), identifier, normalized_number(&number)))
             }
-            _ => Err(wrong_arguments("NUMBER, or SCHEME IDENTIFIER NUMBER")),
+            _ => Err(wrong_arguments_error("NUMBER, or SCHEME IDENTIFIER NUMBER")),
         }
     }
 }
 
 /// Normalizes an authorization number. An invalid number stays unchanged, and the node refuses it.
-pub fn normal_number(text: &str) -> String {
+pub fn normalized_number(text: &str) -> String {
     normalize_number(text).unwrap_or_else(|| text.to_owned())
 }
 
@@ -116,7 +116,7 @@ pub fn normal_number(text: &str) -> String {
 pub const TYPE_NAMES: [&str; 3] = ["AEOC", "AEOS", "AEOF"];
 
 /// Returns the error for positional arguments that fit none of the `expected` forms.
-pub fn wrong_arguments(expected: &str) -> Failure {
+pub fn wrong_arguments_error(expected: &str) -> Failure {
     let hint = "--help lists the schemes, which are written in lower case";
     Failure::usage("invalid-argument", format!("expected {expected}"), hint)
 }
@@ -161,6 +161,6 @@ pub struct Kinds {
 }
 
 /// Converts each value to its name.
-pub fn names<T: ToString>(values: &[T]) -> Vec<String> {
+pub fn to_names<T: ToString>(values: &[T]) -> Vec<String> {
     values.iter().map(ToString::to_string).collect()
 }

@@ -14,13 +14,13 @@ use precinto_protocol::{
 };
 
 use super::{
-    args::{Authorization, ExistingAuthorization, Kinds, TYPE_NAMES, names},
+    args::{Authorization, ExistingAuthorization, Kinds, TYPE_NAMES, to_names},
     report,
     scheduled::write_and_report,
-    show::name,
+    show::name_or_dash,
 };
 use crate::{
-    WAIT,
+    TRANSACTION_TIMEOUT,
     commands::network::print_as_of,
     exit::Failure,
     named::EnumParser,
@@ -67,8 +67,8 @@ impl Certify {
             scheme: operator.scheme.to_string(),
             identifier: operator.identifier,
             number,
-            types: names(&self.kinds.types),
-            roles: names(&self.kinds.roles),
+            types: to_names(&self.kinds.types),
+            roles: to_names(&self.kinds.roles),
             valid_from: self.from,
             valid_until: self.until,
             consent: self.consent,
@@ -80,7 +80,7 @@ impl Certify {
         } else {
             client
         };
-        report(&client.aeo_certify(&request, Some(WAIT)).received().await?, json)
+        report(&client.aeo_certify(&request, Some(TRANSACTION_TIMEOUT)).keep_json().await?, json)
     }
 }
 
@@ -179,7 +179,7 @@ impl Amend {
             let existing = client.aeo_number(&member, number, query_options).await?.authorization;
             let change = BatchRow::Amend(self.amend_request(existing.authorization.terms)?);
             attempts_left -= 1;
-            match client.aeo_change(&change, &guard, Some(WAIT)).received().await {
+            match client.aeo_change(&change, &guard, Some(TRANSACTION_TIMEOUT)).keep_json().await {
                 Err(error) if attempts_left > 0 && error.code() == Some("not-newest") => {}
                 outcome => return Ok(outcome?),
             }
@@ -214,8 +214,8 @@ impl Amend {
             scheme,
             identifier,
             number,
-            types: specified_or(names(&self.types), terms.types),
-            roles: specified_or(names(&self.roles), terms.roles),
+            types: specified_or(to_names(&self.types), terms.types),
+            roles: specified_or(to_names(&self.roles), terms.roles),
             valid_until: self.until.clone().or(terms.valid_until).filter(|_| !self.no_until),
             consent: self.consent.unwrap_or(terms.consent),
             publish: self.publish.unwrap_or(terms.identifier.is_some()),
@@ -281,7 +281,9 @@ impl Change {
         }(request.clone());
         let mut guard = ChangeGuard::default();
         guard.follows = self.follows;
-        let write = async { Ok(client.aeo_change(&change, &guard, Some(WAIT)).received().await?) };
+        let write = async {
+            Ok(client.aeo_change(&change, &guard, Some(TRANSACTION_TIMEOUT)).keep_json().await?)
+        };
         let outcome = write_and_report(client, &request.number, write, json).await?;
         if matches!(kind, Kind::Revoke | Kind::Annul) && !json {
             explain_proposal(&request, &outcome);
@@ -314,21 +316,21 @@ impl Decide {
     pub async fn run(self, client: &Client, approve: bool, json: bool) -> anyhow::Result<()> {
         let request = DecideRequest { number: self.number, proposal: self.proposal };
         let outcome = if approve {
-            client.aeo_approve(&request, Some(WAIT)).received().await?
+            client.aeo_approve(&request, Some(TRANSACTION_TIMEOUT)).keep_json().await?
         } else {
-            client.aeo_decline(&request, Some(WAIT)).received().await?
+            client.aeo_decline(&request, Some(TRANSACTION_TIMEOUT)).keep_json().await?
         };
         report(&outcome, json)
     }
 }
 
 /// Lists the member's proposals that await four-eyes approval.
-pub async fn pending(client: &Client, json: bool) -> anyhow::Result<()> {
-    let mut proposals = Received::list();
+pub async fn list_pending(client: &Client, json: bool) -> anyhow::Result<()> {
+    let mut proposals = Received::empty_list();
     let mut cursor = None::<String>;
     let as_of = loop {
-        let page = client.aeo_pending_with_names(cursor.as_deref(), None).received().await?;
-        let page = proposals.gather(page, "pending", |it| &mut it.pending);
+        let page = client.aeo_pending_with_names(cursor.as_deref(), None).keep_json().await?;
+        let page = proposals.append_page(page, "pending", |it| &mut it.pending);
         match page.next {
             Some(next) => cursor = Some(next),
             None => break page.as_of,
@@ -352,7 +354,7 @@ pub async fn pending(client: &Client, json: bool) -> anyhow::Result<()> {
         let until = output::time(action.expires_ms);
         table.row([
             action.number,
-            name(details.as_ref()),
+            name_or_dash(details.as_ref()),
             action.action,
             action.class,
             output::time(action.proposed_ms),

@@ -15,7 +15,7 @@ use serde_json::json;
 use super::{check::yes_or_no, own_findings, results, withholding};
 use crate::{
     commands::network::print_as_of,
-    output::{self, Table, loading::OPERATORS, received::Receive},
+    output::{self, Table, loading::OPERATOR_INDEX, received::Receive},
 };
 
 /// The arguments of `aeo changes`.
@@ -33,8 +33,8 @@ pub struct Changes {
 impl Changes {
     /// Lists the changes, and dismisses them if requested.
     pub async fn run(self, client: &Client, json: bool) -> anyhow::Result<()> {
-        let request = || client.aeo_changes(self.limit).received();
-        let mut response = OPERATORS.when_complete(client, request, |it| it.indexing).await?;
+        let request = || client.aeo_changes(self.limit).keep_json();
+        let mut response = OPERATOR_INDEX.when_complete(client, request, |it| it.indexing).await?;
         let notices: ChangesAnswer = response.decode()?;
         if json {
             output::json(&response);
@@ -42,7 +42,7 @@ impl Changes {
             print_changes(&notices);
             print_as_of(&response.as_of);
         }
-        warn_of_unpermitted(&notices.unpermitted);
+        warn_of_missing_findings(&notices.unpermitted);
         if notices.total_results.is_none() {
             output::notice(format_args!("warning: the node did not list partners' findings"));
         }
@@ -95,13 +95,13 @@ async fn dismiss_remaining_notices(client: &Client, notices: &ChangesAnswer) -> 
 
 /// Returns the partners whose findings are missing because no agreement permits alerts. The result
 /// is a comma-separated list, or `None` if there are no such partners.
-pub(super) fn unpermitted_partners(unpermitted: &Unpermitted) -> Option<String> {
+pub(super) fn partners_without_alerts(unpermitted: &Unpermitted) -> Option<String> {
     let partners = &unpermitted.findings_not_permitted;
     (!partners.is_empty()).then(|| partners.join(", "))
 }
 
-pub(super) fn warn_of_unpermitted(unpermitted: &Unpermitted) {
-    if let Some(partners) = unpermitted_partners(unpermitted) {
+pub(super) fn warn_of_missing_findings(unpermitted: &Unpermitted) {
+    if let Some(partners) = partners_without_alerts(unpermitted) {
         output::notice(format_args!(
             "warning: findings of {partners} may be missing, or may not name their firms. Alerts \
              need an agreement in force for mutual-recognition or joint-operation that shares /operators. Of several \

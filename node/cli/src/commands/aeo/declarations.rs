@@ -10,7 +10,7 @@ use precinto_records::{Problem, read_declaration};
 use precinto_wire::{additions, findings::Unpermitted};
 use serde_json::{json, value::RawValue};
 
-use super::{changes::finding_cells, check::cells};
+use super::{changes::finding_cells, check::result_cells};
 use crate::{
     commands::record::{
         batches,
@@ -20,7 +20,7 @@ use crate::{
     exit::ProblemsFound,
     output::{
         self, Table,
-        loading::OPERATORS,
+        loading::OPERATOR_INDEX,
         received::{Receive, Received},
     },
 };
@@ -33,7 +33,7 @@ pub(super) async fn run(
     json: bool,
 ) -> anyhow::Result<()> {
     let documents = documents::read(file)?;
-    let mut checked = Received::list();
+    let mut checked = Received::empty_list();
     let mut unpermitted = Unpermitted::default();
     for batch in batches(&documents) {
         // Invalid JSON would break the whole request. Send null instead, so that the node refuses
@@ -46,17 +46,17 @@ pub(super) async fn run(
             })
         };
         let texts = batch.iter().map(to_raw_json).collect::<Result<Vec<_>, _>>()?;
-        let response = OPERATORS
+        let response = OPERATOR_INDEX
             .with_progress(
                 client,
-                client.aeo_check_declarations_with(&texts, with_findings).received(),
+                client.aeo_check_declarations_with(&texts, with_findings).keep_json(),
             )
             .await?;
         let batch_unpermitted: Unpermitted = response.decode()?;
         if !batch_unpermitted.findings_not_permitted.is_empty() {
             unpermitted = batch_unpermitted;
         }
-        checked.gather(response, "declarations", |it| &mut it.declarations);
+        checked.append_page(response, "declarations", |it| &mut it.declarations);
     }
     for (document, result) in
         documents.iter().zip(&mut checked.value).filter(|(_, result)| !result.faults.is_empty())
@@ -93,7 +93,7 @@ pub(super) async fn run(
         "the node does not support --findings: upgrade it"
     );
     let invalid_count = checked.iter().filter(|it| !it.faults.is_empty()).count();
-    super::changes::warn_of_unpermitted(&unpermitted);
+    super::changes::warn_of_missing_findings(&unpermitted);
     if json {
         let mut document = json!(unpermitted);
         document["declarations"] = json!(checked);
@@ -129,7 +129,7 @@ fn print(checked: &[additions::Declaration<Fault>]) {
         for operator in &declaration.operators {
             let unchecked = || ["-", "-", "role-not-checked", "", "", "", ""].map(String::from);
             let [matched, eligible, reason, member, number, standing, name] =
-                operator.result.as_ref().map_or_else(unchecked, cells);
+                operator.result.as_ref().map_or_else(unchecked, result_cells);
             let role = operator.role.clone();
             let name = output::plain(&name);
             table.row([
@@ -146,7 +146,7 @@ fn print(checked: &[additions::Declaration<Fault>]) {
         }
     }
     output::table(&table);
-    crate::cut_off::print();
+    crate::cut_off::print_warning();
 }
 
 fn print_findings(checked: &[additions::Declaration<Fault>]) {

@@ -24,13 +24,13 @@ use precinto_wire::authorizations::OwnStanding;
 
 use self::{
     holders::{ExportRow, Holders},
-    recorded::{to_recorded, unknown_value},
+    recorded::{to_recorded, unknown_value_error},
 };
-use super::{list::Pages, withholding::withheld_ms};
+use super::{list::Pages, withholding::withheld_since_ms};
 use crate::{
     cut_off,
     exit::Failure,
-    members::{former, known_member},
+    members::{ensure_known_member, former_members},
     output::{
         self,
         progress::Progress,
@@ -98,7 +98,7 @@ impl Export {
             self.format.get_or_insert(Format::Xlsx);
         }
         if let Some(member) = &self.member {
-            known_member(client, member).await?;
+            ensure_known_member(client, member).await?;
         }
         let node = client.status().await?;
         let member = self.member.clone().unwrap_or_else(|| node.member.clone());
@@ -114,16 +114,17 @@ impl Export {
         }
         let holders = self.read_holders(client, &member, member == node.member).await?;
         let source = Source { client, member: &member, holders };
-        let has_left = former(client).await?.iter().any(|it| it.id == member);
+        let has_left = former_members(client).await?.iter().any(|it| it.id == member);
         let own_status_cells = |exported: &ExportRow| {
             has_left
-                .then(|| own_status(&exported.standing, &exported.added.own))
+                .then(|| own_status(&exported.with_status, &exported.newer_fields.own))
                 .into_iter()
                 .flatten()
         };
         let is_partner_export = member != node.member;
-        let withheld_since =
-            |exported: &ExportRow| withheld_ms(&exported.added, &node.member).map(time);
+        let withheld_since = |exported: &ExportRow| {
+            withheld_since_ms(&exported.newer_fields, &node.member).map(time)
+        };
         let xlsx = self.format == Some(Format::Xlsx);
         let (destination, mut out) = Destination::open(self.output.as_deref(), xlsx)?;
         let mut result = serde_json::json!({});
@@ -221,26 +222,30 @@ impl Export {
         let mut written_count = 0_u64;
         let mut without_consent = 0_u64;
         let mut without_identifier = Vec::new();
-        self.for_each_row(source, |ExportRow { standing, identifier, holder, .. }| {
-            let number = &standing.authorization.number;
-            match identifier {
-                _ if !standing.authorization.terms.consent => without_consent += 1,
-                None => without_identifier.push(number.clone()),
-                Some((scheme, value)) => {
-                    let parsed = to_recorded(standing).zip(scheme.parse::<Scheme>().ok());
-                    let (recorded, scheme) = parsed.ok_or_else(|| unknown_value(number))?;
-                    let parties = writer.parties(
-                        number,
-                        &recorded,
-                        &(scheme, value.clone()),
-                        holder.as_ref(),
-                    );
-                    out.write_all(parties.map_err(|it| failure(number, it))?.as_bytes())?;
-                    written_count += 1;
+        self.for_each_row(
+            source,
+            |ExportRow { with_status: standing, identifier, holder, .. }| {
+                let number = &standing.authorization.number;
+                match identifier {
+                    _ if !standing.authorization.terms.consent => without_consent += 1,
+                    None => without_identifier.push(number.clone()),
+                    Some((scheme, value)) => {
+                        let parsed = to_recorded(standing).zip(scheme.parse::<Scheme>().ok());
+                        let (recorded, scheme) =
+                            parsed.ok_or_else(|| unknown_value_error(number))?;
+                        let parties = writer.parties(
+                            number,
+                            &recorded,
+                            &(scheme, value.clone()),
+                            holder.as_ref(),
+                        );
+                        out.write_all(parties.map_err(|it| failure(number, it))?.as_bytes())?;
+                        written_count += 1;
+                    }
                 }
-            }
-            Ok(())
-        })
+                Ok(())
+            },
+        )
         .await?;
         out.write_all(wco::Writer::END.as_bytes()).context("cannot write the export")?;
         let notices = writer.notices();
@@ -272,15 +277,15 @@ impl Export {
             member: Some(source.member.to_owned()),
             // A node that is cut off cannot reach a quorum, so export its local state. Each row is
             // marked accordingly.
-            asked: cut_off::since()
+            asked: cut_off::column_value()
                 .map_or(Consistency::Linearizable, |_| Consistency::Local)
                 .into(),
             ..ListFilter::default()
         };
         let mut pages = Pages::new(source.client, filter);
         let mut progress = Progress::new("Exporting", None, self.output.is_some());
-        while pages.more() {
-            let mut authorizations = pages.next(PAGE_SIZE).await?;
+        while pages.has_more() {
+            let mut authorizations = pages.next_page(PAGE_SIZE).await?;
             progress.add(authorizations.len());
             authorizations
                 .retain(|(it, _)| self.all || !ENDED_STATUSES.contains(&it.standing.as_str()));
@@ -302,7 +307,7 @@ struct Source<'a> {
 fn row_cells(
     exported: &ExportRow,
 ) -> [String; WIDTH + STATUS_COLUMNS.len() + DETAIL_COLUMNS.len()] {
-    let standing = &exported.standing;
+    let standing = &exported.with_status;
     let authorization = &standing.authorization;
     let terms = &authorization.terms;
     let yes_or_no = |value: bool| if value { "yes" } else { "no" }.to_owned();
@@ -344,7 +349,9 @@ fn time(time_ms: u64) -> String {
 }
 
 /// Returns an authorization's row as an object, for JSON Lines.
-fn row_as_json(ExportRow { standing, identifier, holder, .. }: &ExportRow) -> serde_json::Value {
+fn row_as_json(
+    ExportRow { with_status: standing, identifier, holder, .. }: &ExportRow,
+) -> serde_json::Value {
     let authorization = &standing.authorization;
     let terms = &authorization.terms;
     let identifier = identifier.as_ref();

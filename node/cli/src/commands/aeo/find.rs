@@ -14,17 +14,17 @@ use precinto_wire::{additions, checks::CheckRow, withholdings::WithholdingAnswer
 use serde_json::{Value, json};
 
 use super::{
-    args::{Times, normal_number},
+    args::{Times, normalized_number},
     scheduled::Schedule,
     show::print_as_known,
     withholding::marked_status,
 };
 use crate::{
     exit::Failure,
-    members::{known_member, print_former},
+    members::{ensure_known_member, print_former_members},
     output::{
         self, Table,
-        loading::OPERATORS,
+        loading::OPERATOR_INDEX,
         received::{Receive, Received},
     },
 };
@@ -48,8 +48,9 @@ impl Find {
     /// Lists the matching authorizations.
     pub async fn run(self, client: &Client, json: bool) -> anyhow::Result<()> {
         let text = self.text.join(" ");
-        let request = || client.search_in_detail(&text, self.limit).received();
-        let search = OPERATORS.when_complete(client, request, |it| it.matches.indexing).await?;
+        let request = || client.search_in_detail(&text, self.limit).keep_json();
+        let search =
+            OPERATOR_INDEX.when_complete(client, request, |it| it.matches.indexing).await?;
         let matches = &search.matches;
         if json {
             output::json(&json!({
@@ -66,7 +67,7 @@ impl Find {
         let newer_fields: additions::Search = search.decode()?;
         print_matches(&text, &matches.operators, &newer_fields.operators);
         print_suggestions(&search, &newer_fields);
-        print_former(
+        print_former_members(
             client,
             matches.operators.iter().chain(&search.similar).map(|it| &it.member).collect(),
         )
@@ -79,7 +80,7 @@ impl Find {
                 "The node is still indexing names: matches may be missing"
             ));
         }
-        crate::cut_off::print();
+        crate::cut_off::print_warning();
         Ok(())
     }
 }
@@ -169,7 +170,7 @@ impl Eligibility {
     /// Checks each matching authorization of one operator.
     pub async fn run(self, client: &Client, json: bool) -> anyhow::Result<()> {
         if let Some(member) = &self.member {
-            known_member(client, member).await?;
+            ensure_known_member(client, member).await?;
         }
         let text = self.text.join(" ");
         let query_options = Asked::from(self.times);
@@ -177,13 +178,13 @@ impl Eligibility {
         let mut results = Vec::new();
         // A lookup by number does not need the name index, so it does not wait for that index to
         // load.
-        let number = normal_number(&text);
+        let number = normalized_number(&text);
         let is_partial = |search: &Received<DetailedSearch>| {
             let matches = &search.matches;
             matches.indexing && matches.operators.iter().all(|it| it.number != number)
         };
-        let request = || client.search_in_detail(&text, MAX_MATCHES).received();
-        let mut search = OPERATORS.when_complete(client, request, is_partial).await?;
+        let request = || client.search_in_detail(&text, MAX_MATCHES).keep_json();
+        let mut search = OPERATOR_INDEX.when_complete(client, request, is_partial).await?;
         search
             .value
             .similar
@@ -205,7 +206,7 @@ impl Eligibility {
         for (member, number) in hits {
             let lookup = match client
                 .aeo_number_with_names(&member, &number, &query_options)
-                .received()
+                .keep_json()
                 .await
             {
                 // Skip an authorization that was recorded after the time in `--known`.
@@ -213,7 +214,7 @@ impl Eligibility {
                 lookup => lookup?,
             };
             let mut eligibility =
-                client.aeo_eligibility(&member, &number, &query_options).received().await?;
+                client.aeo_eligibility(&member, &number, &query_options).keep_json().await?;
             let newer_fields: additions::Eligibility = eligibility.decode()?;
             let mut withheld =
                 newer_fields.withheld.map(|it| eligibility.part("withheld", |_| Some(it)));
@@ -250,13 +251,13 @@ impl Eligibility {
             }
             let issuers =
                 results.iter().map(|it| &it.lookup.authorization.public.authorization.member);
-            print_former(client, issuers.collect()).await?;
+            print_former_members(client, issuers.collect()).await?;
             print_as_known(as_of);
         } else {
             print_matches(&text, &[], &[]);
             print_suggestions(&search, &search.decode::<additions::Search>()?);
         }
-        crate::cut_off::verdict(self.check, is_eligible)
+        crate::cut_off::check_outcome(self.check, is_eligible)
     }
 }
 
@@ -270,7 +271,8 @@ async fn check_text(
     let mut list = ListCheck::new([text]);
     list.date = query_options.effective.clone();
     list.known = query_options.known.clone();
-    let response = OPERATORS.with_progress(client, client.aeo_check(&list).received()).await?;
+    let response =
+        OPERATOR_INDEX.with_progress(client, client.aeo_check(&list).keep_json()).await?;
     let row = response.parts("rows", |list| list.rows.clone()).pop();
     Ok(row.filter(|row| row.result.authorization.is_some() || row.result.read_as.is_some()))
 }
@@ -286,7 +288,7 @@ async fn single_operator_hits(
     let matches = &search.matches;
     let mut hits = matches.operators.clone();
     hits.retain(|it| member.is_none_or(|member| member == it.member));
-    let number = normal_number(text);
+    let number = normalized_number(text);
     let is_number = |it: &OperatorHit| it.number == number;
     let by_number = hits.iter().any(is_number);
     if by_number {

@@ -14,11 +14,11 @@ use super::{
     show::{authorization_table, print_as_known},
 };
 use crate::{
-    members::{known_member, print_former},
+    members::{ensure_known_member, print_former_members},
     named::{self, EnumParser},
     output::{
         self, Table,
-        loading::OPERATORS,
+        loading::OPERATOR_INDEX,
         received::{Receive, Received},
     },
 };
@@ -75,7 +75,7 @@ impl List {
     /// Lists the matching authorizations.
     pub async fn run(self, client: &Client, json: bool) -> anyhow::Result<()> {
         if let Some(member) = &self.member {
-            known_member(client, member).await?;
+            ensure_known_member(client, member).await?;
         }
         let limit = if self.all { usize::MAX } else { self.limit };
         let filter = ListFilter {
@@ -102,7 +102,7 @@ impl List {
             query.descending = self.descending;
             return print_register(client, query, limit, json.then(|| serde_json::json!({}))).await;
         }
-        let mut authorizations = Received::list();
+        let mut authorizations = Received::empty_list();
         let mut cursor = None::<String>;
         let mut has_more = true;
         let mut as_of = None;
@@ -111,9 +111,10 @@ impl List {
                 PAGE_SIZE.min(u32::try_from(limit - authorizations.len()).unwrap_or(PAGE_SIZE));
             let page = client
                 .aeo_list_with_names(&filter, cursor.as_deref(), Some(size))
-                .received()
+                .keep_json()
                 .await?;
-            let page = authorizations.gather(page, "authorizations", |it| &mut it.authorizations);
+            let page =
+                authorizations.append_page(page, "authorizations", |it| &mut it.authorizations);
             has_more = page.next.is_some();
             cursor = page.next;
             as_of = Some(page.as_of);
@@ -128,10 +129,10 @@ impl List {
         let own_member = client.status().await?.member;
         let newer_fields: Vec<additions::Authorization> = authorizations.decode()?;
         let is_withheld = |index: usize| {
-            super::withholding::withheld_ms(&newer_fields[index], &own_member).is_some()
+            super::withholding::withheld_since_ms(&newer_fields[index], &own_member).is_some()
         };
         output::table(&authorization_table(authorizations.iter(), is_withheld));
-        print_former(
+        print_former_members(
             client,
             authorizations.iter().map(|it| &it.public.authorization.member).collect(),
         )
@@ -153,14 +154,14 @@ pub(super) async fn print_register(
     limit: usize,
     json: Option<serde_json::Value>,
 ) -> anyhow::Result<()> {
-    let mut authorizations = Received::list();
+    let mut authorizations = Received::empty_list();
     let last_page = loop {
         query.limit = Some(u32::try_from(
             limit.saturating_sub(authorizations.len()).clamp(1, REGISTER_PAGE_SIZE),
         )?);
-        let request = || client.aeo_register(&query).received();
-        let page = OPERATORS.when_complete(client, request, |it| it.indexing).await?;
-        let page = authorizations.gather(page, "authorizations", |it| &mut it.authorizations);
+        let request = || client.aeo_register(&query).keep_json();
+        let page = OPERATOR_INDEX.when_complete(client, request, |it| it.indexing).await?;
+        let page = authorizations.append_page(page, "authorizations", |it| &mut it.authorizations);
         if page.next.is_none() || authorizations.len() >= limit {
             break page;
         }
@@ -208,8 +209,11 @@ pub(super) async fn print_register(
         ]);
     }
     output::table(&table);
-    print_former(client, authorizations.iter().map(|it| &it.authorization.member).collect())
-        .await?;
+    print_former_members(
+        client,
+        authorizations.iter().map(|it| &it.authorization.member).collect(),
+    )
+    .await?;
     let more_hint = if is_complete { "" } else { "; use --limit or --all for more" };
     output::line(format_args!("{} of {total} authorizations{more_hint}", authorizations.len()));
     print_as_known(&last_page.as_of);
@@ -231,18 +235,18 @@ impl<'a> Pages<'a> {
     }
 
     /// Whether there may be another page.
-    pub fn more(&self) -> bool {
+    pub fn has_more(&self) -> bool {
         !self.has_ended
     }
 
     /// Returns the next page of up to `limit` authorizations. Each is paired with the response
     /// fields that newer releases add.
-    pub async fn next(
+    pub async fn next_page(
         &mut self,
         limit: u32,
     ) -> anyhow::Result<Vec<(StandingAuthorization, additions::Authorization)>> {
         let page = self.client.aeo_list(&self.filter, self.cursor.as_deref(), Some(limit));
-        let response = page.received().await?;
+        let response = page.keep_json().await?;
         let newer_fields: additions::Authorizations = response.decode()?;
         let page = response.value;
         self.has_ended = page.next.is_none();

@@ -77,7 +77,7 @@ pub enum AeoCommand {
     /// Withhold benefits at your own border from a partner's operator. The withholding extends to
     /// the operators that your node knows to be linked with that operator. Needs the role
     /// supervisor
-    #[command(after_help = withholding::DISCLOSURE)]
+    #[command(after_help = withholding::DISCLOSURE_WARNING)]
     Withhold(withholding::Decision),
     /// Lift your member's withholding, including its extensions to linked operators, or release one
     /// linked operator; needs the role supervisor
@@ -139,7 +139,7 @@ pub async fn run(command: AeoCommand, target: &Target, json: bool) -> anyhow::Re
         AeoCommand::Lift(decision) => decision.run(&client, false, json).await,
         AeoCommand::Withholdings(list) => list.run(&client, json).await,
         AeoCommand::EraseGrounds(erase) => erase.run(&client, json).await,
-        AeoCommand::Pending => change::pending(&client, json).await,
+        AeoCommand::Pending => change::list_pending(&client, json).await,
         AeoCommand::Approve(decide) => decide.run(&client, true, json).await,
         AeoCommand::Decline(decide) => decide.run(&client, false, json).await,
         AeoCommand::Alias(command) => alias::run(command, &client, json).await,

@@ -9,13 +9,13 @@ use precinto_client::{
 };
 
 use super::{
-    args::{Kinds, names},
+    args::{Kinds, to_names},
     report,
 };
 use crate::{
-    WAIT,
+    TRANSACTION_TIMEOUT,
     commands::network::print_as_of,
-    members::{present_member, print_former},
+    members::{ensure_present_member, print_former_members},
     output::{
         self, Table,
         received::{Receive, Received},
@@ -97,17 +97,23 @@ impl FromStr for ActivationArg {
 pub async fn run(command: MraCommand, client: &Client, json: bool) -> anyhow::Result<()> {
     let outcome = match command {
         MraCommand::Propose(propose) => propose.run(client).await?,
-        MraCommand::Accept { id } => client.aeo_accept_mra(&id, Some(WAIT)).received().await?,
+        MraCommand::Accept { id } => {
+            client.aeo_accept_mra(&id, Some(TRANSACTION_TIMEOUT)).keep_json().await?
+        }
         MraCommand::Leave { id, effective } => {
-            client.aeo_leave_mra(&id, effective.as_deref(), Some(WAIT)).received().await?
+            client
+                .aeo_leave_mra(&id, effective.as_deref(), Some(TRANSACTION_TIMEOUT))
+                .keep_json()
+                .await?
         }
         MraCommand::Show { id } => {
-            let response = client.aeo_mra(&id).received().await?;
+            let response = client.aeo_mra(&id).keep_json().await?;
             if json {
                 output::json(&response);
             } else {
                 print_mra(&response.mra);
-                print_former(client, response.mra.proposal.parties.iter().collect()).await?;
+                print_former_members(client, response.mra.proposal.parties.iter().collect())
+                    .await?;
                 print_as_of(&response.as_of);
             }
             return Ok(());
@@ -123,20 +129,20 @@ impl Propose {
         client: &Client,
     ) -> anyhow::Result<Received<precinto_client::types::TransactionAnswer>> {
         for party in &self.parties {
-            present_member(client, party).await?;
+            ensure_present_member(client, party).await?;
         }
         let mra = NewMra {
             id: self.id,
             parties: self.parties,
-            types: names(&self.kinds.types),
-            roles: names(&self.kinds.roles),
+            types: to_names(&self.kinds.types),
+            roles: to_names(&self.kinds.roles),
             needs_consent: self.needs_consent,
             valid_from: self.from,
             valid_until: self.until,
             activations: self.activate.into_iter().map(|pair| pair.0).collect(),
             text: self.text,
         };
-        Ok(client.aeo_propose_mra(&mra, Some(WAIT)).received().await?)
+        Ok(client.aeo_propose_mra(&mra, Some(TRANSACTION_TIMEOUT)).keep_json().await?)
     }
 }
 
@@ -177,11 +183,11 @@ fn party_status(mra: &Mra, party: &str) -> String {
 }
 
 async fn list(client: &Client, json: bool) -> anyhow::Result<()> {
-    let mut mras = Received::list();
+    let mut mras = Received::empty_list();
     let mut cursor = None::<String>;
     let as_of = loop {
-        let page = client.aeo_mras(cursor.as_deref(), None).received().await?;
-        let page = mras.gather(page, "mras", |it| &mut it.mras);
+        let page = client.aeo_mras(cursor.as_deref(), None).keep_json().await?;
+        let page = mras.append_page(page, "mras", |it| &mut it.mras);
         match page.next {
             Some(next) => cursor = Some(next),
             None => break page.as_of,
@@ -213,7 +219,7 @@ async fn list(client: &Client, json: bool) -> anyhow::Result<()> {
         ]);
     }
     output::table(&table);
-    print_former(client, mras.iter().flat_map(|it| &it.proposal.parties).collect()).await?;
+    print_former_members(client, mras.iter().flat_map(|it| &it.proposal.parties).collect()).await?;
     print_as_of(&as_of);
     Ok(())
 }

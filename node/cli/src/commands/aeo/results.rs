@@ -17,8 +17,11 @@ pub(super) fn control_date(day: &str, is_month_only: bool) -> String {
 }
 
 fn describe_irregularities(finding: &NoticedFinding) -> String {
-    let description =
-        finding.subject.as_ref().map(|it| outline::found(&it.outline)).filter(|it| !it.is_empty());
+    let description = finding
+        .subject
+        .as_ref()
+        .map(|it| outline::describe_irregularities(&it.outline))
+        .filter(|it| !it.is_empty());
     description.unwrap_or_else(|| {
         format!("{} (details not available)", finding.result.categories.join("+"))
     })
@@ -74,7 +77,7 @@ fn cells(notice: &ResultNotice) -> [String; 9] {
         cell_with_previous(describe_irregularities),
         shown_version
             .and_then(|it| it.subject.as_ref())
-            .map(|it| outline::route(&it.outline))
+            .map(|it| outline::describe_route(&it.outline))
             .unwrap_or_default(),
         cell_with_previous(describe_firms),
         notice.concerns.join("+"),

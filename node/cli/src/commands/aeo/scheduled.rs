@@ -14,7 +14,7 @@ use serde::Serialize;
 
 use super::report;
 use crate::{
-    WAIT,
+    TRANSACTION_TIMEOUT,
     output::{
         self,
         received::{Receive, Received},
@@ -35,7 +35,10 @@ impl Cancel {
     /// Cancels the change.
     pub async fn run(self, client: &Client, json: bool) -> anyhow::Result<()> {
         let write = async {
-            Ok(client.aeo_cancel(&self.number, self.scheduled, Some(WAIT)).received().await?)
+            Ok(client
+                .aeo_cancel(&self.number, self.scheduled, Some(TRANSACTION_TIMEOUT))
+                .keep_json()
+                .await?)
         };
         write_and_report(client, &self.number, write, json).await.map(drop)
     }
@@ -94,7 +97,7 @@ impl Schedule {
                 "{} of {} {}",
                 self.number,
                 self.member,
-                describe_kept(kept_status)
+                describe_kept_status(kept_status)
             ));
         }
         for change in &self.scheduled {
@@ -109,7 +112,7 @@ impl Schedule {
 }
 
 /// Describes a version: its action, and what an amendment changed.
-pub fn describe(version: &AuthorizationVersion) -> String {
+pub fn describe_version(version: &AuthorizationVersion) -> String {
     if version.phase == Phase::Cancellation.name() {
         return "cancel scheduled change".into();
     }
@@ -122,7 +125,7 @@ pub fn describe(version: &AuthorizationVersion) -> String {
 }
 
 /// Describes a kept status. The caller puts the authorization's number in front of the text.
-pub fn describe_kept(kept_status: &KeptStatus) -> String {
+pub fn describe_kept_status(kept_status: &KeptStatus) -> String {
     format!(
         "still counts as {} from {} until {} UTC. The changed last day of that period applies only from the \
          amendment's effective time, which is at most 366 days before the amendment",
@@ -144,7 +147,7 @@ fn schedules_same_changes(new: &AuthorizationVersion, old: &AuthorizationVersion
 fn describe_with_time(change: &AuthorizationVersion) -> String {
     format!(
         "{} from {} UTC (version {})",
-        describe(change),
+        describe_version(change),
         output::time(change.effective_ms),
         change.version
     )

@@ -13,16 +13,16 @@ use precinto_wire::additions;
 
 use super::{
     args::{
-        Operator, SchemeOrNumber, SchemeOrNumberParser, Times, consistency, normal_number,
-        wrong_arguments,
+        Operator, SchemeOrNumber, SchemeOrNumberParser, Times, consistency, normalized_number,
+        wrong_arguments_error,
     },
-    scheduled::{Schedule, describe},
+    scheduled::{Schedule, describe_version},
     withholding,
 };
 use crate::{
     commands::network::print_as_of,
     exit::Failure,
-    members::{all_members, known_member, print_former},
+    members::{all_members, ensure_known_member, print_former_members},
     named::EnumParser,
     output::{
         self, Table,
@@ -58,7 +58,7 @@ pub struct Show {
 impl Show {
     /// Shows the authorizations that match an operator's identifier or an authorization number.
     pub async fn run(self, client: &Client, json: bool) -> anyhow::Result<()> {
-        let number = self.number.map(|it| SchemeOrNumber::Number(normal_number(&it)));
+        let number = self.number.map(|it| SchemeOrNumber::Number(normalized_number(&it)));
         let lookup = Lookup { client, query_options: self.times.into(), proof: self.proof, json };
         let in_force = match (self.first.or(number), self.identifier) {
             (Some(SchemeOrNumber::Scheme(scheme)), Some(identifier)) => {
@@ -67,9 +67,9 @@ impl Show {
             (Some(SchemeOrNumber::Number(number)), None) => {
                 lookup.show_by_number(self.member, &number).await?
             }
-            _ => return Err(wrong_arguments("SCHEME IDENTIFIER, or NUMBER").into()),
+            _ => return Err(wrong_arguments_error("SCHEME IDENTIFIER, or NUMBER").into()),
         };
-        crate::cut_off::verdict(self.check, in_force)
+        crate::cut_off::check_outcome(self.check, in_force)
     }
 }
 
@@ -87,7 +87,7 @@ impl Lookup<'_> {
         let response = self
             .client
             .aeo_find_with_names(scheme, identifier, &self.query_options)
-            .received()
+            .keep_json()
             .await;
         let has_no_match = match &response {
             Ok(response) => response.operators.is_empty(),
@@ -95,7 +95,7 @@ impl Lookup<'_> {
             Err(_) => false,
         };
         if has_no_match && !self.json {
-            self.suggest_number(&normal_number(identifier)).await;
+            self.suggest_number(&normalized_number(identifier)).await;
         }
         let response = response?;
         let extra_fields: additions::FoundOperators = response.decode()?;
@@ -113,7 +113,7 @@ impl Lookup<'_> {
         } else {
             print_operators(&response, &extra_fields, &schedules);
             extra_fields.operators.iter().for_each(|it| print_withholdings(&it.authorizations));
-            print_former(
+            print_former_members(
                 self.client,
                 authorizations(&response).map(|it| &it.public.authorization.member).collect(),
             )
@@ -143,19 +143,19 @@ impl Lookup<'_> {
     async fn show_by_number(&self, member: Option<String>, number: &str) -> anyhow::Result<bool> {
         let members = match member {
             Some(member) => {
-                known_member(self.client, &member).await?;
+                ensure_known_member(self.client, &member).await?;
                 vec![member]
             }
             None => all_members(self.client).await?,
         };
-        let mut matches = Received::list();
+        let mut matches = Received::empty_list();
         let mut schedules = Vec::new();
         let mut as_of = None;
         for member in &members {
             match self
                 .client
                 .aeo_number_with_names(member, number, &self.query_options)
-                .received()
+                .keep_json()
                 .await
             {
                 Err(ClientError::Problem(it)) if it.code == "unknown-authorization" => {}
@@ -184,7 +184,7 @@ impl Lookup<'_> {
                 schedules.iter().for_each(Schedule::print);
                 print_as_known(as_of);
                 print_withholdings(&matches.decode::<Vec<additions::Authorization>>()?);
-                print_former(
+                print_former_members(
                     self.client,
                     matches.iter().map(|it| &it.public.authorization.member).collect(),
                 )
@@ -220,7 +220,7 @@ fn print_head_office_note(head_office: Option<&str>, json: bool) {
 }
 
 /// Returns the operator's name for a table, or a dash if the name is unavailable.
-pub fn name(details: Option<&OperatorDetails>) -> String {
+pub fn name_or_dash(details: Option<&OperatorDetails>) -> String {
     details.map_or("-", |it| &it.name).to_owned()
 }
 
@@ -294,7 +294,7 @@ pub fn authorization_table<'a>(
         table.row([
             authorization.member.clone(),
             authorization.number.clone(),
-            name(details.as_ref()),
+            name_or_dash(details.as_ref()),
             operator,
             terms.types.join("+"),
             terms.roles.join("+"),
@@ -348,9 +348,9 @@ impl History {
         }
         let Operator { scheme, identifier } = &self.operator;
         let response = client.aeo_find(scheme.name(), identifier, Consistency::Local).await?;
-        let mut entries = Received::list();
+        let mut entries = Received::empty_list();
         let mut versions = Vec::new();
-        let number_filter = self.number.as_deref().map(normal_number);
+        let number_filter = self.number.as_deref().map(normalized_number);
         for standing in response.authorizations() {
             let member = &standing.authorization.member;
             let number = &standing.authorization.number;
@@ -371,11 +371,11 @@ impl History {
         } else if entries.is_empty() {
             let now = Asked::default();
             let response =
-                client.aeo_find_with_names(scheme.name(), identifier, &now).received().await?;
+                client.aeo_find_with_names(scheme.name(), identifier, &now).keep_json().await?;
             print_operators(&response, &response.decode::<additions::FoundOperators>()?, &[]);
         } else {
             print_history(&entries, &versions);
-            print_former(client, entries.iter().map(|it| &it.member).collect()).await?;
+            print_former_members(client, entries.iter().map(|it| &it.member).collect()).await?;
             print_as_of(&response.as_of.state);
         }
         Ok(())
@@ -391,11 +391,11 @@ impl History {
         let mut from = 0;
         loop {
             let page =
-                client.aeo_history(member, number, from, self.known.as_deref()).received().await?;
+                client.aeo_history(member, number, from, self.known.as_deref()).keep_json().await?;
             if page.entries.is_empty() {
                 return Ok(());
             }
-            from = entries.gather(page, "entries", |it| &mut it.entries).next;
+            from = entries.append_page(page, "entries", |it| &mut it.entries).next;
         }
     }
 }
@@ -422,8 +422,8 @@ fn print_history(entries: &[HistoryEntry], versions: &[AuthorizationVersion]) {
             transition.authorization.number.clone(),
             version.version.to_string(),
             match version.phase.parse() {
-                Ok(Phase::Applied | Phase::Cancellation) => describe(version),
-                _ => format!("{} ({})", describe(version), version.phase),
+                Ok(Phase::Applied | Phase::Cancellation) => describe_version(version),
+                _ => format!("{} ({})", describe_version(version), version.phase),
             },
             transition.class.clone().unwrap_or_default(),
             transition.reference.clone(),
@@ -476,7 +476,7 @@ impl Benefit {
     /// Checks whether the operator is eligible for the benefit, and prints the reason.
     pub async fn run(self, client: &Client, json: bool) -> anyhow::Result<()> {
         for member in [Some(&self.partner), self.member.as_ref()].into_iter().flatten() {
-            known_member(client, member).await?;
+            ensure_known_member(client, member).await?;
         }
         let mut query = BenefitQuestion {
             mra: self.mra,
@@ -490,7 +490,7 @@ impl Benefit {
             known: self.known,
             consistency: consistency(self.linearizable),
         };
-        let response = client.aeo_benefit(&query).received().await?;
+        let response = client.aeo_benefit(&query).keep_json().await?;
         let extra_fields: additions::Benefit = response.decode()?;
         if json {
             output::json(&response);
@@ -515,6 +515,6 @@ impl Benefit {
         query.known = None;
         self.proof.write_answer(client, ProofOf::Benefit(&query), &response.as_of).await?;
         let is_eligible = response.due;
-        crate::cut_off::verdict(self.check, is_eligible)
+        crate::cut_off::check_outcome(self.check, is_eligible)
     }
 }

@@ -12,12 +12,12 @@ use precinto_wire::{
 };
 use serde_json::{Value, json};
 
-use super::{check::note, list::print_register};
+use super::{check::unidentified_note, list::print_register};
 use crate::{
     exit::Failure,
     output::{
         self,
-        loading::OPERATORS,
+        loading::OPERATOR_INDEX,
         received::{Receive, Received},
     },
 };
@@ -63,7 +63,8 @@ impl Operators {
     /// full identifier.
     async fn resolve(self, client: &Client) -> anyhow::Result<WatchEntries> {
         let list = ListCheck::new(self.entries);
-        let response = OPERATORS.with_progress(client, client.aeo_check(&list).received()).await?;
+        let response =
+            OPERATOR_INDEX.with_progress(client, client.aeo_check(&list).keep_json()).await?;
         let checked: CheckAnswer = response.decode()?;
         let mut entries = WatchEntries::default();
         for CheckRow { entry, result, .. } in checked.rows {
@@ -74,7 +75,8 @@ impl Operators {
             } else {
                 let message =
                     format!("{entry:?} names no single operator ({})", result.decision.reason);
-                let hint = Some(output::plain(&note(&result))).filter(|it| !it.is_empty());
+                let hint =
+                    Some(output::plain(&unidentified_note(&result))).filter(|it| !it.is_empty());
                 let hint = hint.unwrap_or_else(|| {
                     "look for the operator with `precinto aeo find`. For a firm without an authorization, give the scheme and \
                      the identifier, such as \"duns 804700300\""
@@ -108,7 +110,7 @@ pub async fn run(command: WatchCommand, client: &Client, json: bool) -> anyhow::
         lists.retain(|_, list| *list != json!([]));
     }
     let list: Received<WatchList> =
-        client.call(Request::Post(&body), &["v1", "aeo", "watch"], &()).received().await?;
+        client.call(Request::Post(&body), &["v1", "aeo", "watch"], &()).keep_json().await?;
     output::result(
         json,
         &list,
@@ -121,7 +123,7 @@ pub async fn run(command: WatchCommand, client: &Client, json: bool) -> anyhow::
 }
 
 async fn list(client: &Client, json: bool) -> anyhow::Result<()> {
-    let response = client.aeo_watch_list().received().await?;
+    let response = client.aeo_watch_list().keep_json().await?;
     let extra_fields: additions::WatchList = response.decode()?;
     let firms = response.part("firms", |_| extra_fields.firms);
     let mut query = RegisterQuery::default();

@@ -18,14 +18,14 @@ use precinto_wire::{
 };
 use serde_json::json;
 
-use super::args::normal_number;
+use super::args::normalized_number;
 use crate::{
-    WAIT,
+    TRANSACTION_TIMEOUT,
     commands::tx,
     named::EnumParser,
     output::{
         self, Table,
-        loading::OPERATORS,
+        loading::OPERATOR_INDEX,
         received::{Receive, Received},
     },
 };
@@ -33,7 +33,7 @@ use crate::{
 const PATH: [&str; 3] = ["v1", "aeo", "withholdings"];
 
 /// The warning about disclosure that `aeo withhold --help` prints.
-pub(super) const DISCLOSURE: &str = "Every member, auditor and recipient of the operator's proofs permanently learns the \
+pub(super) const DISCLOSURE_WARNING: &str = "Every member, auditor and recipient of the operator's proofs permanently learns the \
     operator, your member and the times. The reason, the reference and the control result stay at your node. The authorization's status stays the issuer's.";
 
 /// The arguments of `aeo withhold` and `aeo lift`.
@@ -68,17 +68,20 @@ impl Decision {
         let class = reason.to_string();
         let body = WithholdingForm { number, member: issuer, class, reference, result, effective };
         let path = [&PATH[..], if withholds { &[] } else { &["lift"] }].concat();
-        let wait = [("wait", "committed".to_owned()), ("timeout_ms", WAIT.as_millis().to_string())];
-        let request = client.call(Request::Signed(&body), &path, &wait).received();
+        let wait = [
+            ("wait", "committed".to_owned()),
+            ("timeout_ms", TRANSACTION_TIMEOUT.as_millis().to_string()),
+        ];
+        let request = client.call(Request::Signed(&body), &path, &wait).keep_json();
         let response: Received<TransactionAnswer> =
-            OPERATORS.with_progress(client, request).await?;
+            OPERATOR_INDEX.with_progress(client, request).await?;
         tx::report(&response, json)?;
         let own_member = client.status().await?.member;
         let rows = fetch_withholdings(client, Some(&own_member), true).await?;
         let is_own_decision = |decision: &WithholdingAnswer| {
             Some(decision.recorded_ms) == response.time_ms && decision.extends.is_none()
         };
-        let number = normal_number(&body.number);
+        let number = normalized_number(&body.number);
         let decided_row = rows.iter().find(|row| {
             row.authorizations.iter().any(|it| it.number == number)
                 && row.earlier.iter().chain([&row.last]).any(is_own_decision)
@@ -91,9 +94,9 @@ impl Decision {
 /// Prints how the decision recorded at `time_ms` affected the other operators of the same firm.
 fn print_effects(decided_row: &WithholdingRow, rows: &[WithholdingRow], time_ms: Option<u64>) {
     let source = Some(&decided_row.last.operator);
-    let mut rows = Vec::from_iter(rows);
-    rows.sort_by_cached_key(|row| titles(&row.authorizations));
-    for row in rows {
+    let mut rows = rows.to_vec();
+    rows.sort_by_cached_key(|row| describe_authorizations(&row.authorizations));
+    for row in &rows {
         let is_open = row.last.action == "withhold";
         let is_lifted_too = |decision: &WithholdingAnswer| {
             decision.action == "lift"
@@ -169,8 +172,9 @@ impl EraseGrounds {
     pub async fn run(self, client: &Client, json: bool) -> anyhow::Result<()> {
         let body = GroundsForm { number: self.number, member: self.issuer };
         let path = [&PATH[..], &["erase-grounds"]].concat();
-        let request = client.call(Request::Post(&body), &path, &()).received();
-        let response: Received<GroundsErased> = OPERATORS.with_progress(client, request).await?;
+        let request = client.call(Request::Post(&body), &path, &()).keep_json();
+        let response: Received<GroundsErased> =
+            OPERATOR_INDEX.with_progress(client, request).await?;
         let erased = output::count_with_noun(response.erased, "decision");
         output::result(json, &response, format_args!("This node erased the grounds of {erased}"));
         if response.permanent > 0 {
@@ -204,7 +208,7 @@ impl List {
             print(&rows, self.all);
             let open_count = rows.iter().filter(|it| it.last.action == "withhold").count();
             output::line(format_args!("Open withholdings: {open_count}"));
-            crate::cut_off::print();
+            crate::cut_off::print_warning();
         }
         warn_of_unrecorded_extensions(rows.iter());
         Ok(())
@@ -227,16 +231,17 @@ async fn fetch_withholdings(
     party: Option<&str>,
     include_lifted: bool,
 ) -> anyhow::Result<Received<Vec<WithholdingRow>>> {
-    let mut rows = Received::list();
+    let mut rows = Received::empty_list();
     let mut after = None;
     loop {
         let query =
             json!({ "party": party, "lifted": include_lifted, "limit": 1000, "after": after });
         let query: Vec<_> =
             query.as_object().into_iter().flatten().filter(|(_, value)| !value.is_null()).collect();
-        let request = client.call(Request::<()>::Get, &PATH, &query).received();
-        let page: Received<WithholdingsAnswer> = OPERATORS.with_progress(client, request).await?;
-        after = rows.gather(page, "withholdings", |it| &mut it.withholdings).next;
+        let request = client.call(Request::<()>::Get, &PATH, &query).keep_json();
+        let page: Received<WithholdingsAnswer> =
+            OPERATOR_INDEX.with_progress(client, request).await?;
+        after = rows.append_page(page, "withholdings", |it| &mut it.withholdings).next;
         if after.is_none() {
             return Ok(rows);
         }
@@ -320,7 +325,10 @@ pub(crate) fn describe(decision: &WithholdingAnswer) -> String {
 
 /// Returns when `party` began to withhold benefits from an authorization's holder, or `None` if it
 /// does not withhold them.
-pub(super) fn withheld_ms(authorization: &additions::Authorization, party: &str) -> Option<u64> {
+pub(super) fn withheld_since_ms(
+    authorization: &additions::Authorization,
+    party: &str,
+) -> Option<u64> {
     let withholding = authorization.withheld_by.iter().find(|it| it.party == party)?;
     Some(withholding.effective_ms)
 }

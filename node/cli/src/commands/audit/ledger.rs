@@ -9,7 +9,7 @@ use std::{
 use anyhow::Context;
 use clap::Args;
 use precinto_admin::audit::{
-    Auditor, Recovered, RunningNode, Source, StoppedNode, Summary, UnusableSource, Verdict,
+    AuditedRecovery, Auditor, RunningNode, Source, StoppedNode, Summary, UnusableSource, Verdict,
 };
 use precinto_protocol::{hash::Hash, keys::SigningKey};
 use precinto_server::{
@@ -82,7 +82,7 @@ pub async fn run(args: LedgerArgs, target: &TargetArgs, json: bool) -> anyhow::R
         let mut start_height = None;
         Auditor::open(&directory, &genesis, source)?.run(&mut |height, newest_height| {
             let start_height = *start_height.get_or_insert(height - 1);
-            progress.expect((newest_height - start_height) as usize);
+            progress.set_total((newest_height - start_height) as usize);
             progress.add(1);
         })
     };
@@ -125,7 +125,7 @@ pub(crate) fn explain_error(error: anyhow::Error) -> anyhow::Error {
                 "specify that network's genesis with --genesis",
             )
             .into(),
-            UnusableSource::BlocksElsewhere { .. } => {
+            UnusableSource::MissingEarlyBlocks { .. } => {
                 let hint = "this node started from a snapshot: let it run until it has fetched the history, or audit another node";
                 Failure::failed("history-not-held", message, hint).into()
             }
@@ -179,7 +179,7 @@ pub(crate) fn print(summary: &Summary, json: bool) {
          blocks, up to {time}\nAt least {majority} members signed the same history up to \
          block {confirmed}"
     ));
-    for Recovered { epoch, height } in &summary.recoveries {
+    for AuditedRecovery { epoch, height } in &summary.recoveries {
         output::line(format_args!("A recovery started epoch {epoch} at block {height}"));
     }
     let verdict = match summary.verdict {

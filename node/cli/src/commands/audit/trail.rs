@@ -58,9 +58,9 @@ pub async fn run(command: TrailCommand, target: &Target, json: bool) -> anyhow::
     let client = target.client()?;
     let Filter { of: account, from_ms, to_ms } = filter;
     let mut filter = AuditFilter { account, from_ms, to_ms, after: None, limit: Some(PAGE_SIZE) };
-    let mut entries = Received::list();
+    let mut entries = Received::empty_list();
     let (head_seq, head_hash) = loop {
-        let page = client.audit(kind, &filter).received().await?;
+        let page = client.audit(kind, &filter).keep_json().await?;
         let extra_fields: additions::AuditPage<Gap> = page.decode()?;
         if let Some(first_seq) =
             extra_fields.first_seq.filter(|it| *it > 1 && filter.after.is_none())
@@ -74,7 +74,7 @@ pub async fn run(command: TrailCommand, target: &Target, json: bool) -> anyhow::
                 output::notice(format_args!("warning: {}", describe_gap(gap)));
             }
         }
-        let page = entries.gather(page, "entries", |it| &mut it.entries);
+        let page = entries.append_page(page, "entries", |it| &mut it.entries);
         match page.next {
             Some(next) => filter.after = Some(next),
             None => break (page.head_seq, page.head_hash),

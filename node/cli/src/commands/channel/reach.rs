@@ -3,7 +3,7 @@
 
 use std::path::Path;
 
-use precinto_admin::root::channels_of;
+use precinto_admin::root::additional_channel_geneses;
 use precinto_api::fault_tolerance_warning;
 use precinto_client::{
     Client, ClientError,
@@ -16,7 +16,7 @@ use crate::{output, target::Target};
 
 /// Returns the channels to which a member-wide change applies: the target channel and, if that is
 /// `main`, the node's additional channels.
-pub(crate) async fn channels(target: &Target) -> anyhow::Result<Vec<String>> {
+pub(crate) async fn affected_channels(target: &Target) -> anyhow::Result<Vec<String>> {
     let mut names = vec![target.channel().to_owned()];
     if target.channel() == MAIN_CHANNEL {
         names.extend(target.client()?.channels().await?.channels.into_iter().map(|it| it.name));
@@ -30,7 +30,7 @@ pub(crate) async fn print_other_channel_commands(
     target: &Target,
     command: &str,
 ) -> anyhow::Result<()> {
-    for name in &channels(target).await?[1..] {
+    for name in &affected_channels(target).await?[1..] {
         output::notice(format_args!(
             "note: channel {name} is unchanged. For that channel, run: precinto --channel {name} {command}"
         ));
@@ -74,7 +74,7 @@ pub(crate) async fn differences(
     }
 }
 
-pub(crate) fn print(differences: &[ChannelDifference]) {
+pub(crate) fn print_differences(differences: &[ChannelDifference]) {
     for difference in differences {
         output::line(format_args!(
             "CHANNEL {}: {}",
@@ -88,7 +88,7 @@ pub(crate) fn print(differences: &[ChannelDifference]) {
 }
 
 /// Prints the failure of each channel, and returns the last one, which decides the exit code.
-pub(crate) fn all_succeeded(
+pub(crate) fn report_failures(
     mut failures: Vec<(String, anyhow::Error)>,
     advice: &str,
 ) -> anyhow::Result<()> {
@@ -111,8 +111,8 @@ pub(crate) async fn unchecked_channel_warnings(
     old: NodeId,
 ) -> anyhow::Result<Vec<ProposalWarning>> {
     let served_channels = client.channels().await?.channels;
-    let mut channels = channels_of(successor)?;
-    channels.extend(channels_of(&successor.join("..").join(old.to_string()))?);
+    let mut channels = additional_channel_geneses(successor)?;
+    channels.extend(additional_channel_geneses(&successor.join("..").join(old.to_string()))?);
     channels.retain(|hash, channel| {
         channel.version < GOVERNED_VERSION
             && channel.nodes.iter().any(|node| node.id == old)

@@ -9,8 +9,8 @@ use precinto_protocol::{aeo::Date, documents::Movement};
 
 use super::file::FileArg;
 use crate::{
-    WAIT,
-    input::day,
+    TRANSACTION_TIMEOUT,
+    input::parse_date,
     named::EnumParser,
     output::{
         self,
@@ -55,11 +55,13 @@ impl Move {
         let movement = self.movement.to_string();
         let request = MovementRequest { movement, day: self.day.to_string(), goods: self.goods };
         Ok(match self.voucher {
-            None => client.move_goods(carnet, &request, Some(WAIT)).received().await?,
+            None => {
+                client.move_goods(carnet, &request, Some(TRANSACTION_TIMEOUT)).keep_json().await?
+            }
             Some(voucher) => {
                 client
-                    .move_goods_with_voucher(carnet, &request, voucher, Some(WAIT))
-                    .received()
+                    .move_goods_with_voucher(carnet, &request, voucher, Some(TRANSACTION_TIMEOUT))
+                    .keep_json()
                     .await?
             }
         })
@@ -67,7 +69,7 @@ impl Move {
 }
 
 /// Describes a movement in one line.
-pub(crate) fn describe(recorded: &CarnetMovement) -> String {
+pub(crate) fn describe_movement(recorded: &CarnetMovement) -> String {
     let CarnetMovement { number, member, movement, day, goods, .. } = recorded;
     let goods: Vec<_> =
         goods.iter().map(|it| format!("{} of item {}", it.pieces, it.item)).collect();

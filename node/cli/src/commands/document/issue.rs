@@ -15,8 +15,8 @@ use precinto_server::keyfile;
 
 use super::file::{self, FileArg};
 use crate::{
-    WAIT,
-    input::day,
+    TRANSACTION_TIMEOUT,
+    input::parse_date,
     named::EnumParser,
     output::received::{Receive, Received},
 };
@@ -72,6 +72,6 @@ impl Issue {
             items: self.items,
             replaces: self.replaces.as_deref().map(file::digest).transpose()?,
         };
-        Ok(client.issue_document(&request, Some(WAIT)).received().await?)
+        Ok(client.issue_document(&request, Some(TRANSACTION_TIMEOUT)).keep_json().await?)
     }
 }

@@ -9,7 +9,7 @@ use precinto_protocol::documents::{DocumentKind, DocumentStanding};
 
 use crate::{
     commands::network::print_as_of,
-    members::print_former,
+    members::print_former_members,
     named::{self, EnumParser},
     output::{
         self, Table,
@@ -60,11 +60,11 @@ impl List {
             from: self.from,
             until: self.until,
         };
-        let mut documents = Received::list();
+        let mut documents = Received::empty_list();
         let mut cursor = None::<String>;
         let page = loop {
-            let page = client.documents(&filter, cursor.as_deref()).received().await?;
-            let page = documents.gather(page, "documents", |it| &mut it.documents);
+            let page = client.documents(&filter, cursor.as_deref()).keep_json().await?;
+            let page = documents.append_page(page, "documents", |it| &mut it.documents);
             cursor = page.next.clone();
             if cursor.is_none() || documents.len() >= self.limit {
                 break page;
@@ -76,7 +76,7 @@ impl List {
             return Ok(());
         }
         output::table(&table(&documents));
-        print_former(client, documents.iter().map(|it| &it.issuer).collect()).await?;
+        print_former_members(client, documents.iter().map(|it| &it.issuer).collect()).await?;
         if page.next.is_some() {
             output::line(format_args!("Increase --limit to see more"));
         }

@@ -14,7 +14,7 @@ use precinto_protocol::documents::RevokeReason;
 use self::file::FileArg;
 use super::tx::report;
 use crate::{
-    WAIT,
+    TRANSACTION_TIMEOUT,
     named::EnumParser,
     output::received::Receive,
     target::{Target, TargetArgs},
@@ -68,15 +68,15 @@ pub async fn run(command: DocumentCommand, target: &TargetArgs, json: bool) -> a
     let client = || Target::from_args(target)?.client();
     let outcome = match command {
         // Key commands work offline, so create no client.
-        DocumentCommand::Key(command) => return title::key(&command, json),
+        DocumentCommand::Key(command) => return title::run_key_command(&command, json),
         DocumentCommand::Verify(verify) => return verify.run(&client()?, json).await,
         DocumentCommand::List(list) => return list.run(&client()?, json).await,
         DocumentCommand::Offer(offer) => return offer.run(&client()?).await,
         DocumentCommand::Issue(issue) => issue.run(&client()?).await?,
         DocumentCommand::Revoke { document, reason } => {
             client()?
-                .revoke_document(document.digest()?, reason.name(), Some(WAIT))
-                .received()
+                .revoke_document(document.digest()?, reason.name(), Some(TRANSACTION_TIMEOUT))
+                .keep_json()
                 .await?
         }
         DocumentCommand::Transfer(transfer) => transfer.run(&client()?).await?,
@@ -84,7 +84,10 @@ pub async fn run(command: DocumentCommand, target: &TargetArgs, json: bool) -> a
         DocumentCommand::Surrender(surrender) => surrender.run(&client()?).await?,
         DocumentCommand::Move(movement) => movement.run(&client()?).await?,
         DocumentCommand::CancelMovement { carnet, number } => {
-            client()?.cancel_movement(carnet.digest()?, number, Some(WAIT)).received().await?
+            client()?
+                .cancel_movement(carnet.digest()?, number, Some(TRANSACTION_TIMEOUT))
+                .keep_json()
+                .await?
         }
     };
     report(&outcome, json)

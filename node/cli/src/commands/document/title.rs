@@ -19,7 +19,7 @@ use serde::{Deserialize, Serialize};
 
 use super::file::FileArg;
 use crate::{
-    WAIT,
+    TRANSACTION_TIMEOUT,
     exit::Failure,
     input,
     output::{
@@ -48,7 +48,7 @@ pub enum KeyCommand {
 }
 
 /// Creates or reads a holder's key, and prints its public key.
-pub(super) fn key(command: &KeyCommand, json: bool) -> anyhow::Result<()> {
+pub(super) fn run_key_command(command: &KeyCommand, json: bool) -> anyhow::Result<()> {
     let key = match command {
         KeyCommand::New { file } => {
             let key = SigningKey::from_seed(&keyfile::random());
@@ -103,7 +103,10 @@ impl SignedOffer {
         let hand_over = HandOver { number, ..hand_over };
         let acceptance = Some(hex::encode(hand_over.sign(key)));
         let request = TransferRequest { to: Some(to), number, signature, acceptance };
-        Ok(client.transfer_document(hand_over.document, &request, Some(WAIT)).received().await?)
+        Ok(client
+            .transfer_document(hand_over.document, &request, Some(TRANSACTION_TIMEOUT))
+            .keep_json()
+            .await?)
     }
 }
 
@@ -232,7 +235,10 @@ impl Surrender {
         let number = hand_over.number;
         let signature = hex::encode(hand_over.sign(&key));
         let request = TransferRequest { to: None, number, signature, acceptance: None };
-        Ok(client.transfer_document(document, &request, Some(WAIT)).received().await?)
+        Ok(client
+            .transfer_document(document, &request, Some(TRANSACTION_TIMEOUT))
+            .keep_json()
+            .await?)
     }
 }
 

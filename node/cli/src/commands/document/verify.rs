@@ -7,7 +7,7 @@ use precinto_client::{
 };
 use precinto_protocol::{documents::DocumentStanding, hash::Hash};
 
-use super::{file::FileArg, goods::describe};
+use super::{file::FileArg, goods::describe_movement};
 use crate::{
     commands::{aeo::args::consistency, network::print_as_of},
     members,
@@ -41,7 +41,7 @@ impl Verify {
         let effective = self.date.as_deref();
         let consistency = consistency(self.linearizable);
         let details =
-            match client.detailed_document(digest, effective, consistency).received().await {
+            match client.detailed_document(digest, effective, consistency).keep_json().await {
                 // An unknown document is a valid result, which can be proven too.
                 Err(error) if error.code() == Some("unknown-document") => None,
                 response => Some(response?),
@@ -60,7 +60,7 @@ impl Verify {
             .await?;
         let in_force =
             details.is_some_and(|it| it.document.standing == DocumentStanding::Valid.name());
-        crate::cut_off::verdict(self.check, in_force)
+        crate::cut_off::check_outcome(self.check, in_force)
     }
 }
 
@@ -68,7 +68,7 @@ fn print_unknown(digest: Hash) {
     output::line(format_args!("existence  NOT ON RECORD: no member has issued this file"));
     output::line(format_args!("integrity  unknown: the file may have been changed or saved again"));
     output::line(format_args!("           SHA-256 {digest}"));
-    crate::cut_off::print();
+    crate::cut_off::print_warning();
     output::notice(format_args!(
         "This command checks trade documents. For a control result or another record, use `precinto verify` on the file \
          that its owner writes with `precinto record export`."
@@ -87,7 +87,10 @@ fn print(details: &DetailedDocument, has_effective_time: bool) {
     output::line(format_args!("integrity  unchanged since then: SHA-256 {}", document.document));
     output::line(format_args!("origin     {}", describe_origin(document)));
     if let Some(removed_ms) = details.issuer_left_ms {
-        output::line(format_args!("           {}", members::left(&document.issuer, removed_ms)));
+        output::line(format_args!(
+            "           {}",
+            members::describe_departure(&document.issuer, removed_ms)
+        ));
     }
     if let Some(status) = later_status {
         output::line(format_args!("           {} after that time", status.to_uppercase()));
@@ -98,7 +101,7 @@ fn print(details: &DetailedDocument, has_effective_time: bool) {
         output::line(format_args!("goods      {when}{}", describe_location(goods)));
     }
     for movement in movements {
-        output::line(format_args!("movement   {}", describe(movement)));
+        output::line(format_args!("movement   {}", describe_movement(movement)));
     }
     document.as_of.iter().for_each(print_as_of);
 }

@@ -12,7 +12,7 @@ use precinto_protocol::{
     identity::KeyId,
 };
 
-use super::find;
+use super::find_identity;
 use crate::{
     commands::{channel::reach, tx},
     exit::Failure,
@@ -34,11 +34,11 @@ pub(super) async fn revoke(
     json: bool,
 ) -> anyhow::Result<()> {
     let client = target.client()?;
-    let key_id = KeyId::of(&find(&client, member, key).await?.public_key);
+    let key_id = KeyId::of(&find_identity(&client, member, key).await?.public_key);
     let args = cbor::encode(&Revoke { key_id, reason });
     let mut revoked = BTreeMap::new();
     let mut failures = Vec::new();
-    for channel in reach::channels(target).await? {
+    for channel in reach::affected_channels(target).await? {
         match revoke_in(&target.in_channel(&channel), &args, admin).await {
             Ok(Some(response)) => drop(revoked.insert(channel, response)),
             Ok(None) => {}
@@ -58,7 +58,7 @@ pub(super) async fn revoke(
         output::line(format_args!("revoked in {channel} at height {height}: transaction {id}"));
     }
     reach::warn_of_other_nodes(&client, member).await?;
-    reach::all_succeeded(
+    reach::report_failures(
         failures,
         "The key was NOT revoked in all channels; repeat the command until it succeeds",
     )
@@ -78,6 +78,6 @@ async fn revoke_in(
     if response.status == Status::Rejected && has_nothing_to_revoke {
         return Ok(None);
     }
-    tx::committed(&response).context("revoke")?;
+    tx::check_committed(&response).context("revoke")?;
     Ok(Some(response))
 }

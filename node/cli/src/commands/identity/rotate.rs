@@ -10,7 +10,7 @@ use precinto_protocol::{
     registry::IdentityStatus,
 };
 
-use super::{ProvenKey, Source, identities, report};
+use super::{NewKeySource, ProvenKey, identities, report};
 use crate::{
     commands::{channel::reach, tx},
     exit::Failure,
@@ -21,7 +21,7 @@ use crate::{
 
 pub(super) struct Rotation {
     pub(super) old: KeyId,
-    pub(super) new: Source,
+    pub(super) new: NewKeySource,
     pub(super) overlap_days: u32,
     pub(super) valid_days: u32,
     pub(super) admin: MemberKey,
@@ -36,7 +36,7 @@ impl Rotation {
         own_member: &str,
         json: bool,
     ) -> anyhow::Result<()> {
-        let channels = reach::channels(target).await?;
+        let channels = reach::affected_channels(target).await?;
         if let Some(response) = self.rotate_in(target, true).await? {
             report(&response, json)?;
         }
@@ -52,8 +52,8 @@ impl Rotation {
         let retry_command = |(name, _): &(String, _)| {
             let precinto = format!("precinto --channel {name} identity");
             let key = match self.new {
-                Source::Local(_) => "--key NEW_KEY".to_owned(),
-                Source::Remote(_) => format!("$({precinto} prove NEW_KEY)"),
+                NewKeySource::Local(_) => "--key NEW_KEY".to_owned(),
+                NewKeySource::Remote(_) => format!("$({precinto} prove NEW_KEY)"),
             };
             let Rotation { old, overlap_days, valid_days, .. } = self;
             format!(
@@ -61,7 +61,7 @@ impl Rotation {
             )
         };
         let commands: String = failures.iter().map(retry_command).collect();
-        reach::all_succeeded(
+        reach::report_failures(
             failures,
             &format!("To finish, run with the same admin key:{commands}"),
         )
@@ -87,11 +87,11 @@ impl Rotation {
         }) else {
             return Ok(None);
         };
-        if !is_selected && matches!(self.new, Source::Remote(_)) {
+        if !is_selected && matches!(self.new, NewKeySource::Remote(_)) {
             let message = "a proof of possession is valid in one channel only";
             return Err(Failure::failed("channels-unfinished", message, "").into());
         }
-        let ProvenKey { public_key, possession } = self.new.proven(&status)?;
+        let ProvenKey { public_key, possession } = self.new.proven_key(&status)?;
         let args = cbor::encode(&Rotate {
             old: self.old,
             public_key,
@@ -100,7 +100,7 @@ impl Rotation {
             valid_until_ms: until_ms(self.valid_days),
         });
         let response = statement::submit(&client, &self.admin, (CONTRACT, "rotate"), args).await?;
-        tx::committed(&response)?;
+        tx::check_committed(&response)?;
         Ok(Some(response))
     }
 }

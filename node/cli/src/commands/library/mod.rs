@@ -122,7 +122,7 @@ async fn when_indexed<T, F: Future<Output = Result<T, ClientError>>>(
     is_indexing: impl Fn(&T) -> bool,
 ) -> anyhow::Result<Received<T>> {
     let fetch_response =
-        || SCANS.when_complete(client, || request().received(), |it| is_indexing(it));
+        || SCANS.when_complete(client, || request().keep_json(), |it| is_indexing(it));
     let mut response = fetch_response().await?;
     let start = Instant::now();
     // Poll until the timeout, because the node reports no progress while it indexes newly arrived

@@ -10,13 +10,13 @@ use crate::output::{self, Table};
 
 /// The inspection budget (the percentage of cases inspected) at which the summary reports precision
 /// and recall.
-pub(super) const BUDGET: u8 = 5;
+pub(super) const BUDGET_PERCENT: u8 = 5;
 
 /// The inspection budget, in percent, at which each threat's recall is reported.
 const THREAT_BUDGET_PERCENT: u8 = 1;
 
 /// The introduction to the table of threats.
-pub(super) const THREATS: &str =
+pub(super) const THREATS_INTRODUCTION: &str =
     "Scores by threat, tested on the same cases, each with a budget of its own:";
 
 /// Prints a model that was just registered, and the next step.
@@ -32,23 +32,23 @@ pub(super) fn print_registered(model: &RegisteredModel<Card>, json: bool) {
 /// Prints the main parts of a card.
 pub(super) fn print(card: &Card, status: &str) {
     output::line(format_args!("Model {} ({status})\n{}\n", card.reference, summary(card)));
-    output::table(&sources(&card.data));
-    output::line(format_args!("{}", left_out(&card.data)));
+    output::table(&source_table(&card.data));
+    output::line(format_args!("{}", describe_excluded_results(&card.data)));
     if let Some(evaluation) = &card.evaluation {
         random_control_summary(evaluation).inspect(|it| output::line(format_args!("\n{it}")));
-        output::line(format_args!("\n{}", test_cases(evaluation)));
-        output::table(&methods(evaluation, BUDGET));
-        gain(evaluation).inspect(|gain| output::line(format_args!("{gain}")));
+        output::line(format_args!("\n{}", describe_test_cases(evaluation)));
+        output::table(&method_table(evaluation, BUDGET_PERCENT));
+        describe_pooling_gain(evaluation).inspect(|gain| output::line(format_args!("{gain}")));
     }
     if !card.threats.is_empty() {
-        output::line(format_args!("\n{THREATS}"));
-        output::table(&threats(&card.threats));
+        output::line(format_args!("\n{THREATS_INTRODUCTION}"));
+        output::table(&threat_table(&card.threats));
     }
     if let Some(money) = card.evaluation.as_ref().and_then(|it| it.money.as_ref()) {
-        output::line(format_args!("\n{}", recovered(money)));
-        output::table(&recovered_shares(money));
+        output::line(format_args!("\n{}", recovered_duties_heading(money)));
+        output::table(&recovered_duties_table(money));
     }
-    output::line(format_args!("\n{}", meaning(card)));
+    output::line(format_args!("\n{}", explain_scores(card)));
     print_warnings(&card.warnings);
 }
 
@@ -74,7 +74,7 @@ pub(super) fn summary(card: &Card) -> String {
     )
 }
 
-pub(super) fn sources(data: &Data) -> Table {
+pub(super) fn source_table(data: &Data) -> Table {
     let mut table = Table::new(["MEMBER", "AGREEMENT", "RESULTS", "LINES", "FINDINGS"]);
     for source in &data.sources {
         table.row([
@@ -88,7 +88,7 @@ pub(super) fn sources(data: &Data) -> Table {
     table
 }
 
-pub(super) fn left_out(data: &Data) -> String {
+pub(super) fn describe_excluded_results(data: &Data) -> String {
     format!(
         "Left out: {} results without a label, {} under findings-only agreements.",
         data.unlabelled, data.findings_only
@@ -96,7 +96,7 @@ pub(super) fn left_out(data: &Data) -> String {
 }
 
 /// Explains how to interpret the model's scores.
-pub(super) fn meaning(card: &Card) -> String {
+pub(super) fn explain_scores(card: &Card) -> String {
     let currency =
         card.currency.map_or_else(String::new, |it| format!(" Amounts are compared in {it}."));
     match card.calibration {
@@ -134,12 +134,12 @@ pub(super) fn random_control_summary(evaluation: &Evaluation) -> Option<String> 
         "{cases} own random controls from {} on, {findings} of them irregular",
         evaluation.from
     );
-    Some(match metrics.as_ref().and_then(|it| Some((it.auc, it.at(BUDGET)?))) {
+    Some(match metrics.as_ref().and_then(|it| Some((it.auc, it.at_percent(BUDGET_PERCENT)?))) {
         None => format!(
             "At the border: unknown. There are too few random controls: {test_description}."
         ),
         Some((auc, at_budget)) => format!(
-            "At the border, measured on {test_description} (95 % intervals): AUC {auc}, precision at {BUDGET} % {}, recall {}. \
+            "At the border, measured on {test_description} (95 % intervals): AUC {auc}, precision at {BUDGET_PERCENT} % {}, recall {}. \
              The mean score is {:.3}, and the hit rate {:.3}.",
             at_budget.precision,
             at_budget.recall,
@@ -149,14 +149,14 @@ pub(super) fn random_control_summary(evaluation: &Evaluation) -> Option<String> 
     })
 }
 
-pub(super) fn threats(threats: &[ThreatCard]) -> Table {
+pub(super) fn threat_table(threats: &[ThreatCard]) -> Table {
     let recall = format!("RECALL AT {THREAT_BUDGET_PERCENT} %");
     let mut table =
         Table::new(["THREAT", "FINDINGS", "IN THE TEST", "AUC", &recall, "WITH THE OVERALL SCORE"]);
     for ThreatCard { threat, findings, evaluation, .. } in threats {
         let cells = evaluation.as_ref().and_then(|evaluation| {
-            let threat_recall = evaluation.metrics.at(THREAT_BUDGET_PERCENT)?.recall;
-            let overall_recall = evaluation.single.at(THREAT_BUDGET_PERCENT)?.recall;
+            let threat_recall = evaluation.metrics.at_percent(THREAT_BUDGET_PERCENT)?.recall;
+            let overall_recall = evaluation.single.at_percent(THREAT_BUDGET_PERCENT)?.recall;
             Some([
                 evaluation.findings.to_string(),
                 evaluation.metrics.auc.to_string(),
@@ -178,14 +178,14 @@ pub(super) fn threats(threats: &[ThreatCard]) -> Table {
     table
 }
 
-pub(super) fn recovered(money: &Recovered) -> String {
+pub(super) fn recovered_duties_heading(money: &Recovered) -> String {
     format!(
         "Share of the recovered duties and taxes ({} test cases, in {}) among the top cases:",
         money.findings, money.currency
     )
 }
 
-pub(super) fn recovered_shares(money: &Recovered) -> Table {
+pub(super) fn recovered_duties_table(money: &Recovered) -> Table {
     let mut table =
         Table::new(["TOP", "BY MONEY AT STAKE", "BY THE SCORE FOR REVENUE", "BY VALUE ALONE"]);
     for budget in &money.budgets {
@@ -196,7 +196,7 @@ pub(super) fn recovered_shares(money: &Recovered) -> Table {
     table
 }
 
-pub(super) fn test_cases(evaluation: &Evaluation) -> String {
+pub(super) fn describe_test_cases(evaluation: &Evaluation) -> String {
     let Evaluation { cases, from, findings, .. } = evaluation;
     let case_kind = if evaluation.basis == "truth" {
         "sample declarations"
@@ -208,11 +208,11 @@ pub(super) fn test_cases(evaluation: &Evaluation) -> String {
     )
 }
 
-pub(super) fn methods(evaluation: &Evaluation, budget: u8) -> Table {
+pub(super) fn method_table(evaluation: &Evaluation, budget: u8) -> Table {
     let [precision, recall] = ["PRECISION", "RECALL"].map(|it| format!("{it} AT {budget} %"));
     let mut table = Table::new(["METHOD", "AUC", &precision, &recall]);
     for performance in &evaluation.methods {
-        let Some(at_budget) = performance.metrics.at(budget) else { continue };
+        let Some(at_budget) = performance.metrics.at_percent(budget) else { continue };
         let [auc, precision, recall] =
             [performance.metrics.auc, at_budget.precision, at_budget.recall]
                 .map(|estimate| estimate.to_string());
@@ -223,12 +223,15 @@ pub(super) fn methods(evaluation: &Evaluation, budget: u8) -> Table {
 
 /// Describes how recall changes when partners' data is added to the training data. Returns `None`
 /// if there is no local model to compare with.
-pub(super) fn gain(evaluation: &Evaluation) -> Option<String> {
-    let Estimate { value, low, high } = evaluation.gain.as_ref()?.at(BUDGET)?.recall;
-    let recall = |method| Some(evaluation.of(method)?.metrics.at(BUDGET)?.recall.value.0);
+pub(super) fn describe_pooling_gain(evaluation: &Evaluation) -> Option<String> {
+    let Estimate { value, low, high } =
+        evaluation.gain.as_ref()?.at_percent(BUDGET_PERCENT)?.recall;
+    let recall = |method| {
+        Some(evaluation.performance_of(method)?.metrics.at_percent(BUDGET_PERCENT)?.recall.value.0)
+    };
     let verdict = if low.0 <= 0.0 && high.0 >= 0.0 { " The difference may be chance." } else { "" };
     Some(format!(
-        "Pooling changes recall at {BUDGET} % from {:.3} to {:.3}: {:+.3} ({:+.3} to {:+.3}).{verdict}",
+        "Pooling changes recall at {BUDGET_PERCENT} % from {:.3} to {:.3}: {:+.3} ({:+.3} to {:+.3}).{verdict}",
         recall(Method::Local)?,
         recall(Method::Pooled)?,
         value.0,

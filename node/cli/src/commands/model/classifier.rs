@@ -41,7 +41,7 @@ impl UsableScans {
     }
 
     pub(super) fn changes(&self, records: &[TrainingRecord]) -> Changes {
-        Changes::against(records, |it| self.newest(it).map(|(_, commitment)| commitment))
+        Changes::count(records, |it| self.newest(it).map(|(_, commitment)| commitment))
     }
 }
 

@@ -28,7 +28,7 @@ use crate::{
     exit::Failure,
     output::{
         self,
-        loading::{CONTROL_RESULTS, OPERATORS},
+        loading::{CONTROL_RESULTS, OPERATOR_INDEX},
         progress::Progress,
     },
 };
@@ -51,7 +51,7 @@ async fn for_each_result(
     let fetch = |cursor| {
         let client = client.clone();
         let query = ResultsQuery { cursor, ..query.clone() };
-        tokio::spawn(cut_off::observed(async move { client.training_results(&query).await }))
+        tokio::spawn(cut_off::track_status(async move { client.training_results(&query).await }))
     };
     let mut next_page = Some(fetch(None));
     while let Some(page) = next_page {
@@ -135,10 +135,11 @@ async fn fetch_aliases(
             identifier: identifier.to_string(),
         };
         let identifiers: Vec<_> = batch.iter().map(to_identifier).collect();
-        let firms = match OPERATORS.when_loaded(client, || client.aeo_firms(&identifiers)).await {
-            Err(error) if error.code() == Some("unknown-path") => break,
-            firms => firms?,
-        };
+        let firms =
+            match OPERATOR_INDEX.when_loaded(client, || client.aeo_firms(&identifiers)).await {
+                Err(error) if error.code() == Some("unknown-path") => break,
+                firms => firms?,
+            };
         for ((scheme, identifier), firm) in batch.iter().zip(firms) {
             firm_by_alias
                 .entry(*scheme)
@@ -151,7 +152,7 @@ async fn fetch_aliases(
 
 /// Fetches the node's exchange rates and HS correlations, and the aliases of the operators in
 /// `inputs` and `declarations`. A node of an older release has none of these.
-pub(super) async fn references(
+pub(super) async fn fetch_references(
     client: &Client,
     inputs: &[Input],
     declarations: &[&Consignment],
@@ -178,14 +179,14 @@ pub(super) async fn references(
 
 /// Returns the control results and the reference tables that a node would now use to score
 /// `declarations`.
-pub(crate) async fn usable(
+pub(crate) async fn fetch_scoring_data(
     client: &Client,
     declarations: &[&Consignment],
     json: bool,
 ) -> anyhow::Result<(Vec<Input>, Arc<References>)> {
     let mut inputs = read(client, ResultsQuery::default(), None, json).await?;
     inputs.retain(|it| !it.findings_only);
-    let references = references(client, &inputs, declarations).await?;
+    let references = fetch_references(client, &inputs, declarations).await?;
     Ok((inputs, references))
 }
 
@@ -197,7 +198,10 @@ pub(crate) fn today() -> anyhow::Result<Date> {
 /// Builds the history of control results, which is used to compute hit rates.
 pub(crate) fn history(inputs: &[Input], references: Arc<References>) -> History {
     let mut history = History::new(references);
-    inputs.iter().map(Input::entry).for_each(|(record, it)| history.insert(record, it.clone()));
+    inputs
+        .iter()
+        .map(Input::history_entry)
+        .for_each(|(record, it)| history.insert(record, it.clone()));
     history
 }
 
@@ -210,7 +214,7 @@ pub(super) async fn training_set(
     max_rows: usize,
 ) -> anyhow::Result<TrainingSet> {
     let member = client.status().await?.member;
-    let references = references(client, &inputs, declarations).await?;
+    let references = fetch_references(client, &inputs, declarations).await?;
     TrainingSet::new(&member, inputs, references, max_rows).map_err(|error| {
         let hint = "file more control results (`precinto record file control-result`), or agree with \
                     partners on the purpose risk-model-training (`precinto agreement propose`)";
@@ -263,7 +267,7 @@ pub(super) struct Changes {
 
 impl Changes {
     /// Compares a manifest's records with those that are usable now, without fetching content.
-    pub(super) async fn of(
+    pub(super) async fn fetch_for_results(
         client: &Client,
         records: &[TrainingRecord],
         json: bool,
@@ -276,12 +280,12 @@ impl Changes {
             Ok(())
         })
         .await?;
-        Ok(Changes::against(records, |it| usable.get(&(it.owner.clone(), it.id)).copied()))
+        Ok(Changes::count(records, |it| usable.get(&(it.owner.clone(), it.id)).copied()))
     }
 
     /// Counts the changes. `newest_commitment` returns the commitment of a record's newest version,
     /// if training may use the record.
-    pub(super) fn against(
+    pub(super) fn count(
         records: &[TrainingRecord],
         newest_commitment: impl Fn(&TrainingRecord) -> Option<Hash>,
     ) -> Changes {

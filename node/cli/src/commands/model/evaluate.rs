@@ -9,7 +9,7 @@ use precinto_client::{Client, types::EvaluationOptions};
 use precinto_protocol::aeo::Date;
 use serde_json::Value;
 
-use super::card::{self, BUDGET, percent};
+use super::card::{self, BUDGET_PERCENT, percent};
 use crate::{
     input,
     output::{self, Table, loading::CONTROL_RESULTS},
@@ -117,13 +117,15 @@ fn holdout_note(model: &ReviewedModel) -> Option<String> {
 pub(crate) fn summary(review: &Review) -> Vec<String> {
     let mut lines = vec![describe_cases(review)];
     for model in &review.models {
-        let metrics =
-            model.evaluation.as_ref().and_then(|it| Some(&it.of(Method::Pooled)?.metrics));
+        let metrics = model
+            .evaluation
+            .as_ref()
+            .and_then(|it| Some(&it.performance_of(Method::Pooled)?.metrics));
         let name = if model.model.is_empty() { "The model" } else { &model.model };
-        lines.extend(metrics.and_then(|it| Some((it.auc, it.at(BUDGET)?))).map(
+        lines.extend(metrics.and_then(|it| Some((it.auc, it.at_percent(BUDGET_PERCENT)?))).map(
             |(auc, at_budget)| {
                 format!(
-                    "{name}: AUC {auc}, precision at {BUDGET} % {}, recall {}.",
+                    "{name}: AUC {auc}, precision at {BUDGET_PERCENT} % {}, recall {}.",
                     at_budget.precision, at_budget.recall
                 )
             },
@@ -154,11 +156,11 @@ fn print_details(review: &Review, model: &ReviewedModel) {
     output::line(format_args!("\n{}", describe_cases(review)));
     holdout_note(model).inspect(|it| output::line(format_args!("{it}")));
     if let Some(evaluation) = &model.evaluation {
-        output::table(&card::methods(evaluation, BUDGET));
+        output::table(&card::method_table(evaluation, BUDGET_PERCENT));
         card::random_control_summary(evaluation).inspect(|it| output::line(format_args!("{it}")));
         if let Some(money) = &evaluation.money {
-            output::line(format_args!("\n{}", card::recovered(money)));
-            output::table(&card::recovered_shares(money));
+            output::line(format_args!("\n{}", card::recovered_duties_heading(money)));
+            output::table(&card::recovered_duties_table(money));
         }
     }
     for (threat, evaluation) in &model.threats {

@@ -15,7 +15,7 @@ use precinto_protocol::{cbor, proof::trace::Manifest};
 use precinto_server::keyfile;
 
 use super::{
-    register::{TRAINING_SET, read_records, register_once},
+    register::{TRAINING_SET_FORMAT_PREFIX, read_records, register_once},
     registry,
     trace::{RESULTS, SCANS},
 };
@@ -78,8 +78,11 @@ impl Options {
         let records =
             read_records(&records_file).map_err(|it| invalid_file_error(&self.records, &it))?;
         let header = records_file.split(|it| *it == b'\n').next().unwrap_or_default();
-        let default_kind =
-            if String::from_utf8_lossy(header).contains(TRAINING_SET) { SCANS } else { RESULTS };
+        let default_kind = if String::from_utf8_lossy(header).contains(TRAINING_SET_FORMAT_PREFIX) {
+            SCANS
+        } else {
+            RESULTS
+        };
         let manifest = Manifest { seed: keyfile::random(), records };
         let root = manifest.root().ok_or_else(|| {
             invalid_file_error(&self.records, &"the name of a member is not valid")
@@ -106,7 +109,7 @@ impl Options {
             manifest_root: root.to_hex(),
             external: Origin {
                 record_type: self.trained_on.clone().unwrap_or(default_kind.record_type.into()),
-                sources: OwnerRecordCount::count(&manifest.records),
+                sources: OwnerRecordCount::count_by_owner(&manifest.records),
                 metrics: self.metric.clone(),
             },
             warnings: vec![Warning::new("unverified-model", unverified)],

@@ -17,7 +17,7 @@ const IN_FORCE: &str = "in-force";
 /// Returns the status of the agreement that approves `run`, as the node reports it. Returns
 /// `no-agreement` if the agreement has a different plan or different parties.
 pub(super) async fn status(client: &Client, run: &Federation) -> anyhow::Result<String> {
-    let agreement = client.agreement(&run.agreement).received().await?;
+    let agreement = client.agreement(&run.agreement).keep_json().await?;
     let parties = agreement.value.parties.iter().map(|it| &it.member);
     if agreement.value.terms.text.as_ref() != Some(&run.plan)
         || parties.ne(run.participants.iter().map(|it| &it.member))

@@ -11,7 +11,7 @@ use crate::output::{self, loading::CONTROL_RESULTS};
 
 /// Fetches a model's health. Returns `None` for a withdrawn model or an image classifier. If the
 /// node refuses the request, prints the reason and returns `None`.
-pub(crate) async fn of(
+pub(crate) async fn fetch(
     client: &Client,
     model: &RegisteredModel,
 ) -> anyhow::Result<Option<ModelHealth>> {

@@ -4,7 +4,9 @@ use std::path::{Path, PathBuf};
 
 use anyhow::ensure;
 use clap::Args;
-use precinto_analytics::{Model, TrainingOutput, TrainingSet, UNEVALUATED, card::Warning};
+use precinto_analytics::{
+    Model, NOT_EVALUATED_WARNING, TrainingOutput, TrainingSet, card::Warning,
+};
 use precinto_client::{Client, types::ResultsQuery};
 use precinto_protocol::hash::{Hash, sha256};
 
@@ -99,7 +101,7 @@ impl Import {
 
         let mut warnings = lineage.warnings;
         warnings.extend(lineage.incomplete.map(|it| Warning::new("incomplete", it + ".")));
-        let changes = Changes::of(client, &manifest.records, json).await?;
+        let changes = Changes::fetch_for_results(client, &manifest.records, json).await?;
         if changes != Changes::default() {
             let message = format!(
                 "The table was out of date when the model was imported. {}",
@@ -116,12 +118,15 @@ impl Import {
         let holdout_warning =
             holdout.as_ref().map(|it| check_holdout(&training_set, &model, it)).transpose()?;
         let same_test_period = training_set.test_from_ms() == lineage.test_from_ms;
-        let TrainingOutput { file, calibration, evaluation, .. } =
-            training_set.adopt((&file, model), holdout.filter(|_| same_test_period))?;
+        let TrainingOutput { file, calibration, evaluation, .. } = training_set
+            .calibrate_and_evaluate_imported(
+                (&file, model),
+                holdout.filter(|_| same_test_period),
+            )?;
         let no_evaluation_warning = |reason| Warning::new("no-evaluation", reason);
         warnings.push(match holdout_warning {
             Some(holdout_warning) if evaluation.is_some() => holdout_warning,
-            Some(_) if same_test_period => no_evaluation_warning(UNEVALUATED),
+            Some(_) if same_test_period => no_evaluation_warning(NOT_EVALUATED_WARNING),
             Some(_) => no_evaluation_warning(
                 "The model was not evaluated: changed results have moved the test period.",
             ),

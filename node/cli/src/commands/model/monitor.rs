@@ -18,7 +18,7 @@ pub(super) async fn run(client: &Client, model: Option<&str>, json: bool) -> any
     let mut rates: Vec<_> = history.hit_rates().map(|(_, rate)| rate).collect();
     rates.retain(|rate| model.is_none() || rate.model.is_none() || rate.model.as_deref() == model);
     match registry::find(client, model).await {
-        Ok(model) => health::report(health::of(client, &model).await?.as_ref()),
+        Ok(model) => health::report(health::fetch(client, &model).await?.as_ref()),
         // A `Failure` means that the registry has no such model. Ignore it, because control results
         // may refer to unregistered models.
         Err(error) if error.is::<Failure>() => {}

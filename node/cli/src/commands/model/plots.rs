@@ -22,9 +22,9 @@ const CURVES: [(Method, &str, &str); 4] = [
 pub(super) fn gain_curves(evaluation: &Evaluation) -> Markup {
     let x = |share: f64| (60.0 + 640.0 * share).round();
     let y = |share: f64| (330.0 - 315.0 * share).round();
-    let curves = CURVES
-        .iter()
-        .filter_map(|&(method, colour, dashes)| Some((evaluation.of(method)?, colour, dashes)));
+    let curves = CURVES.iter().filter_map(|&(method, colour, dashes)| {
+        Some((evaluation.performance_of(method)?, colour, dashes))
+    });
     html! {
         svg viewBox=(format!("0 0 {WIDTH} 380")) role="img" aria-label="Gain curves: recall by share of cases inspected" {
             @for percent in (0..=100).step_by(20) {

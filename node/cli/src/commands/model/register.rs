@@ -22,7 +22,7 @@ use serde_json::{Value, json, value::to_raw_value};
 use super::{
     classifier::{self, UsableScans},
     external, federation,
-    registry::{self, MODEL, RegisteredModel},
+    registry::{self, MODEL_RECORD_TYPE, RegisteredModel},
     trace::SCANS,
 };
 use crate::{exit::Failure, input, output};
@@ -32,7 +32,7 @@ const WEIGHTS_FILE: &str = "model.safetensors";
 const RECORDS_FILE: &str = "records.jsonl";
 
 /// The prefix of the format name in the header line of a training set's `manifest.jsonl`.
-pub(super) const TRAINING_SET: &str = "precinto/training-set/";
+pub(super) const TRAINING_SET_FORMAT_PREFIX: &str = "precinto/training-set/";
 
 /// Size limit of the weights and of the list of records.
 const MAX_FILE_BYTES: usize = 64 * 1024 * 1024;
@@ -122,7 +122,7 @@ impl Classifier {
                 federation::check_approved(client, run).await?;
             }
             check_records(client, &manifest.records, json).await?;
-            registry::store(client, &weights, &manifest, json).await
+            registry::upload_files(client, &weights, &manifest, json).await
         };
         let model =
             register_once(client, (&self.name, &unnamed_card, &manifest), is_same, store, json)
@@ -146,7 +146,8 @@ impl Classifier {
     /// Sends the card to the node for validation, without filing it.
     async fn check_card(&self, client: &Client, card: Value) -> anyhow::Result<ClassifierCard> {
         let document = [to_raw_value(&card)?];
-        let checked = client.file_records(MODEL, &document, BatchMode::Check, None).await?;
+        let checked =
+            client.file_records(MODEL_RECORD_TYPE, &document, BatchMode::Check, None).await?;
         let validation_errors =
             &checked.results.first().context("the node returned no result")?.faults;
         let (kind, schema) = match card["classifier"].get("federation") {
@@ -230,7 +231,7 @@ pub(super) fn read_records(file: &[u8]) -> anyhow::Result<Vec<TrainingRecord>> {
     };
     let mut records = Vec::new();
     for (index, line) in std::str::from_utf8(file)?.lines().enumerate() {
-        if !line.trim().is_empty() && (index > 0 || !line.contains(TRAINING_SET)) {
+        if !line.trim().is_empty() && (index > 0 || !line.contains(TRAINING_SET_FORMAT_PREFIX)) {
             records.push(parse(line).with_context(|| format!("line {}", index + 1))?);
         }
     }
@@ -263,7 +264,7 @@ pub(super) async fn register_once(
     // Look for an existing registration before every attempt: the previous name may have been taken
     // by a concurrent registration of the same model.
     for (attempt, name) in registry::next_names(client, family).await?.into_iter().enumerate() {
-        for model in registry::all(client).await? {
+        for model in registry::fetch_all(client).await? {
             // Compare the records instead of the manifests' digests, which always differ because of
             // their random seeds.
             if is_same(&model.card)

@@ -6,8 +6,8 @@ use anyhow::{Context, ensure};
 use precinto_analytics::{
     Currency, Model,
     card::{
-        Calibration, Card, Data, Evaluation, Figure, File, Importance, Method, Shape, ThreatCard,
-        Warning,
+        Calibration, Card, Data, Evaluation, Figure, File, Importance, Method, ModelSize,
+        ThreatCard, Warning,
     },
     classifier::AnyCard,
 };
@@ -26,7 +26,7 @@ use serde::{Deserialize, Serialize};
 
 use super::{evaluate, health};
 use crate::{
-    WAIT,
+    TRANSACTION_TIMEOUT,
     commands::{
         record::{download, upload},
         tx,
@@ -40,7 +40,7 @@ use crate::{
 };
 
 /// Name of the record type.
-pub(super) const MODEL: &str = "model";
+pub(super) const MODEL_RECORD_TYPE: &str = "model";
 
 /// Number of names to try for a new model. Several attempts may be needed, because an erased model
 /// or a concurrent registration may hold a name.
@@ -78,7 +78,7 @@ pub(super) struct UnregisteredModel {
 
 /// Validates a model family: the part of a model's name before the number, such as `risk` in
 /// `risk/1`.
-pub(super) fn family(name: &str) -> Result<String, &'static str> {
+pub(super) fn parse_family(name: &str) -> Result<String, &'static str> {
     let is_allowed = |byte: u8| byte.is_ascii_lowercase() || byte.is_ascii_digit() || byte == b'-';
     let is_valid = (1..=40).contains(&name.len()) && name.bytes().all(is_allowed);
     is_valid.then(|| name.into()).ok_or("use 1 to 40 lower-case letters, digits and hyphens")
@@ -91,7 +91,7 @@ pub(super) async fn check_can_register(client: &Client) -> anyhow::Result<()> {
     // Test the account's role by validating an empty card. Validation needs the role `analyst`, as
     // registration does.
     let empty = serde_json::value::to_raw_value(&serde_json::json!({}))?;
-    client.file_records(MODEL, &[empty], BatchMode::Check, None).await?;
+    client.file_records(MODEL_RECORD_TYPE, &[empty], BatchMode::Check, None).await?;
     Ok(())
 }
 
@@ -117,8 +117,8 @@ impl UnregisteredModel {
             trained: now()?,
             engine: self.engine.clone(),
             feature_version: self.feature_version,
-            parameters: Shape {
-                trees: model.overall().trees(),
+            parameters: ModelSize {
+                trees: model.overall().tree_count(),
                 depth: model.overall().depth(),
                 learning_rate: self.learning_rate.map(|it| Figure(it.into())),
             },
@@ -127,7 +127,7 @@ impl UnregisteredModel {
             manifest_root: self.manifest.root().context("the manifest is not sorted")?.to_hex(),
             table: self.table.clone(),
             data: self.data.clone(),
-            importance: Importance::of(model.overall()),
+            importance: Importance::for_head(model.overall()),
             evaluation: self.evaluation.clone(),
             currency: self.currency,
             calibration: self.calibration,
@@ -150,7 +150,7 @@ impl UnregisteredModel {
         json: bool,
     ) -> anyhow::Result<RegisteredModel<Card>> {
         let card = self.card(String::new())?;
-        store(client, &self.file, &self.manifest, json).await?;
+        upload_files(client, &self.file, &self.manifest, json).await?;
         for reference in next_names(client, family).await? {
             if let Some(model) = file_card(client, Card { reference, ..card.clone() }).await? {
                 return Ok(model);
@@ -176,7 +176,7 @@ pub(super) fn file_entry(content: &[u8], media_type: &str) -> File {
 }
 
 /// Stores a model's files at the node.
-pub(super) async fn store(
+pub(super) async fn upload_files(
     client: &Client,
     file: &[u8],
     manifest: &Manifest,
@@ -193,7 +193,8 @@ pub(super) async fn next_names(client: &Client, family: &str) -> anyhow::Result<
     let number = |model: &RegisteredModel| {
         model.card.reference().strip_prefix(family)?.strip_prefix('/')?.parse::<u32>().ok()
     };
-    let last_number = u64::from(all(client).await?.iter().filter_map(number).max().unwrap_or(0));
+    let last_number =
+        u64::from(fetch_all(client).await?.iter().filter_map(number).max().unwrap_or(0));
     Ok((last_number + 1..=last_number + NAME_ATTEMPTS).map(|it| format!("{family}/{it}")).collect())
 }
 
@@ -209,7 +210,9 @@ pub(super) async fn file_card<C: Serialize>(
     card: C,
 ) -> anyhow::Result<Option<RegisteredModel<C>>> {
     let document = [serde_json::value::to_raw_value(&card)?];
-    let filed = client.file_records(MODEL, &document, BatchMode::Strict, Some(WAIT)).await?;
+    let filed = client
+        .file_records(MODEL_RECORD_TYPE, &document, BatchMode::Strict, Some(TRANSACTION_TIMEOUT))
+        .await?;
     let filing = filed.results.into_iter().next().context("the node returned no result")?;
     match filing.error {
         Some(problem) if ["record-exists", "record-withdrawn"].contains(&&*problem.code) => {
@@ -242,7 +245,7 @@ pub(super) fn status(record: &KeptRecord) -> String {
 }
 
 /// Returns the member's models, the newest first.
-pub(super) async fn all(client: &Client) -> anyhow::Result<Vec<RegisteredModel>> {
+pub(super) async fn fetch_all(client: &Client) -> anyhow::Result<Vec<RegisteredModel>> {
     check_contract(client).await?;
     let mut models = Vec::new();
     let mut cursor = None::<String>;
@@ -269,7 +272,7 @@ pub(super) async fn all(client: &Client) -> anyhow::Result<Vec<RegisteredModel>>
 
 /// Returns the model with this name, or the active model if `name` is `None`.
 pub(crate) async fn find(client: &Client, name: Option<&str>) -> anyhow::Result<RegisteredModel> {
-    let mut models = all(client).await?;
+    let mut models = fetch_all(client).await?;
     let is_match = |model: &RegisteredModel| match name {
         Some(name) => model.card.reference() == name,
         None => model.status == ModelStatus::Active.name(),
@@ -307,7 +310,7 @@ impl RegisteredModel {
         let mut content = Vec::new();
         download(
             client,
-            (MODEL, &self.id, &self.member),
+            (MODEL_RECORD_TYPE, &self.id, &self.member),
             (&file.sha256, file.bytes),
             &mut content,
             json,
@@ -324,8 +327,8 @@ impl RegisteredModel {
 }
 
 pub(super) async fn list(client: &Client, json: bool) -> anyhow::Result<()> {
-    let models = all(client).await?;
-    for count in client.coverage_report(MODEL, None).await?.lost.values() {
+    let models = fetch_all(client).await?;
+    for count in client.coverage_report(MODEL_RECORD_TYPE, None).await?.lost.values() {
         output::notice(format_args!(
             "Lost models, which are not listed: {count}. `precinto exchange status` has their ids. If one is active, \
              activate another model before you withdraw it"
@@ -340,7 +343,7 @@ pub(super) async fn list(client: &Client, json: bool) -> anyhow::Result<()> {
     }
     let mut entries = Vec::new();
     for model in models {
-        entries.push(ListEntry { health: health::of(client, &model).await?, model });
+        entries.push(ListEntry { health: health::fetch(client, &model).await?, model });
     }
     if json {
         output::json(&serde_json::json!({ "models": entries }));
@@ -363,13 +366,19 @@ pub(super) async fn list(client: &Client, json: bool) -> anyhow::Result<()> {
                 let sources = &card.data.sources;
                 let results: u64 = sources.iter().map(|it| it.results).sum();
                 let members: BTreeSet<_> = sources.iter().map(|it| &it.member).collect();
-                let pooled = card.evaluation.as_ref().and_then(|it| it.of(Method::Pooled));
+                let pooled =
+                    card.evaluation.as_ref().and_then(|it| it.performance_of(Method::Pooled));
                 ("risk", format!("{results} results"), members, pooled.map(|it| it.metrics.auc))
             }
             AnyCard::Classifier(card) => {
                 let classifier = &card.classifier;
                 let members: BTreeSet<_> = classifier.sources.iter().map(|it| &it.member).collect();
-                ("classifier", format!("{} images", classifier.images()), members, classifier.auc())
+                (
+                    "classifier",
+                    format!("{} images", classifier.image_count()),
+                    members,
+                    classifier.auc(),
+                )
             }
             AnyCard::External(card) => {
                 let sources = &card.external.sources;
@@ -402,7 +411,7 @@ pub(super) async fn list(client: &Client, json: bool) -> anyhow::Result<()> {
             card.reference().to_owned(),
             kind.to_owned(),
             status,
-            card.trained().replace('T', " ").replace('Z', " UTC"),
+            card.trained_at().replace('T', " ").replace('Z', " UTC"),
             data,
             members.len().to_string(),
             auc.map_or_else(|| "-".into(), |it| format!("{:.2}", it.value.0)),
@@ -421,14 +430,17 @@ pub(super) async fn activate(
     json: bool,
 ) -> anyhow::Result<()> {
     let model = find(client, Some(name)).await?;
-    let health = health::of(client, &model).await?;
+    let health = health::fetch(client, &model).await?;
     let previous =
-        all(client).await?.into_iter().find(|it| it.status == ModelStatus::Active.name());
+        fetch_all(client).await?.into_iter().find(|it| it.status == ModelStatus::Active.name());
     let outcome = match reason {
         Some(reason) => {
-            client.activate_model_with_reason(&model.id, reason, Some(WAIT)).received().await?
+            client
+                .activate_model_with_reason(&model.id, reason, Some(TRANSACTION_TIMEOUT))
+                .keep_json()
+                .await?
         }
-        None => client.activate_model(&model.id, Some(WAIT)).received().await?,
+        None => client.activate_model(&model.id, Some(TRANSACTION_TIMEOUT)).keep_json().await?,
     };
     report_outcome(&outcome, &format!("Model {name} is active."), json)?;
     health::report(health.as_ref());
@@ -459,15 +471,18 @@ pub(super) async fn approve(
     json: bool,
 ) -> anyhow::Result<()> {
     let model = find(client, Some(name)).await?;
-    let outcome = client.approve_model(&model.id, reason, Some(WAIT)).received().await?;
+    let outcome =
+        client.approve_model(&model.id, reason, Some(TRANSACTION_TIMEOUT)).keep_json().await?;
     report_outcome(&outcome, &format!("Model {name} is approved."), json)?;
-    health::report(health::of(client, &model).await?.as_ref());
+    health::report(health::fetch(client, &model).await?.as_ref());
     Ok(())
 }
 
 pub(super) async fn retire(client: &Client, name: &str, json: bool) -> anyhow::Result<()> {
-    let outcome =
-        client.retire_model(&find(client, Some(name)).await?.id, Some(WAIT)).received().await?;
+    let outcome = client
+        .retire_model(&find(client, Some(name)).await?.id, Some(TRANSACTION_TIMEOUT))
+        .keep_json()
+        .await?;
     report_outcome(&outcome, &format!("Model {name} is retired."), json)
 }
 

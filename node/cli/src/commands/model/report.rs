@@ -50,20 +50,20 @@ fn page(card: &Card, status: &str, lifecycle: Option<&Lifecycle>) -> Markup {
                 @if let Some(evaluation) = &card.evaluation { (evaluation_section(evaluation)) }
                 @if !card.threats.is_empty() {
                     h2 { "Threats" }
-                    p { (card::THREATS) }
-                    (table(&card::threats(&card.threats)))
+                    p { (card::THREATS_INTRODUCTION) }
+                    (table(&card::threat_table(&card.threats)))
                 }
                 @if let Some(money) = card.evaluation.as_ref().and_then(|it| it.money.as_ref()) {
-                    p { (card::recovered(money)) }
-                    (table(&card::recovered_shares(money)))
+                    p { (card::recovered_duties_heading(money)) }
+                    (table(&card::recovered_duties_table(money)))
                 }
                 h2 { "Feature importance" }
                 p { "Each feature's share of the total gain of all splits." }
                 (plots::importance(&card.importance))
                 h2 { "Training data" }
-                (table(&card::sources(&card.data)))
-                p { (card::left_out(&card.data)) }
-                p { (card::meaning(card)) " " (card::selection_bias(&card.data)) }
+                (table(&card::source_table(&card.data)))
+                p { (card::describe_excluded_results(&card.data)) }
+                p { (card::explain_scores(card)) " " (card::selection_bias(&card.data)) }
                 @if let Some(lifecycle) = lifecycle {
                     h2 { "Status history" }
                     (table(&lifecycle.table()))
@@ -90,18 +90,18 @@ fn evaluation_section(evaluation: &Evaluation) -> Markup {
     html! {
         h2 { "Performance" }
         @if let Some(random_summary) = card::random_control_summary(evaluation) { p.lead { (random_summary) } }
-        @if let Some(gain) = card::gain(evaluation) { p { (gain) } }
+        @if let Some(gain) = card::describe_pooling_gain(evaluation) { p { (gain) } }
         (plots::gain_curves(evaluation))
         p {
             "A model with the same settings was trained on the results before the test period. "
             "Precision is the share of the inspected cases that is irregular. "
             "Recall is the share of the irregular cases that is inspected."
         }
-        p { (card::test_cases(evaluation)) }
-        (table(&card::methods(evaluation, card::BUDGET)))
+        p { (card::describe_test_cases(evaluation)) }
+        (table(&card::method_table(evaluation, card::BUDGET_PERCENT)))
         details {
             summary { "Other inspection budgets" }
-            @for budget in [1, 2, 10] { (table(&card::methods(evaluation, budget))) }
+            @for budget in [1, 2, 10] { (table(&card::method_table(evaluation, budget))) }
         }
         @if !other_segments.is_empty() { (table(&segment_table("PART OF THE TEST CASES", &other_segments))) }
         @if !origins.is_empty() {

@@ -66,7 +66,7 @@ pub(super) async fn evaluate(
         candidates.push(description.load(&file)?);
     }
     inputs.retain(|it| !it.findings_only);
-    let references = data::references(client, &inputs, &[]).await?;
+    let references = data::fetch_references(client, &inputs, &[]).await?;
     let results: Vec<_> = inputs.into_iter().map(|it| it.result).collect();
     let mut review =
         review(&member, (&results, &references), &candidates, (period, data::today()?));
@@ -107,7 +107,10 @@ async fn fetch_for_review(
             let judged_from_ms = match has_scores_from_file {
                 true => 0,
                 false => {
-                    client.record_version(registry::MODEL, &model.id, None, 1).await?.recorded_ms
+                    client
+                        .record_version(registry::MODEL_RECORD_TYPE, &model.id, None, 1)
+                        .await?
+                        .recorded_ms
                 }
             };
             // `unseen_from` is the day after the last control in the model's training data.
@@ -148,7 +151,7 @@ fn read_scores(file: &Path) -> anyhow::Result<BTreeMap<String, f64>> {
     };
     let add_row = |columns: &mut [usize; 2], row: Row| {
         let row_error =
-            |message: String, hint: &str| Error::new("bad-rows", message, hint).at(row.line);
+            |message: String, hint: &str| Error::new("bad-rows", message, hint).at_line(row.line);
         if let Some(problem) = &row.problem {
             return Err(row_error(problem.clone(), "write one cell for each column"));
         }

@@ -12,7 +12,7 @@ use super::{
     classifier::{self, UsableScans},
     data::Changes,
     federation, health,
-    registry::{self, MODEL, RegisteredModel},
+    registry::{self, MODEL_RECORD_TYPE, RegisteredModel},
     report,
     trace::{DataKind, RESULTS},
     write_file,
@@ -93,7 +93,13 @@ impl Show {
             let member = &model.member;
             let id = &model.id;
             let fields = &format!("/reference,/file/sha256{federation_field}");
-            let subject = ProofOf::Record { record_type: MODEL, member, id, version: None, fields };
+            let subject = ProofOf::Record {
+                record_type: MODEL_RECORD_TYPE,
+                member,
+                id,
+                version: None,
+                fields,
+            };
             write_file(path, &proof::fetch(client, subject).await?.encode())?;
         }
         if json {
@@ -174,8 +180,8 @@ impl Lifecycle {
             });
         }
         let records = model.manifest(client, json).await?.records;
-        let changes = match DataKind::of(&model.card) {
-            RESULTS => Some(Changes::of(client, &records, json).await?),
+        let changes = match DataKind::for_card(&model.card) {
+            RESULTS => Some(Changes::fetch_for_results(client, &records, json).await?),
             _ => match UsableScans::read(client, json).await {
                 Ok(usable) => Some(usable.changes(&records)),
                 Err(error) if is_role_required(&error) => {
@@ -194,7 +200,7 @@ impl Lifecycle {
         let participants = model.card.federation().into_iter().flat_map(|it| &it.participants);
         let members = participants.map(|it| it.member.clone());
         let changes_unknown = members.filter(|it| *it != model.member).collect();
-        let health = health::of(client, model).await?;
+        let health = health::fetch(client, model).await?;
         Ok(Lifecycle { history, changes, health, agreement, changes_unknown })
     }
 

@@ -123,7 +123,7 @@ pub(super) async fn write(
         warnings: training_set.warnings(),
         manifest_root: manifest.root().context("the node returned a record twice")?.to_hex(),
         test_from_ms: training_set.test_from_ms(),
-        data: training_set.data(),
+        data: training_set.data_summary(),
         incomplete: describe_missing(&coverage),
     };
     // Write this file last, so that an incomplete directory is never accepted as a table.
@@ -153,7 +153,7 @@ fn write_rows(rows: &[Row<'_>], path: &Path) -> anyhow::Result<()> {
             row.record.id.to_string(),
             row.line.map(|it| it.to_string()).unwrap_or_default(),
             row.day.to_string(),
-            u8::from(row.holdout).to_string(),
+            u8::from(row.is_holdout).to_string(),
             u8::from(row.label).to_string(),
         ];
         table.row(keys.into_iter().chain(cells(row.features)))?;
@@ -194,7 +194,7 @@ pub(super) fn read(directory: &Path) -> anyhow::Result<(Lineage, Manifest)> {
     let lineage: Lineage = lineage.map_err(|error| invalid(LINEAGE_FILE, &error))?;
     let unknown_version = "the table uses an unknown feature version";
     ensure!(
-        Feature::of_version(lineage.feature_version).is_some(),
+        Feature::for_version(lineage.feature_version).is_some(),
         invalid(LINEAGE_FILE, &unknown_version)
     );
     let digest_mismatch = format!("the file does not match its digest in {LINEAGE_FILE}");

@@ -15,7 +15,7 @@ use precinto_protocol::{
 };
 
 use super::{
-    registry::{self, MODEL},
+    registry::{self, MODEL_RECORD_TYPE},
     write_file,
 };
 use crate::{exit::Failure, output, proof};
@@ -81,7 +81,7 @@ impl Trace {
                 format!("ask {owner} to trace the scan in its own registration of the model");
             return Err(Failure::failed("invalid-model", message, hint).into());
         }
-        let kind = DataKind::of(&model.card);
+        let kind = DataKind::for_card(&model.card);
         let id = self.record_id(client, kind, owner).await?;
         let fetch_proof = async |record_type, member, id: &str, fields: &str| {
             let subject = ProofOf::Record { record_type, member, id, version: None, fields };
@@ -91,7 +91,7 @@ impl Trace {
         let membership = manifest.prove(owner, &id);
         let trace = trace::Trace {
             model: fetch_proof(
-                MODEL,
+                MODEL_RECORD_TYPE,
                 &model.member,
                 &model.id,
                 &format!("/reference,{ROOT_POINTER}"),
@@ -113,7 +113,7 @@ impl Trace {
                 "included": version.is_some(), "version": version, "proof": self.proof,
             }));
         } else {
-            let verdict = kind.describe(owner, &id, version, name);
+            let verdict = kind.describe_trace(owner, &id, version, name);
             output::line(format_args!("{verdict}\nCheck the proof with: precinto verify {file}"));
         }
         Ok(())
@@ -142,7 +142,7 @@ impl Trace {
 }
 
 impl DataKind {
-    pub(super) fn of(card: &AnyCard) -> DataKind {
+    pub(super) fn for_card(card: &AnyCard) -> DataKind {
         match card {
             AnyCard::Risk(_) => RESULTS,
             AnyCard::External(card) if card.external.record_type == RESULTS.record_type => RESULTS,
@@ -152,7 +152,7 @@ impl DataKind {
 
     /// Describes the outcome of a trace. `version` is the record version that the model was trained
     /// on, if any.
-    pub(crate) fn describe(
+    pub(crate) fn describe_trace(
         self,
         owner: &str,
         id: &RecordId,

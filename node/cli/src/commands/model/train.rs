@@ -126,7 +126,7 @@ impl Train {
         let declarations: Vec<_> =
             truth.iter().flatten().map(|(declaration, _)| declaration).collect();
         let training_set = data::training_set(client, inputs, &declarations, MAX_ROWS).await?;
-        progress.expect(1 + training_set.steps());
+        progress.set_total(1 + training_set.max_steps());
         progress.add(1);
         let parameters =
             Parameters { trees: self.trees, depth: self.depth, learning_rate: self.learning_rate };
@@ -148,7 +148,7 @@ impl Train {
             engine: ENGINE.into(),
             learning_rate: Some(self.learning_rate),
             table: None,
-            data: training_set.data(),
+            data: training_set.data_summary(),
             currency: training_set.currency(),
             calibration,
             evaluation,

@@ -52,7 +52,7 @@ pub struct RunArgs {
 pub async fn run(args: &RunArgs, dir: &Path) -> anyhow::Result<()> {
     let is_new = !dir.exists();
     if is_new {
-        args.sources.with(|config, contracts| init::init(config, contracts, dir))?;
+        args.sources.with_paths(|config, contracts| init::init(config, contracts, dir))?;
         let file = args.sources.config().map(|it| it.display().to_string());
         let source = file.unwrap_or_else(|| "the template dev".to_owned());
         output::line(format_args!("Created the network from {source} in {}", dir.display()));
@@ -146,7 +146,7 @@ async fn serve(
 
 /// Waits until the node reports that it is ready.
 async fn wait_until_ready(dir: &Path, node: u64) -> anyhow::Result<()> {
-    let client = Target::of_node(dir, node)?.client()?;
+    let client = Target::for_node(dir, node)?.client()?;
     let deadline = Instant::now() + READY_TIMEOUT;
     while !client.readiness().await.is_ok_and(|readiness| readiness.ready) {
         if Instant::now() >= deadline {
@@ -198,11 +198,11 @@ async fn print_overview(network: Network<'_>) -> anyhow::Result<()> {
     let mut table = Table::new(["MEMBER", "NODE", "ROLE", "API", "LEADER", "HEIGHT"]);
     let mut clients: Vec<(&Node, Client)> = Vec::new();
     for node in nodes {
-        clients.push((node, Target::of_node(dir, node.id)?.client()?));
+        clients.push((node, Target::for_node(dir, node.id)?.client()?));
     }
     for (node, client) in &clients {
         let status = client.status().await?;
-        let target = Target::of_node(dir, node.id)?;
+        let target = Target::for_node(dir, node.id)?;
         let leader_mark = if status.leader == Some(node.id) { "leader" } else { "" };
         table.row([
             node.member.clone(),
@@ -234,7 +234,7 @@ fn print_explorer(nodes: &[Node], dir: &Path) -> anyhow::Result<()> {
     let mut members = BTreeSet::new();
     for node in nodes.iter().filter(|node| members.insert(&node.member)) {
         let member = node.member.clone();
-        let url = Target::of_node(dir, node.id)?.url().to_owned();
+        let url = Target::for_node(dir, node.id)?.url().to_owned();
         let login = |role: &str| {
             let account = logins.iter().find(|it| it.member == member && it.roles == [role]);
             account.map(|it| (it.name.clone(), it.password.clone())).unwrap_or_default()
@@ -251,7 +251,10 @@ fn print_explorer(nodes: &[Node], dir: &Path) -> anyhow::Result<()> {
     output::line(format_args!("\nExplorer"));
     output::table(&table);
     if !logins.is_empty() {
-        output::line(format_args!("Logins for the other roles: {}", logins::file(dir).display()));
+        output::line(format_args!(
+            "Logins for the other roles: {}",
+            logins::file_path(dir).display()
+        ));
     }
     Ok(())
 }
@@ -274,7 +277,7 @@ fn next_steps(genesis: &Genesis, dir: &Path) -> String {
     };
     let executable = std::env::current_exe().map(|path| path.display().to_string());
     let executable = executable.unwrap_or_else(|_| "precinto".into());
-    let sample = sample::folder(dir, owner);
+    let sample = sample::member_sample_dir(dir, owner);
     let analytics = match sample.exists() && has_contract(genesis, model::CONTRACT) {
         false => String::new(),
         true => format!(

@@ -6,7 +6,7 @@ use std::path::Path;
 use anyhow::ensure;
 use precinto_admin::member_key::MemberKey;
 use precinto_admin::setup::{
-    founding::{Draft, JoinOptions, JoinStatus, Ready},
+    founding::{Draft, JoinOptions, JoinStatus, ReadyNodes},
     init::{channel_dir, node_dir},
     request::{Request, RequestOptions},
     welcome::{self, Registry},
@@ -101,7 +101,7 @@ pub fn join(file: &Path, options: &JoinOptions, dir: &Path, json: bool) -> anyho
 pub fn sign(file: &Path, [root, admin]: [&Path; 2], json: bool) -> anyhow::Result<()> {
     // Print the terms before opening the keys, so that the signer can read them before entering a
     // passphrase or PIN.
-    let next_step = if Draft::is_in(file)? {
+    let next_step = if Draft::is_draft_file(file)? {
         let mut draft = Draft::read(file)?;
         print_terms(&(describe_terms(draft.outline()) + &describe_unsigned_entry(&draft)?), json);
         draft.sign(file, [&MemberKey::open(root)?, &MemberKey::open(admin)?])?;
@@ -189,8 +189,8 @@ fn describe_terms(outline: &Genesis) -> String {
     format!("{text}Digest of these terms: {}\n", sha256(&[text.as_bytes()]))
 }
 
-fn print_ready(ready: &Ready, compare_with: &str, dir: &Path, json: bool) {
-    let Ready { network, channel, fingerprint, nodes } = ready;
+fn print_ready(ready: &ReadyNodes, compare_with: &str, dir: &Path, json: bool) {
+    let ReadyNodes { network, channel, fingerprint, nodes } = ready;
     let run = |node: &u64| format!("  precinto node run {}\n", node_dir(dir, *node).display());
     let commands: String = nodes.iter().map(run).collect();
     output::result(
@@ -255,11 +255,11 @@ pub async fn welcome(file: &Path, to: &Path, args: &TargetArgs, json: bool) -> a
     );
     let request = Request::read(file)?;
     let client = Target::from_args(args)?.client()?;
-    let nodes = node::nodes(&client).await?;
+    let nodes = node::registered_nodes(&client).await?;
     let contracts = client.configuration().await?.0.contracts;
     let registry = Registry { nodes, contracts, epoch: client.status().await?.epoch };
     let sponsor_dir = channel_dir(&args.dir, args.node()?, &args.channel);
-    let Ready { channel, fingerprint, nodes, .. } =
+    let ReadyNodes { channel, fingerprint, nodes, .. } =
         welcome::create(&request, &sponsor_dir, registry, to)?;
     let node = nodes[0];
     let to = to.display();

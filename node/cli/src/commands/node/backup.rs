@@ -128,7 +128,7 @@ pub struct PrepareArgs {
 
 /// Creates a backup.
 pub fn backup(args: &BackupArgs, json: bool) -> anyhow::Result<()> {
-    let recipients = backup::recipients(&args.recipient, &args.recipients_file)?;
+    let recipients = backup::parse_recipients(&args.recipient, &args.recipients_file)?;
     let target = match (&args.to, &args.into) {
         (Some(file), _) => Target::File(file),
         (None, into) => Target::Directory(
@@ -142,7 +142,7 @@ pub fn backup(args: &BackupArgs, json: bool) -> anyhow::Result<()> {
         target,
         recipients,
         with_ledger: args.ledger,
-        check_in: args.check.then_some(&scratch),
+        verification_dir: args.check.then_some(&scratch),
     };
     let (file, description, mut warnings) = job.run(&args.node_dir)?;
     if !is_encrypted {
@@ -174,7 +174,8 @@ pub fn backup(args: &BackupArgs, json: bool) -> anyhow::Result<()> {
 
 /// Returns a failure if the backup lacks some of the member's own records.
 fn missing_records_failure(description: &Description) -> Option<Failure> {
-    let shortfalls = Vec::from_iter(description.channels.iter().filter_map(|it| it.shortfall()));
+    let shortfalls =
+        Vec::from_iter(description.channels.iter().filter_map(|it| it.missing_records_warning()));
     let hint = "keep the earlier backups, which may have those records. `precinto exchange status` lists the records";
     (!shortfalls.is_empty())
         .then(|| Failure::failed("backup-incomplete", output::plain(&shortfalls.join("; ")), hint))
@@ -292,7 +293,7 @@ fn summary(description: &Description) -> String {
     let ledgers = describe_ledgers(description);
     let omitted = if ledgers.is_empty() { "the ledger (see --ledger), " } else { "" };
     let key_note = description.key_source.as_ref().map(|source| {
-        format!("\nThe keys in the backup are encrypted: a restore needs the key that the source {} supplied at its time", output::plain(source))
+        format!("\nThe keys in the backup are encrypted: a restore needs the key that the source {} supplied when the backup was created", output::plain(source))
     });
     let key_note = key_note.unwrap_or_default();
     format!(
@@ -306,7 +307,7 @@ pub fn restore(args: &RestoreArgs, json: bool) -> anyhow::Result<()> {
     let mut created =
         successor::restore(file, identity.as_deref(), &args.disable, &args.new, &args.to)?;
     let time = created.backup_ms.map_or_else(|| "the time of the backup".into(), output::time);
-    if let Some(enabled_accounts) = &created.enabled {
+    if let Some(enabled_accounts) = &created.enabled_accounts {
         created.warnings.push(format!(
             "accounts, passwords and tokens are as of {time}, so any that were disabled or revoked later work again. \
              Enabled accounts: {}. To disable some before the node starts, remove {} and repeat the command with \
@@ -360,7 +361,7 @@ fn print(created: &Successor, new: &NewNode, json: bool) {
         "request": channels[0]["request"],
         "channels": channels,
         "backup_ms": created.backup_ms,
-        "enabled_accounts": created.enabled,
+        "enabled_accounts": created.enabled_accounts,
         "warnings": created.warnings,
     });
     output::result(

@@ -98,7 +98,7 @@ pub async fn run(command: ProposalCommand, target: &Target, json: bool) -> anyho
         ProposalCommand::List { status } => return list(&client, status, json).await,
         ProposalCommand::Show { proposal } => {
             cautions = client.proposal_cautions(proposal).await?;
-            client.proposal(proposal).received().await?
+            client.proposal(proposal).keep_json().await?
         }
         ProposalCommand::Vote { proposal, vote, force, author } => {
             let approve = vote == Choice::Yes;
@@ -106,25 +106,25 @@ pub async fn run(command: ProposalCommand, target: &Target, json: bool) -> anyho
             // ignored here, since the vote itself reports an unknown proposal.
             let cautions_before_vote = client.proposal_cautions(proposal).await;
             let response = match &author.admin_key {
-                None => client.vote(proposal, approve, force).received().await?,
+                None => client.vote(proposal, approve, force).keep_json().await?,
                 Some(key) => {
                     require_enabled(&client).await?;
                     if approve && !force {
                         refuse_warnings(&client.proposal(proposal).await?.proposal.warnings)?;
                     }
                     submit(&client, key, "vote", cbor::encode(&Vote { proposal, approve })).await?;
-                    client.proposal(proposal).received().await?
+                    client.proposal(proposal).keep_json().await?
                 }
             };
             cautions = cautions_before_vote.unwrap_or_default();
             response
         }
         ProposalCommand::Withdraw { proposal, author } => match &author.admin_key {
-            None => client.withdraw_proposal(proposal).received().await?,
+            None => client.withdraw_proposal(proposal).keep_json().await?,
             Some(key) => {
                 require_enabled(&client).await?;
                 submit(&client, key, "withdraw", cbor::encode(&proposal)).await?;
-                client.proposal(proposal).received().await?
+                client.proposal(proposal).keep_json().await?
             }
         },
     };
@@ -155,11 +155,11 @@ fn print(
 }
 
 async fn list(client: &Client, status: Option<ProposalStatus>, json: bool) -> anyhow::Result<()> {
-    let mut proposals = Received::list();
+    let mut proposals = Received::empty_list();
     let mut before = None;
     let last_page = loop {
-        let page = client.proposals(status, before, None).received().await?;
-        let page = proposals.gather(page, "proposals", |it| &mut it.proposals);
+        let page = client.proposals(status, before, None).keep_json().await?;
+        let page = proposals.append_page(page, "proposals", |it| &mut it.proposals);
         anyhow::ensure!(
             before.is_none() || page.next < before,
             "the node repeated a page of proposals"
@@ -191,7 +191,7 @@ async fn submit(
     if let (Status::Rejected, Some(code)) = (response.status, &response.code) {
         return Err(refusal(code, response.message.as_deref().unwrap_or_default()));
     }
-    tx::committed(&response)?;
+    tx::check_committed(&response)?;
     Ok(response)
 }
 

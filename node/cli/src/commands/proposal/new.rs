@@ -158,7 +158,7 @@ pub(super) async fn run(
         not_before_ms: args.not_before.unwrap_or(0),
         not_before_height: args.not_before_height.unwrap_or(0),
     };
-    let preview = client.preview_proposal(&terms).received().await?;
+    let preview = client.preview_proposal(&terms).keep_json().await?;
     // Cautions are only displayed. Unlike warnings, they do not require `--force`.
     let cautions = client.preview_cautions(&terms).await?;
     if args.preview {
@@ -176,14 +176,14 @@ pub(super) async fn run(
         client.upload_module(module).await?;
     }
     let proposal = match &args.author.admin_key {
-        None => client.propose(&terms, args.force).received().await?,
+        None => client.propose(&terms, args.force).keep_json().await?,
         Some(key) => {
             let transaction = submit(client, key, "propose", cbor::encode(&terms)).await?;
             let result = transaction.result.and_then(|result| hex::decode(result).ok());
             let id = result.and_then(|result| cbor::decode::<u64>(&result).ok());
             client
                 .proposal(id.context("the node did not return the proposal's number")?)
-                .received()
+                .keep_json()
                 .await?
         }
     };

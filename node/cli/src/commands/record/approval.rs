@@ -3,11 +3,11 @@
 use clap::Args;
 use precinto_client::{Client, types::PendingRecord};
 use precinto_protocol::commitment::RecordType;
-use precinto_records::FILED;
+use precinto_records::FILEABLE_TYPES;
 
 use super::find::reference;
 use crate::{
-    WAIT,
+    TRANSACTION_TIMEOUT,
     exit::{Failure, ProblemsFound},
     named::EnumParser,
     output::{
@@ -31,7 +31,7 @@ pub struct Decision {
 }
 
 /// Lists the pending proposals, or prints the document of one proposal.
-pub(super) async fn pending(
+pub(super) async fn show_pending(
     client: &Client,
     record_type: RecordType,
     proposal: Option<String>,
@@ -61,12 +61,15 @@ impl Decision {
     pub(super) async fn approve(self, client: &Client, json: bool) -> anyhow::Result<()> {
         let pending_records = fetch_pending(client, self.record_type).await?;
         let chosen = find_by_prefixes(&pending_records, &self.proposals)?;
-        let mut results = Received::list();
+        let mut results = Received::empty_list();
         for batch in chosen.chunks(MAX_BATCH_PROPOSALS) {
             let proposals: Vec<(&str, &str)> = batch.iter().map(|it| id_and_proposal(it)).collect();
             let kind = self.record_type.name();
-            let response = client.approve_records(kind, &proposals, Some(WAIT)).received().await?;
-            results.gather(response, "results", |it| &mut it.results);
+            let response = client
+                .approve_records(kind, &proposals, Some(TRANSACTION_TIMEOUT))
+                .keep_json()
+                .await?;
+            results.append_page(response, "results", |it| &mut it.results);
         }
         if results.iter().any(super::file::is_pending) {
             let hint = "check the records with `precinto record find` after five minutes";
@@ -119,11 +122,12 @@ async fn fetch_pending(
     client: &Client,
     record_type: RecordType,
 ) -> anyhow::Result<Received<Vec<PendingRecord>>> {
-    let mut pending_records = Received::list();
+    let mut pending_records = Received::empty_list();
     let mut cursor = None;
     loop {
-        let page = client.pending_records(record_type.name(), cursor.as_deref()).received().await?;
-        cursor = pending_records.gather(page, "pending", |it| &mut it.pending).next;
+        let page =
+            client.pending_records(record_type.name(), cursor.as_deref()).keep_json().await?;
+        cursor = pending_records.append_page(page, "pending", |it| &mut it.pending).next;
         if cursor.is_none() {
             return Ok(pending_records);
         }

@@ -35,17 +35,19 @@ impl Delays {
     /// Prints the delays of the matching records. Uses each record's first version, so that a
     /// correction does not count as a late report.
     pub async fn run(self, client: &Client, json: bool) -> anyhow::Result<()> {
-        let query = self.filter.read();
+        let query = self.filter.into_query();
         let mut delays = Vec::new();
         let mut record_count = 0;
         let mut cursor = None::<String>;
         let mut progress = Progress::new("Reading", None, !json);
         loop {
-            let page = query.clone().page(client, cursor, PAGE_SIZE).await?;
+            let page = query.clone().fetch_page(client, cursor, PAGE_SIZE).await?;
             record_count += page.records.len();
             progress.add(page.records.len());
-            let page_delays =
-                page.records.into_iter().map(|it| first_version_delay(client, query.kind, it));
+            let page_delays = page
+                .records
+                .into_iter()
+                .map(|it| first_version_delay(client, query.record_type, it));
             let page_delays: Vec<_> =
                 stream::iter(page_delays).buffered(MAX_CONCURRENT_REQUESTS).try_collect().await?;
             delays.extend(page_delays.into_iter().flatten());
@@ -105,7 +107,8 @@ fn step_statistics(delays: &[Delay]) -> Vec<StepStatistics> {
 fn table(steps: &[StepStatistics]) -> Table {
     let mut table = Table::new(["", "MEDIAN", "90TH PERCENTILE", "MAXIMUM"]);
     for StepStatistics { step, half_ms, nine_of_ten_ms, all_ms } in steps {
-        let [median, p90, maximum] = [half_ms, nine_of_ten_ms, all_ms].map(|it| output::span(*it));
+        let [median, p90, maximum] =
+            [half_ms, nine_of_ten_ms, all_ms].map(|it| output::duration(*it));
         table.row([(*step).to_owned(), median, p90, maximum]);
     }
     table

@@ -25,7 +25,8 @@ pub(crate) struct Document {
 /// documents.
 pub(crate) fn read(file: &Path) -> anyhow::Result<Vec<Document>> {
     let name = file.display();
-    let bytes = input::lines(file, usize::try_from(MAX_FILE_BYTES)?, MAX_DOCUMENT_BYTES)?;
+    let bytes =
+        input::read_with_line_limit(file, usize::try_from(MAX_FILE_BYTES)?, MAX_DOCUMENT_BYTES)?;
     let documents = json_documents(&bytes).map_err(|error| match error.code {
         "is-a-table" => {
             Failure::failed(error.code, format!("{name} is a table, not JSON"), error.hint).into()
@@ -83,7 +84,7 @@ pub(super) fn print_sharing_note(record: &KeptRecord) {
 ///
 /// # Errors
 /// If the target node does not have the document.
-pub(super) fn of<'a>(
+pub(super) fn document_text<'a>(
     record: &'a KeptRecord,
     extra_fields: &additions::Record,
     is_lost: bool,

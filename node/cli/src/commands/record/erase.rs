@@ -2,10 +2,10 @@
 
 use clap::{ArgGroup, Args};
 use precinto_client::{Client, types::Filing};
-use precinto_records::{FILED, NOTARIZED, RecordType};
+use precinto_records::{FILEABLE_TYPES, NOTARIZED_TYPES, RecordType};
 
 use crate::{
-    WAIT,
+    TRANSACTION_TIMEOUT,
     commands::tx,
     named::EnumParser,
     output::{
@@ -72,8 +72,8 @@ impl EraseReplacedArgs {
         let record_type = self.record_type.name();
         let id = self.id;
         let filing = client
-            .erase_replaced_versions(record_type, &id, self.follows, Some(WAIT))
-            .received()
+            .erase_replaced_versions(record_type, &id, self.follows, Some(TRANSACTION_TIMEOUT))
+            .keep_json()
             .await?;
         let success_message = format!(
             "The erasure of the replaced versions and drafts is ordered. To see which partners have declared it, run:\n  \
@@ -86,7 +86,10 @@ impl EraseReplacedArgs {
 impl EraseCopiesArgs {
     pub(super) async fn run(self, client: &Client, json: bool) -> anyhow::Result<()> {
         let record = self.record_type.map(RecordType::name).zip(self.id.as_deref());
-        let transaction = client.erase_copies(&self.member, record, Some(WAIT)).received().await?;
+        let transaction = client
+            .erase_copies(&self.member, record, Some(TRANSACTION_TIMEOUT))
+            .keep_json()
+            .await?;
         if json {
             return tx::report(&transaction, json);
         }

@@ -8,7 +8,7 @@ use base64ct::{Base64, Encoding};
 use clap::Args;
 use precinto_client::{Client, ProofOf};
 use precinto_protocol::commitment::{Record, RecordType, Secret};
-use precinto_records::NOTARIZED;
+use precinto_records::NOTARIZED_TYPES;
 use precinto_server::keyfile;
 use serde::{Deserialize, Serialize};
 use serde_json::value::RawValue;

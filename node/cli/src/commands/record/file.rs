@@ -14,18 +14,19 @@ use precinto_client::{
 };
 use precinto_import::{
     Place, RowError,
-    records::{ExportLine, rivals},
+    records::{ExportLine, find_conflicts},
 };
 use precinto_protocol::commitment::RecordType;
 use precinto_records::{
-    Checker, FILED, MAX_RECORD_BYTES, Problem, Schema, Tables, complete, with_normal_number,
+    Checker, FILEABLE_TYPES, MAX_RECORD_BYTES, Problem, Schema, Tables, complete_control_result,
+    with_normalized_number,
 };
 use serde::Serialize;
 use serde_json::value::RawValue;
 
 use super::documents;
 use crate::{
-    WAIT,
+    TRANSACTION_TIMEOUT,
     exit::{Failure, ProblemsFound},
     named::EnumParser,
     output::{self, progress::Progress},
@@ -33,14 +34,14 @@ use crate::{
 
 /// Maximum number of documents per request. It stays below the node's limit, and keeps the progress
 /// bar moving.
-pub(super) const BATCH: usize = 250;
+pub(super) const MAX_BATCH_DOCUMENTS: usize = 250;
 
 /// Maximum total size of the documents in a request. A node accepts requests of up to 4 MiB.
-pub(super) const BATCH_BYTES: usize = 3 * 1024 * 1024;
+pub(super) const MAX_BATCH_BYTES: usize = 3 * 1024 * 1024;
 
 /// Number of concurrent requests. With several, the node can validate one batch while another goes
 /// through consensus.
-pub(super) const IN_FLIGHT: usize = 4;
+pub(super) const MAX_CONCURRENT_BATCHES: usize = 4;
 
 /// Maximum number of invalid documents in the text output. The first few usually show the cause.
 const MAX_PRINTED_REFUSALS: usize = 20;
@@ -158,8 +159,10 @@ fn validate_locally(
         // Complete or normalize the document as the node would. Zeros stand in for the pseudonym of
         // the author's account.
         let text = match record_type {
-            RecordType::ControlResult => complete(&document.text, &entry_time, &"0".repeat(32)),
-            RecordType::Aeo => with_normal_number(&document.text),
+            RecordType::ControlResult => {
+                complete_control_result(&document.text, &entry_time, &"0".repeat(32))
+            }
+            RecordType::Aeo => with_normalized_number(&document.text),
             _ => document.text.clone(),
         };
         let faults = checker.check(schema, text.as_bytes(), now_ms).err()?;
@@ -184,7 +187,7 @@ fn refuse_conflicts(
     let refused_places: BTreeSet<Place> = refused.iter().map(|it| it.place).collect();
     let valid = documents.iter().filter(|it| !refused_places.contains(&it.place));
     for (place, conflicting_place) in
-        rivals(record_type, valid.map(|it| (it.place, it.text.as_str())))
+        find_conflicts(record_type, valid.map(|it| (it.place, it.text.as_str())))
     {
         let hint = format!(
             "has the same reference as the different document on line {conflicting_place}; keep only one"
@@ -198,7 +201,7 @@ fn refuse_conflicts(
 
 impl File {
     /// Creates the arguments for submitting all documents in `file`, with default options.
-    pub fn of(record_type: RecordType, file: PathBuf) -> File {
+    pub fn with_defaults(record_type: RecordType, file: PathBuf) -> File {
         File { record_type, file, skip_bad: false, follows: None, restore: false }
     }
 
@@ -317,7 +320,7 @@ impl File {
             .await
         };
         let mut responses =
-            stream::iter(batches(documents).into_iter().map(send)).buffered(IN_FLIGHT);
+            stream::iter(batches(documents).into_iter().map(send)).buffered(MAX_CONCURRENT_BATCHES);
         let mut places = documents.iter().map(|it| it.place);
         while let Some(response) = responses.next().await {
             for (filing, place) in response?.into_iter().zip(&mut places) {
@@ -338,10 +341,12 @@ pub(super) async fn send_batch(
 ) -> Result<Vec<ComparedFiling>, ClientError> {
     // Older nodes refuse the `complete` option, so set it only if a document omits fields that the
     // node must fill in.
-    let omits_fields = |text: &str| complete(text, "", "") != text;
+    let omits_fields = |text: &str| complete_control_result(text, "", "") != text;
     options.complete = record_type == RecordType::ControlResult
         && documents.iter().any(|it| omits_fields(it.get()));
-    client.file_records_with(record_type.name(), documents, &options, Some(WAIT)).await
+    client
+        .file_records_with(record_type.name(), documents, &options, Some(TRANSACTION_TIMEOUT))
+        .await
 }
 
 /// Whether a text is valid JSON, and within the size limit of a record.
@@ -418,9 +423,9 @@ pub(crate) fn batches(mut documents: &[documents::Document]) -> Vec<&[documents:
     let mut batches = Vec::new();
     while !documents.is_empty() {
         let mut bytes = 0;
-        let fitting_documents = documents.iter().take(BATCH).take_while(|document| {
+        let fitting_documents = documents.iter().take(MAX_BATCH_DOCUMENTS).take_while(|document| {
             bytes += document.text.len() + 1;
-            bytes <= BATCH_BYTES
+            bytes <= MAX_BATCH_BYTES
         });
         let (batch, remaining_documents) = documents.split_at(fitting_documents.count().max(1));
         batches.push(batch);
@@ -467,10 +472,10 @@ mod tests {
     fn batches_stay_within_the_size_and_count_limits() {
         let document = |bytes| documents::Document { place: 1.into(), text: "x".repeat(bytes) };
         let documents: Vec<_> =
-            [BATCH_BYTES + 1, 1, 1, BATCH_BYTES - 4, 1].map(document).into_iter().collect();
+            [MAX_BATCH_BYTES + 1, 1, 1, MAX_BATCH_BYTES - 4, 1].map(document).into_iter().collect();
         let sizes: Vec<usize> = batches(&documents).iter().map(|it| it.len()).collect();
         assert_eq!(sizes, [1, 2, 2]);
-        let many: Vec<_> = (0..=BATCH).map(|_| document(1)).collect();
+        let many: Vec<_> = (0..=MAX_BATCH_DOCUMENTS).map(|_| document(1)).collect();
         assert_eq!(batches(&many).len(), 2);
     }
 }

@@ -134,12 +134,12 @@ pub(super) async fn fetch(
     output_dir: &Path,
     json: bool,
 ) -> anyhow::Result<()> {
-    let record = client.record(record_type.name(), id, member).received().await?;
+    let record = client.record(record_type.name(), id, member).keep_json().await?;
     let extra_fields: additions::Record = record.decode()?;
     let is_lost = client.is_lost(record_type.name(), &record).await?;
     documents::print_sharing_note(&record);
     let RecordFiles { images, spectra, photos, file } =
-        serde_json::from_str(documents::of(&record, &extra_fields, is_lost)?)?;
+        serde_json::from_str(documents::document_text(&record, &extra_fields, is_lost)?)?;
     fs::create_dir_all(output_dir)
         .with_context(|| format!("cannot create {}", output_dir.display()))?;
     let mut files = Vec::new();

@@ -13,7 +13,7 @@ use precinto_protocol::{
     commitment::RecordType,
     records::{Category, Finding},
 };
-use precinto_records::FILED;
+use precinto_records::FILEABLE_TYPES;
 use precinto_wire::{additions, results::ResultOutline};
 use serde::Serialize;
 use serde_json::{Value, value::RawValue};
@@ -141,7 +141,7 @@ pub struct Find {
 /// because that struct lacks some filters, and adding fields to it would break compatibility.
 #[derive(Clone)]
 pub(super) struct Query {
-    pub(super) kind: &'static str,
+    pub(super) record_type: &'static str,
     parameters: BTreeMap<&'static str, String>,
 }
 
@@ -151,7 +151,7 @@ impl Query {
     }
 
     /// Fetches up to `limit` matching records, starting at `cursor`.
-    pub(super) async fn page(
+    pub(super) async fn fetch_page(
         mut self,
         client: &Client,
         cursor: Option<String>,
@@ -159,12 +159,14 @@ impl Query {
     ) -> Result<RecordsAnswer, ClientError> {
         self.set("cursor", cursor);
         self.set("limit", Some(limit));
-        client.call(Request::<()>::Get, &["v1", "records", self.kind], &self.parameters).await
+        client
+            .call(Request::<()>::Get, &["v1", "records", self.record_type], &self.parameters)
+            .await
     }
 }
 
 impl Filter {
-    pub(super) fn read(self) -> Query {
+    pub(super) fn into_query(self) -> Query {
         let texts = [
             ("member", self.member),
             ("reference", self.reference),
@@ -187,7 +189,7 @@ impl Filter {
             ("until", self.until),
         ];
         let parameters = texts.into_iter().filter_map(|(name, text)| Some((name, text?))).collect();
-        Query { kind: self.record_type.name(), parameters }
+        Query { record_type: self.record_type.name(), parameters }
     }
 }
 
@@ -196,15 +198,15 @@ impl Find {
     pub async fn run(self, client: &Client, json: bool) -> anyhow::Result<()> {
         let create = |file| RecordTable::create(file, self.filter.record_type);
         let mut export_table = self.output.map(create).transpose()?;
-        let mut query = self.filter.read();
-        let kind = query.kind;
+        let mut query = self.filter.into_query();
+        let kind = query.record_type;
         if export_table.is_some() {
             // Export only the member's own records. Otherwise, importing the table again would
             // store partners' records as if they were this member's.
             query.set("member", Some(client.status().await?.member));
         }
         let limit = if self.export { usize::MAX } else { self.limit };
-        let mut records = Received::<Vec<KeptRecord>>::list();
+        let mut records = Received::<Vec<KeptRecord>>::empty_list();
         let mut is_complete = false;
         let mut count = 0;
         let mut excluded_count = 0;
@@ -229,8 +231,8 @@ impl Find {
             let client = client.clone();
             let query = query.clone();
             let page_size = PAGE_SIZE.min(u32::try_from(remaining).unwrap_or(PAGE_SIZE));
-            tokio::spawn(cut_off::observed(async move {
-                query.page(&client, cursor, page_size).received().await
+            tokio::spawn(cut_off::track_status(async move {
+                query.fetch_page(&client, cursor, page_size).keep_json().await
             }))
         };
         let mut has_warned = false;
@@ -254,7 +256,7 @@ impl Find {
                 pending_request = Some(request_page(page.next.clone(), limit - count));
             }
             if !self.export {
-                records.gather(page, "records", |it| &mut it.records);
+                records.append_page(page, "records", |it| &mut it.records);
             } else if let Some(export_table) = &mut export_table {
                 page.records.iter().try_for_each(|it| export_table.add(it))?;
             } else if !page.records.is_empty() {
@@ -289,7 +291,7 @@ impl Find {
             let limit_hint = if is_complete { "" } else { "; increase --limit to see more" };
             let noun = if count == 1 { "record" } else { "records" };
             output::line(format_args!("{count} {noun}{limit_hint}"));
-            cut_off::print();
+            cut_off::print_warning();
         }
         Ok(())
     }
@@ -322,7 +324,7 @@ async fn export_line(
     Ok(serde_json::to_string(&RecordLine {
         record,
         receipt,
-        node_cut_off_since: cut_off::since(),
+        node_cut_off_since: cut_off::column_value(),
     })?)
 }
 
@@ -357,12 +359,17 @@ fn table(
         if are_control_results {
             let document =
                 record.record.as_ref().and_then(|it| serde_json::from_str::<Value>(it.get()).ok());
-            let result = ResultOutline::of(&document.unwrap_or_default());
-            cells.extend([outline::found(&result), outline::route(&result)]);
+            let result = ResultOutline::from_document(&document.unwrap_or_default());
+            cells.extend([
+                outline::describe_irregularities(&result),
+                outline::describe_route(&result),
+            ]);
         }
         cells.push(output::time(record.recorded_ms));
         cells.push(
-            record.delay.map_or_else(String::new, |it| output::span(it.entry_ms + it.recording_ms)),
+            record
+                .delay
+                .map_or_else(String::new, |it| output::duration(it.entry_ms + it.recording_ms)),
         );
         table.row(cells);
     }
@@ -401,7 +408,7 @@ pub(super) fn print(record: &KeptRecord, extra_fields: &additions::Record) {
     output::line(format_args!("owner       {}", record.member));
     output::line(format_args!("recorded at {} UTC", output::time(record.recorded_ms)));
     if let Some(Delay { entry_ms, recording_ms }) = record.delay {
-        let [entry, recording] = [entry_ms, recording_ms].map(output::span);
+        let [entry, recording] = [entry_ms, recording_ms].map(output::duration);
         output::line(format_args!("delay       entered after {entry}; recorded {recording} later"));
     }
     output::line(format_args!("transaction {}", record.transaction));

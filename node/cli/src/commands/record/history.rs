@@ -22,12 +22,12 @@ pub(super) async fn run(
     (record_type, id, member): (RecordType, &str, Option<&str>),
     json: bool,
 ) -> anyhow::Result<()> {
-    let mut versions = Received::list();
+    let mut versions = Received::empty_list();
     let mut cursor = None;
     loop {
         let page =
-            client.record_versions(record_type.name(), id, member, cursor).received().await?;
-        cursor = versions.gather(page, "versions", |it| &mut it.versions).next;
+            client.record_versions(record_type.name(), id, member, cursor).keep_json().await?;
+        cursor = versions.append_page(page, "versions", |it| &mut it.versions).next;
         if cursor.is_none() {
             break;
         }

@@ -98,7 +98,7 @@ impl Mentions {
             };
             let request =
                 client.call::<_, types::Mentions>(Request::Post(&body), &["v1", "mentions"], &());
-            let response = request.received().await?;
+            let response = request.keep_json().await?;
             let page: MentionsAnswer = response.decode()?;
             progress.add(page.mentions.len());
             added_identifiers.extend(page.added);

@@ -27,7 +27,7 @@ use std::path::PathBuf;
 use clap::Subcommand;
 use precinto_client::ProofOf;
 use precinto_protocol::{commitment::RecordType, records::WithdrawalReason};
-use precinto_records::{CodeList, FILED, NOTARIZED, Schema};
+use precinto_records::{CodeList, FILEABLE_TYPES, NOTARIZED_TYPES, Schema};
 use precinto_wire::{
     additions,
     holders::{HoldersAnswer, ToldAnswer},
@@ -35,7 +35,7 @@ use precinto_wire::{
 
 use super::tx;
 use crate::{
-    WAIT,
+    TRANSACTION_TIMEOUT,
     named::EnumParser,
     output::{self, received::Receive},
     proof::ProofArgs,
@@ -241,11 +241,11 @@ pub async fn run(command: RecordCommand, target: &TargetArgs, json: bool) -> any
             let client = client()?;
             let record_type = record_type.name();
             let member = member.as_deref();
-            let started_ms = proof.start(&client).await?;
+            let started_ms = proof.ledger_time_ms(&client).await?;
             let record = match version {
-                None => client.record(record_type, &id, member).received().await?,
+                None => client.record(record_type, &id, member).keep_json().await?,
                 Some(number) => {
-                    client.record_version(record_type, &id, member, number).received().await?
+                    client.record_version(record_type, &id, member, number).keep_json().await?
                 }
             };
             let fields = fields.join(",");
@@ -271,7 +271,10 @@ pub async fn run(command: RecordCommand, target: &TargetArgs, json: bool) -> any
                 {
                     output::notice(format_args!("note: this version is {state}"));
                 }
-                output::line(format_args!("{}", documents::of(&record, &extra_fields, is_lost)?));
+                output::line(format_args!(
+                    "{}",
+                    documents::document_text(&record, &extra_fields, is_lost)?
+                ));
             } else if json && is_lost {
                 let mut record_json = serde_json::to_value(&record)?;
                 record_json["lost"] = true.into();
@@ -293,7 +296,7 @@ pub async fn run(command: RecordCommand, target: &TargetArgs, json: bool) -> any
         }
         RecordCommand::Delays(delays) => delays.run(&client()?, json).await,
         RecordCommand::Pending { record_type, proposal } => {
-            approval::pending(&client()?, record_type, proposal, json).await
+            approval::show_pending(&client()?, record_type, proposal, json).await
         }
         RecordCommand::Approve(decision) => decision.approve(&client()?, json).await,
         RecordCommand::Decline(decision) => decision.decline(&client()?, json).await,
@@ -304,8 +307,10 @@ pub async fn run(command: RecordCommand, target: &TargetArgs, json: bool) -> any
             files::fetch(&client()?, (record_type, &id, member.as_deref()), &to, json).await
         }
         RecordCommand::Agree { id, member } => {
-            let response =
-                client()?.agree_with_annotations(&id, &member, Some(WAIT)).received().await?;
+            let response = client()?
+                .agree_with_annotations(&id, &member, Some(TRANSACTION_TIMEOUT))
+                .keep_json()
+                .await?;
             if json {
                 return tx::report(&response, json);
             }
@@ -319,7 +324,7 @@ pub async fn run(command: RecordCommand, target: &TargetArgs, json: bool) -> any
             if client()?.exchange_report().await.is_ok_and(|it| it.recovery.is_some()) {
                 output::notice(format_args!("{}", crate::commands::exchange::RECOVERING));
             }
-            let response = client()?.holders(record_type.name(), &id).received().await?;
+            let response = client()?.holders(record_type.name(), &id).keep_json().await?;
             if json {
                 output::json(&response)
             } else {
@@ -328,7 +333,7 @@ pub async fn run(command: RecordCommand, target: &TargetArgs, json: bool) -> any
             Ok(())
         }
         RecordCommand::Reading { transaction } => {
-            let access_report = client()?.told_reading(&transaction).received().await?;
+            let access_report = client()?.told_reading(&transaction).keep_json().await?;
             if json {
                 output::json(&access_report)
             } else {
@@ -341,11 +346,22 @@ pub async fn run(command: RecordCommand, target: &TargetArgs, json: bool) -> any
             let reason = reason.name();
             let kind = record_type.name();
             let filing = match follows {
-                None => client.withdraw_record(kind, &id, reason, Some(WAIT)).received().await?,
+                None => {
+                    client
+                        .withdraw_record(kind, &id, reason, Some(TRANSACTION_TIMEOUT))
+                        .keep_json()
+                        .await?
+                }
                 Some(version) => {
                     client
-                        .withdraw_record_version(kind, &id, version, reason, Some(WAIT))
-                        .received()
+                        .withdraw_record_version(
+                            kind,
+                            &id,
+                            version,
+                            reason,
+                            Some(TRANSACTION_TIMEOUT),
+                        )
+                        .keep_json()
                         .await?
                 }
             };

@@ -6,7 +6,7 @@ use crate::output;
 
 /// Describes the irregularities that a control found, such as
 /// `251 KGM cocaine (serious, reefer-unit)`.
-pub(in crate::commands) fn found(outline: &ResultOutline) -> String {
+pub(in crate::commands) fn describe_irregularities(outline: &ResultOutline) -> String {
     let mut descriptions = Vec::from_iter(outline.found.iter().map(describe_irregularity));
     let omitted_count = outline.irregularities.saturating_sub(descriptions.len());
     descriptions.extend((omitted_count > 0).then(|| format!("{omitted_count} more")));
@@ -30,7 +30,7 @@ fn describe_irregularity(irregularity: &FoundIrregularity) -> String {
 }
 
 /// Returns the route with the place of the control, such as `PY > BR at UYMVD`.
-pub(in crate::commands) fn route(outline: &ResultOutline) -> String {
+pub(in crate::commands) fn describe_route(outline: &ResultOutline) -> String {
     let ResultOutline { place, departure, via, destination, .. } = outline;
     let [first, last] = [departure, destination].map(|it| it.as_deref().unwrap_or("?"));
     let countries =
@@ -48,15 +48,18 @@ mod tests {
 
     #[test]
     fn the_most_severe_irregularity_comes_first_and_an_unknown_end_of_a_route_is_marked() {
-        let outline = ResultOutline::of(&json!({
+        let outline = ResultOutline::from_document(&json!({
             "place": "UYMVD", "route": { "via": ["AR"], "destination": "BR" },
             "irregularities": [
                 { "type": "wrong-weight", "severity": "minor" },
                 { "type": "drugs", "severity": "serious", "drug": { "type": "cocaine" }, "quantity": { "amount": "251", "unit": "KGM" } },
             ],
         }));
-        assert_eq!(found(&outline), "251 KGM cocaine (serious); wrong-weight (minor)");
-        assert_eq!(route(&outline), "? > AR > BR at UYMVD");
-        assert_eq!(route(&ResultOutline::default()), "");
+        assert_eq!(
+            describe_irregularities(&outline),
+            "251 KGM cocaine (serious); wrong-weight (minor)"
+        );
+        assert_eq!(describe_route(&outline), "? > AR > BR at UYMVD");
+        assert_eq!(describe_route(&ResultOutline::default()), "");
     }
 }

@@ -14,11 +14,11 @@ pub(super) async fn run(client: &Client, to_erase: &[Hash], json: bool) -> anyho
         client.remove_upload(file).await?;
         output::notice(format_args!("Erased {file}"));
     }
-    let mut uploads = Received::list();
+    let mut uploads = Received::empty_list();
     let mut cursor = None::<String>;
     loop {
-        let page = client.uploads(cursor.as_deref()).received().await?;
-        cursor = uploads.gather(page, "uploads", |it| &mut it.uploads).next;
+        let page = client.uploads(cursor.as_deref()).keep_json().await?;
+        cursor = uploads.append_page(page, "uploads", |it| &mut it.uploads).next;
         if cursor.is_none() {
             break;
         }

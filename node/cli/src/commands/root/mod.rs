@@ -175,8 +175,11 @@ async fn dispatch(command: RootCommand, target: &TargetArgs, json: bool) -> anyh
             let client = Target::from_args(target)?.client()?;
             let (configuration, checkpoint) = client.configuration().await?;
             let (installation, module) = installation::read(install, &configuration.contracts)?;
-            let draft_statement =
-                if let RootCommand::Enable { .. } = command { root::enable } else { root::repair };
+            let draft_statement = if let RootCommand::Enable { .. } = command {
+                root::draft_enable
+            } else {
+                root::draft_repair
+            };
             let statement = draft_statement(configuration, checkpoint, installation.clone())?;
             client.upload_module(module.clone()).await?;
             installation::check_methods(&installation, &module)?;
@@ -188,7 +191,7 @@ async fn dispatch(command: RootCommand, target: &TargetArgs, json: bool) -> anyh
             let (configuration, checkpoint) = client.configuration().await?;
             let member = client.status().await?.member;
             write_statement(
-                &root::replace_root(configuration, checkpoint, member, &next)?,
+                &root::draft_root_replacement(configuration, checkpoint, member, &next)?,
                 &to,
                 json,
             )
@@ -199,7 +202,7 @@ async fn dispatch(command: RootCommand, target: &TargetArgs, json: bool) -> anyh
             let (configuration, _) = client.configuration().await?;
             let signers = configuration.signers;
             let file = SealFile { seal: client.draft_seal().await?, signers };
-            write_draft(&Decision::of_seal(&file)?, &cbor::encode(&file), &to, json)
+            write_draft(&Decision::from_seal(&file)?, &cbor::encode(&file), &to, json)
         }
         RootCommand::Recover { node_dir, voter, learner, successor, to } => {
             root::check_absent(&to)?;
@@ -209,7 +212,8 @@ async fn dispatch(command: RootCommand, target: &TargetArgs, json: bool) -> anyh
             };
             let dir = channel_dir(node_dir, target);
             let scratch_dir = to.with_file_name(".");
-            let (statement, audit) = root::recover(&dir, survivors, &successor, &scratch_dir)?;
+            let (statement, audit) =
+                root::draft_recovery(&dir, survivors, &successor, &scratch_dir)?;
             for dir in successor.iter().filter_map(|request| request.parent()) {
                 warn_of_newer_backup(dir, &statement);
             }
@@ -226,8 +230,10 @@ async fn dispatch(command: RootCommand, target: &TargetArgs, json: bool) -> anyh
         }
         RootCommand::Show { file } => {
             match Document::read(&file)? {
-                Document::Statement(statement) => print::decision(&Decision::of(&statement)?, json),
-                Document::Seal(seal) => print::decision(&Decision::of_seal(&seal)?, json),
+                Document::Statement(statement) => {
+                    print::decision(&Decision::from_statement(&statement)?, json)
+                }
+                Document::Seal(seal) => print::decision(&Decision::from_seal(&seal)?, json),
                 Document::Call(call) => {
                     print::call(&call.request, &[file.display().to_string()], json)
                 }
@@ -254,7 +260,7 @@ async fn dispatch(command: RootCommand, target: &TargetArgs, json: bool) -> anyh
                 warn_of_newer_backup(&dir, &statement);
             }
             let report = root::apply(&file, &dir, archive.as_deref())?;
-            print::applied(&report, json);
+            print::recovery_report(&report, json);
             // The cut is the position at which a recovery truncates the ledger's log.
             if report.outcome != Outcome::BeyondCut {
                 return Ok(());
@@ -286,13 +292,13 @@ fn channel_dir(node_dir: PathBuf, target: &TargetArgs) -> PathBuf {
 }
 
 fn warn_of_newer_backup(node_dir: &Path, file: &StatementFile) {
-    if let Some(warning) = root::newer_backup(node_dir, &file.signed.statement.checkpoint) {
+    if let Some(warning) = root::newer_backup_warning(node_dir, &file.signed.statement.checkpoint) {
         output::notice(format_args!("warning: {warning}"));
     }
 }
 
 fn write_statement(statement: &StatementFile, path: &Path, json: bool) -> anyhow::Result<()> {
-    write_draft(&Decision::of(statement)?, &cbor::encode(statement), path, json)
+    write_draft(&Decision::from_statement(statement)?, &cbor::encode(statement), path, json)
 }
 
 fn write_draft(decision: &Decision, bytes: &[u8], path: &Path, json: bool) -> anyhow::Result<()> {
@@ -310,7 +316,7 @@ fn write_draft(decision: &Decision, bytes: &[u8], path: &Path, json: bool) -> an
 fn write_call(args: &CallArgs, change: RootChange, json: bool) -> anyhow::Result<()> {
     let files = root::call_files(&args.genesis, &args.member, &args.to)?;
     let key = MemberKey::open(&args.root_key)?;
-    let calls = root::call(&files, &args.member, change, &key, &args.next)?;
+    let calls = root::write_calls(&files, &args.member, change, &key, &args.next)?;
     let files: Vec<String> = files.iter().map(|(_, path)| path.display().to_string()).collect();
     print::call(&calls[0].request, &files, json);
     if !json {

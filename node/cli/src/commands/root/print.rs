@@ -124,7 +124,7 @@ pub(super) fn call(request: &RootRequest, files: &[String], json: bool) {
     line(&format!("The call expires at {expires} UTC"));
 }
 
-pub(super) fn applied(recovery: &RecoveryReport, json: bool) {
+pub(super) fn recovery_report(recovery: &RecoveryReport, json: bool) {
     if json {
         return output::json(recovery);
     }

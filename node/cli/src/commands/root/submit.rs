@@ -53,7 +53,7 @@ impl SubmitResult {
         if json {
             output::json(self);
         } else {
-            reach::print(&self.channel_differences);
+            reach::print_differences(&self.channel_differences);
         }
         Ok(())
     }
@@ -113,7 +113,7 @@ async fn submit_calls(
         true => Some(client.submit_root_call(target_channel_call).await?),
         false => submit_unless_in_effect(&client, target_channel_call).await?,
     });
-    let served_channels = reach::channels(target).await?;
+    let served_channels = reach::affected_channels(target).await?;
     let mut failures = Vec::new();
     for (name, call) in additional_calls {
         let result = if served_channels.contains(&name) {
@@ -135,7 +135,7 @@ async fn submit_calls(
         return Ok(());
     }
     reach::warn_of_other_nodes(&client, &request.member).await?;
-    reach::all_succeeded(failures, "Keep the old key. It is safe to repeat this command")?;
+    reach::report_failures(failures, "Keep the old key. It is safe to repeat this command")?;
     let key_id = Some(KeyId::of(&request.key).to_string());
     let is_unconfirmed = |difference: &&ChannelDifference| {
         difference.key_id == key_id || difference.code == "not-compared"

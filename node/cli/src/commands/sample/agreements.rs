@@ -9,7 +9,7 @@ use precinto_protocol::{
 };
 
 use super::load::Member;
-use crate::{WAIT, commands::tx};
+use crate::{TRANSACTION_TIMEOUT, commands::tx};
 
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum State {
@@ -133,7 +133,7 @@ fn to_strings<T: ToString>(items: &[T]) -> Vec<String> {
 }
 
 /// Proposes the sharing agreements, and brings each to its intended state.
-pub(super) async fn share_records(members: &[Member]) -> anyhow::Result<()> {
+pub(super) async fn create_sharing_agreements(members: &[Member]) -> anyhow::Result<()> {
     let set_up_agreement = async |&Agreement { id, parties: ids, shares, purposes, state }| {
         let Some(parties) = find_parties(members, ids) else { return Ok(()) };
         let share = |(record_type, withheld): &(RecordType, &[&str])| Share {
@@ -144,7 +144,7 @@ pub(super) async fn share_records(members: &[Member]) -> anyhow::Result<()> {
         let terms = SharingTerms {
             shares: shares.iter().map(share).collect(),
             purposes: to_strings(purposes),
-            valid_from: parties[0].day(-1),
+            valid_from: parties[0].date_from_today(-1),
             valid_until: None,
             text: None,
             keep_days: None,
@@ -155,9 +155,17 @@ pub(super) async fn share_records(members: &[Member]) -> anyhow::Result<()> {
         let ids = parties.iter().map(|it| it.id.clone()).collect();
         let agreement = NewAgreement { id: id.into(), parties: ids, terms };
         let proposer = &parties[0].staff.supervisor;
-        tx::committed(&proposer.propose_agreement(&agreement, Some(WAIT)).await?)?;
+        tx::check_committed(
+            &proposer.propose_agreement(&agreement, Some(TRANSACTION_TIMEOUT)).await?,
+        )?;
         let change = async |party: &Member, change: &str| {
-            tx::committed(&party.staff.supervisor.change_agreement(id, change, Some(WAIT)).await?)
+            tx::check_committed(
+                &party
+                    .staff
+                    .supervisor
+                    .change_agreement(id, change, Some(TRANSACTION_TIMEOUT))
+                    .await?,
+            )
         };
         if state != State::Proposed {
             try_join_all(parties[1..].iter().map(|it| change(it, "sign"))).await?;
@@ -171,7 +179,7 @@ pub(super) async fn share_records(members: &[Member]) -> anyhow::Result<()> {
 }
 
 /// Proposes the mutual recognition arrangements, and accepts those that should be in force.
-pub(super) async fn recognize(members: &[Member]) -> anyhow::Result<()> {
+pub(super) async fn create_arrangements(members: &[Member]) -> anyhow::Result<()> {
     for Arrangement { id, parties: ids, types, start_day_offset, state } in ARRANGEMENTS {
         let Some(parties) = find_parties(members, ids) else { continue };
         let arrangement = NewMra {
@@ -180,13 +188,17 @@ pub(super) async fn recognize(members: &[Member]) -> anyhow::Result<()> {
             types: to_strings(types),
             roles: to_strings(SupplyChainRole::ALL),
             needs_consent: true,
-            valid_from: parties[0].day(start_day_offset),
+            valid_from: parties[0].date_from_today(start_day_offset),
             ..NewMra::default()
         };
         let proposer = &parties[0].staff.supervisor;
-        tx::committed(&proposer.aeo_propose_mra(&arrangement, Some(WAIT)).await?)?;
+        tx::check_committed(
+            &proposer.aeo_propose_mra(&arrangement, Some(TRANSACTION_TIMEOUT)).await?,
+        )?;
         for party in parties[1..].iter().filter(|_| state == State::InForce) {
-            tx::committed(&party.staff.supervisor.aeo_accept_mra(id, Some(WAIT)).await?)?;
+            tx::check_committed(
+                &party.staff.supervisor.aeo_accept_mra(id, Some(TRANSACTION_TIMEOUT)).await?,
+            )?;
         }
     }
     Ok(())

@@ -16,7 +16,7 @@ use precinto_server::keyfile;
 
 use super::{load::Member, records};
 use crate::{
-    WAIT,
+    TRANSACTION_TIMEOUT,
     commands::{record::attach, tx},
 };
 
@@ -36,10 +36,16 @@ pub(super) async fn issue(
     let requests =
         documents.iter().map(async |document| issue_one(member, document, &path(document)).await);
     let digests = try_join_all(requests).await?;
-    tx::committed(&officer.revoke_document(digests[0], "error", Some(WAIT)).await?)?;
+    tx::check_committed(
+        &officer.revoke_document(digests[0], "error", Some(TRANSACTION_TIMEOUT)).await?,
+    )?;
     if with_details {
-        records::file(officer, RecordType::Document, documents.iter().map(|it| &*it.record))
-            .await?;
+        records::file_records(
+            officer,
+            RecordType::Document,
+            documents.iter().map(|it| &*it.record),
+        )
+        .await?;
         for document in &documents {
             attach(&path(document), officer, true).await?;
         }
@@ -76,7 +82,7 @@ async fn issue_one(member: &Member, document: &TradeDocument, path: &Path) -> an
         items: document.pieces.clone(),
         replaces: None,
     };
-    tx::committed(&officer.issue_document(&request, Some(WAIT)).await?)?;
+    tx::check_committed(&officer.issue_document(&request, Some(TRANSACTION_TIMEOUT)).await?)?;
     if document.kind == DocumentKind::AtaCarnet {
         let goods = (1..).zip(&document.pieces).map(|(item, &pieces)| Goods { item, pieces });
         let export = MovementRequest {
@@ -84,7 +90,9 @@ async fn issue_one(member: &Member, document: &TradeDocument, path: &Path) -> an
             day: document.issued.to_string(),
             goods: goods.collect(),
         };
-        tx::committed(&officer.move_goods(digest, &export, Some(WAIT)).await?)?;
+        tx::check_committed(
+            &officer.move_goods(digest, &export, Some(TRANSACTION_TIMEOUT)).await?,
+        )?;
     }
     Ok(digest)
 }

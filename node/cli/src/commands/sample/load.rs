@@ -14,8 +14,8 @@ use precinto_sample::{Options, Sample, write_demo};
 use tokio::time::{Instant, sleep};
 
 use super::{
-    agreements, documents, folder, logins, logins::Staff, model, operators, records, refused,
-    tables, today,
+    agreements, documents, logins, logins::Staff, member_sample_dir, model, operators, records,
+    sample_failure, tables, today,
 };
 use crate::{output, target::Target};
 
@@ -40,7 +40,7 @@ pub(super) struct Member {
 
 impl Member {
     /// Returns the date that is `days` days from today. A negative value gives a past date.
-    pub(super) fn day(&self, days: i32) -> String {
+    pub(super) fn date_from_today(&self, days: i32) -> String {
         Date(self.today.0.saturating_add_signed(days)).to_string()
     }
 }
@@ -60,15 +60,19 @@ pub async fn load(genesis: &Genesis, nodes: &[Node], dir: &Path) -> anyhow::Resu
     let members = nodes.iter().filter(is_members_first_node).map(|node| prepare_member(dir, node));
     let members = &try_join_all(members).await?;
     logins::write(dir, members.iter().flat_map(|it| &it.staff.logins))?;
-    let clients = nodes.iter().map(|node| Target::of_node(dir, node.id)?.client());
+    let clients = nodes.iter().map(|node| Target::for_node(dir, node.id)?.client());
     let clients = &clients.collect::<anyhow::Result<Vec<_>>>()?;
 
     // Agreements come before records, so that each record is delivered once, under its final terms.
     if has_contract("agreements") {
-        agreements::share_records(members).await.context("failed to load the sample agreements")?;
+        agreements::create_sharing_agreements(members)
+            .await
+            .context("failed to load the sample agreements")?;
     }
     if has_contract("aeo") {
-        agreements::recognize(members).await.context("failed to load the sample arrangements")?;
+        agreements::create_arrangements(members)
+            .await
+            .context("failed to load the sample arrangements")?;
     }
     if has_contract("reference-tables") {
         tables::publish(members).await.context("failed to load the sample tables")?;
@@ -107,12 +111,13 @@ pub async fn load(genesis: &Genesis, nodes: &[Node], dir: &Path) -> anyhow::Resu
     // explorer lists the partners that received it.
     let duplicates = members.iter().zip(&duplicate_result_ids);
     try_join_all(
-        duplicates.filter_map(|(member, id)| Some(records::withdraw(member, id.as_ref()?))),
+        duplicates
+            .filter_map(|(member, id)| Some(records::withdraw_duplicate(member, id.as_ref()?))),
     )
     .await?;
     if has_contract("models") && has_contract("control-results") {
         wait_for_replication(clients).await?;
-        let training = members.iter().take(model::MEMBERS).map(model::train);
+        let training = members.iter().take(model::MEMBERS_WITH_MODEL).map(model::train);
         try_join_all(training).await.context("failed to train the sample models")?;
     }
     try_join_all(members.iter().map(|it| it.staff.log_out())).await?;
@@ -136,7 +141,7 @@ async fn prepare_member(dir: &Path, node: &Node) -> anyhow::Result<Member> {
         control_results: 1_000,
         images: 24,
     };
-    let folder = folder(dir, &id);
+    let folder = member_sample_dir(dir, &id);
     let output_dir = folder.clone();
     let write_task = tokio::task::spawn_blocking(move || {
         let sample = Sample::new(options)?;
@@ -144,8 +149,8 @@ async fn prepare_member(dir: &Path, node: &Node) -> anyhow::Result<Member> {
     });
     let staff = Staff::create(dir, node).await;
     let staff = staff.with_context(|| format!("failed to create the sample accounts of {id}"))?;
-    let sample = write_task.await?.map_err(refused)?;
-    Ok(Member { id, target: Target::of_node(dir, node.id)?, staff, sample, folder, today })
+    let sample = write_task.await?.map_err(sample_failure)?;
+    Ok(Member { id, target: Target::for_node(dir, node.id)?, staff, sample, folder, today })
 }
 
 /// Waits until every node has reached the highest height that any node has now.

@@ -58,7 +58,7 @@ pub(super) struct Staff {
 impl Staff {
     /// Creates one account for each role at a node.
     pub(super) async fn create(dir: &Path, node: &Node) -> anyhow::Result<Staff> {
-        let target = Target::of_account(dir, node.id, "admin")?;
+        let target = Target::for_account(dir, node.id, "admin")?;
         let admin = target.client()?;
         let url = target.url();
         let login = |(name, role): (&str, &str)| Login {
@@ -111,7 +111,7 @@ fn generate_password() -> String {
 }
 
 /// Returns the path of the logins file of a network.
-pub fn file(network: &Path) -> PathBuf {
+pub fn file_path(network: &Path) -> PathBuf {
     network.join("samples/logins.json")
 }
 
@@ -120,7 +120,7 @@ pub(super) fn write<'a>(
     network: &Path,
     logins: impl Iterator<Item = &'a Login>,
 ) -> anyhow::Result<()> {
-    keyfile::write_new(&file(network), &serde_json::to_string_pretty(&Vec::from_iter(logins))?)
+    keyfile::write_new(&file_path(network), &serde_json::to_string_pretty(&Vec::from_iter(logins))?)
 }
 
 /// Reads the logins file. A network without samples has no logins.
@@ -128,7 +128,7 @@ pub(super) fn write<'a>(
 /// # Errors
 /// If the file exists and is unreadable or invalid.
 pub fn read(network: &Path) -> anyhow::Result<Vec<Login>> {
-    let path = file(network);
+    let path = file_path(network);
     let error_context = || format!("failed to read {}", path.display());
     match fs::read(&path) {
         Err(error) if error.kind() == ErrorKind::NotFound => Ok(Vec::new()),

@@ -21,10 +21,10 @@ use precinto_sample::{Options, Sample, SampleError, Shape, write_sample};
 
 pub use self::load::load;
 use super::aeo::import;
-use crate::{exit::Failure, input::day, output};
+use crate::{exit::Failure, input::parse_date, output};
 
 /// The sample's file of operators, for `precinto aeo import`.
-const OPERATORS: &str = "operators.jsonl";
+const OPERATORS_FILE: &str = "operators.jsonl";
 
 /// The value of `--shape` that selects every shape.
 const ALL_SHAPES: &str = "all";
@@ -89,8 +89,8 @@ impl SampleArgs {
         let is_chosen =
             |shape: &Shape| self.shapes.iter().any(|it| it == shape.name() || it == ALL_SHAPES);
         let shapes: Vec<Shape> = Shape::ALL.into_iter().filter(is_chosen).collect();
-        let sample = Sample::new(options).map_err(refused)?.with_shapes(&shapes);
-        let manifest = write_sample(&sample, &self.folder).map_err(refused)?;
+        let sample = Sample::new(options).map_err(sample_failure)?.with_shapes(&shapes);
+        let manifest = write_sample(&sample, &self.folder).map_err(sample_failure)?;
         if json {
             output::json(&manifest);
             return Ok(());
@@ -108,17 +108,17 @@ impl SampleArgs {
 }
 
 /// Returns the directory of a member's sample in a local network.
-pub fn folder(network: &Path, member: &str) -> PathBuf {
+pub fn member_sample_dir(network: &Path, member: &str) -> PathBuf {
     network.join("samples").join(member)
 }
 
 /// Returns two strings for the first operator in a member's sample: its scheme with its identifier,
 /// and its authorization number.
 pub fn first_operator(network: &Path, member: &str) -> Option<(String, String)> {
-    import::first(&folder(network, member).join(OPERATORS))
+    import::first_operator_and_number(&member_sample_dir(network, member).join(OPERATORS_FILE))
 }
 
-fn refused(error: SampleError) -> Failure {
+fn sample_failure(error: SampleError) -> Failure {
     Failure::failed(error.code(), error.to_string(), "see `precinto sample --help`")
 }
 
@@ -139,8 +139,8 @@ mod tests {
         let options =
             Options { seed, member, from, until, declarations: 0, control_results: 0, images: 0 };
         let operators = write(options, folder.path()).unwrap().operators;
-        let file = crate::reading::open(&folder.path().join(OPERATORS)).unwrap();
+        let file = crate::reading::open(&folder.path().join(OPERATORS_FILE)).unwrap();
         let list = List::read(file, &Mapping::default(), false).unwrap();
-        assert_eq!((list.rows.len() as u64, list.bad()), (operators, 0));
+        assert_eq!((list.rows.len() as u64, list.invalid_row_count()), (operators, 0));
     }
 }

@@ -7,7 +7,7 @@ use super::load::{Member, poll};
 
 /// Number of members that start with a model: Uruguay and Brazil in the development network. Each
 /// model makes the startup slower.
-pub(super) const MEMBERS: usize = 2;
+pub(super) const MEMBERS_WITH_MODEL: usize = 2;
 
 /// Trains a candidate model on the member's node. The model is named `demo`, so that a user's first
 /// model becomes `risk/1`.

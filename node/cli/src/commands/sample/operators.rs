@@ -13,9 +13,9 @@ use precinto_protocol::commitment::RecordType;
 use precinto_sample::Company;
 
 use self::Step::{Amend, Annul, Reinstate, Revoke, Suspend, Withdraw};
-use super::{OPERATORS, load::Member, records};
+use super::{OPERATORS_FILE, load::Member, records};
 use crate::{
-    WAIT,
+    TRANSACTION_TIMEOUT,
     commands::{aeo::import, tx},
 };
 
@@ -94,7 +94,7 @@ const ALIASED_NUMBERS: [usize; 2] = [53, 60];
 
 /// Loads a member's authorizations. If `with_details` is set, also loads their `aeo` records.
 pub(super) async fn load(member: &Member, with_details: bool) -> anyhow::Result<()> {
-    let import_file = member.folder.join(OPERATORS);
+    let import_file = member.folder.join(OPERATORS_FILE);
     let options = import::Options::default();
     let imported = import::import(&member.target, &import_file, &options, false).await?.done;
     ensure!(
@@ -112,7 +112,7 @@ pub(super) async fn load(member: &Member, with_details: bool) -> anyhow::Result<
     .await?;
     if with_details {
         let details = companies.iter().map(|it| it.record.as_str());
-        records::file(&member.staff.officer, RecordType::Aeo, details).await?;
+        records::file_records(&member.staff.officer, RecordType::Aeo, details).await?;
     }
     // The rows of a batch must not depend on each other, so each batch takes at most one step from
     // each history.
@@ -131,11 +131,11 @@ pub(super) async fn load(member: &Member, with_details: bool) -> anyhow::Result<
     let request = change_request(member, company(PENDING_NUMBER), 0, "infringement");
     let request = ChangeRequest { effective: None, ..request };
     if PENDING_MEMBERS.contains(&member.id.as_str()) {
-        tx::committed(&officer.aeo_revoke(&request, Some(WAIT)).await?)?;
+        tx::check_committed(&officer.aeo_revoke(&request, Some(TRANSACTION_TIMEOUT)).await?)?;
     }
     // Suspend the authorization again on purpose, so that the demo's ledger contains a rejected
     // transaction.
-    match officer.aeo_suspend(&request, Some(WAIT)).await {
+    match officer.aeo_suspend(&request, Some(TRANSACTION_TIMEOUT)).await {
         Err(error) if error.code() == Some("already-suspended") => Ok(()),
         Err(error) => Err(error.into()),
         Ok(response) => {
@@ -146,16 +146,22 @@ pub(super) async fn load(member: &Member, with_details: bool) -> anyhow::Result<
 
 /// Submits rows as the officer, and approves revocations and annulments as the supervisor.
 async fn submit(member: &Member, rows: Vec<BatchRow>) -> anyhow::Result<()> {
-    let response = member.staff.officer.aeo_batch(&rows, BatchMode::SkipBad, Some(WAIT)).await?;
+    let response = member
+        .staff
+        .officer
+        .aeo_batch(&rows, BatchMode::SkipBad, Some(TRANSACTION_TIMEOUT))
+        .await?;
     for (row, result) in rows.into_iter().zip(response.results) {
         let transaction = match result.context("the node did not submit a row")? {
             ItemAnswer::Transaction(transaction) => transaction,
             ItemAnswer::Refused { error } => bail!("the node refused {row:?}: {error}"),
         };
-        tx::committed(&transaction)?;
+        tx::check_committed(&transaction)?;
         if let BatchRow::Revoke(change) | BatchRow::Annul(change) = row {
             let decision = DecideRequest { number: change.number, proposal: transaction.id };
-            tx::committed(&member.staff.supervisor.aeo_approve(&decision, Some(WAIT)).await?)?;
+            tx::check_committed(
+                &member.staff.supervisor.aeo_approve(&decision, Some(TRANSACTION_TIMEOUT)).await?,
+            )?;
         }
     }
     Ok(())
@@ -172,8 +178,8 @@ fn certification_row(
         number: company.number.clone(),
         types: vec!["AEOC".into(), "AEOS".into()],
         roles: vec!["importer".into(), "exporter".into()],
-        valid_from: member.day(start_day_offset),
-        valid_until: end_day_offset.map(|it| member.day(it)),
+        valid_from: member.date_from_today(start_day_offset),
+        valid_until: end_day_offset.map(|it| member.date_from_today(it)),
         consent: true,
         publish,
         record: None,
@@ -198,7 +204,7 @@ fn step_row(member: &Member, company: &Company, day_offset: i32, step: Step) -> 
             consent: true,
             publish: true,
             record: None,
-            effective: Some(member.day(day_offset)),
+            effective: Some(member.date_from_today(day_offset)),
         }),
     }
 }
@@ -209,7 +215,7 @@ fn change_request(
     day_offset: i32,
     reason_class: &str,
 ) -> ChangeRequest {
-    let effective = member.day(day_offset);
+    let effective = member.date_from_today(day_offset);
     ChangeRequest {
         scheme: company.scheme.into(),
         identifier: company.identifier.clone(),
@@ -234,5 +240,7 @@ async fn declare_alias(member: &Member, company: &Company) -> anyhow::Result<()>
         mode: "common".into(),
         publish: true,
     };
-    tx::committed(&member.staff.officer.aeo_declare_alias(&request, Some(WAIT)).await?)
+    tx::check_committed(
+        &member.staff.officer.aeo_declare_alias(&request, Some(TRANSACTION_TIMEOUT)).await?,
+    )
 }

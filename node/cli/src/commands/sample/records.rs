@@ -12,7 +12,7 @@ use serde_json::{Value, value::RawValue};
 
 use super::load::{Member, poll};
 use crate::{
-    WAIT,
+    TRANSACTION_TIMEOUT,
     commands::{record::attach, tx},
 };
 
@@ -21,7 +21,7 @@ const RECORDS_PER_REQUEST: usize = 100;
 
 /// Submits JSON documents as records, and returns the records' ids. After a timeout or a leader
 /// election, sends the batch again, which is safe because submission is idempotent.
-pub(super) async fn file(
+pub(super) async fn file_records(
     client: &Client,
     record_type: RecordType,
     documents: impl Iterator<Item = &str>,
@@ -32,7 +32,9 @@ pub(super) async fn file(
     for batch in documents.collect::<Result<Vec<_>, _>>()?.chunks(RECORDS_PER_REQUEST) {
         let batch_ids = poll(&description, async || {
             let mode = BatchMode::SkipBad;
-            let response = client.file_records(record_type.name(), batch, mode, Some(WAIT)).await?;
+            let response = client
+                .file_records(record_type.name(), batch, mode, Some(TRANSACTION_TIMEOUT))
+                .await?;
             response
                 .results
                 .into_iter()
@@ -63,8 +65,12 @@ fn read_sample_file(member: &Member, name: &str) -> anyhow::Result<String> {
 /// Submits a member's X-ray records and uploads their images.
 pub(super) async fn file_images(member: &Member) -> anyhow::Result<()> {
     let annotator = &member.staff.annotator;
-    file(annotator, ReferenceData, read_sample_file(member, "reference-data.jsonl")?.lines())
-        .await?;
+    file_records(
+        annotator,
+        ReferenceData,
+        read_sample_file(member, "reference-data.jsonl")?.lines(),
+    )
+    .await?;
     for image in fs::read_dir(member.folder.join("images"))? {
         attach(&image?.path(), annotator, true).await?;
     }
@@ -77,20 +83,27 @@ pub(super) async fn file_images(member: &Member) -> anyhow::Result<()> {
 pub(super) async fn file_controls(member: &Member) -> anyhow::Result<String> {
     let inspector = &member.staff.inspector;
     let results = read_sample_file(member, "control-results.jsonl")?;
-    file(inspector, ControlResult, results.lines()).await?;
-    file(inspector, ControlResult, read_sample_file(member, "corrections.jsonl")?.lines()).await?;
-    file(inspector, ControlResult, read_sample_file(member, "confirmations.jsonl")?.lines())
+    file_records(inspector, ControlResult, results.lines()).await?;
+    file_records(inspector, ControlResult, read_sample_file(member, "corrections.jsonl")?.lines())
         .await?;
+    file_records(
+        inspector,
+        ControlResult,
+        read_sample_file(member, "confirmations.jsonl")?.lines(),
+    )
+    .await?;
     let mut duplicate: Value = serde_json::from_str(results.lines().last().unwrap_or_default())?;
     duplicate["reference"] = "SAMPLE-1/CR-DUPLICATE".into();
-    let ids = file(inspector, ControlResult, [duplicate.to_string().as_str()].into_iter()).await?;
+    let ids = file_records(inspector, ControlResult, [duplicate.to_string().as_str()].into_iter())
+        .await?;
     ids.into_iter().next().context("the node returned no result for a filed record")
 }
 
 /// Withdraws a duplicate control result.
-pub(super) async fn withdraw(member: &Member, id: &str) -> anyhow::Result<()> {
+pub(super) async fn withdraw_duplicate(member: &Member, id: &str) -> anyhow::Result<()> {
     let supervisor = &member.staff.supervisor;
     let name = ControlResult.name();
-    let filing = supervisor.withdraw_record(name, id, "duplicate", Some(WAIT)).await?;
-    tx::committed(&filing.transaction.context("the withdrawal was not submitted")?)
+    let filing =
+        supervisor.withdraw_record(name, id, "duplicate", Some(TRANSACTION_TIMEOUT)).await?;
+    tx::check_committed(&filing.transaction.context("the withdrawal was not submitted")?)
 }

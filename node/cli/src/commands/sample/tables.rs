@@ -8,7 +8,7 @@ use precinto_protocol::{hash::sha256, tables::TableKind};
 
 use super::load::Member;
 use crate::{
-    WAIT,
+    TRANSACTION_TIMEOUT,
     commands::{record::upload, tx},
 };
 
@@ -60,10 +60,10 @@ pub(super) async fn publish(members: &[Member]) -> anyhow::Result<()> {
                 "import-duties",
                 TableKind::Duties,
                 label,
-                member.day(start_day_offset),
+                member.date_from_today(start_day_offset),
                 csv,
             );
-            tx::committed(&officer.publish_table(&duties, Some(WAIT)).await?)?;
+            tx::check_committed(&officer.publish_table(&duties, Some(TRANSACTION_TIMEOUT)).await?)?;
         }
         anyhow::Ok(())
     }))
@@ -77,10 +77,14 @@ pub(super) async fn publish(members: &[Member]) -> anyhow::Result<()> {
         "cargo-labels",
         TableKind::Labels,
         "2026-1",
-        first_member.day(-400),
+        first_member.date_from_today(-400),
         LABELS,
     );
-    tx::committed(&publisher.publish_table(&PublishRequest { common, ..labels }, Some(WAIT)).await?)
+    tx::check_committed(
+        &publisher
+            .publish_table(&PublishRequest { common, ..labels }, Some(TRANSACTION_TIMEOUT))
+            .await?,
+    )
 }
 
 fn publish_request(

@@ -65,7 +65,7 @@ fn validate<'a>(
 }
 
 impl ScoreArgs {
-    pub(super) async fn locally(
+    pub(super) async fn score_locally(
         &self,
         client: &Client,
         documents: &[Document],
@@ -77,7 +77,8 @@ impl ScoreArgs {
         let member = client.status().await?.member;
         let (declarations, mut outcomes) = validate(documents, &member);
         let consignments: Vec<_> = declarations.iter().map(|it| &it.consignment).collect();
-        let (inputs, tables_and_aliases) = data::usable(client, &consignments, json).await?;
+        let (inputs, tables_and_aliases) =
+            data::fetch_scoring_data(client, &consignments, json).await?;
         let mut progress = Progress::new("Scoring", Some(declarations.len()), !json);
         let mut score = |history: &History, indices: &[usize]| {
             let scorer = history.scorer(&model, &member);
@@ -88,7 +89,7 @@ impl ScoreArgs {
         };
         let scores = match self.backtest {
             true => History::new(tables_and_aliases.clone()).replay(
-                inputs.iter().map(Input::entry),
+                inputs.iter().map(Input::history_entry),
                 &consignments,
                 score,
             ),
@@ -136,9 +137,9 @@ impl ScoreArgs {
         Ok(ScoreResults {
             outcomes,
             warnings,
-            standing: health.and_then(|it| it.since_training),
+            performance_since_training: health.and_then(|it| it.since_training),
             notices,
-            more_hindsight: 0,
+            omitted_hindsight_count: 0,
         })
     }
 
@@ -168,7 +169,7 @@ impl ScoreArgs {
             return Err(Failure::failed("invalid-model", message, "specify a risk model").into());
         };
         let model = Model::read(&registered.fetch(client, &card.file, json).await?)?;
-        let health = health::of(client, &registered).await?;
+        let health = health::fetch(client, &registered).await?;
         let model =
             model.with_default_currency(card.currency).with_default_version(card.feature_version);
         Ok((model, RegistryInfo { card: Some(Card::clone(card)), health }))
@@ -177,7 +178,7 @@ impl ScoreArgs {
 
 /// Returns the feature version that the active model uses. Without an active risk model, returns
 /// the newest feature version.
-pub(super) async fn active_version(client: &Client) -> anyhow::Result<u64> {
+pub(super) async fn active_feature_version(client: &Client) -> anyhow::Result<u64> {
     match registry::find(client, None).await.map(|it| it.card) {
         Ok(AnyCard::Risk(card)) => Ok(card.feature_version),
         // A `Failure` means that there is no registry or no active model.
@@ -198,17 +199,18 @@ pub(super) async fn print_features(
     let (declarations, invalid) = validate(documents, &member);
     invalid.iter().for_each(Outcome::print);
     let consignments: Vec<_> = declarations.iter().map(|it| &it.consignment).collect();
-    let (inputs, tables_and_aliases) = data::usable(client, &consignments, false).await?;
+    let (inputs, tables_and_aliases) =
+        data::fetch_scoring_data(client, &consignments, false).await?;
     let history = data::history(&inputs, tables_and_aliases);
-    let scorer = history.features(version, None, &member);
-    let features = Feature::of_version(version).unwrap_or_default();
+    let scorer = history.scorer_for_version(version, None, &member);
+    let features = Feature::for_version(version).unwrap_or_default();
     let xlsx = file.is_some_and(is_xlsx);
     let (destination, out) = Destination::open(file, xlsx)?;
     let columns = [("reference", false), ("line", true)].into_iter();
     let mut rows =
         TableWriter::new(out, xlsx, columns.chain(features.iter().map(|it| (it.name, true))))?;
     for ValidDeclaration { reference, consignment, .. } in &declarations {
-        for (line, values) in scorer.by_line(consignment) {
+        for (line, values) in scorer.features_by_line(consignment) {
             let keys = [reference.clone(), line.to_string()];
             rows.row(keys.into_iter().chain(table::cells(&values).take(features.len())))?;
         }

@@ -83,23 +83,26 @@ pub struct ScoreArgs {
 struct ScoreResults {
     outcomes: Vec<Outcome>,
     warnings: Vec<ModelWarning>,
-    standing: Option<ModelStanding>,
+    performance_since_training: Option<ModelStanding>,
     /// Lines that summarize the metrics of a backtest.
     notices: Vec<String>,
     /// Number of declarations that were scored with hindsight but are missing from `outcomes`
     /// because of `--top`. Hindsight means that the score used control results that were not yet
     /// known at the time.
-    more_hindsight: usize,
+    omitted_hindsight_count: usize,
 }
 
 impl ScoreResults {
     /// Appends the results for a later part of the file. A new warning replaces an existing one
     /// with the same code.
-    fn extend(&mut self, ScoreResults { outcomes, warnings, standing, .. }: ScoreResults) {
+    fn extend(
+        &mut self,
+        ScoreResults { outcomes, warnings, performance_since_training: standing, .. }: ScoreResults,
+    ) {
         self.outcomes.extend(outcomes);
         self.warnings.retain(|existing| warnings.iter().all(|it| it.code != existing.code));
         self.warnings.extend(warnings);
-        self.standing = standing.or(self.standing.take());
+        self.performance_since_training = standing.or(self.performance_since_training.take());
     }
 }
 
@@ -115,7 +118,7 @@ impl ScoreArgs {
             bad_rows.for_each(|it| it.print());
             let version = match self.feature_version {
                 Some(version) => version,
-                None => local::active_version(client).await?,
+                None => local::active_feature_version(client).await?,
             };
             let invalid_count =
                 local::print_features(client, &documents, version, self.output.as_deref()).await?;
@@ -123,7 +126,7 @@ impl ScoreArgs {
         }
         let mut results = match self.top {
             _ if self.backtest || self.model_file.is_some() => {
-                self.locally(client, &documents, json).await?
+                self.score_locally(client, &documents, json).await?
             }
             None => self.score_at_node(client, &documents, self.reasons, json).await?,
             Some(top) => self.score_top_at_node(client, documents, top, json).await?,
@@ -131,17 +134,23 @@ impl ScoreArgs {
         // The node may still be evaluating how the model has performed since its training. Only a
         // health request waits for that evaluation, so request the model's health to get the
         // verdict.
-        if results.standing.as_ref().is_some_and(|it| it.verdict == "pending") {
+        if results.performance_since_training.as_ref().is_some_and(|it| it.verdict == "pending") {
             let model = registry::find(client, self.model.as_deref()).await?;
-            if let Some(model_health) = health::of(client, &model).await? {
+            if let Some(model_health) = health::fetch(client, &model).await? {
                 results.extend(ScoreResults {
                     warnings: model_health.warnings,
-                    standing: model_health.since_training,
+                    performance_since_training: model_health.since_training,
                     ..ScoreResults::default()
                 });
             }
         }
-        let ScoreResults { mut outcomes, warnings, standing, notices, more_hindsight } = results;
+        let ScoreResults {
+            mut outcomes,
+            warnings,
+            performance_since_training: standing,
+            notices,
+            omitted_hindsight_count: more_hindsight,
+        } = results;
         let hindsight_count = more_hindsight + count_with_hindsight(&outcomes);
         outcomes.extend(bad_rows);
         outcomes.sort_by_key(Outcome::place);
@@ -197,7 +206,7 @@ impl ScoreArgs {
         // so warnings about them alone would mislead.
         Ok(ScoreResults {
             warnings,
-            more_hindsight,
+            omitted_hindsight_count: more_hindsight,
             ..self.score_at_node(client, &documents, self.reasons, json).await?
         })
     }
@@ -287,7 +296,7 @@ async fn score_batch(
             }),
         );
         results.warnings = response.warnings;
-        results.standing = response.since_training;
+        results.performance_since_training = response.since_training;
     }
     Ok(results)
 }

@@ -41,10 +41,11 @@ impl Correlate {
         let older = self.from.min(self.to);
         let newer = self.from.max(self.to);
         let table = self.table.unwrap_or_else(|| ("common".into(), format!("hs-{older}-{newer}")));
-        let download = published::in_force(client, (&table.0, &table.1), None, None).await;
+        let download =
+            published::fetch_version_in_force(client, (&table.0, &table.1), None, None).await;
         let (version, file) = download.map_err(|error| explain_error(error, &table))?;
         let correlation = Correlation::read(&file, &version.source, self.from, self.to)
-            .map_err(|error| published::unreadable(&version, error))?;
+            .map_err(|error| published::unreadable_failure(&version, error))?;
         let text;
         let codes: Vec<&str> = match &self.codes[..] {
             [only] if only == "-" => {
@@ -61,11 +62,11 @@ impl Correlate {
             [] => Vec::new(),
         };
         let correlated_codes: Result<Vec<_>, _> =
-            codes.into_iter().map(|code| correlation.of(code)).collect();
+            codes.into_iter().map(|code| correlation.look_up(code)).collect();
         let correlated_codes =
             correlated_codes.map_err(|it| Failure::failed(it.code, it.message, it.hint))?;
         if !correlation.unread.is_empty() {
-            let lines = tables::name_lines(correlation.unread.iter().copied());
+            let lines = tables::format_line_numbers(correlation.unread.iter().copied());
             output::notice(format_args!(
                 "warning: cannot read {lines} of the table, so the result may be incomplete"
             ));

@@ -93,7 +93,7 @@ impl Diff {
     pub async fn run(self, client: &Client, json: bool) -> anyhow::Result<()> {
         let (owner, name) = &self.table;
         let recorded_until = self.known.as_deref();
-        let started_ms = self.proof.start(client).await?;
+        let started_ms = self.proof.ledger_time_ms(client).await?;
         let (old_version, mut old) =
             read(client, (owner, name), Some(&self.old), recorded_until).await?;
         let (new_version, mut new) =
@@ -129,9 +129,10 @@ async fn read(
     day: Option<&str>,
     recorded_until: Option<&str>,
 ) -> anyhow::Result<(TableVersion, Rows)> {
-    let (version, file) = published::in_force(client, (owner, name), day, recorded_until).await?;
+    let (version, file) =
+        published::fetch_version_in_force(client, (owner, name), day, recorded_until).await?;
     let contents = Contents::read(&file, name, &version.source);
-    let contents = contents.map_err(|error| published::unreadable(&version, error))?;
+    let contents = contents.map_err(|error| published::unreadable_failure(&version, error))?;
     Ok((version, contents.into()))
 }
 

@@ -14,7 +14,7 @@ use precinto_import::tables::Layout;
 
 use super::tx::report;
 use crate::{
-    WAIT,
+    TRANSACTION_TIMEOUT,
     output::{
         self, Table,
         received::{Receive, Received},
@@ -102,8 +102,8 @@ pub async fn run(command: TableCommand, target: &Target, json: bool) -> anyhow::
             let client = client()?;
             let day = day.as_deref();
             let known = known.as_deref();
-            let started_ms = proof.start(&client).await?;
-            let version = client.table_in_force(&owner, &name, day, known).received().await?;
+            let started_ms = proof.ledger_time_ms(&client).await?;
+            let version = client.table_in_force(&owner, &name, day, known).keep_json().await?;
             if json {
                 output::json(&version);
             } else {
@@ -123,8 +123,8 @@ pub async fn run(command: TableCommand, target: &Target, json: bool) -> anyhow::
         }
         TableCommand::Withdraw { name, number, reason, common } => {
             let transaction = client()?
-                .withdraw_table(&name, number, &reason, common, Some(WAIT))
-                .received()
+                .withdraw_table(&name, number, &reason, common, Some(TRANSACTION_TIMEOUT))
+                .keep_json()
                 .await?;
             report(&transaction, json)
         }
@@ -132,7 +132,7 @@ pub async fn run(command: TableCommand, target: &Target, json: bool) -> anyhow::
         TableCommand::Fetch { table: (owner, name), day, to } => {
             let client = client()?;
             let version =
-                client.table_in_force(&owner, &name, day.as_deref(), None).received().await?;
+                client.table_in_force(&owner, &name, day.as_deref(), None).keep_json().await?;
             let file = client.table_file(&owner, &name, &version.digest).await?;
             fs::write(&to, file).with_context(|| format!("cannot write {}", to.display()))?;
             if json {
@@ -145,11 +145,11 @@ pub async fn run(command: TableCommand, target: &Target, json: bool) -> anyhow::
 }
 
 async fn list_tables(client: &Client, json: bool) -> anyhow::Result<()> {
-    let mut tables = Received::list();
+    let mut tables = Received::empty_list();
     let mut cursor = None::<String>;
     loop {
-        let page = client.tables(cursor.as_deref()).received().await?;
-        cursor = tables.gather(page, "tables", |it| &mut it.tables).next;
+        let page = client.tables(cursor.as_deref()).keep_json().await?;
+        cursor = tables.append_page(page, "tables", |it| &mut it.tables).next;
         if cursor.is_none() {
             break;
         }
@@ -171,11 +171,11 @@ async fn list_tables(client: &Client, json: bool) -> anyhow::Result<()> {
 }
 
 async fn list_versions(client: &Client, owner: &str, name: &str, json: bool) -> anyhow::Result<()> {
-    let mut all_versions = Received::list();
+    let mut all_versions = Received::empty_list();
     let mut cursor = None::<String>;
     loop {
-        let page = client.table_versions(owner, name, cursor.as_deref()).received().await?;
-        cursor = all_versions.gather(page, "versions", |it| &mut it.versions).next;
+        let page = client.table_versions(owner, name, cursor.as_deref()).keep_json().await?;
+        cursor = all_versions.append_page(page, "versions", |it| &mut it.versions).next;
         if cursor.is_none() {
             break;
         }

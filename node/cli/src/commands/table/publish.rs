@@ -16,9 +16,9 @@ use precinto_protocol::{
 };
 
 use crate::{
-    WAIT,
+    TRANSACTION_TIMEOUT,
     commands::{record::upload, tx::report},
-    input::{self, day},
+    input::{self, parse_date},
     named::EnumParser,
     output::{self, received::Receive},
     reading::{describe, failure},
@@ -142,7 +142,7 @@ impl Publish {
             source,
             common: self.common,
         };
-        let response = client.publish_table(&request, Some(WAIT)).received().await;
+        let response = client.publish_table(&request, Some(TRANSACTION_TIMEOUT)).keep_json().await;
         let is_already_published =
             response.as_ref().is_err_and(|it| it.code() == Some("already-published"));
         let should_print_receivers = !json && (response.is_ok() || is_already_published);
@@ -176,15 +176,15 @@ impl Publish {
                 "heading_line": table.head.line,
                 "rows": table.rows,
                 "digest": digest.to_string(),
-                "checks": table.list.map(List::subject),
+                "checks": table.list.map(List::display_name),
                 "edition": table.edition,
                 "effective": self.from.to_string(),
                 "columns": table.columns,
                 "layout": layout,
                 "notices": notices,
                 "understood": first_rows.collect::<Vec<_>>(),
-                "skipped": table.skipped.iter().map(|it| it.line).collect::<Vec<_>>(),
-                "accepted": table.accepted.iter().map(|it| it.line).collect::<Vec<_>>(),
+                "skipped": table.rows_without_code.iter().map(|it| it.line).collect::<Vec<_>>(),
+                "accepted": table.skipped_bad_rows.iter().map(|it| it.line).collect::<Vec<_>>(),
                 "errors": table.errors,
             }));
             return;
@@ -196,7 +196,9 @@ impl Publish {
             (Some(List::Labels), _) => {
                 format!("annotation labels in records that name {} {}", self.name, self.label)
             }
-            (Some(list), _) => format!("{} in records dated while it is in force", list.subject()),
+            (Some(list), _) => {
+                format!("{} in records dated while it is in force", list.display_name())
+            }
         };
         output::line(format_args!("format     {}", describe(&table.head)));
         output::line(format_args!("file       {} rows, SHA-256 {}", table.rows, digest.to_hex()));

@@ -9,7 +9,7 @@ use crate::exit::Failure;
 ///
 /// # Errors
 /// If there is no such version, or its file is unavailable.
-pub(super) async fn in_force(
+pub(super) async fn fetch_version_in_force(
     client: &Client,
     (owner, name): (&str, &str),
     day: Option<&str>,
@@ -21,7 +21,7 @@ pub(super) async fn in_force(
 }
 
 /// Builds the failure for a published version whose file cannot be parsed.
-pub(super) fn unreadable(version: &TableVersion, error: precinto_import::Error) -> Failure {
+pub(super) fn unreadable_failure(version: &TableVersion, error: precinto_import::Error) -> Failure {
     let message = format!("cannot read version {} of the table: {error}", version.label);
     let hint =
         format!("use another table, or ask its owner for a corrected version: {}", error.hint);

@@ -56,13 +56,13 @@ pub(super) fn interpret(tag: String, records: &[Record], as_of: AsOf) -> Option<
 
 /// Prints the declarations as text.
 pub(super) fn print(aliases: &ShownAliases, names: &Names) {
-    let name = names.of(&aliases.tag);
+    let name = names.name_for_tag(&aliases.tag);
     output::line(format_args!("Members that declared {name} an alias of another operator:"));
     if aliases.declarations.is_empty() {
         output::line(format_args!("  none"));
     }
     for ShownDeclaration { member, operator, mode, from_ms, until_ms } in &aliases.declarations {
-        let operator = names.of(operator);
+        let operator = names.name_for_tag(operator);
         let from = output::time(*from_ms);
         let until = until_ms.map(|until| format!(" to {} UTC", output::time(until)));
         let until = until.unwrap_or_default();

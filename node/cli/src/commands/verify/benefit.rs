@@ -96,7 +96,7 @@ struct ShownResult {
 impl BenefitArgs {
     /// Converts a stored question into the equivalent options. Returns `None` if the question is
     /// not about a benefit.
-    pub(super) fn of(subject: &Subject) -> Option<BenefitArgs> {
+    pub(super) fn from_subject(subject: &Subject) -> Option<BenefitArgs> {
         let Subject::Benefit { party, issuer, mra, aeo_type, role, .. } = subject.clone() else {
             return None;
         };
@@ -110,7 +110,7 @@ impl BenefitArgs {
     }
 
     /// Overwrites each field of `subject` for which an option was specified.
-    pub(super) fn change(&self, subject: &mut Subject) {
+    pub(super) fn apply_to(&self, subject: &mut Subject) {
         let Subject::Benefit { party, issuer, mra, aeo_type, role, .. } = subject else { return };
         for (part, option) in [(party, &self.party), (issuer, &self.issuer), (mra, &self.mra)] {
             option.iter().for_each(|it| part.clone_from(it));
@@ -121,7 +121,7 @@ impl BenefitArgs {
 
     /// Fails if any benefit option was specified. Call this when the file contains no matching
     /// arrangement.
-    pub(super) fn refuse(&self) -> Result<(), Failure> {
+    pub(super) fn ensure_unspecified(&self) -> Result<(), Failure> {
         if *self == BenefitArgs::default() {
             return Ok(());
         }
@@ -285,7 +285,7 @@ impl ShownArrangement {
             ShownTerms::Present { mra, .. } => print_mra(mra),
         }
         for ShownDecision { tag, due, reason, complete, results } in &self.eligibility {
-            let name = names.of(tag);
+            let name = names.name_for_tag(tag);
             let verdict = if *due { "ELIGIBLE" } else { "NOT ELIGIBLE" };
             output::line(format_args!("{verdict} under {id}: {name} [{reason}]"));
             results.iter().for_each(ShownResult::print);

@@ -16,10 +16,10 @@ use super::{
     claims,
     description::Description,
     exported, listed,
-    newest::{Part, Query, QueryKind, key_of},
-    question::{AnsweredQuestion, cut_off, operator},
+    newest::{Query, QueryKind, VerifiedPart, operator_state_key},
+    question::{AnsweredQuestion, cut_off_clause, operator},
     shown::{self, Names, ShownClaim},
-    signers::{self, refused_with_key},
+    signers::{self, chain_or_lookup_key_failure},
     subject::Subject,
     trust,
 };
@@ -47,8 +47,8 @@ fn answer_stored_question(
         .map(|_| ctx.key())
         .transpose()?
         .flatten();
-    let contract = |name: &str| ctx.trusted.contracts.get(name).copied();
-    Ok(file.answer(proven, contract, lookup_key).map_err(refused_with_key)?)
+    let contract = |name: &str| ctx.trust_file.contracts.get(name).copied();
+    Ok(file.answer(proven, contract, lookup_key).map_err(chain_or_lookup_key_failure)?)
 }
 
 impl<'a> VerifiedFile<'a> {
@@ -60,7 +60,7 @@ impl<'a> VerifiedFile<'a> {
         let proven_answer = answer_stored_question(file, proven, ctx)?;
         let removals = Removals::proven(&file.bundle, &proven_answer.proven.signers);
         let operators = ctx
-            .trusted
+            .trust_file
             .contracts
             .get(aeo::CONTRACT)
             .map(|id| ProvenOperators::read(&file.bundle, *id));
@@ -69,8 +69,12 @@ impl<'a> VerifiedFile<'a> {
     }
 
     fn claims_at(&self, as_of: AsOf) -> Vec<ShownClaim> {
-        let mut shown =
-            ShownClaim::all(&self.file.bundle, &self.ctx.trusted.contracts, &self.removals, as_of);
+        let mut shown = ShownClaim::interpret_all(
+            &self.file.bundle,
+            &self.ctx.trust_file.contracts,
+            &self.removals,
+            as_of,
+        );
         shown.iter_mut().for_each(|it| it.add_names(&self.proven_answer.details));
         shown
     }
@@ -127,7 +131,8 @@ impl<'a> VerifiedFile<'a> {
     ) -> anyhow::Result<bool> {
         let subject = query.subject;
         let operators = &self.operators;
-        let is_relevant = |shown: &ShownClaim| subject.is_none_or(|subject| subject.has(shown));
+        let is_relevant =
+            |shown: &ShownClaim| subject.is_none_or(|subject| subject.matches_claim(shown));
         let in_force = shown.iter().any(|shown| is_relevant(shown) && shown.in_force());
         let tags = match (subject, query.tag) {
             (Some(Subject::Document { .. }), _) => return Ok(in_force),
@@ -138,7 +143,7 @@ impl<'a> VerifiedFile<'a> {
         if let Some(is_eligible) = query.benefit.decide(shown, operators, &tags, as_of) {
             return Ok(is_eligible);
         }
-        query.options.refuse()?;
+        query.options.ensure_unspecified()?;
         if subject.is_none() && shown.iter().any(|it| matches!(it, ShownClaim::Aliases(_))) {
             // The proof lists all authorizations of an alias's operator. Count only those to which
             // the alias applies.
@@ -164,16 +169,19 @@ struct UserQuery<'a> {
 
 impl Verify {
     /// Verifies a proof. If the proof came from an exported record, also verifies that record.
-    pub(super) fn bundle(
+    pub(super) fn verify_bundle(
         &self,
         file: &ProofFile,
         exported: Option<&ExportedRecord>,
         ctx: &VerifyContext<'_>,
     ) -> anyhow::Result<Description> {
         let bundle = &file.bundle;
-        let trusted = ctx.trusted;
-        let verified =
-            VerifiedFile::new(file, ctx.verifier.bundle(bundle).map_err(refused_with_key)?, ctx)?;
+        let trusted = ctx.trust_file;
+        let verified = VerifiedFile::new(
+            file,
+            ctx.verifier.bundle(bundle).map_err(chain_or_lookup_key_failure)?,
+            ctx,
+        )?;
         let proven = &verified.proven_answer.proven;
         let proof_time_ms = bundle.head.block.time_ms;
         let subject =
@@ -187,7 +195,7 @@ impl Verify {
             options: &self.benefit,
             benefit: question
                 .as_ref()
-                .and_then(|it| BenefitArgs::of(&it.subject))
+                .and_then(|it| BenefitArgs::from_subject(&it.subject))
                 .unwrap_or_else(|| self.benefit.clone()),
         };
 
@@ -203,12 +211,12 @@ impl Verify {
         let matching_file = files.into_iter().find(
             |it| matches!(subject, Some(Subject::Document { digest, .. }) if *digest == it.sha256),
         );
-        let file_description = matching_file.as_ref().map(listed::ShownFile::answer);
+        let file_description = matching_file.as_ref().map(listed::ShownFile::describe_position);
         shown.extend(matching_file.map(ShownClaim::File));
         let stored_answer = file.question.as_ref().map(|it| verified.answer(it)).transpose()?;
         let subject_check = subject.map_or(Ok(()), |subject| subject.check(&shown, has_files));
         let mut warnings = Vec::new();
-        if let Some(id) = trust::unnamed_contract(trusted, bundle) {
+        if let Some(id) = trust::first_unlisted_contract(trusted, bundle) {
             // Fail instead of answering "no": the real answer may be in the records that cannot be
             // interpreted.
             let is_undecided = stored_answer
@@ -283,33 +291,33 @@ impl Verify {
         let has_lookup_key = query.tag.is_some() && ctx.key()?.is_some();
         let has_lookup_key = has_lookup_key
             || (subject.is_some() && self.lookup_key.is_some() && user_answer.is_none());
-        let summaries = claims::all(&shown, |claim| {
-            subject.is_none_or(|subject| subject.has(claim))
+        let summaries = claims::summarize(&shown, |claim| {
+            subject.is_none_or(|subject| subject.matches_claim(claim))
                 || (file_description.is_some() && matches!(claim, ShownClaim::Versions { .. }))
         });
-        let mut finding = stored_answer.as_ref().map_or_else(
-            || claims::finding(&summaries),
-            |answer| answer.finding(proof_time_ms, has_lookup_key),
+        let mut conclusion = stored_answer.as_ref().map_or_else(
+            || claims::conclusion(&summaries),
+            |answer| answer.conclusion(proof_time_ms, has_lookup_key),
         );
         if stored_answer.is_none() && shown.iter().any(ShownClaim::depends_on_time) {
             let effective_time = output::time(as_of.effective_ms);
-            let cut_off = cut_off(as_of, proof_time_ms);
-            finding.question = format!("none; the result is for {effective_time} UTC{cut_off}");
+            let cut_off = cut_off_clause(as_of, proof_time_ms);
+            conclusion.question = format!("none; the result is for {effective_time} UTC{cut_off}");
         }
         if let Some(file_description) = file_description.filter(|_| stored_answer.is_none()) {
-            finding.answer = format!("{file_description}; {}", finding.answer);
+            conclusion.answer = format!("{file_description}; {}", conclusion.answer);
         }
         if let Err(altered) = &integrity_check {
-            finding.answer = altered.to_string();
+            conclusion.answer = altered.to_string();
         }
-        let mut description = signers::proven(finding, &ctx.verifier, bundle, proven);
-        description.other = user_answer.as_ref().map(|answer| {
-            answer.finding(proof_time_ms, has_lookup_key || self.lookup_key.is_some())
+        let mut description = signers::describe_proven(conclusion, &ctx.verifier, bundle, proven);
+        description.user_conclusion = user_answer.as_ref().map(|answer| {
+            answer.conclusion(proof_time_ms, has_lookup_key || self.lookup_key.is_some())
         });
         description
-            .other
+            .user_conclusion
             .as_mut()
-            .unwrap_or(&mut description.finding)
+            .unwrap_or(&mut description.conclusion)
             .notes
             .extend(forecast_note.into_iter().chain(change_note));
         description.warnings.extend(warnings);
@@ -318,9 +326,9 @@ impl Verify {
         report.stored = stored_answer.as_ref();
         report.asked = user_answer.as_ref();
         description.json = serde_json::to_value(report)?;
-        description.limits = "later changes; that the data recorded by members is true";
-        description.passes = passes_check;
-        description.altered = integrity_check.err().map(Into::into);
+        description.not_proven_text = "later changes; that the data recorded by members is true";
+        description.passes_check = passes_check;
+        description.altered_record_error = integrity_check.err().map(Into::into);
 
         let versions = summaries.into_iter().filter_map(|it| it.version).map(QueryKind::Version);
         let kinds = match &file.question {
@@ -330,15 +338,19 @@ impl Verify {
         // If an identifier has no aliases, a status proof does not list them. Add the aliases' key
         // prefix anyway, so that an alias in a newer file is taken into account.
         let contract = trusted.contracts.get(aeo::CONTRACT);
-        let aliases = contract.zip(query.tag).and_then(|(id, tag)| key_of(*id, aeo::ALIAS, tag));
+        let aliases =
+            contract.zip(query.tag).and_then(|(id, tag)| operator_state_key(*id, aeo::ALIAS, tag));
         let prefixes =
             || bundle.listings().map(|it| it.prefix.clone()).chain(aliases.clone()).collect();
-        let queries =
-            kinds.into_iter().map(|about| Query { about, as_of, prefixes: prefixes() }).collect();
-        description.parts = vec![Part { bundle: bundle.clone(), proven: proven.clone(), queries }];
+        let queries = kinds
+            .into_iter()
+            .map(|about| Query { kind: about, as_of, prefixes: prefixes() })
+            .collect();
+        description.parts =
+            vec![VerifiedPart { bundle: bundle.clone(), proven: proven.clone(), queries }];
         let names = Names::new(&shown, subject);
         let has_disclosed_fields = bundle.disclosure.is_some();
-        description.details =
+        description.print_details =
             Some(Box::new(move || print_claims(&shown, &names, has_disclosed_fields)));
         Ok(description)
     }
@@ -346,7 +358,7 @@ impl Verify {
     /// Returns the stored question with the options applied.
     fn apply_options(&self, stored: &Question, subject: Option<&Subject>, as_of: AsOf) -> Question {
         let mut changed = with_times(stored, as_of);
-        self.benefit.change(&mut changed.subject);
+        self.benefit.apply_to(&mut changed.subject);
         if let (
             question::Subject::Operator { operator, .. }
             | question::Subject::Benefit { operator, .. },
@@ -389,7 +401,8 @@ pub(super) fn reevaluate(
         _ => {
             let operators = &verified.operators;
             BenefitArgs::default().decide(&mut shown, operators, &operators.identifiers(), as_of);
-            let summaries = claims::all(&shown, |it| !matches!(it, ShownClaim::Versions { .. }));
+            let summaries =
+                claims::summarize(&shown, |it| !matches!(it, ShownClaim::Versions { .. }));
             summaries.into_iter().map(|it| it.answer).collect()
         }
     };

@@ -51,7 +51,7 @@ fn decode_arguments<T: for<'b> Decode<'b, ()>>(call: &Call) -> Option<T> {
 impl CallSubject {
     /// Returns the subject of `call`, or `None` if the call is not about a record, an authorization
     /// or a document.
-    pub(super) fn of(call: &Call) -> Option<CallSubject> {
+    pub(super) fn from_call(call: &Call) -> Option<CallSubject> {
         let authorization = |number| CallSubject::Authorization { number };
         match (call.contract.as_str(), call.method.as_str()) {
             (

@@ -3,13 +3,13 @@
 use precinto_protocol::aeo;
 
 use super::{
-    description::Finding,
+    description::Conclusion,
     record::{ShownVersion, record_type},
     shown::ShownClaim,
 };
 use crate::output::plain;
 
-/// Maximum number of subjects that one finding lists.
+/// Maximum number of subjects that one conclusion lists.
 const MAX_SUBJECTS: usize = 10;
 
 /// A proof's result for one subject, such as an authorization or a record.
@@ -32,7 +32,7 @@ fn join_truncated(mut items: Vec<String>) -> String {
 
 /// Summarizes the claims that `is_relevant` accepts. Arrangements are always included, and come
 /// first. The result is never empty.
-pub(super) fn all(
+pub(super) fn summarize(
     shown: &[ShownClaim],
     is_relevant: impl Fn(&ShownClaim) -> bool,
 ) -> Vec<ClaimSummary> {
@@ -112,13 +112,13 @@ pub(super) fn all(
     summaries
 }
 
-/// Combines the summaries from [`all`] into one finding.
-pub(super) fn finding(summaries: &[ClaimSummary]) -> Finding {
-    Finding {
+/// Combines the summaries from [`summarize`] into one conclusion.
+pub(super) fn conclusion(summaries: &[ClaimSummary]) -> Conclusion {
+    Conclusion {
         kind: summaries[0].kind,
         subject: join_truncated(summaries.iter().map(|it| it.subject.clone()).collect()),
         answer: join_truncated(summaries.iter().map(|it| it.answer.clone()).collect()),
-        ..Finding::default()
+        ..Conclusion::default()
     }
 }
 

@@ -25,8 +25,8 @@ use serde_json::json;
 use super::{
     exported,
     note::NoteFile,
-    read, refused,
-    signers::{refused_by_chain, refused_signatures},
+    read, refusal_failure,
+    signers::{chain_failure, signatures_failure},
     trust::{self, TrustFile},
 };
 use crate::{
@@ -202,11 +202,11 @@ async fn link_to_pin(
 /// Verifies the members' signatures in a file of any kind, and returns the signed checkpoints.
 fn verified_checkpoints(file: &[u8], verifier: &Verifier) -> anyhow::Result<Vec<Checkpoint>> {
     if let Ok(receipts) = SealedStatement::decode(file) {
-        let attested = verifier.receipts(&receipts).map_err(refused_signatures)?;
+        let attested = verifier.receipts(&receipts).map_err(signatures_failure)?;
         return Ok(attested.signed.into_iter().map(|(_, checkpoint)| checkpoint).collect());
     }
     if let Some(file) = NoteFile::read(file)? {
-        return Ok(vec![verifier.note(&file.note).map_err(refused_signatures)?.0]);
+        return Ok(vec![verifier.note(&file.note).map_err(signatures_failure)?.0]);
     }
     let bundles = match (exported::read(file)?, Trace::decode(file)) {
         (Some((_, bundle)), _) => Ok(vec![bundle]),
@@ -216,6 +216,6 @@ fn verified_checkpoints(file: &[u8], verifier: &Verifier) -> anyhow::Result<Vec<
         (None, Err(ProofError::UnknownFormat)) => ProofBundle::decode(file).map(|it| vec![it]),
         (None, trace) => trace.map(|it| vec![it.model, it.record]),
     };
-    let verify = |bundle| Ok(verifier.bundle(&bundle).map_err(refused_by_chain)?.checkpoint);
-    bundles.map_err(|error| refused(&error))?.into_iter().map(verify).collect()
+    let verify = |bundle| Ok(verifier.bundle(&bundle).map_err(chain_failure)?.checkpoint);
+    bundles.map_err(|error| refusal_failure(&error))?.into_iter().map(verify).collect()
 }

@@ -5,12 +5,12 @@ use precinto_protocol::proof::Pin;
 use serde::Serialize;
 use serde_json::Value;
 
-use super::newest::Part;
+use super::newest::VerifiedPart;
 use crate::output::{self, Table};
 
 /// A question with its answer.
 #[derive(Debug, Default, Serialize)]
-pub(super) struct Finding {
+pub(super) struct Conclusion {
     pub(super) kind: &'static str,
     pub(super) subject: String,
     pub(super) question: String,
@@ -39,28 +39,28 @@ pub(super) struct Entry {
 
 #[derive(Default)]
 pub(super) struct Description {
-    pub(super) finding: Finding,
+    pub(super) conclusion: Conclusion,
     /// The answer to the user's question, if command-line options changed the question stored in
     /// the file.
-    pub(super) other: Option<Finding>,
+    pub(super) user_conclusion: Option<Conclusion>,
     /// The line that names the signing members and the time of the proof.
-    pub(super) signed: Option<String>,
+    pub(super) signers_line: Option<String>,
     /// Warnings about the limits of this verification. They are printed in both text and JSON mode.
     pub(super) warnings: Vec<String>,
     /// Prints the records on which the answer is based.
-    pub(super) details: Option<Box<dyn FnOnce()>>,
+    pub(super) print_details: Option<Box<dyn FnOnce()>>,
     /// The text after "Not proven:".
-    pub(super) limits: &'static str,
+    pub(super) not_proven_text: &'static str,
     pub(super) json: Value,
     /// Whether `--check` succeeds.
-    pub(super) passes: bool,
+    pub(super) passes_check: bool,
     /// The error for an altered record. It is returned after the description has been printed.
-    pub(super) altered: Option<anyhow::Error>,
+    pub(super) altered_record_error: Option<anyhow::Error>,
     /// The checkpoint that `--remember` stores in a trust file.
     pub(super) pin: Option<Pin>,
     /// The file's signed data and its questions. A report uses them to check whether newer files
     /// change the answers.
-    pub(super) parts: Vec<Part>,
+    pub(super) parts: Vec<VerifiedPart>,
 }
 
 impl Description {
@@ -69,18 +69,20 @@ impl Description {
         if json {
             return output::json(&self.json);
         }
-        self.other.iter().for_each(|it| it.print("Your question: ", "Question of your options"));
-        let prefix = if self.other.is_some() { "The file's question: " } else { "" };
-        self.finding.print(prefix, "Question in the file (not signed)");
-        self.signed.iter().for_each(|it| output::line(format_args!("{it}")));
-        self.details.take().into_iter().for_each(|print| print());
-        if !self.limits.is_empty() {
-            output::line(format_args!("Not proven: {}.", self.limits));
+        self.user_conclusion
+            .iter()
+            .for_each(|it| it.print("Your question: ", "Question from your command-line options"));
+        let prefix = if self.user_conclusion.is_some() { "The file's question: " } else { "" };
+        self.conclusion.print(prefix, "Question in the file (not signed)");
+        self.signers_line.iter().for_each(|it| output::line(format_args!("{it}")));
+        self.print_details.take().into_iter().for_each(|print| print());
+        if !self.not_proven_text.is_empty() {
+            output::line(format_args!("Not proven: {}.", self.not_proven_text));
         }
     }
 }
 
-impl Finding {
+impl Conclusion {
     fn print(&self, prefix: &str, title: &str) {
         output::line(format_args!("{prefix}{}", self.answer));
         if !self.question.is_empty() {

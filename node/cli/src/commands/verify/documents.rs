@@ -15,7 +15,7 @@ use precinto_protocol::{
 use serde::Serialize;
 
 use super::shown::ShownClaim;
-use crate::{commands::document::goods::describe, output};
+use crate::{commands::document::goods::describe_movement, output};
 
 /// A document with its recorded history.
 #[derive(Debug, Serialize)]
@@ -74,7 +74,7 @@ impl ShownMovements {
             self.document
         ));
         for movement in &self.movements {
-            output::line(format_args!("  {}", describe(movement)));
+            output::line(format_args!("  {}", describe_movement(movement)));
         }
     }
 }

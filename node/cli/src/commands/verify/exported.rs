@@ -11,7 +11,7 @@ use precinto_protocol::{
 use precinto_server::keyfile;
 use serde::Serialize;
 
-use super::{listed::RevealedFields, record, refused, shown::ShownClaim};
+use super::{listed::RevealedFields, record, refusal_failure, shown::ShownClaim};
 use crate::{
     commands::record::export::{ExportedRecord, FORMAT},
     exit::Failure,
@@ -78,10 +78,10 @@ pub(super) fn read(file: &[u8]) -> Result<Option<(ExportedRecord, ProofBundle)>,
     let exported: ExportedRecord = serde_json::from_slice(file)
         .map_err(|error| invalid(format!("the file is not a record with its proof ({error})")))?;
     if exported.format != FORMAT {
-        return Err(super::later_format(&exported.format));
+        return Err(super::later_format_failure(&exported.format));
     }
     let bundle = ProofBundle::decode(&decode_base64("proof", &exported.proof)?);
-    Ok(Some((exported, bundle.map_err(|error| refused(&error))?)))
+    Ok(Some((exported, bundle.map_err(|error| refusal_failure(&error))?)))
 }
 
 /// Compares the document with the version in the verified proof. `shown_claims` has one entry for

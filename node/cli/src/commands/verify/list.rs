@@ -16,11 +16,11 @@ use super::{
     Verify, VerifyContext,
     benefit::BenefitArgs,
     current,
-    description::{Description, Entry, Finding},
-    newest::{Part, Query, QueryKind, key_of},
-    question::{cut_off, holder},
-    refused, report,
-    signers::{self, refused_by_chain, refused_with_key},
+    description::{Conclusion, Description, Entry},
+    newest::{Query, QueryKind, VerifiedPart, operator_state_key},
+    question::{authorization_title, cut_off_clause},
+    refusal_failure, report,
+    signers::{self, chain_failure, chain_or_lookup_key_failure},
     trust::{self, TrustFile},
 };
 use crate::{commands::aeo::check::truncate_cell, exit::Failure, output};
@@ -61,7 +61,11 @@ struct ShownRow<'a> {
 
 impl Verify {
     /// Verifies the proof of `precinto aeo check`.
-    pub(super) fn list(&self, file: &[u8], ctx: &VerifyContext<'_>) -> anyhow::Result<Description> {
+    pub(super) fn verify_list(
+        &self,
+        file: &[u8],
+        ctx: &VerifyContext<'_>,
+    ) -> anyhow::Result<Description> {
         let has_query_options = self.operator.is_some()
             || self.document.is_some()
             || self.benefit != BenefitArgs::default();
@@ -76,16 +80,22 @@ impl Verify {
                     format!("PROVES NOTHING: the file is larger than {MAX_LIST_BYTES} bytes");
                 Failure::failed("proof-refused", message, "request proofs of shorter lists")
             }
-            error => refused(&error),
+            error => refusal_failure(&error),
         })?;
         let verifier = &ctx.verifier;
-        let trusted = ctx.trusted;
+        let trusted = ctx.trust_file;
         let key = ctx.key()?;
         let contract = trust::contract_id(&trusted.contracts, aeo::CONTRACT)?;
         let details_contract = trusted.contracts.get(details::CONTRACT).copied();
+        let highest_epoch = std::cell::Cell::new(0);
+        let verify_part = |bundle: &_| {
+            let proven = verifier.bundle(bundle)?;
+            highest_epoch.update(|epoch| proven.checkpoint.epoch.max(epoch));
+            Ok(proven)
+        };
         let results = list
-            .verify_with_details(verifier, contract, details_contract, key)
-            .map_err(refused_with_key)?;
+            .results(verify_part, contract, details_contract, key)
+            .map_err(chain_or_lookup_key_failure)?;
         let bundle = &list.parts[results.earliest].bundle;
         let proven = &results.proven;
         let shown = ShownList {
@@ -100,19 +110,23 @@ impl Verify {
                 .map(|(row, result)| ShownRow::new(row, result))
                 .collect(),
         };
-        let finding = shown.finding(results.as_of, bundle.head.block.time_ms);
-        let mut description = signers::proven(finding, verifier, bundle, proven);
+        let conclusion = shown.conclusion(results.as_of, bundle.head.block.time_ms);
+        let mut description = signers::describe_proven(conclusion, verifier, bundle, proven);
         description.json =
             serde_json::to_value(report(verifier, (bundle, proven), results.as_of, &[shown]))?;
-        description.limits = "that the list is complete; that an entry has no other reading; later changes; that the data \
+        if highest_epoch.get() > proven.checkpoint.epoch {
+            description.json["epoch"] = highest_epoch.get().into();
+            description.conclusion.notes.push(signers::recovery_note(highest_epoch.get()));
+        }
+        description.not_proven_text = "that the list is complete; that an entry has no other reading; later changes; that the data \
                      recorded by members is true";
-        description.passes = results.rows.iter().all(ProvenRow::is_due);
+        description.passes_check = results.rows.iter().all(ProvenRow::is_due);
         let mut inquiry = Inquiry::new(list.party, list.as_of);
         inquiry.aeo_type = list.aeo_type;
         inquiry.role = list.role;
         let part = |ListPart { rows, bundle, .. }| {
             let queries = rows.into_iter().map(|row| row_query(&inquiry, row, contract)).collect();
-            Part { bundle, proven: proven.clone(), queries }
+            VerifiedPart { bundle, proven: proven.clone(), queries }
         };
         description.parts = list.parts.into_iter().map(part).collect();
         Ok(description)
@@ -120,15 +134,14 @@ impl Verify {
 }
 
 fn row_query(inquiry: &Inquiry, row: ListRow, contract: u32) -> Query {
-    let operator_prefixes = row
-        .subjects
-        .iter()
-        .flat_map(|it| [aeo::HISTORY, aeo::ALIAS].map(|kind| key_of(contract, kind, it.tag)));
+    let operator_prefixes = row.subjects.iter().flat_map(|it| {
+        [aeo::HISTORY, aeo::ALIAS].map(|kind| operator_state_key(contract, kind, it.tag))
+    });
     let prefixes = operator_prefixes
         .chain([StateKey::new(contract).component(aeo::MRA).ok()])
         .flatten()
         .collect();
-    Query { about: QueryKind::Row(inquiry.clone(), row), as_of: inquiry.as_of, prefixes }
+    Query { kind: QueryKind::Row(inquiry.clone(), row), as_of: inquiry.as_of, prefixes }
 }
 
 /// Computes the answer for one row again, from listings that are already verified.
@@ -142,21 +155,21 @@ pub(super) fn reevaluate(
     let mut list = ListProof::new(inquiry.clone());
     list.as_of = as_of;
     list.push(vec![row.clone()], bundle);
-    let contract = trust::contract_id(&ctx.trusted.contracts, aeo::CONTRACT)?;
+    let contract = trust::contract_id(&ctx.trust_file.contracts, aeo::CONTRACT)?;
     let results = list.results(|_| Ok(proven.clone()), contract, None, None)?;
     Ok(ShownRow::new(row, &results.rows[0]).answer())
 }
 
 /// Verifies a list proof against the node's own trust file. Returns the proven rows, so that the
 /// caller can compare them with the node's response.
-pub(crate) async fn rows_at_node(
+pub(crate) async fn verify_with_node_trust_file(
     client: &Client,
     list: &ListProof,
 ) -> anyhow::Result<Vec<ProvenRow>> {
     // One signature is enough here. The file's recipient later chooses how many members to require.
     let trusted = TrustFile { members: Some(1), ..current::fetch(client).await? };
     let contract = trust::contract_id(&trusted.contracts, aeo::CONTRACT)?;
-    Ok(list.verify(&trust::parse(&trusted)?, contract, None).map_err(refused_by_chain)?.rows)
+    Ok(list.verify(&trust::parse(&trusted)?, contract, None).map_err(chain_failure)?.rows)
 }
 
 impl<'a> ShownRow<'a> {
@@ -192,7 +205,7 @@ impl<'a> ShownRow<'a> {
         let authorization = self
             .issuer
             .zip(self.number)
-            .map(|(issuer, number)| holder(issuer, number, name.as_deref()));
+            .map(|(issuer, number)| authorization_title(issuer, number, name.as_deref()));
         let identifiers =
             self.identifiers.iter().map(|it| truncate_cell(&format!("{} {}", it.scheme, it.value)));
         Entry {
@@ -206,13 +219,13 @@ impl<'a> ShownRow<'a> {
 }
 
 impl ShownList<'_> {
-    fn finding(&self, as_of: AsOf, proof_time_ms: u64) -> Finding {
+    fn conclusion(&self, as_of: AsOf, proof_time_ms: u64) -> Conclusion {
         let aeo_type = self.aeo_type.unwrap_or("any");
         let role = self.role.unwrap_or("any");
         let effective_time = output::time(as_of.effective_ms);
-        let cut_off = cut_off(as_of, proof_time_ms);
+        let cut_off = cut_off_clause(as_of, proof_time_ms);
         let party = output::plain(self.party);
-        Finding {
+        Conclusion {
             kind: "list",
             subject: format!("list of {} entries", self.rows.len()),
             question: format!(
@@ -221,7 +234,7 @@ impl ShownList<'_> {
             answer: self.totals(),
             notes: self.notes().collect(),
             entries: self.rows.iter().map(ShownRow::entry).collect(),
-            ..Finding::default()
+            ..Conclusion::default()
         }
     }
 

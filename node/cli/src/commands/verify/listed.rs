@@ -46,7 +46,7 @@ pub(super) struct ShownFile {
 pub(super) fn files(shown: &[ShownClaim]) -> Vec<ShownFile> {
     let records = shown.iter().filter_map(|claim| match claim {
         ShownClaim::Record(record) => Some(record.revealed()),
-        ShownClaim::Fields(fields) => Some(fields.revealed()),
+        ShownClaim::Fields(fields) => Some(fields.as_revealed_fields()),
         _ => None,
     });
     records.flat_map(|it| it.files(shown)).collect()
@@ -99,12 +99,12 @@ impl RevealedFields<'_> {
 
 impl ShownFile {
     /// Whether `--check` passes for this file.
-    pub(super) fn in_force(&self) -> bool {
+    pub(super) fn passes_check(&self) -> bool {
         self.current && !self.has_own_status
     }
 
     /// Describes the file's position in the record, such as `photo 2`.
-    pub(super) fn answer(&self) -> String {
+    pub(super) fn describe_position(&self) -> String {
         let (list, position) =
             self.pointer.trim_start_matches('/').split_once('/').unwrap_or_default();
         let noun = match list {

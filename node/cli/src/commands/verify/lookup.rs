@@ -11,7 +11,7 @@ use precinto_server::{
 
 /// Finds the file with the lookup key of `channel`. `dir` can be the directory of a network, a node
 /// or a channel.
-pub(super) fn key_of(channel: Hash, dir: &Path) -> Option<PathBuf> {
+pub(super) fn find_key_file(channel: Hash, dir: &Path) -> Option<PathBuf> {
     let mut candidates = vec![(dir.join(GENESIS_FILE), dir.to_owned())];
     for node in local_nodes(dir).unwrap_or_default() {
         let node = node_dir(dir, node.id);

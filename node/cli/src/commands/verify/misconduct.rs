@@ -13,9 +13,9 @@ use serde::Serialize;
 
 use super::{
     VerifyContext,
-    description::{Description, Finding},
-    refused,
-    signers::refused_by_chain,
+    description::{Conclusion, Description},
+    refusal_failure,
+    signers::chain_failure,
 };
 use crate::exit::Failure;
 
@@ -39,11 +39,11 @@ enum Owner {
 }
 
 /// Verifies evidence, and describes the accused node or key and its misconduct.
-pub(super) fn show(
+pub(super) fn verify_evidence(
     evidence: Result<Evidence, ProofError>,
-    VerifyContext { trusted, verifier, genesis, .. }: &VerifyContext<'_>,
+    VerifyContext { trust_file: trusted, verifier, genesis, .. }: &VerifyContext<'_>,
 ) -> anyhow::Result<Description> {
-    let mut evidence = evidence.map_err(|error| refused(&error))?;
+    let mut evidence = evidence.map_err(|error| refusal_failure(&error))?;
     let (channel, owner) = if trusted.seals.is_some() {
         (trusted.channel.clone(), verify_with_chain(&evidence, verifier)?)
     } else {
@@ -84,15 +84,15 @@ pub(super) fn show(
     let is_outvoted = matches!(evidence.misconduct, Misconduct::Outvoted { .. });
     let answer = format!("{}: {shows}", if is_outvoted { "CONTRADICTION" } else { "MISCONDUCT" });
     let notes = vec![format!("The evidence does not show {does_not_show}.")];
-    let finding =
-        Finding { kind: "evidence", subject: accused, answer, notes, ..Finding::default() };
-    Ok(Description { finding, json, ..Description::default() })
+    let conclusion =
+        Conclusion { kind: "evidence", subject: accused, answer, notes, ..Conclusion::default() };
+    Ok(Description { conclusion, json, ..Description::default() })
 }
 
 /// Verifies evidence against the signer sets that contain the accused key. If no set contains the
 /// key, uses the newest set. A key that signs blocks is never in a signer set.
 fn verify_with_chain(evidence: &Evidence, verifier: &Verifier) -> Result<Option<Owner>, Failure> {
-    let sets = verifier.signer_sets().map_err(refused_by_chain)?;
+    let sets = verifier.signer_sets().map_err(chain_failure)?;
     let verify = |set: &SignerSet| evidence.verify_key(&verifier.trust.channel, set);
     // Accept only cosigners from the same signer set as the accused node. Otherwise, retired keys
     // could be used to accuse a node that joined later.
@@ -105,7 +105,7 @@ fn verify_with_chain(evidence: &Evidence, verifier: &Verifier) -> Result<Option<
     let result = results.min_by_key(Result::is_err);
     result
         .unwrap_or_else(|| verify(sets[sets.len() - 1]).map(|()| None))
-        .map_err(|error| refused(&error))
+        .map_err(|error| refusal_failure(&error))
 }
 
 fn verify_with_genesis(
@@ -123,7 +123,7 @@ fn verify_with_genesis(
             ),
             "use --trust with a current trust file from `precinto trust`",
         ),
-        error => refused(&error),
+        error => refusal_failure(&error),
     })?;
     let root_key_owner = genesis.members.iter().find(|it| it.root_key == evidence.key);
     Ok(accused

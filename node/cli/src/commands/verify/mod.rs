@@ -164,11 +164,11 @@ struct SignedBy<'a> {
 
 /// The trust settings and keys that are used for all files of one run.
 struct VerifyContext<'a> {
-    trusted: &'a TrustFile,
+    trust_file: &'a TrustFile,
     verifier: Verifier,
     genesis: &'a Path,
     target: &'a TargetArgs,
-    key_file: Option<PathBuf>,
+    lookup_key_file: Option<PathBuf>,
     key: OnceCell<Zeroizing<[u8; 32]>>,
 }
 
@@ -176,7 +176,7 @@ impl VerifyContext<'_> {
     /// Returns the channel's lookup key, if the user has it. The key is read on first use, because
     /// most kinds of file do not need it.
     fn key(&self) -> anyhow::Result<Option<&[u8; 32]>> {
-        if let (Some(file), None) = (&self.key_file, self.key.get()) {
+        if let (Some(file), None) = (&self.lookup_key_file, self.key.get()) {
             let key = keyfile::read(file).context("cannot read the channel's lookup key")?;
             self.key.get_or_init(|| key);
         }
@@ -211,7 +211,7 @@ impl Verify {
             .into());
         }
         let mut description = self.verify_file(&file, &ctx)?;
-        if !description.finding.entries.is_empty() {
+        if !description.conclusion.entries.is_empty() {
             description
                 .warnings
                 .extend(newest::cut_off_warning(std::mem::take(&mut description.parts), &ctx));
@@ -222,11 +222,11 @@ impl Verify {
 
     /// Fails for an altered record, then applies `--remember` and `--check`.
     fn conclude(&self, description: &mut Description, trusted: &TrustFile) -> anyhow::Result<()> {
-        description.altered.take().map_or(Ok(()), Err)?;
+        description.altered_record_error.take().map_or(Ok(()), Err)?;
         if let Some((file, pin)) = self.remember.as_ref().zip(description.pin) {
-            trust::remember(trusted, &pin, file)?;
+            trust::write_with_pin(trusted, &pin, file)?;
         }
-        if self.check && !description.passes { Err(ConditionNotMet.into()) } else { Ok(()) }
+        if self.check && !description.passes_check { Err(ConditionNotMet.into()) } else { Ok(()) }
     }
 
     fn build_context<'a>(
@@ -237,20 +237,29 @@ impl Verify {
     ) -> anyhow::Result<VerifyContext<'a>> {
         let verifier = trust::parse(trusted)?;
         // Ignore an unreadable key file, unless the user specified it.
-        let default_key =
-            || self.own_key(target, verifier.trust.channel).filter(|it| keyfile::read(it).is_ok());
+        let default_key = || {
+            self.find_local_lookup_key(target, verifier.trust.channel)
+                .filter(|it| keyfile::read(it).is_ok())
+        };
         // With --operator, ignore --lookup-key here. That key is read when the operator's lookup
         // tag is computed, so that a later error can say that the key may belong to another
         // channel.
         let key_file =
             self.lookup_key.clone().filter(|_| self.operator.is_none()).or_else(default_key);
-        Ok(VerifyContext { trusted, verifier, genesis, target, key_file, key: OnceCell::new() })
+        Ok(VerifyContext {
+            trust_file: trusted,
+            verifier,
+            genesis,
+            target,
+            lookup_key_file: key_file,
+            key: OnceCell::new(),
+        })
     }
 
     /// Verifies one file of any kind.
     fn verify_file(&self, file: &[u8], ctx: &VerifyContext<'_>) -> anyhow::Result<Description> {
         if let Some(note) = NoteFile::read(file)? {
-            self.refuse_questions("a signed note proves only the state of the log")?;
+            self.refuse_query_options("a signed note proves only the state of the log")?;
             return Ok(note.verify(&ctx.verifier, &self.witnesses)?);
         }
         if !self.witnesses.is_empty() {
@@ -259,22 +268,24 @@ impl Verify {
             return Err(Failure::failed("no-proof", message, hint).into());
         }
         if ListProof::has_label(file) {
-            return self.list(file, ctx);
+            return self.verify_list(file, ctx);
         }
         if summary::is_summary(file) {
-            self.refuse_questions("an audit summary states only the result of that audit")?;
+            self.refuse_query_options("an audit summary states only the result of that audit")?;
             return Ok(summary::verify(file, ctx)?);
         }
         if let Some((exported, bundle)) = exported::read(file)? {
-            return self.bundle(&bundle.into(), Some(&exported), ctx);
+            return self.verify_bundle(&bundle.into(), Some(&exported), ctx);
         }
         if let Ok(receipts) = SealedStatement::decode(file) {
-            self.refuse_questions("receipts prove only that a transaction was committed")?;
+            self.refuse_query_options("receipts prove only that a transaction was committed")?;
             return Ok(receipts::verify(&receipts, &ctx.verifier)?);
         }
         match Trace::decode(file) {
             Err(ProofError::UnknownFormat) => {}
-            trace => return self.trace(&trace.map_err(|error| refused(&error))?, ctx),
+            trace => {
+                return self.verify_trace(&trace.map_err(|error| refusal_failure(&error))?, ctx);
+            }
         }
         match Evidence::decode(file) {
             Err(ProofError::UnknownFormat) => {}
@@ -288,18 +299,20 @@ impl Verify {
                 .into());
             }
             evidence => {
-                self.benefit.refuse()?;
-                return misconduct::show(evidence, ctx);
+                self.benefit.ensure_unspecified()?;
+                return misconduct::verify_evidence(evidence, ctx);
             }
         }
         match ProofFile::decode(file) {
-            Err(ProofError::UnknownFormat) => Err(unknown(file).into()),
-            decoded => self.bundle(&decoded.map_err(|error| refused(&error))?, None, ctx),
+            Err(ProofError::UnknownFormat) => Err(unknown_format_failure(file).into()),
+            decoded => {
+                self.verify_bundle(&decoded.map_err(|error| refusal_failure(&error))?, None, ctx)
+            }
         }
     }
 
     /// Fails with `message` if the user specified an option that applies only to proof bundles.
-    fn refuse_questions(&self, message: &str) -> Result<(), Failure> {
+    fn refuse_query_options(&self, message: &str) -> Result<(), Failure> {
         let has_query_options = self.operator.is_some() || self.document.is_some() || self.check;
         if has_query_options
             || self.effective.is_some()
@@ -310,31 +323,36 @@ impl Verify {
                 "leave out --operator, --document, --check, --effective, --known and --remember";
             return Err(Failure::failed("no-proof", message, hint));
         }
-        self.benefit.refuse()
+        self.benefit.ensure_unspecified()
     }
 
     /// Verifies the proof of `precinto model trace`.
-    fn trace(&self, trace: &Trace, ctx: &VerifyContext<'_>) -> anyhow::Result<Description> {
+    fn verify_trace(&self, trace: &Trace, ctx: &VerifyContext<'_>) -> anyhow::Result<Description> {
         let has_query_options = self.operator.is_some() || self.document.is_some();
         if has_query_options || self.effective.is_some() || self.known.is_some() {
             let message = "the file is a proof about a model's training set";
             let hint = "leave out --operator, --document, --effective and --known";
             return Err(Failure::failed("no-proof", message, hint).into());
         }
-        self.benefit.refuse()?;
-        let (traced, proven) = trace::verify(trace, &ctx.verifier, ctx.trusted)?;
+        self.benefit.ensure_unspecified()?;
+        let (traced, proven) = trace::verify(trace, &ctx.verifier, ctx.trust_file)?;
         let as_of = self.as_of(trace.model.head.block.time_ms, None)?;
-        let mut description =
-            signers::proven(traced.finding(trace), &ctx.verifier, &trace.model, &proven);
+        let mut description = signers::describe_proven(
+            traced.conclusion(trace),
+            &ctx.verifier,
+            &trace.model,
+            &proven,
+        );
         description.json = serde_json::to_value(report(
             &ctx.verifier,
             (&trace.model, &proven),
             as_of,
             &[&traced],
         ))?;
-        description.limits = "that the trainer used only the records in the model's manifest";
-        description.passes = traced.included;
-        description.details = Some(Box::new(move || traced.print()));
+        description.not_proven_text =
+            "that the trainer used only the records in the model's manifest";
+        description.passes_check = traced.included;
+        description.print_details = Some(Box::new(move || traced.print()));
         Ok(description)
     }
 
@@ -364,7 +382,7 @@ impl Verify {
         let identifier = scheme
             .normalize_lenient(identifier)
             .map_err(|error| invalid_operator(error.to_string()))?;
-        let default_key = self.own_key(target, channel);
+        let default_key = self.find_local_lookup_key(target, channel);
         let file = self.lookup_key.clone().or_else(|| default_key.clone());
         let file = file.unwrap_or_else(|| target.genesis_and_keys().1.join("lookup.key"));
         let public_identifier =
@@ -387,9 +405,12 @@ impl Verify {
     }
 
     /// Finds the lookup key of `channel` beside the genesis, or in the network directory.
-    fn own_key(&self, target: &TargetArgs, channel: Hash) -> Option<PathBuf> {
+    fn find_local_lookup_key(&self, target: &TargetArgs, channel: Hash) -> Option<PathBuf> {
         let genesis_dir = self.genesis.as_deref().and_then(Path::parent);
-        genesis_dir.into_iter().chain([&*target.dir]).find_map(|dir| lookup::key_of(channel, dir))
+        genesis_dir
+            .into_iter()
+            .chain([&*target.dir])
+            .find_map(|dir| lookup::find_key_file(channel, dir))
     }
 
     /// Returns the query's effective time and its cut-off, after which recorded data is ignored.
@@ -443,7 +464,7 @@ fn read(file: &Path) -> anyhow::Result<Vec<u8>> {
 
 /// Builds the failure for a file of unknown format. A format label from a later release is reported
 /// as unsupported, because it does not indicate forgery.
-fn unknown(file: &[u8]) -> Failure {
+fn unknown_format_failure(file: &[u8]) -> Failure {
     let mut decoder = minicbor::Decoder::new(file);
     let label = decoder.array().and_then(|_| decoder.str()).ok();
     let is_label = |text: &&str| {
@@ -451,12 +472,12 @@ fn unknown(file: &[u8]) -> Failure {
             && text.rsplit('/').next().is_some_and(|it| it.parse::<u8>().is_ok())
     };
     match label.filter(is_label) {
-        Some(label) => later_format(label),
-        None => refused(&ProofError::UnknownFormat),
+        Some(label) => later_format_failure(label),
+        None => refusal_failure(&ProofError::UnknownFormat),
     }
 }
 
-fn later_format(label: &str) -> Failure {
+fn later_format_failure(label: &str) -> Failure {
     let message = format!("NOT CHECKED: this release does not support the format {label:?}");
     Failure::failed(
         "proof-refused",
@@ -465,7 +486,7 @@ fn later_format(label: &str) -> Failure {
     )
 }
 
-fn refused(error: &ProofError) -> Failure {
+fn refusal_failure(error: &ProofError) -> Failure {
     let hint = match error {
         ProofError::TooFewMembers { .. } => {
             "request a new proof when more members are connected, or require fewer members (--members)"
@@ -490,7 +511,7 @@ fn refused(error: &ProofError) -> Failure {
         _ => error.to_string(),
     };
     Failure::failed("proof-refused", format!("PROVES NOTHING: {reason}"), hint)
-        .because(error.clone())
+        .with_cause(error.clone())
 }
 
 fn signed_by<'a>(
@@ -519,7 +540,7 @@ fn report<'a, T>(
         log_root: proven.checkpoint.root.to_hex(),
         epoch: proven.checkpoint.epoch,
         signer_set: proven.signers.version,
-        signers_replaced: SignerReplacement::of(verifier, &proven.signers),
+        signers_replaced: SignerReplacement::find(verifier, &proven.signers),
         effective_ms: as_of.effective_ms,
         known_ms: as_of.recorded_ms,
         about: None,

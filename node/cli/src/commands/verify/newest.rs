@@ -21,7 +21,7 @@ use precinto_protocol::{
 use super::{VerifyContext, bundle, list, record::ShownVersion};
 
 /// A verified bundle, with the questions that it answers.
-pub(super) struct Part {
+pub(super) struct VerifiedPart {
     pub(super) bundle: ProofBundle,
     pub(super) proven: Proven,
     pub(super) queries: Vec<Query>,
@@ -29,7 +29,7 @@ pub(super) struct Part {
 
 /// A question, with the prefixes of the listings on which its answer depends.
 pub(super) struct Query {
-    pub(super) about: QueryKind,
+    pub(super) kind: QueryKind,
     pub(super) as_of: AsOf,
     pub(super) prefixes: Vec<StateKey>,
 }
@@ -85,19 +85,23 @@ fn recency(head: &Head) -> (u32, u64) {
 }
 
 /// Returns the state key under which an operator's records of one kind are stored.
-pub(super) fn key_of(contract: u32, kind: &[u8], tag: Hash) -> Option<StateKey> {
+pub(super) fn operator_state_key(contract: u32, kind: &[u8], tag: Hash) -> Option<StateKey> {
     StateKey::new(contract).component(kind).ok()?.component(tag.as_bytes()).ok()
 }
 
 /// Returns a warning if any answer would change when the question's cut-off time is ignored, so
 /// that all data in the file counts.
-pub(super) fn cut_off_warning(mut parts: Vec<Part>, ctx: &VerifyContext<'_>) -> Option<String> {
+pub(super) fn cut_off_warning(
+    mut parts: Vec<VerifiedPart>,
+    ctx: &VerifyContext<'_>,
+) -> Option<String> {
     parts.retain(|part| {
         part.queries.iter().any(|it| it.as_of.recorded_ms < part.bundle.head.block.time_ms)
     });
     let mut file_data = NewestData::default();
     let queries = Vec::from_iter(parts.into_iter().flat_map(|it| file_data.add("", it, ctx)));
-    let changed_count = queries.iter().filter_map(|it| file_data.change(it, ctx)).count();
+    let changed_count =
+        queries.iter().filter_map(|it| file_data.describe_changed_answer(it, ctx)).count();
     (changed_count > 0).then(|| format!("without its cut-off, the file's own data changes {changed_count} of its answers; --report shows them"))
 }
 
@@ -106,7 +110,7 @@ impl NewestData {
     pub(super) fn add(
         &mut self,
         file: &str,
-        part: Part,
+        part: VerifiedPart,
         ctx: &VerifyContext<'_>,
     ) -> Vec<AnsweredQuery> {
         let mut file_data = NewestData::default();
@@ -124,7 +128,7 @@ impl NewestData {
     }
 
     /// Returns a note with the answer that the newest data gives, if that differs.
-    pub(super) fn change(
+    pub(super) fn describe_changed_answer(
         &self,
         original: &AnsweredQuery,
         ctx: &VerifyContext<'_>,
@@ -140,7 +144,7 @@ impl NewestData {
         })
     }
 
-    fn insert(&mut self, file: &str, Part { bundle, proven, .. }: &Part) {
+    fn insert(&mut self, file: &str, VerifiedPart { bundle, proven, .. }: &VerifiedPart) {
         let file = Rc::from(file);
         let file_recency = recency(&bundle.head);
         for listing in bundle.listings() {
@@ -195,7 +199,11 @@ impl NewestData {
         let records = is_aliases.then(|| self.records(prefix)).flatten();
         let target = |record: Record| {
             let RecordValue::Plain(value) = record.value else { return None };
-            key_of(prefix.contract(), aeo::HISTORY, cbor::decode::<Alias>(&value).ok()?.operator)
+            operator_state_key(
+                prefix.contract(),
+                aeo::HISTORY,
+                cbor::decode::<Alias>(&value).ok()?.operator,
+            )
         };
         records.into_iter().flat_map(|(records, _)| records).filter_map(target).collect()
     }
@@ -224,7 +232,7 @@ impl NewestData {
         }
         let as_of = AsOf { recorded_ms: recorded_ms.min(head.block.time_ms), ..query.as_of };
         let bundle = ProofBundle { seals: Vec::new(), head, claims, disclosure: None };
-        let answer = match &query.about {
+        let answer = match &query.kind {
             QueryKind::Row(inquiry, row) => {
                 list::reevaluate(inquiry, row, as_of, (bundle, proven), ctx)
             }

@@ -13,10 +13,10 @@ use serde::Serialize;
 use serde_json::json;
 
 use super::{
-    description::{Description, Finding},
-    receipts::committed,
-    refused,
-    signers::{self, refused_signatures},
+    description::{Conclusion, Description},
+    receipts::describe_committed,
+    refusal_failure,
+    signers::{self, signatures_failure},
 };
 use crate::{exit::Failure, output};
 
@@ -75,11 +75,11 @@ impl NoteFile {
         verifier: &Verifier,
         witnesses: &[VerifierKey],
     ) -> Result<Description, Failure> {
-        let (checkpoint, attested) = verifier.note(&self.note).map_err(refused_signatures)?;
+        let (checkpoint, attested) = verifier.note(&self.note).map_err(signatures_failure)?;
         let Checkpoint { size, root, .. } = checkpoint;
         if let Some(InclusionProof { statement, index, path }) = &self.inclusion_proof {
             verify_inclusion(&leaf_hash(&statement.encode()), *index, size, path, &root)
-                .map_err(|error| refused(&error.into()))?;
+                .map_err(|error| refusal_failure(&error.into()))?;
         }
         let witness_signatures =
             witnesses.iter().map(|key| self.verify_cosignature(&checkpoint, key));
@@ -92,45 +92,45 @@ impl NoteFile {
             })
             .collect();
         let log_summary = format!("{size} entries, with the root {root}");
-        let (mut finding, proven_claims) = match &self.inclusion_proof {
+        let (mut conclusion, proven_claims) = match &self.inclusion_proof {
             Some(proof) => {
-                let (finding, claim_json) = committed(&proof.statement);
+                let (conclusion, claim_json) = describe_committed(&proof.statement);
                 (
-                    Finding { notes: vec![format!("The log had {log_summary}.")], ..finding },
+                    Conclusion { notes: vec![format!("The log had {log_summary}.")], ..conclusion },
                     vec![claim_json],
                 )
             }
             None => {
                 let subject = "the log".into();
                 (
-                    Finding {
+                    Conclusion {
                         kind: "checkpoint",
                         subject,
                         answer: log_summary,
-                        ..Finding::default()
+                        ..Conclusion::default()
                     },
                     vec![],
                 )
             }
         };
-        finding.notes.extend(witness_signatures.iter().map(|WitnessSignature { name, time_s }| {
+        conclusion.notes.extend(witness_signatures.iter().map(|WitnessSignature { name, time_s }| {
             format!(
                 "Witness {name} states that this log existed by {} UTC, and extends every log of this channel and \
                  epoch that the witness cosigned before.",
                 output::time(time_s.saturating_mul(1000))
             )
         }));
-        finding.notes.extend(unchecked_witnesses.iter().map(|name| {
+        conclusion.notes.extend(unchecked_witnesses.iter().map(|name| {
             let name = name.escape_debug();
             format!("Not checked: the signature of {name}; specify its key with --witness.")
         }));
-        let mut description = signers::attested(finding, verifier, &attested);
+        let mut description = signers::describe_attested(conclusion, verifier, &attested);
         description.json["log_size"] = size.into();
         description.json["log_root"] = root.to_hex().into();
         description.json["witnesses"] = json!(witness_signatures);
         description.json["unchecked_witnesses"] = json!(unchecked_witnesses);
         description.json["proves"] = proven_claims.into();
-        description.limits = "the status of any authorization or record; that this is the newest log. Witnesses do not see or \
+        description.not_proven_text = "the status of any authorization or record; that this is the newest log. Witnesses do not see or \
                      check the entries";
         Ok(description)
     }

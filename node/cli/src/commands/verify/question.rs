@@ -10,7 +10,7 @@ use precinto_protocol::{
 use serde::Serialize;
 use serde_json::{Value, json};
 
-use super::{description::Finding, shown::ShownClaim};
+use super::{description::Conclusion, shown::ShownClaim};
 use crate::output::{self, plain};
 
 const UNPROVEN: &str = "unproven";
@@ -37,13 +37,13 @@ pub(super) struct AnsweredQuestion {
 }
 
 /// Formats an authorization's number and issuer, followed by the holder's name if it is known.
-pub(super) fn holder(issuer: &str, number: &str, name: Option<&str>) -> String {
+pub(super) fn authorization_title(issuer: &str, number: &str, name: Option<&str>) -> String {
     plain(&format!("{number} of {issuer}{}", name.map(|it| format!(" ({it})")).unwrap_or_default()))
 }
 
 /// Returns the clause ", according to data recorded by ..." if the question ignores data that was
 /// recorded after some time before the proof. Otherwise returns an empty string.
-pub(super) fn cut_off(AsOf { recorded_ms, .. }: AsOf, proof_time_ms: u64) -> String {
+pub(super) fn cut_off_clause(AsOf { recorded_ms, .. }: AsOf, proof_time_ms: u64) -> String {
     match recorded_ms < proof_time_ms {
         true => format!(", according to data recorded by {} UTC", output::time(recorded_ms)),
         false => String::new(),
@@ -167,18 +167,20 @@ impl AnsweredQuestion {
             ),
             _ => format!("A question that this release cannot show, {time_clause}"),
         };
-        plain(&format!("{sentence}{}?", cut_off(self.asked.as_of, proof_time_ms)))
+        plain(&format!("{sentence}{}?", cut_off_clause(self.asked.as_of, proof_time_ms)))
     }
 
     fn subject(&self) -> String {
         let deciding_authorization = self.issuer.as_ref().zip(self.number.as_ref());
         match (&self.asked.subject, deciding_authorization) {
-            (_, Some((issuer, number))) => holder(
+            (_, Some((issuer, number))) => authorization_title(
                 issuer,
                 number,
                 self.name.as_deref().or(self.published_identifier.as_deref()),
             ),
-            (Subject::Authorization { issuer, number }, _) => holder(issuer, number, None),
+            (Subject::Authorization { issuer, number }, _) => {
+                authorization_title(issuer, number, None)
+            }
             (Subject::Document(digest), _) => format!("document with SHA-256 {digest}"),
             (Subject::Table { owner, name }, _) => plain(&format!("table {owner}/{name}")),
             (subject, _) => operator(subject).map(format_identifier).unwrap_or_default(),
@@ -205,8 +207,8 @@ impl AnsweredQuestion {
         Some(format!("The officer's claim, not proven: {claim}."))
     }
 
-    pub(super) fn finding(&self, proof_time_ms: u64, has_lookup_key: bool) -> Finding {
-        Finding {
+    pub(super) fn conclusion(&self, proof_time_ms: u64, has_lookup_key: bool) -> Conclusion {
+        Conclusion {
             kind: match self.asked.subject {
                 Subject::Benefit { .. } => "benefit",
                 Subject::Document(_) => "document",
@@ -217,7 +219,7 @@ impl AnsweredQuestion {
             question: self.sentence(proof_time_ms),
             answer: self.verdict(),
             notes: Vec::from_iter(self.identifier_evidence(has_lookup_key)),
-            ..Finding::default()
+            ..Conclusion::default()
         }
     }
 }

@@ -51,7 +51,7 @@ impl ShownVersion {
 
 /// Returns the name of the record type that a contract notarizes.
 pub(super) fn record_type(contract: &str) -> Option<&'static str> {
-    let mut record_types = precinto_records::NOTARIZED.into_iter();
+    let mut record_types = precinto_records::NOTARIZED_TYPES.into_iter();
     record_types.find(|it| precinto_records::contract(*it) == Some(contract)).map(|it| it.name())
 }
 
@@ -68,7 +68,7 @@ pub(super) struct ShownFields {
 }
 
 impl ShownFields {
-    pub(super) fn revealed(&self) -> RevealedFields<'_> {
+    pub(super) fn as_revealed_fields(&self) -> RevealedFields<'_> {
         let ShownFields { record_type, member, id, number, fields } = self;
         RevealedFields { record_type: *record_type, member, id, number: *number, fields }
     }
@@ -168,7 +168,7 @@ fn category_names(categories: &[Category]) -> String {
 }
 
 /// The fields that a verified bundle discloses, if any.
-pub(super) fn disclosed(bundle: &ProofBundle) -> Option<ShownFields> {
+pub(super) fn disclosed_fields(bundle: &ProofBundle) -> Option<ShownFields> {
     let Version::<AnyFacts> { member, id, number, .. } = bundle.disclosed().ok()??;
     let disclosure = bundle.disclosure.as_ref()?;
     let record_type = disclosure.record_type;

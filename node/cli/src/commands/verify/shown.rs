@@ -151,7 +151,7 @@ impl ShownAuthorization {
     /// Returns the number and the issuer, with the holder's name or identifier.
     pub(super) fn title(&self) -> String {
         let holder = self.name.as_ref().or(self.identifier.as_ref());
-        question::holder(&self.member, &self.number, holder.map(String::as_str))
+        question::authorization_title(&self.member, &self.number, holder.map(String::as_str))
     }
 }
 
@@ -176,7 +176,7 @@ impl Names {
         Names(holders.chain(subject_name).collect())
     }
 
-    pub(super) fn of(&self, tag: &str) -> String {
+    pub(super) fn name_for_tag(&self, tag: &str) -> String {
         self.0.get(tag).cloned().unwrap_or_else(|| format!("operator {}", short(tag)))
     }
 }
@@ -184,7 +184,7 @@ impl Names {
 impl ShownClaim {
     /// Interprets every claim of a bundle at the times `as_of`. `contracts` maps contract names to
     /// ids.
-    pub(super) fn all(
+    pub(super) fn interpret_all(
         bundle: &ProofBundle,
         contracts: &BTreeMap<String, u32>,
         removals: &Removals,
@@ -208,7 +208,7 @@ impl ShownClaim {
                 interpret_listing(listing).unwrap_or_else(|| uninterpreted_records(listing))
             }
         };
-        let fields = record::disclosed(bundle).map(ShownClaim::Fields);
+        let fields = record::disclosed_fields(bundle).map(ShownClaim::Fields);
         // Put the claims about removed members last, so that the other claims keep their indexes.
         let is_removal = |claim: &Claim| matches!(claim, Claim::Listing(listing) if Removals::read_listing(listing).is_some());
         let former_members = removals.former().iter().map(|removal| ShownClaim::FormerMember {
@@ -267,7 +267,7 @@ impl ShownClaim {
             }
             ShownClaim::Document(document) => document.in_force(),
             ShownClaim::Record(record) => record.current,
-            ShownClaim::File(file) => file.in_force(),
+            ShownClaim::File(file) => file.passes_check(),
             _ => false,
         }
     }
@@ -284,7 +284,7 @@ fn interpret_transaction(claim: &TransactionClaim, bundle: &ProofBundle) -> Show
         contract: statement.call().contract.clone(),
         method: statement.call().method.clone(),
         member: claim.outcome.member.clone(),
-        about: CallSubject::of(statement.call()),
+        about: CallSubject::from_call(statement.call()),
         roles: claim.outcome.roles.iter().map(ToString::to_string).collect(),
         status,
         code,
@@ -406,7 +406,7 @@ pub(super) fn print(shown: &ShownClaim, names: &Names) {
             transaction.about.iter().for_each(|it| output::line(format_args!("  About: {it}")));
         }
         ShownClaim::Authorizations(claim) => {
-            print_authorizations(claim, &names.of(&claim.operator))
+            print_authorizations(claim, &names.name_for_tag(&claim.operator))
         }
         ShownClaim::Document(document) => super::documents::print(document),
         ShownClaim::Movements(movements) => movements.print(),
@@ -417,10 +417,10 @@ pub(super) fn print(shown: &ShownClaim, names: &Names) {
         ShownClaim::Record(record) => record.print(),
         ShownClaim::Fields(fields) => record::print_fields(fields),
         ShownClaim::File(file) => {
-            output::line(format_args!("{}, with SHA-256 {}", file.answer(), file.sha256))
+            output::line(format_args!("{}, with SHA-256 {}", file.describe_position(), file.sha256))
         }
         ShownClaim::FormerMember { member, removed_ms } => {
-            output::line(format_args!("{}", members::left(member, *removed_ms)));
+            output::line(format_args!("{}", members::describe_departure(member, *removed_ms)));
         }
         ShownClaim::UnprovenMember { member } => output::line(format_args!(
             "Not proven: that {member} is a member. It is not among the signers, and the proof omits whether it left."

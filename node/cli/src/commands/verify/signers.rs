@@ -9,8 +9,8 @@ use serde::Serialize;
 use serde_json::json;
 
 use super::{
-    description::{Description, Finding},
-    refused, signed_by,
+    description::{Conclusion, Description},
+    refusal_failure, signed_by,
 };
 use crate::{commands::tx::receipt::ReceiptSigner, exit::Failure, output};
 
@@ -26,7 +26,7 @@ pub(super) struct SignerReplacement {
 }
 
 impl SignerReplacement {
-    pub(super) fn of(verifier: &Verifier, signers: &SignerSet) -> Option<SignerReplacement> {
+    pub(super) fn find(verifier: &Verifier, signers: &SignerSet) -> Option<SignerReplacement> {
         let seal = verifier.replacement(signers)?;
         Some(SignerReplacement { height: Some(seal.height), time_ms: Some(seal.time_ms) })
     }
@@ -43,33 +43,42 @@ impl SignerReplacement {
     }
 }
 
+/// Explains the consequences of the recovery that began `epoch`.
+pub(super) fn recovery_note(epoch: u64) -> String {
+    format!(
+        "Epoch {epoch}: the members recovered this channel after a loss of nodes. Transactions acknowledged just \
+         before a recovery may be missing."
+    )
+}
+
 /// Builds the description of a verification result. `members` are the members that signed the
 /// file, using the signer set `signers` in `epoch`.
 fn describe(
-    mut finding: Finding,
+    mut conclusion: Conclusion,
     members: Vec<String>,
     (signers, epoch): (&SignerSet, u64),
     replacement: Option<SignerReplacement>,
 ) -> Description {
     if epoch > 0 {
-        finding.notes.push(format!(
-            "Epoch {epoch}: the members recovered this channel after a loss of nodes. Transactions acknowledged just \
-             before a recovery may be missing."
-        ));
+        conclusion.notes.push(recovery_note(epoch));
     }
-    finding.notes.extend(replacement.map(|it| it.sentence(signers)));
+    conclusion.notes.extend(replacement.map(|it| it.sentence(signers)));
     let count = members.len();
     let total = signers.members();
     let signed = Some(format!("Proven by {count} of {total} members ({})", members.join(", ")));
     Description {
-        finding: Finding { signers: members, ..finding },
-        signed,
+        conclusion: Conclusion { signers: members, ..conclusion },
+        signers_line: signed,
         ..Description::default()
     }
 }
 
 /// Builds the description of a verified receipts file or signed note.
-pub(super) fn attested(finding: Finding, verifier: &Verifier, attested: &Attested) -> Description {
+pub(super) fn describe_attested(
+    conclusion: Conclusion,
+    verifier: &Verifier,
+    attested: &Attested,
+) -> Description {
     let receipt_signers: Vec<_> =
         attested.signed.iter().map(|(signer, it)| ReceiptSigner::new(signer, it)).collect();
     let mut json = json!({
@@ -78,37 +87,37 @@ pub(super) fn attested(finding: Finding, verifier: &Verifier, attested: &Atteste
     });
     let replacement = attested
         .replaced
-        .then(|| SignerReplacement::of(verifier, &attested.signers).unwrap_or_default());
+        .then(|| SignerReplacement::find(verifier, &attested.signers).unwrap_or_default());
     if let Some(replacement) = replacement {
         json["signers_replaced"] = json!(replacement);
     }
     let members = attested.members().into_iter().map(Into::into).collect();
     Description {
         json,
-        ..describe(finding, members, (&attested.signers, attested.epoch()), replacement)
+        ..describe(conclusion, members, (&attested.signers, attested.epoch()), replacement)
     }
 }
 
-/// Like [`refused_by_chain`], but also explains the error that occurs if an identifier's tag does
+/// Like [`chain_failure`], but also explains the error that occurs if an identifier's tag does
 /// not match the lookup key.
-pub(super) fn refused_with_key(error: ChainError) -> Failure {
+pub(super) fn chain_or_lookup_key_failure(error: ChainError) -> Failure {
     match error {
         ChainError::Proof(error) if error == WRONG_TAG => {
             let hint = "the file is forged, unless the lookup key belongs to another channel: see --lookup-key";
             Failure::failed("proof-refused", format!("PROVES NOTHING: {error}"), hint)
         }
-        error => refused_by_chain(error),
+        error => chain_failure(error),
     }
 }
 
 /// Explains the refusal of a proof.
-pub(super) fn refused_by_chain(error: ChainError) -> Failure {
+pub(super) fn chain_failure(error: ChainError) -> Failure {
     let hint = match error {
         ChainError::Proof(ProofError::WrongSigners) | ChainError::OtherSeals(_) => {
             "do not rely on this file; if the channel was recovered since the trust file was written, get a new one \
              with `precinto trust`"
         }
-        ChainError::Proof(error) => return refused(&error),
+        ChainError::Proof(error) => return refusal_failure(&error),
         ChainError::NeedsSeals { .. } => {
             return Failure::failed(
                 "proof-refused",
@@ -123,9 +132,9 @@ pub(super) fn refused_by_chain(error: ChainError) -> Failure {
 
 /// Explains why receipts or a signed note were refused. Too few signatures may only mean that the
 /// trust file lacks the seals that introduce newer signers.
-pub(super) fn refused_signatures(error: ChainError) -> Failure {
+pub(super) fn signatures_failure(error: ChainError) -> Failure {
     if !matches!(error, ChainError::Proof(ProofError::TooFewMembers { .. })) {
-        return refused_by_chain(error);
+        return chain_failure(error);
     }
     let hint = format!(
         "if the signers have changed, {CURRENT_TRUST_FILE_HINT}; otherwise request the file again when more members are connected"
@@ -135,8 +144,8 @@ pub(super) fn refused_signatures(error: ChainError) -> Failure {
 
 /// Builds the description of a verified bundle. Warns about each issuer or party that has since
 /// stopped being a signer, according to the trust file.
-pub(super) fn proven(
-    finding: Finding,
+pub(super) fn describe_proven(
+    conclusion: Conclusion,
     verifier: &Verifier,
     bundle: &ProofBundle,
     proven: &Proven,
@@ -159,12 +168,12 @@ pub(super) fn proven(
         }
     }
     let BlockLeaf { height, time_ms, .. } = bundle.head.block;
-    let finding = Finding { height: Some(height), time_ms: Some(time_ms), ..finding };
+    let conclusion = Conclusion { height: Some(height), time_ms: Some(time_ms), ..conclusion };
     let members = signed_by(bundle, proven).map(|it| it.member.into()).collect();
-    let replacement = SignerReplacement::of(verifier, proof_signers);
+    let replacement = SignerReplacement::find(verifier, proof_signers);
     let mut description =
-        describe(finding, members, (proof_signers, proven.checkpoint.epoch), replacement);
-    description.signed = description.signed.map(|signed_line| {
+        describe(conclusion, members, (proof_signers, proven.checkpoint.epoch), replacement);
+    description.signers_line = description.signers_line.map(|signed_line| {
         format!("{signed_line}, as of height {height}, {} UTC", output::time(time_ms))
     });
     Description { warnings, pin: Some(proven.pin()), ..description }

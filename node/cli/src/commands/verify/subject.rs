@@ -45,7 +45,7 @@ impl Subject {
     }
 
     /// Whether a claim is about this subject.
-    pub(super) fn has(&self, shown: &ShownClaim) -> bool {
+    pub(super) fn matches_claim(&self, shown: &ShownClaim) -> bool {
         match (self, shown) {
             (Subject::Operator { tag, .. }, ShownClaim::Authorizations(it)) => it.operator == *tag,
             (Subject::Document { digest, .. }, ShownClaim::Document(it)) => it.document == *digest,
@@ -61,7 +61,7 @@ impl Subject {
         shown: &[ShownClaim],
         has_file_digests: bool,
     ) -> Result<(), Failure> {
-        if shown.iter().any(|it| self.has(it)) {
+        if shown.iter().any(|it| self.matches_claim(it)) {
             return Ok(());
         }
         let (code, name, hint) = match self {

@@ -7,8 +7,8 @@ use serde_json::json;
 
 use super::{
     VerifyContext,
-    description::{Description, Finding},
-    refused,
+    description::{Conclusion, Description},
+    refusal_failure,
 };
 use crate::{commands::audit::ledger, exit::Failure, output::plain};
 
@@ -33,11 +33,11 @@ fn describe_outcome(summary: &Summary) -> String {
 /// Checks the auditor's signature, and that the summary is about the trusted channel.
 pub(super) fn verify(file: &[u8], ctx: &VerifyContext<'_>) -> Result<Description, Failure> {
     // An unsigned summary is plain JSON. Any other file must be a signed note, whose signature
-    // `Summary::check` verifies.
+    // `Summary::parse_and_verify` verifies.
     let unsigned_summary = serde_json::from_slice::<Summary>(file).ok();
     let summary = unsigned_summary
         .clone()
-        .map_or_else(|| Summary::check(&String::from_utf8_lossy(file)), Ok)
+        .map_or_else(|| Summary::parse_and_verify(&String::from_utf8_lossy(file)), Ok)
         .map_err(|error| {
             Failure::failed(
                 "proof-refused",
@@ -45,8 +45,8 @@ pub(super) fn verify(file: &[u8], ctx: &VerifyContext<'_>) -> Result<Description
                 "ask the auditor for the file summary.note",
             )
         })?;
-    if summary.channel != ctx.trusted.channel {
-        return Err(refused(
+    if summary.channel != ctx.trust_file.channel {
+        return Err(refusal_failure(
             &summary.channel.parse().map_or(ProofError::Damaged, ProofError::WrongChannel),
         ));
     }
@@ -65,20 +65,20 @@ pub(super) fn verify(file: &[u8], ctx: &VerifyContext<'_>) -> Result<Description
         "Signed by the key {}, and by no member: compare the key with the auditor's.",
         key.key_id()
     );
-    let finding = Finding {
+    let conclusion = Conclusion {
         kind: "audit summary",
         subject: plain(&format!("the ledger from {}", summary.source)),
         answer: describe_outcome(&summary),
         height: Some(summary.height),
         time_ms: Some(summary.time_ms),
         notes: vec![note],
-        ..Finding::default()
+        ..Conclusion::default()
     };
     Ok(Description {
-        finding,
+        conclusion,
         json: json!(summary),
-        details: Some(Box::new(move || ledger::print(&summary, false))),
-        limits: "whose key this is",
+        print_details: Some(Box::new(move || ledger::print(&summary, false))),
+        not_proven_text: "whose key this is",
         ..Description::default()
     })
 }

@@ -11,7 +11,7 @@ use precinto_server::keyfile;
 use serde_json::Value;
 
 use super::{
-    Verify, current, description::Finding, signers::refused_by_chain, trust, trust::TrustFile,
+    Verify, current, description::Conclusion, signers::chain_failure, trust, trust::TrustFile,
 };
 use crate::{exit::ConditionNotMet, target::TargetArgs};
 
@@ -31,11 +31,11 @@ struct Command {
 }
 
 /// Runs `precinto verify` with options on the content of a file.
-fn verify(file: &[u8], trusted: &TrustFile, options: &[&str]) -> anyhow::Result<Finding> {
+fn verify(file: &[u8], trusted: &TrustFile, options: &[&str]) -> anyhow::Result<Conclusion> {
     let Command { verify, target } = Command::parse_from([&["verify", "-"], options].concat());
     let mut description =
         verify.verify_file(file, &verify.build_context(trusted, "".as_ref(), &target)?)?;
-    verify.conclude(&mut description, trusted).map(|()| description.finding)
+    verify.conclude(&mut description, trusted).map(|()| description.conclusion)
 }
 
 fn decode_base64(base64: &Value) -> Vec<u8> {
@@ -52,7 +52,7 @@ fn an_error_message_never_shows_a_root_key_as_a_node_number() {
         trusted.pin = serde_json::from_value(vector["pin"].clone()).unwrap();
         let bundle = ProofBundle::decode(&decode_base64(&vector["bundle"])).unwrap();
         let error = trust::parse(&trusted).unwrap().bundle(&bundle).unwrap_err();
-        let message = refused_by_chain(error).to_string();
+        let message = chain_failure(error).to_string();
         // Root keys sign under ids just above 2^48, which start with these digits.
         assert!(!message.contains("2814749767"), "{message}");
     }
@@ -164,7 +164,7 @@ fn check_uses_the_stored_query_and_options_override_its_fields() {
     for vector in vectors["accepted"].as_array().unwrap() {
         let file = decode_base64(&vector["file"]);
         assert_eq!(passes(&file, &[]), vector["yes"] == true, "{}", vector["name"]);
-        let Finding { answer, subject, .. } = verify(&file, &trusted, &[]).unwrap();
+        let Conclusion { answer, subject, .. } = verify(&file, &trusted, &[]).unwrap();
         assert_eq!(answer.starts_with("NOT "), vector["yes"] != true, "{answer}");
         assert!(
             [&vector["number"], &vector["holder"]]

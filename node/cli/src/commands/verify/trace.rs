@@ -7,10 +7,10 @@ use precinto_protocol::{
 use serde::Serialize;
 
 use super::{
-    description::Finding,
+    description::Conclusion,
     record::{self, ShownVersion},
-    refused,
-    signers::refused_by_chain,
+    refusal_failure,
+    signers::chain_failure,
     trust::{self, TrustFile},
 };
 use crate::{
@@ -47,14 +47,14 @@ pub(super) fn verify(
     verifier: &Verifier,
     trusted: &TrustFile,
 ) -> anyhow::Result<(TraceResult, Proven)> {
-    verifier.bundle(&trace.record).map_err(refused_by_chain)?;
-    let proven = verifier.bundle(&trace.model).map_err(refused_by_chain)?;
+    verifier.bundle(&trace.record).map_err(chain_failure)?;
+    let proven = verifier.bundle(&trace.model).map_err(chain_failure)?;
     trust::contract_id(&trusted.contracts, model::CONTRACT)?;
     let record_kind = data_kind(trace, trusted)?;
     let check = || {
         trace.verify_membership()?;
-        let model_card =
-            record::disclosed(&trace.model).ok_or(ProofError::Mismatch("no card is disclosed"))?;
+        let model_card = record::disclosed_fields(&trace.model)
+            .ok_or(ProofError::Mismatch("no card is disclosed"))?;
         let name = model_card.fields.get("/reference").and_then(|it| it.as_str());
         let name = name.ok_or(ProofError::Mismatch("the model's name is not disclosed"))?;
         let model_versions =
@@ -97,7 +97,7 @@ pub(super) fn verify(
             proven,
         ))
     };
-    Ok(check().map_err(|error| refused(&error))?)
+    Ok(check().map_err(|error| refusal_failure(&error))?)
 }
 
 /// Determines whether the traced record is a control result or a scan, by finding the contract that
@@ -111,11 +111,11 @@ fn data_kind(trace: &Trace, trusted: &TrustFile) -> Result<DataKind, Failure> {
         let contracts = kinds.into_iter().map(|it| it.contract);
         let unlisted_contracts: Vec<&str> =
             contracts.filter(|it| !trusted.contracts.contains_key(*it)).collect();
-        match trust::unnamed_contract(trusted, &trace.record) {
+        match trust::first_unlisted_contract(trusted, &trace.record) {
             Some(_) if !unlisted_contracts.is_empty() => {
                 trust::unknown_contract(&unlisted_contracts.join(" or "))
             }
-            _ => refused(&ProofError::Mismatch("a record is not proven to exist")),
+            _ => refusal_failure(&ProofError::Mismatch("a record is not proven to exist")),
         }
     })
 }
@@ -145,10 +145,10 @@ fn versions(
 }
 
 impl TraceResult {
-    pub(super) fn finding(&self, trace: &Trace) -> Finding {
+    pub(super) fn conclusion(&self, trace: &Trace) -> Conclusion {
         let record = &trace.membership;
         let trainer = &self.model_versions[0].member;
-        Finding {
+        Conclusion {
             kind: "training set",
             subject: format!("{} {} of {}", self.record_kind.noun, record.id, record.owner),
             question: format!(
@@ -158,7 +158,7 @@ impl TraceResult {
             answer: self
                 .version
                 .map_or("NOT IN THE SET".into(), |it| format!("IN THE SET: version {it}")),
-            ..Finding::default()
+            ..Conclusion::default()
         }
     }
 

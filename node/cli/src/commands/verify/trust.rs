@@ -27,7 +27,7 @@ pub(super) fn contract_id(contracts: &BTreeMap<String, u32>, name: &str) -> Resu
 
 /// Returns the id of the first contract that has a listing in the bundle but is missing from
 /// `trusted`.
-pub(super) fn unnamed_contract(trusted: &TrustFile, bundle: &ProofBundle) -> Option<u32> {
+pub(super) fn first_unlisted_contract(trusted: &TrustFile, bundle: &ProofBundle) -> Option<u32> {
     let mut contract_ids = bundle.listings().map(|it| it.prefix.contract());
     contract_ids.find(|id| *id != SYSTEM_CONTRACT && trusted.contracts.values().all(|it| it != id))
 }
@@ -81,7 +81,7 @@ pub(super) fn read_file(file: &Path) -> anyhow::Result<TrustFile> {
 }
 
 /// Writes a trust file that pins the proof which was just verified.
-pub(super) fn remember(trusted: &TrustFile, pin: &Pin, file: &Path) -> anyhow::Result<()> {
+pub(super) fn write_with_pin(trusted: &TrustFile, pin: &Pin, file: &Path) -> anyhow::Result<()> {
     let Pin { version, signers, size, root } = *pin;
     let root = root.map(|root| root.to_hex());
     // Keep the existing pin if it is newer. That happens when the verified proof is an older one

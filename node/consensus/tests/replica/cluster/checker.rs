@@ -133,8 +133,8 @@ impl Checker {
     pub(crate) fn answered(&mut self, id: NodeId, reads: &[ReadOutcome], applied: u64) {
         for outcome in reads {
             let committed =
-                self.reads.remove(&(id, outcome.read)).expect("asked, not yet answered");
-            assert!(!outcome.ready || applied >= committed, "a stale read");
+                self.reads.remove(&(id, outcome.read_id)).expect("asked, not yet answered");
+            assert!(!outcome.is_ready || applied >= committed, "a stale read");
         }
     }
 

@@ -210,7 +210,7 @@ impl Node {
         }
         self.to_apply.extend(output.committed);
         self.reads.extend(output.reads);
-        self.returned.extend(output.returned);
+        self.returned.extend(output.returned_transactions);
         self.alarms.extend(output.alarms);
     }
 
@@ -234,7 +234,7 @@ impl Node {
             assert!(self.to_apply.is_empty(), "no entry comes before the snapshot is installed");
             self.ledger = history[..mark.index as usize].to_vec();
             self.reload();
-            self.inbox.push_front(Input::Members(self.group.nodes.clone()));
+            self.inbox.push_front(Input::RegisteredNodes(self.group.nodes.clone()));
             self.synced = self.ledger.len();
             self.installs += 1;
         }
@@ -250,11 +250,11 @@ impl Node {
         let applied = self.applied();
         let membership = self.group.membership.clone();
         let told = match entry.change {
-            Some(_) => Input::Changed { applied, membership },
+            Some(_) => Input::MembershipChanged { applied, membership },
             None => Input::Applied(applied),
         };
         self.ledger.push(entry);
-        vec![Input::Members(self.group.nodes.clone()), told]
+        vec![Input::RegisteredNodes(self.group.nodes.clone()), told]
     }
 
     /// Makes the ledger durable; the log may be compacted below it.

@@ -31,7 +31,7 @@ impl Command<'_> {
         match self.word(0) {
             "assert_leader" => self.cluster.leader().map_or("none".into(), |id| id.to_string()),
             "assert_role" => format!("{:?}", self.cluster.node(id).status().role).to_lowercase(),
-            "assert_settled" => yes_or_no(self.cluster.node(id).status().settled),
+            "assert_settled" => yes_or_no(self.cluster.node(id).status().has_committed_in_term),
             "assert_executed" => self.cluster.node(id).transactions().join(" "),
             "assert_group" => self.group(id),
             "assert_blocks" => self.block_times(id).len().to_string(),
@@ -103,9 +103,9 @@ impl Command<'_> {
     fn read(&mut self, id: NodeId) -> String {
         let read = self.number(2);
         let answers = &self.cluster.node(id).reads;
-        let answer = match answers.iter().find(|outcome| outcome.read == read) {
+        let answer = match answers.iter().find(|outcome| outcome.read_id == read) {
             None => "open",
-            Some(outcome) if outcome.ready => "ready",
+            Some(outcome) if outcome.is_ready => "ready",
             Some(_) => "failed",
         };
         format!("{read} {answer}")

@@ -14,7 +14,7 @@ fn pages_list_colliding_records_and_report_damage() {
     let read: Vec<Entry> = vault.entries_at(&positions).into_iter().map(Result::unwrap).collect();
     assert_eq!(read, entries);
 
-    assert!(vault.destroy(&entries[0].commitment).unwrap());
+    assert!(vault.erase(&entries[0].commitment).unwrap());
     vault.db.put_cf(vault.table(RECORDS), [3_u8; 32], b"damaged").unwrap();
     let read: Vec<_> = vault.entries_at(&positions).into_iter().map(Result::ok).collect();
     let intact = |at: usize| Some(entries[at].clone());

@@ -15,14 +15,14 @@ fn a_copy_ignores_later_changes_and_restarts_partial_uploads() {
     let to = directory.path().join("copy");
     vault.copy_to(&to).unwrap();
     vault.add_chunk(&uploading, size, 1, &partial[CHUNK_BYTES..]).unwrap();
-    vault.destroy(&record.commitment).unwrap();
+    vault.erase(&record.commitment).unwrap();
     vault.wipe().unwrap();
-    vault.rotate(&[8; 32]).unwrap();
+    vault.rotate_key(&[8; 32]).unwrap();
 
     let copy = Vault::open(&to, &KEY).unwrap();
     assert_eq!(copy.get(&record.commitment).unwrap().unwrap().text, record.text);
     assert_eq!(copy.chunk(&stored, 0).unwrap(), Some(whole));
-    assert_eq!(copy.file(&uploading).unwrap().unwrap().chunks, 0);
+    assert_eq!(copy.file_state(&uploading).unwrap().unwrap().chunks, 0);
     copy.check(|defect| assert_eq!(defect.table, RECORDS, "only the synthetic commitment differs"));
     copy.add_chunk(&uploading, size, 0, &partial[..CHUNK_BYTES]).unwrap();
     assert!(copy.add_chunk(&uploading, size, 1, &partial[CHUNK_BYTES..]).unwrap().complete);

@@ -25,7 +25,7 @@ fn a_flipped_bit_in_the_write_ahead_log_is_refused_until_the_loss_is_accepted() 
     let (directory, vault) = new_vault();
     (1..=20).for_each(|number| vault.put(&[genuine(number)]).unwrap());
     drop(vault);
-    assert!(!Vault::accept_loss(directory.path()).unwrap());
+    assert!(!Vault::accept_lost_writes(directory.path()).unwrap());
     let is_log = |path: &PathBuf| path.extension().is_some_and(|it| it == "log");
     let (wal, mut bytes) = files(directory.path()).into_iter().rfind(|it| is_log(&it.0)).unwrap();
     let middle = bytes.len() / 2;
@@ -36,7 +36,7 @@ fn a_flipped_bit_in_the_write_ahead_log_is_refused_until_the_loss_is_accepted() 
     fs::remove_file(directory.path().join("SYNCED")).unwrap();
     assert!(matches!(refusal(directory.path()), VaultError::DamagedDatabase(_)));
 
-    assert!(Vault::accept_loss(directory.path()).unwrap());
+    assert!(Vault::accept_lost_writes(directory.path()).unwrap());
     let vault = Vault::open(directory.path(), &KEY).unwrap();
     assert_eq!([1, 20].map(|it| vault.has(&genuine(it).commitment).unwrap()), [true, false]);
     assert_eq!(defects(&vault), []);
@@ -64,18 +64,18 @@ fn an_undecodable_row_is_an_error_for_its_readers_and_a_defect() {
     let release = deliveries::delivery_key(kind, &id, (&owner, 1));
     type Read<'a> = &'a dyn Fn(&Vault) -> Option<VaultError>;
     let cases: [(&str, Vec<u8>, Read); 14] = [
-        (PARTS, hash.0.into(), &|it| it.withheld(&hash).err()),
-        (EXPIRIES, vec![1], &|it| it.each_expired(9, 9, drop).err()),
-        (REFERENCES, vec![1], &|it| it.references(&(Hash::ZERO, Hash::ZERO)).next()?.err()),
-        (FILES, hash.0.into(), &|it| it.file(&hash).err()),
-        (DELIVERIES, release.clone(), &|it| it.holders(kind, &id).err()),
-        (PENDING_ACKS, b"br\0".into(), &|it| it.receipts(&owner, 9).err()),
-        (DESTROYED, vec![1], &|it| it.undeclared().err()),
+        (WITHHELD_FIELDS, hash.0.into(), &|it| it.withheld_fields(&hash).err()),
+        (EXPIRIES, vec![1], &|it| it.for_each_expired(9, 9, drop).err()),
+        (REFERENCES, vec![1], &|it| it.references_after(&(Hash::ZERO, Hash::ZERO)).next()?.err()),
+        (FILES, hash.0.into(), &|it| it.file_state(&hash).err()),
+        (DELIVERIES, release.clone(), &|it| it.deliveries_of(kind, &id).err()),
+        (PENDING_ACKS, b"br\0".into(), &|it| it.pending_acks(&owner, 9).err()),
+        (UNDECLARED_ERASURES, vec![1], &|it| it.undeclared_erasures().err()),
         (READS, b"br\0".into(), &|it| it.build_reports(9, &owners).err()),
         (REPORTS, number.clone(), &|it| it.newest_reports().err()),
         (REPORT_PROGRESS, number.clone(), &|it| it.report_progress(1).err()),
         (RECEIVED_REPORTS, hash.0.into(), &|it| it.received_report(&TransactionId(hash)).err()),
-        (READERS, release, &|it| it.readers(kind, &id, (&owner, 1)).err()),
+        (READERS, release, &|it| it.reported_reads(kind, &id, (&owner, 1)).err()),
         (ARRIVALS, number, &|it| it.arrivals(1, 9).err()),
         (PROPOSALS, record, &|it| it.proposals(kind, None, 9).err()),
     ];
@@ -119,7 +119,7 @@ fn the_check_finds_what_is_wrong_with_a_record() {
 fn a_lost_file_has_its_own_error_and_can_be_added_again() {
     let (directory, vault) = new_vault();
     let digest = sha256(&[b"abc"]);
-    let path = directory.path().join(CONTENTS).join(digest.to_hex());
+    let path = directory.path().join(CONTENTS_DIRECTORY).join(digest.to_hex());
     let faults: [fn(&Path); 3] = [
         |path| fs::remove_file(path).unwrap(),
         |path| fs::write(path, "short").unwrap(),
@@ -132,6 +132,6 @@ fn a_lost_file_has_its_own_error_and_can_be_added_again() {
         fault(&path);
         assert!(matches!(vault.chunk(&digest, 0), Err(VaultError::MissingFile(_))));
         assert_eq!(defects(&vault), [(DefectKind::Missing, FILES)]);
-        assert!(!vault.file(&digest).unwrap().unwrap().complete);
+        assert!(!vault.file_state(&digest).unwrap().unwrap().complete);
     }
 }

@@ -14,8 +14,8 @@ fn erasing_records_removes_files_without_other_references() {
     let record = |number, files: &[Hash]| Entry { files: files.into(), ..entry(number, 5, &[]) };
     vault.put(&[record(1, &files), record(2, &files), record(3, &files[1..])]).unwrap();
     let destroyed = [1, 2, 7].map(|number| Hash([number; 32]));
-    assert_eq!(vault.destroy_all(&destroyed).unwrap(), 2, "the last one was never there");
-    assert_eq!(files.map(|it| vault.file(&it).unwrap().is_some()), [false, true]);
+    assert_eq!(vault.erase_all(&destroyed).unwrap(), 2, "the last one was never there");
+    assert_eq!(files.map(|it| vault.file_state(&it).unwrap().is_some()), [false, true]);
 }
 
 #[test]
@@ -23,8 +23,8 @@ fn a_fetched_file_is_stored_only_if_a_record_references_it() {
     let (_directory, vault) = new_vault();
     let digest = sha256(&[b"abc"]);
     let fetched = || {
-        vault.add_fetched(&digest, "uy-dna", 3, 0, b"abc").unwrap();
-        vault.file(&digest).unwrap().is_some()
+        vault.add_fetched_chunk(&digest, "uy-dna", 3, 0, b"abc").unwrap();
+        vault.file_state(&digest).unwrap().is_some()
     };
     assert!(!fetched());
     vault.put(&[Entry { files: vec![digest], ..entry(1, 5, &[]) }]).unwrap();

@@ -9,7 +9,7 @@ fn id_keys_survive_a_rotation_and_their_copy_opens_in_a_new_vault_with_the_same_
     assert_eq!(vault.id_keys().unwrap(), Some(IdKeys::default()));
     let keys = vault.own_id_key(1, 5);
     vault.store_id_keys(&keys).unwrap();
-    vault.rotate(&[8; 32]).unwrap();
+    vault.rotate_key(&[8; 32]).unwrap();
     let copy = vault.encrypt_id_keys(&keys);
     drop(vault);
     let reopened = Vault::open(directory.path(), &[8; 32]).unwrap();
@@ -48,9 +48,9 @@ fn a_file_came_from_an_owner_only_if_all_its_chunks_did() {
         let (_directory, vault) = new_vault();
         vault.put(&[Entry { files: vec![digest], ..entry(1, 5, &[]) }]).unwrap();
         for ((index, chunk), sender) in (0..).zip(content.chunks(CHUNK_BYTES)).zip(senders) {
-            vault.add_fetched(&digest, sender, bytes, index, chunk).unwrap();
+            vault.add_fetched_chunk(&digest, sender, bytes, index, chunk).unwrap();
         }
-        vault.add_fetched(&digest, "pe", bytes, 1, &[3]).unwrap();
-        assert_eq!(["uy", "pe"].map(|it| vault.came_from(&digest, it).unwrap()), expected);
+        vault.add_fetched_chunk(&digest, "pe", bytes, 1, &[3]).unwrap();
+        assert_eq!(["uy", "pe"].map(|it| vault.was_delivered_by(&digest, it).unwrap()), expected);
     }
 }

@@ -37,7 +37,7 @@ fn a_wipe_removes_the_key_and_tokens_despite_a_restart_at_any_step() {
         vault = restart(vault, 1);
         let traces = traces(&vault, &entries[0]);
         assert_eq!(visible(&directory, &traces), [true; 2], "the test can see both");
-        vault.destroy(&entries[0].commitment).unwrap();
+        vault.erase(&entries[0].commitment).unwrap();
         vault = restart(vault, 2);
         vault.wipe().unwrap();
         vault = restart(vault, 4);
@@ -51,7 +51,7 @@ fn a_record_that_was_only_in_the_write_ahead_log_is_wiped() {
     let (directory, vault) = new_vault();
     vault.put(&[record(1)]).unwrap();
     let traces = traces(&vault, &record(1));
-    vault.destroy(&record(1).commitment).unwrap();
+    vault.erase(&record(1).commitment).unwrap();
     assert_eq!(visible(&directory, &traces), [true; 2]);
     vault.wipe().unwrap();
     assert_eq!(visible(&directory, &traces), [false; 2]);
@@ -88,10 +88,10 @@ fn erasing_a_damaged_record_removes_its_tokens_and_its_file() {
     vault.put(&[entry.clone(), record(2)]).unwrap();
     let traces = traces(&vault, &entry);
     vault.db.put_cf(vault.table(RECORDS), entry.commitment.as_bytes(), b"damaged").unwrap();
-    vault.destroy(&entry.commitment).unwrap();
+    vault.erase(&entry.commitment).unwrap();
     vault.wipe().unwrap();
     assert_eq!(visible(&directory, &traces), [false; 2]);
-    assert_eq!((vault.file(&digest).unwrap(), vault.damaged_count()), (None, 0));
+    assert_eq!((vault.file_state(&digest).unwrap(), vault.damaged_count()), (None, 0));
     assert_eq!(vault.find(&search(&["drugs"])).unwrap().commitments, [record(2).commitment]);
 }
 
@@ -102,7 +102,7 @@ fn a_wipe_waits_for_a_search_that_still_reads_the_old_files() {
     vault.wipe().unwrap();
     let traces = traces(&vault, &record(1));
     let search = vault.db.iterator_cf(vault.table(KEYS), IteratorMode::Start);
-    vault.destroy(&record(1).commitment).unwrap();
+    vault.erase(&record(1).commitment).unwrap();
     std::thread::scope(|scope| {
         let wiping = scope.spawn(|| vault.wipe().map(|()| visible(&directory, &traces)));
         std::thread::sleep(std::time::Duration::from_millis(300));
@@ -135,7 +135,7 @@ fn indexing_resumes_after_a_restart_and_erasure_wipes_the_added_tokens() {
     let search = Search { limit: 200, ..search(&["eori:NL1"]) };
     assert_eq!(vault.positions(&search).unwrap().0.len(), 100);
     let traces = traces(&vault, &record(1));
-    vault.destroy(&record(1).commitment).unwrap();
+    vault.erase(&record(1).commitment).unwrap();
     assert_eq!(vault.positions(&search).unwrap().0.len(), 99);
     vault.wipe().unwrap();
     assert_eq!(visible(&directory, &traces), [false; 2]);

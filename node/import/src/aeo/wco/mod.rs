@@ -42,7 +42,7 @@ const ANY_ROLE: &str = "DFW";
 const REGISTERED: &str = "4";
 
 /// Maximum length of a party's name, in characters.
-pub(super) const MAX_NAME: usize = 70;
+pub(super) const MAX_NAME_CHARS: usize = 70;
 
 /// Whether `sender` identifies the member: by its id, by its country, or by the country and an
 /// agency, as in `UY-DNA`.
@@ -52,12 +52,12 @@ pub fn is_sent_by(sender: &str, member: &str, country: &str) -> bool {
 }
 
 /// Returns the country code of a national tax identifier scheme.
-fn register_of(scheme: Scheme) -> Option<String> {
+fn country_of_scheme(scheme: Scheme) -> Option<String> {
     let (country, _) = scheme.name().split_once('-').filter(|_| scheme != Scheme::UsMid)?;
     Some(country.to_ascii_uppercase())
 }
 
 /// Truncates a text to at most `characters` characters.
-pub(super) fn cut(text: &str, characters: usize) -> &str {
+pub(super) fn truncate_chars(text: &str, characters: usize) -> &str {
     text.char_indices().nth(characters).map_or(text, |(offset, _)| text[..offset].trim_end())
 }

@@ -9,7 +9,7 @@ use std::{
 use precinto_protocol::aeo::{Scheme, SupplyChainRole, normalize_number};
 use precinto_tabular::{Cell, Element, Error, Format, Head, Misread, Row, xml_elements};
 
-use super::{ANY_ROLE, REGISTERED, REVOKED, ROLES, SUSPENDED, TYPES, VALID, register_of};
+use super::{ANY_ROLE, REGISTERED, REVOKED, ROLES, SUSPENDED, TYPES, VALID, country_of_scheme};
 use crate::{
     Mapping, Notice, Place, RowError,
     aeo::{DETAIL_COLUMNS, field},
@@ -152,7 +152,7 @@ impl MessageParser<'_> {
                 );
                 let hint =
                     "import only the functions 2, 4, 5 and 9; a status ends an authorization";
-                return Err(bad_message(message, hint).at(element.line));
+                return Err(bad_message(message, hint).at_line(element.line));
             }
             "MasterDataSender" => self.sender = child_text(element, "ID")?.to_ascii_uppercase(),
             "MasterDataParty" => self.add_party(element)?,
@@ -284,8 +284,8 @@ impl MessageParser<'_> {
                 );
                 let hint = "correct the element's name, or ignore the element";
                 return Err(bad_message(message, hint)
-                    .with(crate::Remedy::new("ignore", &[&unknown.name]))
-                    .at(unknown.line));
+                    .with_remedy(crate::Remedy::new("ignore", &[&unknown.name]))
+                    .at_line(unknown.line));
             }
         }
         Ok(())
@@ -309,13 +309,15 @@ impl MessageParser<'_> {
         }
         let declared_scheme =
             id.attribute("schemeID").and_then(|it| it.to_ascii_lowercase().parse::<Scheme>().ok());
-        let national_scheme =
-            Scheme::ALL.iter().copied().find(|it| register_of(*it).as_ref() == Some(&country));
+        let national_scheme = Scheme::ALL
+            .iter()
+            .copied()
+            .find(|it| country_of_scheme(*it).as_ref() == Some(&country));
         Ok(match declared_scheme.or(national_scheme) {
             Some(scheme) => {
                 // Strip a country prefix only if the identifier is invalid with it. A valid RFC or
                 // CNPJ can begin with the same two letters.
-                let unprefixed = register_of(scheme).and_then(|it| strip_country(&it));
+                let unprefixed = country_of_scheme(scheme).and_then(|it| strip_country(&it));
                 let unprefixed = unprefixed.filter(|_| scheme.normalize_lenient(written).is_err());
                 (Some(scheme), unprefixed.unwrap_or(written).to_owned())
             }
@@ -341,7 +343,7 @@ impl MessageParser<'_> {
                     if code == ANY_ROLE { "stands for any role" } else { "is not a known code" };
                 let hint =
                     format!("translate the code with `codes` for the field {name} in a mapping");
-                Err(misread(reason, hint).coded("unknown-value"))
+                Err(misread(reason, hint).with_code("unknown-value"))
             }
         }
     }
@@ -386,7 +388,7 @@ impl MessageParser<'_> {
                         errors.push(CellError {
                             column: column_index,
                             value: existing.text().to_owned(),
-                            misread: misread(reason, hint).coded("contradiction"),
+                            misread: misread(reason, hint).with_code("contradiction"),
                         });
                     }
                 }
@@ -401,7 +403,7 @@ impl MessageParser<'_> {
         }
         if self.used_bytes > MAX_BYTES {
             let message = format!("the authorizations take more than {} MiB", MAX_BYTES >> 20);
-            return Err(Error::new("too-large", message, "split the message").at(line));
+            return Err(Error::new("too-large", message, "split the message").at_line(line));
         }
         Ok(())
     }
@@ -432,7 +434,7 @@ impl MessageParser<'_> {
                 rows.push(Row { line, position: position.into(), cells, ..Row::default() });
             }
             for CellError { column, value, misread } in cell_errors {
-                errors.push(RowError::of_cell(place, HEADINGS[column], &value, misread));
+                errors.push(RowError::for_cell(place, HEADINGS[column], &value, misread));
             }
         }
         let mut mapping = mapping.clone();
@@ -481,7 +483,7 @@ fn child<'a>(parent: &'a Element, name: &str) -> Result<Option<&'a Element>, Err
         (_, Some(second)) => {
             let message = format!("{} has more than one {name}", parent.name);
             let hint = "write one; a further role needs a further MasterDataParty";
-            Err(bad_message(message, hint).at(second.line))
+            Err(bad_message(message, hint).at_line(second.line))
         }
         (first, None) => Ok(first),
     }
@@ -493,7 +495,7 @@ fn leaf_text(element: &Element) -> Result<&str, Error> {
         return Ok(&element.text);
     }
     let message = format!("{} has elements in place of one value", shortened(&element.name));
-    Err(bad_message(message, "write the value as the element's text").at(element.line))
+    Err(bad_message(message, "write the value as the element's text").at_line(element.line))
 }
 
 /// Returns the text of a child, or an empty text.

@@ -3,7 +3,8 @@
 use precinto_protocol::aeo::{AeoType, Date, Scheme, Standing};
 
 use super::{
-    ANY_ROLE, MAX_NAME, REGISTERED, REVOKED, ROLES, SUSPENDED, TYPES, VALID, cut, register_of,
+    ANY_ROLE, MAX_NAME_CHARS, REGISTERED, REVOKED, ROLES, SUSPENDED, TYPES, VALID,
+    country_of_scheme, truncate_chars,
 };
 use crate::{
     Error, Notice,
@@ -56,10 +57,11 @@ impl Writer {
     ) -> Result<String, Error> {
         let mut is_truncated = false;
         let mut truncated_element = |name: &str, text: &str, max_chars: usize| {
-            is_truncated |= cut(text, max_chars) != text;
-            element(name, cut(text, max_chars))
+            is_truncated |= truncate_chars(text, max_chars) != text;
+            element(name, truncate_chars(text, max_chars))
         };
-        let name = truncated_element("Name", holder.map_or("", |it| it.name.as_str()), MAX_NAME)?;
+        let name =
+            truncated_element("Name", holder.map_or("", |it| it.name.as_str()), MAX_NAME_CHARS)?;
         let (id, country) = identification(identifier)?;
         let mut trailing_elements = vec![country];
         if let Some(holder) = holder.filter(|it| !it.city.is_empty()) {
@@ -130,7 +132,8 @@ impl Writer {
 /// Returns two XML elements: the identifier, and its issuing country.
 fn identification((scheme, value): &(Scheme, String)) -> Result<(String, String), Error> {
     let prefix = value.get(..2).filter(|_| matches!(scheme, Scheme::Tin | Scheme::Eori));
-    let country = register_of(*scheme).unwrap_or_else(|| prefix.unwrap_or_default().to_owned());
+    let country =
+        country_of_scheme(*scheme).unwrap_or_else(|| prefix.unwrap_or_default().to_owned());
     Ok((
         format!("<ID schemeID=\"{scheme}\">{}</ID>", escaped(value)?),
         element("IdentificationIssuingCountryCode", &country)?,

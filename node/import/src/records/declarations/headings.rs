@@ -12,7 +12,7 @@ use serde_json::{Value, json};
 use crate::{
     currency,
     records::{
-        shape::{Shape, name},
+        shape::{Shape, field_name},
         value::Kind,
     },
 };
@@ -167,7 +167,7 @@ pub fn field(heading: &str) -> Option<String> {
 /// vaguer headings for that field.
 pub(super) fn find(heading: &str) -> Option<(String, bool)> {
     if let Some((path, _)) = SHAPE.find(heading) {
-        return Some((name(&path), true));
+        return Some((field_name(&path), true));
     }
     if let Some(entry) = FIELDS.get(&fold(heading)) {
         return Some(entry.clone());
@@ -189,6 +189,6 @@ pub(super) fn find(heading: &str) -> Option<(String, bool)> {
 /// Returns the currency code at the end of a heading. The code `ALL` must be written as `(ALL)`, so
 /// that `Taxes in all` does not match.
 pub(crate) fn currency_of(heading: &str) -> Option<&'static str> {
-    let code = currency::named(currency::words(heading).last()?)?;
+    let code = currency::find_code(currency::words(heading).last()?)?;
     (code != "ALL" || heading.contains("(ALL)")).then_some(code)
 }

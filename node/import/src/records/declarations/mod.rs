@@ -43,7 +43,7 @@ pub struct Declaration {
 /// required.
 pub fn fields() -> Vec<(String, bool)> {
     let required = plan::missing(&[]);
-    let names = SHAPE.names().into_iter().filter(|it| !it.starts_with("operators/"));
+    let names = SHAPE.field_names().into_iter().filter(|it| !it.starts_with("operators/"));
     names.map(|name| (name.clone(), required.contains(&name))).collect()
 }
 
@@ -60,7 +60,7 @@ pub fn read(
     let mut declarations = Vec::new();
     let mut plan = None;
     let mut summary = read_rows::<Error>(
-        Table { input, mapping, field: &field, parsed: None },
+        Table { input, mapping, field_for_heading: &field, parsed: None },
         |head| plan.insert(Plan::new(head, mapping, defaults)?).layout(head),
         |record| {
             declarations.push(record.and_then(validate));
@@ -74,7 +74,7 @@ pub fn read(
                 let reason = "the declaration's reference appears again further down";
                 let hint = "sort the table by reference: only adjacent rows are one declaration";
                 let errors = vec![
-                    RowError::of_row(declaration.place, reason, hint).coded("repeated-reference"),
+                    RowError::for_row(declaration.place, reason, hint).coded("repeated-reference"),
                 ];
                 let reference = declaration.reference.take();
                 let lines = declaration.lines.clone();

@@ -112,7 +112,7 @@ impl Plan {
     fn prefer_exact_headings(&mut self, head: &Head) -> Result<(), Error> {
         let binding = self.mapping.bind_partly(head, field)?;
         let (guessed, mapped): (Vec<_>, Vec<_>) =
-            binding.fields.iter().partition(|it| it.is_guessed());
+            binding.fields.iter().partition(|it| it.is_matched_by_heading());
         let used: BTreeSet<usize> = mapped.iter().flat_map(|it| it.columns()).copied().collect();
         let mut exact_columns: BTreeMap<String, Vec<usize>> = BTreeMap::new();
         for (index, heading) in head.headings.iter().enumerate() {
@@ -154,7 +154,7 @@ impl Plan {
         }
         // Map the currency column explicitly to its own field too. Once another field uses the
         // column, it is no longer matched by its heading.
-        if currency_source.is_guessed() {
+        if currency_source.is_matched_by_heading() {
             self.mapping.fields.entry(CURRENCY.into()).or_insert(Source(currency_source.rule()));
         }
         for name in missing_currencies {
@@ -170,7 +170,7 @@ impl Plan {
         match binding.fields.iter().position(|it| it.name == KEY_FIELD && !it.columns().is_empty())
         {
             Some(key) if self.missing.is_empty() => {
-                Ok(Layout::of_declarations(&SHAPE, binding, key))
+                Ok(Layout::for_declarations(&SHAPE, binding, key))
             }
             _ => {
                 let missing = if self.missing.is_empty() {
@@ -182,7 +182,8 @@ impl Plan {
                 let unread = binding.unread.iter().filter(|(_, heading)| !heading.is_empty());
                 problems.extend(unread.map(|(_, heading)| format!("{heading:?} names no field")));
                 let hint = "rename the columns, describe them in a mapping, or give a field one default for all rows";
-                Err(bad_columns(head, problems, hint).with(Remedy::new("defaults", &self.missing)))
+                Err(bad_columns(head, problems, hint)
+                    .with_remedy(Remedy::new("defaults", &self.missing)))
             }
         }
     }
@@ -211,7 +212,11 @@ fn currency_field(name: &str) -> Option<String> {
 pub(super) fn missing(names: &[&String]) -> Vec<String> {
     let paths: Vec<_> = names.iter().filter_map(|it| SHAPE.find(it)).map(|it| it.0).collect();
     let mut missing = Vec::new();
-    SHAPE.missing(&[], &paths.iter().map(Vec::as_slice).collect::<Vec<_>>(), &mut missing);
+    SHAPE.collect_missing_fields(
+        &[],
+        &paths.iter().map(Vec::as_slice).collect::<Vec<_>>(),
+        &mut missing,
+    );
     missing.retain(|name| !name.ends_with("/line"));
     missing
 }

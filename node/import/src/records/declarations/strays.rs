@@ -21,7 +21,7 @@ impl StrayRowDetector {
     pub(in crate::records) fn new(layout: &Layout) -> StrayRowDetector {
         let fields = &layout.binding.fields;
         let common_fields = fields.iter().enumerate().filter(|(index, field)| {
-            *index != layout.key
+            *index != layout.key_index
                 && !field.name.starts_with("lines/")
                 && !field.name.starts_with("identifiers/")
         });
@@ -76,7 +76,7 @@ impl StrayRowDetector {
                 let reason =
                     format!("the row has no readable reference, and may be a line of {reference}");
                 let hint = "write the reference in every row, or merge its cells";
-                RowError::of_row(layout.binding.place(stray), reason, hint)
+                RowError::for_row(layout.binding.place(stray), reason, hint)
             })
         };
         let previous_reference = previous_reference.as_deref();

@@ -87,7 +87,7 @@ impl ClockMonitor {
                 active_nodes().filter(|node| node.role == NodeRole::Voter).map(|node| node.id);
             let peers: BTreeSet<_> = voters.clone().filter(|id| *id != self.node).collect();
             is_wrong = is_clock_wrong(voters.count() / 2 + 1, &peers, &offsets, is_wrong);
-            self.metrics.clock.off.set(i64::from(is_wrong));
+            self.metrics.clock.is_wrong.set(i64::from(is_wrong));
             let mut voter_offsets: Vec<_> =
                 peers.iter().filter_map(|it| offsets.get(it).copied()).collect();
             voter_offsets.sort_unstable();
@@ -95,11 +95,11 @@ impl ClockMonitor {
             if !is_wrong || !voter_offsets.is_empty() {
                 self.link.set_clock_ahead(is_wrong.then(|| voter_offsets[voter_offsets.len() / 2]));
             }
-            self.metrics.problems.set(Code::Clock, self.link.wrong_clock());
-            if self.halt.set_clock_off(is_wrong) {
+            self.metrics.problems.set(Code::Clock, self.link.clock_problem());
+            if self.halt.set_clock_wrong(is_wrong) {
                 match is_wrong {
                     true => {
-                        self.metrics.alarm("clock");
+                        self.metrics.raise_alarm("clock");
                         tracing::error!(
                             ?offsets,
                             "this node's clock is wrong; the node does not lead until the clock is corrected"

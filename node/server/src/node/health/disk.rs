@@ -16,7 +16,7 @@ use std::{
 
 use rustix::fs::{FallocateFlags, fallocate};
 
-use crate::files::free_in;
+use crate::files::free_bytes_in;
 
 /// Name of the ballast in the data directory.
 const BALLAST: &str = "ballast";
@@ -45,9 +45,9 @@ pub(in crate::node) struct FreeSpace {
     /// The directory with the least free space.
     pub directory: PathBuf,
     /// Bytes available to this process in that directory.
-    pub free: u64,
+    pub free_bytes: u64,
     /// Whether the node must refuse new writes, and only complete those it has accepted.
-    pub full: bool,
+    pub is_full: bool,
 }
 
 impl Disk {
@@ -70,8 +70,8 @@ impl Disk {
             is_full: AtomicBool::new(false),
             has_ballast: AtomicBool::new(has_ballast),
         };
-        disk.before_write()?;
-        if !disk.check()?.full && !has_ballast {
+        disk.free_ballast_if_needed()?;
+        if !disk.check()?.is_full && !has_ballast {
             disk.create_ballast()?;
         }
         Ok(disk)
@@ -83,7 +83,7 @@ impl Disk {
     }
 
     /// Adds more directories to watch. A directory is ignored until it exists.
-    pub(in crate::node) fn guarding(self, other_directories: Vec<PathBuf>) -> Disk {
+    pub(in crate::node) fn with_directories(self, other_directories: Vec<PathBuf>) -> Disk {
         Disk { other_directories, ..self }
     }
 
@@ -91,7 +91,7 @@ impl Disk {
     fn least_free(&self) -> io::Result<(u64, &Path)> {
         let mut least = (self.free_bytes()?, self.directory.as_path());
         for other in &self.other_directories {
-            match free_in(other) {
+            match free_bytes_in(other) {
                 Ok(free) if free < least.0 => least = (free, other),
                 Err(error) if error.kind() != io::ErrorKind::NotFound => return Err(error),
                 _ => {}
@@ -105,7 +105,7 @@ impl Disk {
     }
 
     fn free_bytes(&self) -> io::Result<u64> {
-        free_in(&self.directory)
+        free_bytes_in(&self.directory)
     }
 
     /// Checks the free space, and updates whether the disk counts as full. Must not be called
@@ -128,7 +128,7 @@ impl Disk {
             full = self.create_ballast().is_err();
         }
         self.is_full.store(full, Ordering::SeqCst);
-        Ok(FreeSpace { directory: directory.into(), free, full })
+        Ok(FreeSpace { directory: directory.into(), free_bytes: free, is_full: full })
     }
 
     /// Whether writing `bytes` to the data directory leaves the reserve free. Returns `false` if
@@ -147,7 +147,7 @@ impl Disk {
     ///
     /// # Errors
     /// If the file system does not report the free space, or the ballast cannot be removed.
-    pub(in crate::node) fn before_write(&self) -> io::Result<()> {
+    pub(in crate::node) fn free_ballast_if_needed(&self) -> io::Result<()> {
         if self.free_bytes()? >= self.ballast_bytes() {
             return Ok(());
         }
@@ -210,18 +210,18 @@ mod tests {
         let metadata = ballast.metadata().unwrap();
         assert_eq!(metadata.len(), reserve / 4);
         assert!(std::os::unix::fs::MetadataExt::blocks(&metadata) * 512 >= reserve / 4);
-        assert!(!disk.check().unwrap().full);
-        disk.before_write().unwrap();
+        assert!(!disk.check().unwrap().is_full);
+        disk.free_ballast_if_needed().unwrap();
         assert!(ballast.exists(), "the ballast stays while enough space is free");
 
         let full_disk = Disk { reserve: NEVER_FREE, ..disk };
-        full_disk.before_write().unwrap();
+        full_disk.free_ballast_if_needed().unwrap();
         assert!(!ballast.exists());
-        assert!(full_disk.check().unwrap().full);
+        assert!(full_disk.check().unwrap().is_full);
 
         let recovered_disk = Disk { reserve, ..full_disk };
         assert!(
-            !recovered_disk.check().unwrap().full,
+            !recovered_disk.check().unwrap().is_full,
             "the disk recovers once enough space is free"
         );
         assert!(ballast.exists(), "the ballast is created again");
@@ -230,13 +230,15 @@ mod tests {
     #[test]
     fn a_full_disk_of_another_directory_counts_and_is_named() {
         let dir = tempfile::tempdir().unwrap();
-        let disk = Disk::open(dir.path(), 1024).unwrap().guarding(vec![dir.path().join("not-yet")]);
-        assert!(!disk.check().unwrap().full && disk.has_spare_space());
+        let disk = Disk::open(dir.path(), 1024)
+            .unwrap()
+            .with_directories(vec![dir.path().join("not-yet")]);
+        assert!(!disk.check().unwrap().is_full && disk.has_spare_space());
         // This file system has no free blocks.
-        let disk = disk.guarding(vec!["/proc".into()]);
+        let disk = disk.with_directories(vec!["/proc".into()]);
         assert_eq!(
             disk.check().unwrap(),
-            FreeSpace { directory: "/proc".into(), free: 0, full: true }
+            FreeSpace { directory: "/proc".into(), free_bytes: 0, is_full: true }
         );
         assert!(disk.has_space_for(0) && !disk.has_spare_space());
     }
@@ -246,7 +248,7 @@ mod tests {
         let dir = tempfile::tempdir().unwrap();
         fs::write(dir.path().join(BALLAST), b"cut short").unwrap();
         let disk = Disk::open(dir.path(), NEVER_FREE).unwrap();
-        assert!(disk.check().unwrap().full);
+        assert!(disk.check().unwrap().is_full);
         assert!(!dir.path().join(BALLAST).exists());
     }
 }

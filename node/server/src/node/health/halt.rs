@@ -98,7 +98,7 @@ impl Halt {
     }
 
     /// Records, also on disk, whether half of the members contradict this node.
-    pub(in crate::node) fn dispute(&self, disputed: bool) {
+    pub(in crate::node) fn set_disputed(&self, disputed: bool) {
         if self.disputed.swap(disputed, Ordering::Relaxed) == disputed {
             return;
         }
@@ -111,7 +111,7 @@ impl Halt {
     }
 
     /// Records that the leader's log contradicts this node's history.
-    pub(in crate::node) fn diverge(&self) {
+    pub(in crate::node) fn record_divergence(&self) {
         *self.diverged_at.lock() = Some(Instant::now());
     }
 
@@ -137,12 +137,12 @@ impl Halt {
     }
 
     /// Records whether this node's clock is wrong. Returns whether that changed.
-    pub(in crate::node) fn set_clock_off(&self, is_wrong: bool) -> bool {
+    pub(in crate::node) fn set_clock_wrong(&self, is_wrong: bool) -> bool {
         self.clock_wrong.swap(is_wrong, Ordering::SeqCst) != is_wrong
     }
 
     /// Whether this node's clock is wrong.
-    pub(in crate::node) fn clock_off(&self) -> bool {
+    pub(in crate::node) fn is_clock_wrong(&self) -> bool {
         self.clock_wrong.load(Ordering::SeqCst)
     }
 
@@ -151,7 +151,7 @@ impl Halt {
     pub(in crate::node) fn fitness(&self) -> Fitness {
         if self.disk_full() {
             Fitness::Serve
-        } else if self.clock_off() {
+        } else if self.is_clock_wrong() {
             Fitness::Follow
         } else if self.reason().is_some() {
             // Avoid leading: a halted leader accepts no transactions, which would block all
@@ -184,7 +184,7 @@ impl Halt {
 
     /// Halts execution and attestation. The node continues to serve the data that it has. A later
     /// call does not replace the first reason.
-    pub(in crate::node) fn set(&self, reason: String) {
+    pub(in crate::node) fn halt_with_reason(&self, reason: String) {
         tracing::error!(%reason, "halted");
         if self.reason().is_none() && self.reason.set(reason.clone()).is_ok() {
             self.persist_reason(&reason);
@@ -193,7 +193,7 @@ impl Halt {
 
     /// Replaces the reason of a halt with [`LOST_BLOCKS`]. That cause may become known only a few
     /// seconds after the halt.
-    pub(in crate::node) fn blame_lost_blocks(&self) {
+    pub(in crate::node) fn set_reason_to_lost_blocks(&self) {
         tracing::error!(reason = LOST_BLOCKS, "halted");
         self.persist_reason(LOST_BLOCKS);
         self.lost_blocks.store(true, Ordering::SeqCst);
@@ -237,15 +237,15 @@ mod tests {
         let dir = tempfile::tempdir().unwrap();
         let halt = Halt::open(dir.path()).unwrap();
         assert_eq!(halt.writes_stopped(), None);
-        halt.dispute(true);
+        halt.set_disputed(true);
         assert_eq!(halt.writes_stopped(), Some(WritesStopped::Disputed));
         assert!(Halt::open(dir.path()).unwrap().is_forked(), "a dispute survives a restart");
-        halt.dispute(false);
+        halt.set_disputed(false);
         assert!(!Halt::open(dir.path()).unwrap().is_forked());
-        halt.diverge();
+        halt.record_divergence();
         assert!(halt.is_forked());
         assert_eq!(halt.writes_stopped(), None);
-        halt.set("roots differ".into());
+        halt.halt_with_reason("roots differ".into());
         assert_eq!(halt.writes_stopped(), Some(WritesStopped::Halted));
         assert_eq!(halt.fitness(), Fitness::Halted);
     }
@@ -270,12 +270,12 @@ mod tests {
         let other_calls = [call("governance", "enrol"), call("aeo", "replace-node"), Vec::new()];
         let dir = tempfile::tempdir().unwrap();
         let halt = Halt::open(dir.path()).unwrap();
-        halt.dispute(true);
+        halt.set_disputed(true);
         assert_eq!([&replace, &promote].map(|it| halt.refusal(it)), [None, None]);
         assert_eq!(other_calls.map(|it| halt.refusal(&it)), [Some(WritesStopped::Disputed); 3]);
         halt.set_disk_full(true);
         assert_eq!(halt.refusal(&replace), Some(WritesStopped::DiskFull));
-        halt.set("roots differ".into());
+        halt.halt_with_reason("roots differ".into());
         assert_eq!(halt.refusal(&replace), Some(WritesStopped::Halted));
     }
 
@@ -285,14 +285,14 @@ mod tests {
         let halt = Halt::open(dir.path()).unwrap();
         assert_eq!(halt.fitness(), Fitness::Lead);
         assert!(
-            halt.set_clock_off(true) && !halt.set_clock_off(true),
+            halt.set_clock_wrong(true) && !halt.set_clock_wrong(true),
             "only the first call reports a change"
         );
         assert_eq!((halt.fitness(), halt.writes_stopped()), (Fitness::Follow, None));
         assert!(halt.set_disk_full(true));
         let stopped = Some(WritesStopped::DiskFull);
         assert_eq!((halt.fitness(), halt.writes_stopped()), (Fitness::Serve, stopped));
-        assert!(halt.set_disk_full(false) && halt.set_clock_off(false));
+        assert!(halt.set_disk_full(false) && halt.set_clock_wrong(false));
         assert_eq!((halt.fitness(), halt.writes_stopped()), (Fitness::Lead, None));
     }
 
@@ -305,12 +305,12 @@ mod tests {
         let dir = tempfile::tempdir().unwrap();
         let halt = Halt::open(dir.path()).unwrap();
         assert_eq!(halt.reason(), None);
-        halt.set("roots differ".into());
-        halt.set("later".into());
+        halt.halt_with_reason("roots differ".into());
+        halt.halt_with_reason("later".into());
         assert_eq!(halt.reason(), Some("roots differ"));
         let refused = open_error(dir.path());
         assert!(refused.contains("roots differ") && !refused.contains("later"), "{refused}");
-        halt.blame_lost_blocks();
+        halt.set_reason_to_lost_blocks();
         assert_eq!(halt.reason(), Some(LOST_BLOCKS));
         assert!(open_error(dir.path()).contains(LOST_BLOCKS));
     }

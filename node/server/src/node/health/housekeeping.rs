@@ -18,7 +18,7 @@ use precinto_protocol::{
 use precinto_storage::{RaftLog, StorageError};
 use tokio::time::interval;
 
-use super::{clock::wall_clock_ms, disk::Disk, halt::Halt, link::named, metrics::Metrics};
+use super::{clock::wall_clock_ms, disk::Disk, halt::Halt, link::describe_nodes, metrics::Metrics};
 use crate::{
     last_backup,
     node::{
@@ -53,20 +53,20 @@ const OUTAGE_GRACE: Duration = Duration::from_secs(900);
 
 /// Checks whether the node's backup is overdue.
 #[derive(Clone)]
-pub(in crate::node) struct Backups {
+pub(in crate::node) struct BackupMonitor {
     data: PathBuf,
     max_age: Option<Duration>,
     /// Creation time of the node. The backup age is measured from it until the first backup.
     created_ms: u64,
 }
 
-impl Backups {
+impl BackupMonitor {
     /// Reads the backup settings from a node's configuration.
-    pub(in crate::node) fn of(config: &NodeConfig) -> Backups {
+    pub(in crate::node) fn from_config(config: &NodeConfig) -> BackupMonitor {
         let created = config.keys.join("identity.key").metadata().and_then(|it| it.modified());
         let created =
             created.ok().and_then(|it| it.duration_since(UNIX_EPOCH).ok()).unwrap_or_default();
-        Backups {
+        BackupMonitor {
             data: config.data.clone(),
             max_age: config.backup_max_age,
             created_ms: created.as_millis() as u64,
@@ -75,7 +75,7 @@ impl Backups {
 
     fn observe(&self, metrics: &Metrics) {
         let last_ms = last_backup::read(&self.data);
-        metrics.backup.set((last_ms.unwrap_or(0) / 1000) as i64);
+        metrics.last_backup_time.set((last_ms.unwrap_or(0) / 1000) as i64);
         let age = Duration::from_millis(
             wall_clock_ms().saturating_sub(last_ms.unwrap_or(self.created_ms)),
         );
@@ -113,7 +113,7 @@ pub(in crate::node) struct Housekeeping {
     /// Tracks which nodes store the blocks from before a snapshot.
     pub history: Arc<History>,
     /// The check for overdue backups.
-    pub backups: Backups,
+    pub backups: BackupMonitor,
     /// The API's TLS certificate. Set only for the channel `main`.
     pub tls: Option<Tls>,
     /// The channel's settings.
@@ -140,7 +140,7 @@ impl Housekeeping {
                 // Either a snapshot is replacing this ledger, or a write failed. In the second
                 // case, the writer ends the process.
                 Err(StorageError::WritesDisabled) => {}
-                Err(error) => owner::halt(&format!("failed to sync the ledger: {error}")),
+                Err(error) => owner::abort_process(&format!("failed to sync the ledger: {error}")),
             }
         }
     }
@@ -168,22 +168,22 @@ impl Housekeeping {
             Err(error) => return tracing::error!(%error, "failed to check free disk space"),
         };
         self.metrics.storage.set_free_space(&space);
-        let detail = space.full.then(|| {
+        let detail = space.is_full.then(|| {
             format!(
                 "the disk of {} has {} MiB free, which is too little for the reserve of {} MiB",
                 space.directory.display(),
-                space.free >> 20,
+                space.free_bytes >> 20,
                 self.disk.reserve() >> 20
             )
         });
         self.metrics.problems.set(Code::DiskFull, detail);
-        let has_changed = self.halt.set_disk_full(space.full);
+        let has_changed = self.halt.set_disk_full(space.is_full);
         if !has_changed {
             return;
         }
-        let free = space.free;
-        if space.full {
-            self.metrics.alarm("disk-full");
+        let free = space.free_bytes;
+        if space.is_full {
+            self.metrics.raise_alarm("disk-full");
             tracing::error!(
                 free,
                 "the disk is full; this node refuses writes until space is freed"
@@ -201,7 +201,7 @@ impl Housekeeping {
             let member = self.member.clone();
             let result = owner::blocking(move || identities_of(&ledger, &member)).await;
             match result {
-                Ok(identities) => self.metrics.identities(&identities, wall_clock_ms()),
+                Ok(identities) => self.metrics.set_key_expiries(&identities, wall_clock_ms()),
                 Err(error) => tracing::error!(%error, "failed to read the member's keys"),
             }
         }
@@ -215,8 +215,8 @@ impl Housekeeping {
         offline
             .retain(|id| self.nodes.borrow().iter().any(|node| node.id == *id && node.is_active()));
         let detail = (!offline.is_empty())
-            .then(|| format!("this node cannot reach {}", named(&self.nodes, &offline)));
-        problems.set_after(Code::PeerOffline, detail, PEER_OFFLINE_GRACE);
+            .then(|| format!("this node cannot reach {}", describe_nodes(&self.nodes, &offline)));
+        problems.set_with_grace(Code::PeerOffline, detail, PEER_OFFLINE_GRACE);
         let [missing, damaged] =
             ["missing", "damaged"].map(|kind| vault_defects.with_label_values(&[kind]).get());
         let detail = (missing + damaged > 0).then(|| {
@@ -224,7 +224,7 @@ impl Housekeeping {
         });
         problems.set(Code::Vault, detail);
         let silent_witnesses = Some(witnesses_missing.get()).filter(|it| *it > 0);
-        problems.set_after(
+        problems.set_with_grace(
             Code::WitnessMissing,
             silent_witnesses.map(|it| format!("witnesses that do not cosign: {it}")),
             OUTAGE_GRACE,
@@ -233,7 +233,7 @@ impl Housekeeping {
             .history
             .is_stalled()
             .then(|| "this node lacks earlier blocks, and no source supplies them".into());
-        problems.set_after(Code::HistoryIncomplete, detail, OUTAGE_GRACE);
+        problems.set_with_grace(Code::HistoryIncomplete, detail, OUTAGE_GRACE);
         problems.set(Code::Certificate, self.tls.as_ref().and_then(Tls::problem));
         self.backups.observe(&self.metrics);
         let describe_list = |label: &str, items: &[&str]| {
@@ -241,9 +241,12 @@ impl Housekeeping {
         };
         problems.set(
             Code::ChannelWeaker,
-            describe_list("these settings are weaker than the node's", &self.config.weaker),
+            describe_list(
+                "these settings are weaker than the node's",
+                &self.config.weaker_settings,
+            ),
         );
-        let files = self.config.exposed_files();
+        let files = self.config.unencrypted_secret_files();
         let exposed = files.iter().filter_map(|it| it.to_str());
         problems.set(
             Code::PlaintextKey,
@@ -257,11 +260,11 @@ impl Housekeeping {
             timer.tick().await;
             self.find_problems();
             let ledger = self.ledger.get();
-            self.metrics.raft.observe(&self.raft.status(), ledger.synced().index);
-            self.metrics.pending.set(self.pending.unfinished() as i64);
+            self.metrics.raft.observe(&self.raft.status(), ledger.last_synced().index);
+            self.metrics.pending.set(self.pending.pending_count() as i64);
             self.metrics.network.observe(&self.network);
-            self.metrics.storage.store("ledger", ledger.metrics());
-            self.metrics.storage.store("raft-log", self.raft_log.metrics());
+            self.metrics.storage.observe_database("ledger", ledger.metrics());
+            self.metrics.storage.observe_database("raft-log", self.raft_log.metrics());
             if let Some(head) = ledger.head() {
                 let block = head.block;
                 self.metrics.ledger.set_head(block.height, block.time_ms, block.log_size);

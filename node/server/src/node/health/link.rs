@@ -111,7 +111,7 @@ impl Link {
 
     /// Returns the time that a query uses as "now". While the node is cut off, the ledger's time
     /// does not advance, so the node's clock is used.
-    pub(in crate::node) fn present_ms(&self, head_ms: u64) -> u64 {
+    pub(in crate::node) fn query_time_ms(&self, head_ms: u64) -> u64 {
         self.cut_off().map_or(head_ms, |it| it.now_ms.max(head_ms))
     }
 
@@ -119,11 +119,11 @@ impl Link {
     /// up.
     pub(in crate::node) fn outage_cause(&self) -> Option<String> {
         self.cut_off().filter(|_| self.started_at.elapsed() >= self.validity)?;
-        self.obstacle()
+        self.no_quorum_reason()
     }
 
     /// Returns the reason why no quorum is reachable.
-    pub(in crate::node) fn obstacle(&self) -> Option<String> {
+    pub(in crate::node) fn no_quorum_reason(&self) -> Option<String> {
         self.state.lock().no_quorum_reason.clone()
     }
 
@@ -133,7 +133,7 @@ impl Link {
     }
 
     /// Describes this node's clock, if it is wrong.
-    pub(in crate::node) fn wrong_clock(&self) -> Option<String> {
+    pub(in crate::node) fn clock_problem(&self) -> Option<String> {
         let ahead_ms = self.state.lock().clock_ahead_ms?;
         let seconds = ahead_ms.unsigned_abs() / 1000;
         let side = if ahead_ms > 0 { "ahead of" } else { "behind" };
@@ -153,7 +153,8 @@ impl Link {
     async fn keep_confirmed<F: Future<Output = bool>>(&self, read_barrier: impl Fn(Duration) -> F) {
         loop {
             let requested_at = Instant::now();
-            let timeout = if self.obstacle().is_some() { CONFIRM_EVERY } else { BUSY_EXTENSION };
+            let timeout =
+                if self.no_quorum_reason().is_some() { CONFIRM_EVERY } else { BUSY_EXTENSION };
             let is_confirmed = read_barrier(timeout).await;
             if is_confirmed {
                 self.confirm(requested_at);
@@ -171,7 +172,7 @@ impl Link {
 }
 
 /// Keeps a [`Link`] current.
-pub(in crate::node) struct LinkWatch {
+pub(in crate::node) struct LinkMonitor {
     pub link: Link,
     pub node: NodeId,
     pub nodes: RegisteredNodes,
@@ -180,7 +181,7 @@ pub(in crate::node) struct LinkWatch {
     pub network: NetworkHandle,
 }
 
-impl LinkWatch {
+impl LinkMonitor {
     /// Runs until the node ends.
     pub(in crate::node) async fn run(self) {
         join!(self.link.keep_confirmed(|timeout| self.raft.read_barrier(timeout)), self.monitor());
@@ -216,7 +217,7 @@ impl LinkWatch {
         let voters = &status.membership.voters;
         let unreachable_voters: Vec<_> =
             voters.iter().copied().filter(|it| !is_reachable(*it)).collect();
-        if let Some(clock) = self.link.wrong_clock() {
+        if let Some(clock) = self.link.clock_problem() {
             return Some(clock);
         }
         if status.leader.is_some_and(is_reachable) && 2 * unreachable_voters.len() < voters.len() {
@@ -227,14 +228,14 @@ impl LinkWatch {
             false => format!(
                 "of {} voters, it cannot reach {}",
                 voters.len(),
-                named(&self.nodes, &unreachable_voters)
+                describe_nodes(&self.nodes, &unreachable_voters)
             ),
         })
     }
 }
 
 /// Formats node ids for a message, such as `node 1 of uy-dna, node 2 of br-rfb`.
-pub(super) fn named(nodes: &RegisteredNodes, ids: &[NodeId]) -> String {
+pub(super) fn describe_nodes(nodes: &RegisteredNodes, ids: &[NodeId]) -> String {
     let nodes = nodes.borrow();
     let name = |id: &NodeId| match nodes.iter().find(|it| it.id == *id) {
         Some(node) => format!("node {id} of {}", node.member),
@@ -278,7 +279,7 @@ mod tests {
             let link = confirmed_link(seconds, no_quorum_reason);
             let actual = (link.cut_off().map(|it| it.stale), link.outage_cause().is_some());
             assert_eq!(actual, (stale, has_outage_cause), "{seconds} s, {no_quorum_reason:?}");
-            assert_eq!(link.present_ms(7) == 7, stale.is_none());
+            assert_eq!(link.query_time_ms(7) == 7, stale.is_none());
         }
     }
 
@@ -306,7 +307,7 @@ mod tests {
         link.state.lock().no_quorum_reason = Some("no leader".into());
         assert_eq!((link.cut_off().unwrap().since_ms, link.outage_cause()), (head_ms, None));
         link.set_clock_ahead(Some(4 * HOUR_MS as i64));
-        assert_eq!((link.present_ms(head_ms) - head_ms) / HOUR_MS, 5);
-        assert!(link.wrong_clock().unwrap().contains("14400 s ahead"));
+        assert_eq!((link.query_time_ms(head_ms) - head_ms) / HOUR_MS, 5);
+        assert!(link.clock_problem().unwrap().contains("14400 s ahead"));
     }
 }

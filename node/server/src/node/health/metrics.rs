@@ -64,7 +64,7 @@ pub(in crate::node) struct Metrics {
     /// The conditions and recent alarms that need an operator's attention.
     pub problems: Problems,
     /// Start time of the last good backup.
-    pub backup: IntGauge,
+    pub last_backup_time: IntGauge,
     /// Checkpoints that this node has signed since it started.
     pub checkpoints: IntCounter,
     /// Number of log leaves that enough members have attested.
@@ -72,7 +72,7 @@ pub(in crate::node) struct Metrics {
     /// Whether a change of the signer set cannot be sealed.
     pub seal_stuck: IntGauge,
     /// Time of the last cosignature by an external witness.
-    pub witnessed: IntGauge,
+    pub last_witnessed_time: IntGauge,
     /// Configured witnesses that did not cosign in the latest round.
     pub witnesses_missing: IntGauge,
     /// Kinds of misconduct for which this node holds evidence, by node and member.
@@ -80,11 +80,11 @@ pub(in crate::node) struct Metrics {
     /// Submissions at this node, by result.
     pub submissions: IntCounterVec,
     /// Private records that this node received, by result of their verification.
-    pub received: IntCounterVec,
+    pub received_records: IntCounterVec,
     /// Private records that this node delivered to other members' nodes.
-    pub given: IntCounter,
+    pub delivered_records: IntCounter,
     /// Bytes of the delivered records and of their files.
-    pub given_bytes: IntCounter,
+    pub delivered_bytes: IntCounter,
     /// Counts this member's records that are missing from the vault, and damaged records and files.
     pub vault_defects: IntGaugeVec,
     /// Counts the active risk model's training records. The label `uncovered` counts those that
@@ -137,14 +137,14 @@ impl Metrics {
         Ok(Arc::new(Metrics {
             alarms,
             problems: Problems::default(),
-            backup: registrar.gauge("precinto_backup_time_seconds", "Start of the node's last good backup; 0 if none.")?,
+            last_backup_time: registrar.gauge("precinto_backup_time_seconds", "Start of the node's last good backup; 0 if none.")?,
             checkpoints: registrar.counter("precinto_checkpoints_total", "Checkpoints signed since startup.")?,
             attested_size: registrar.gauge(
                 "precinto_attested_size",
                 "Leaves covered by checkpoints of enough members.",
             )?,
             seal_stuck: registrar.gauge("precinto_seal_stuck", "1 while a change of the signer set cannot be sealed.")?,
-            witnessed: registrar.gauge(
+            last_witnessed_time: registrar.gauge(
                 "precinto_witnessed_time_seconds",
                 "Time of the last cosignature by an external witness; 0 if none.",
             )?,
@@ -162,12 +162,12 @@ impl Metrics {
                 "Submissions at this node, by result: accepted, or the error code.",
                 &["result"],
             )?,
-            received,
-            given: registrar.counter(
+            received_records: received,
+            delivered_records: registrar.counter(
                 "precinto_given_records_total",
                 "Private records delivered to other members' nodes.",
             )?,
-            given_bytes: registrar.counter(
+            delivered_bytes: registrar.counter(
                 "precinto_given_bytes_total",
                 "Bytes of private records delivered to other members' nodes, including files.",
             )?,
@@ -213,9 +213,9 @@ impl Metrics {
     }
 
     /// Counts an alarm, and lists it as a problem.
-    pub(in crate::node) fn alarm(&self, kind: &str) {
+    pub(in crate::node) fn raise_alarm(&self, kind: &str) {
         self.alarms.with_label_values(&[kind]).inc();
-        self.problems.alarm(kind);
+        self.problems.record_alarm(kind);
     }
 
     /// Sets `precinto_info`, whose labels identify this node.
@@ -226,7 +226,7 @@ impl Metrics {
     }
 
     /// Sets the gauges that count the active risk model's training records.
-    pub(in crate::node) fn training_records(&self, all: u64, uncovered: u64) {
+    pub(in crate::node) fn set_training_records(&self, all: u64, uncovered: u64) {
         for (state, count) in [("all", all), ("uncovered", uncovered)] {
             self.model_records.with_label_values(&[state]).set(count as i64);
         }
@@ -234,7 +234,7 @@ impl Metrics {
 
     /// Updates the metrics of records that await delivery to or from each partner. Reports a
     /// problem if any are overdue.
-    pub(in crate::node) fn outstanding(&self, partners: &[Partner]) {
+    pub(in crate::node) fn set_outstanding_records(&self, partners: &[Partner]) {
         // Check the age of the oldest record, not the count: on a busy node, some record is always
         // in transit.
         let cutoff_ms =
@@ -249,7 +249,7 @@ impl Metrics {
             partners.iter().filter(is_late).map(|it| it.member.as_str()).collect();
         let detail = (!late_partners.is_empty())
             .then(|| format!("records for or from {} are not delivered", late_partners.join(", ")));
-        self.problems.set_after(Code::RecordsOutstanding, detail, DELIVERY_GRACE);
+        self.problems.set_with_grace(Code::RecordsOutstanding, detail, DELIVERY_GRACE);
         for Partner { member, total, .. } in partners {
             let to_deliver = ("owed", total.owed, total.owed_since_ms);
             let to_receive = ("lacking", total.lacking, total.lacking_since_ms);
@@ -264,7 +264,7 @@ impl Metrics {
 
     /// Updates the days until each of the member's keys expires, as of `now_ms`. Reports a problem
     /// if a key expires soon.
-    pub(in crate::node) fn identities(&self, identities: &[Identity], now_ms: u64) {
+    pub(in crate::node) fn set_key_expiries(&self, identities: &[Identity], now_ms: u64) {
         self.identity_days_left.reset();
         let mut expiring = Vec::new();
         for identity in identities {

@@ -41,11 +41,16 @@ struct Event {
 impl Problems {
     /// Reports a condition, or clears it if `detail` is `None`.
     pub(in crate::node) fn set(&self, code: Code, detail: Option<String>) {
-        self.set_after(code, detail, Duration::ZERO);
+        self.set_with_grace(code, detail, Duration::ZERO);
     }
 
     /// Reports a condition that is a problem only once it has lasted for `delay`.
-    pub(in crate::node) fn set_after(&self, code: Code, detail: Option<String>, delay: Duration) {
+    pub(in crate::node) fn set_with_grace(
+        &self,
+        code: Code,
+        detail: Option<String>,
+        delay: Duration,
+    ) {
         let conditions = &mut self.0.lock().conditions;
         let active_from = conditions
             .remove(&code)
@@ -54,14 +59,14 @@ impl Problems {
     }
 
     /// Reports an alarm as an event. Ignores alarms that are already reported as a condition.
-    pub(super) fn alarm(&self, kind: &str) {
+    pub(super) fn record_alarm(&self, kind: &str) {
         let code = match kind {
             "split" | "misconduct" | "seal" | "disk-full" | "clock" => return,
             "raft-message" | "bad-checkpoint" | "checkpoint-within-block" | "malformed-gossip" => {
                 Code::PeerMessage
             }
             other => {
-                Code::named(other).expect("every other kind of alarm is the code of a problem")
+                Code::from_name(other).expect("every other kind of alarm is the code of a problem")
             }
         };
         // A node whose own clock is wrong refuses valid blocks, so report only the clock.
@@ -80,7 +85,7 @@ impl Problems {
     }
 
     /// Returns the problems that are active at `now`, with their details.
-    pub(in crate::node) fn at(&self, now: Instant) -> BTreeMap<Code, String> {
+    pub(in crate::node) fn active_at(&self, now: Instant) -> BTreeMap<Code, String> {
         let State { conditions, events } = &*self.0.lock();
         let events = events
             .iter()
@@ -102,9 +107,9 @@ mod tests {
     fn alarms_are_expiring_problems_unless_a_condition_covers_them() {
         let listed = ALARMS.iter().filter(|kind| {
             let problems = Problems::default();
-            problems.alarm(kind);
-            assert!(problems.at(Instant::now() + EVENT_LIFETIME).is_empty(), "{kind}");
-            problems.at(Instant::now()).values().any(|it| it.contains(**kind))
+            problems.record_alarm(kind);
+            assert!(problems.active_at(Instant::now() + EVENT_LIFETIME).is_empty(), "{kind}");
+            problems.active_at(Instant::now()).values().any(|it| it.contains(**kind))
         });
         assert_eq!(listed.count(), ALARMS.len() - 5);
     }
@@ -113,12 +118,12 @@ mod tests {
     fn a_delay_counts_from_the_first_report_of_a_condition() {
         let problems = Problems::default();
         let minute = Duration::from_secs(60);
-        problems.set_after(Code::PeerOffline, Some("first".into()), minute);
+        problems.set_with_grace(Code::PeerOffline, Some("first".into()), minute);
         let due = Instant::now() + minute;
-        problems.set_after(Code::PeerOffline, Some("second".into()), minute * 9);
-        assert!(problems.at(Instant::now()).is_empty());
-        assert_eq!(problems.at(due)[&Code::PeerOffline], "second");
+        problems.set_with_grace(Code::PeerOffline, Some("second".into()), minute * 9);
+        assert!(problems.active_at(Instant::now()).is_empty());
+        assert_eq!(problems.active_at(due)[&Code::PeerOffline], "second");
         problems.set(Code::PeerOffline, None);
-        assert!(problems.at(due).is_empty());
+        assert!(problems.active_at(due).is_empty());
     }
 }

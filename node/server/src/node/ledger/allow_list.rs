@@ -82,7 +82,10 @@ impl Contacts {
 
     /// Returns the ids of the contacts that are missing from the registry, or that are learners in
     /// the registry but reported as voters.
-    pub(in crate::node) fn ids(&self, registered: &[Node]) -> impl Iterator<Item = NodeId> {
+    pub(in crate::node) fn new_or_promoted_ids(
+        &self,
+        registered: &[Node],
+    ) -> impl Iterator<Item = NodeId> {
         let is_new = |node: &&Node| match registered.iter().find(|known| known.id == node.id) {
             Some(known) => known.role == NodeRole::Learner && node.role == NodeRole::Voter,
             None => true,
@@ -92,7 +95,11 @@ impl Contacts {
 
     /// Returns the peers that may connect. If a node is in the registry, being a contact does not
     /// affect whether it may connect.
-    pub(in crate::node) fn peers(&self, registered: &[Node], group: &Membership) -> Vec<Peer> {
+    pub(in crate::node) fn allowed_peers(
+        &self,
+        registered: &[Node],
+        group: &Membership,
+    ) -> Vec<Peer> {
         let known = registered.iter().filter(|node| node.is_active() || group.contains(node.id));
         let mut peers: Vec<Peer> = known.map(peer).collect();
         for node in self.0.values() {
@@ -181,8 +188,10 @@ impl AllowList {
     }
 
     async fn publish(&self, registered: &[Node], group: &Membership) {
-        self.raft.send_internal(Input::Contacts(self.contacts.ids(registered).collect()));
-        let peers = self.contacts.peers(registered, group);
+        self.raft.send_internal(Input::Contacts(
+            self.contacts.new_or_promoted_ids(registered).collect(),
+        ));
+        let peers = self.contacts.allowed_peers(registered, group);
         if let Err(error) = self.network.set_peers(peers).await {
             tracing::error!(%error, "failed to update the peer allow-list");
         }
@@ -232,10 +241,10 @@ mod tests {
             invalid_key_node,
             Node { id: 8, ..retired },
         ]);
-        assert_eq!(ids(&contacts.peers(&registered, &Membership::default())), [1, 3, 5]);
+        assert_eq!(ids(&contacts.allowed_peers(&registered, &Membership::default())), [1, 3, 5]);
         let group = Membership { voters: [1, 2, 3].into(), ..Membership::default() };
         assert_eq!(
-            ids(&contacts.peers(&registered, &group)),
+            ids(&contacts.allowed_peers(&registered, &group)),
             [1, 2, 3, 5],
             "retired node 2 may connect while it is still in the Raft group"
         );
@@ -245,7 +254,7 @@ mod tests {
     fn contacts_are_bounded() {
         let mut contacts = Contacts::default();
         contacts.add((1..=1_000).map(|id| node(id, id as u8)).collect());
-        assert_eq!(contacts.ids(&[]).count(), MAX_CONTACTS);
+        assert_eq!(contacts.new_or_promoted_ids(&[]).count(), MAX_CONTACTS);
     }
 
     #[test]
@@ -256,10 +265,10 @@ mod tests {
             Node { role: NodeRole::Voter, addresses: vec!["moved:1".into()], ..learner(2) };
         let mut contacts = Contacts::default();
         contacts.add(registered.to_vec());
-        assert_eq!(contacts.ids(&registered).count(), 0);
+        assert_eq!(contacts.new_or_promoted_ids(&registered).count(), 0);
         contacts.add(vec![promoted]);
-        assert_eq!(contacts.ids(&registered).collect::<Vec<_>>(), [2]);
-        let peers = contacts.peers(&registered, &Membership::default());
+        assert_eq!(contacts.new_or_promoted_ids(&registered).collect::<Vec<_>>(), [2]);
+        let peers = contacts.allowed_peers(&registered, &Membership::default());
         assert_eq!(peers[1].addresses.last().map(String::as_str), Some("moved:1"));
     }
 }

@@ -23,7 +23,7 @@ use crate::node::{
 };
 
 /// Capacity of the queue from the verify thread, in blocks: enough to keep both threads busy.
-pub(in crate::node) const QUEUE: usize = 64;
+pub(in crate::node) const QUEUE_CAPACITY: usize = 64;
 
 /// Pause before peers are asked again for a module that the next block needs.
 const FETCH_AGAIN_AFTER: Duration = Duration::from_secs(2);
@@ -55,7 +55,7 @@ pub(in crate::node) struct Install {
 /// The state and dependencies of the apply thread.
 pub(in crate::node) struct Applier {
     /// Executes entries and commits their effects to the ledger.
-    pub steps: apply::Applier,
+    pub core: apply::Applier,
     /// The replica, which is notified of applied entries.
     pub raft: RaftHandle,
     /// The pending transactions, from which finished ones are removed.
@@ -65,7 +65,7 @@ pub(in crate::node) struct Applier {
     /// Publishes the applied height to the tasks that wait for new blocks.
     pub heights: watch::Sender<u64>,
     /// Publishes the registry's nodes to other tasks.
-    pub registered: watch::Sender<Arc<Vec<Node>>>,
+    pub registered_nodes: watch::Sender<Arc<Vec<Node>>>,
     /// The halt state. A halted node executes nothing more.
     pub halt: Halt,
     /// The disk that holds the ledger.
@@ -103,18 +103,18 @@ impl Applier {
     /// Executes an entry, and waits for the modules that it needs. Returns `None` if the node stops
     /// meanwhile.
     fn execute(&mut self, mut job: apply::Job) -> Option<JobResult> {
-        if let Err(error) = self.disk.before_write() {
+        if let Err(error) = self.disk.free_ballast_if_needed() {
             tracing::error!(%error, "failed to check free disk space");
         }
         loop {
             let hash;
-            (hash, job) = match self.steps.apply(job) {
+            (hash, job) = match self.core.apply(job) {
                 Ok(result) => return Some(result),
                 Err(ApplyError::MissingCode { hash, job }) => (hash, job),
-                Err(error) => owner::halt(&error.to_string()),
+                Err(error) => owner::abort_process(&error.to_string()),
             };
             if let Err(error) = self.modules.install_blocking(hash, &self.runtime)? {
-                self.metrics.alarm("missing-module");
+                self.metrics.raise_alarm("missing-module");
                 tracing::error!(%hash, %error, "failed to obtain a contract module; execution waits for it");
                 thread::sleep(FETCH_AGAIN_AFTER);
             }
@@ -136,10 +136,10 @@ impl Applier {
         if let Some(effects) = &result.effects {
             self.report_invalid_items(effects);
             let elapsed = started.elapsed();
-            self.metrics.ledger.block(effects, bytes, elapsed);
+            self.metrics.ledger.observe_block(effects, bytes, elapsed);
             tracing::debug!(
                 height = effects.height,
-                raft_index = self.steps.last().index,
+                raft_index = self.core.last_applied().index,
                 outcomes = effects.outcomes.len(),
                 took_us = elapsed.as_micros() as u64,
                 "executed"
@@ -150,29 +150,31 @@ impl Applier {
 
     fn install(&mut self, install: Install) {
         let Install { activate, done } = install;
-        let activated = activate(&self.steps.ledger());
+        let activated = activate(&self.core.ledger());
         let (ledger, executor) = match activated {
             Ok(replacement) => replacement,
-            Err(error) => owner::halt(&format!("failed to activate a snapshot: {error:#}")),
+            Err(error) => {
+                owner::abort_process(&format!("failed to activate a snapshot: {error:#}"))
+            }
         };
-        match self.steps.install(ledger, executor) {
+        match self.core.install(ledger, executor) {
             Ok(result) => self.publish(result),
-            Err(error) => owner::halt(&error.to_string()),
+            Err(error) => owner::abort_process(&error.to_string()),
         }
         // The log writer waits for this signal before it resets the Raft log.
         let _ = done.send(());
     }
 
     fn publish(&self, result: JobResult) {
-        match result.settle(&self.pending) {
+        match result.remove_finished_from(&self.pending) {
             Ok(finished_ids) => self.waiters.wake(finished_ids),
-            Err(error) => owner::halt(&format!("failed to read the ledger: {error}")),
+            Err(error) => owner::abort_process(&format!("failed to read the ledger: {error}")),
         }
         for input in result.inputs() {
             self.raft.send_internal(input);
         }
         if let Some(nodes) = result.nodes {
-            self.registered.send_replace(Arc::new(nodes));
+            self.registered_nodes.send_replace(Arc::new(nodes));
         }
         self.heights.send_replace(result.height);
     }
@@ -186,8 +188,8 @@ impl Applier {
                 "the leader ordered an invalid item; the block is evidence of misconduct"
             );
         }
-        let nodes = self.registered.borrow().clone();
-        if let Err(error) = evidence::store_bad_item(&self.steps.ledger(), effects, &nodes) {
+        let nodes = self.registered_nodes.borrow().clone();
+        if let Err(error) = evidence::store_bad_item(&self.core.ledger(), effects, &nodes) {
             tracing::error!(%error, "failed to store evidence");
         }
     }

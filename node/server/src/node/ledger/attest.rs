@@ -37,13 +37,13 @@ const UNSIGNED_VARIABLE: &str = "PRECINTO_UNSIGNED";
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub(in crate::node) struct SignatureProgress {
     /// Number of log leaves that are attested: signed by as many members as the channel requires.
-    pub attested: u64,
+    pub attested_size: u64,
     /// Height of the newest state that can be proven.
-    pub proven: u64,
+    pub provable_height: u64,
     /// Number of log leaves that a majority of the members signed.
-    pub by_majority: u64,
+    pub majority_signed_size: u64,
     /// The time at which `by_majority` last grew.
-    pub advanced: Option<std::time::Instant>,
+    pub advanced_at: Option<std::time::Instant>,
 }
 
 /// The dependencies of the attestation task.
@@ -55,7 +55,7 @@ pub(in crate::node) struct Dependencies {
     /// The network on which checkpoints are gossiped.
     pub network: NetworkHandle,
     /// Publishes the progress of the signatures to waiting tasks.
-    pub signed: watch::Sender<SignatureProgress>,
+    pub signature_progress: watch::Sender<SignatureProgress>,
     /// Set when a majority contradicts this node.
     pub halt: Halt,
     /// The node's metrics.
@@ -132,7 +132,7 @@ impl Task {
                     self.attestation.set_nodes(nodes.borrow_and_update().clone());
                 }
                 _ = regossip.tick() => {
-                    or_abort(self.attestation.review());
+                    or_abort(self.attestation.review_disputes());
                     self.gossip_block();
                     if let Some(checkpoint) = self.attestation.newest() {
                         self.gossip_checkpoint(checkpoint);
@@ -148,22 +148,22 @@ impl Task {
             for notice in self.attestation.take_notices() {
                 self.handle_notice(notice);
             }
-            let attested = or_abort(self.attestation.attested());
+            let attested = or_abort(self.attestation.attested_size());
             self.deps.metrics.attested_size.set(attested as i64);
-            let previous = *self.deps.signed.borrow();
-            let by_majority = or_abort(self.attestation.signed_by_majority());
-            let advanced = (by_majority > previous.by_majority)
+            let previous = *self.deps.signature_progress.borrow();
+            let by_majority = or_abort(self.attestation.majority_signed_size());
+            let advanced = (by_majority > previous.majority_signed_size)
                 .then(std::time::Instant::now)
-                .or(previous.advanced);
+                .or(previous.advanced_at);
             let progress = SignatureProgress {
-                attested,
-                proven: self.attestation.proven(),
-                by_majority,
-                advanced,
+                attested_size: attested,
+                provable_height: self.attestation.proven_height(),
+                majority_signed_size: by_majority,
+                advanced_at: advanced,
             };
-            self.end_earlier_dispute(progress.proven);
+            self.end_earlier_dispute(progress.provable_height);
             self.deps
-                .signed
+                .signature_progress
                 .send_if_modified(|previous| mem::replace(previous, progress) != progress);
         }
     }
@@ -172,7 +172,7 @@ impl Task {
     /// startup.
     fn end_earlier_dispute(&mut self, provable_height: u64) {
         if self.earlier_dispute_height.take_if(|height| provable_height >= *height).is_some() {
-            self.deps.halt.dispute(false);
+            self.deps.halt.set_disputed(false);
         }
     }
 
@@ -183,7 +183,7 @@ impl Task {
         let draft = or_abort(self.attestation.draft(is_idle, wall_clock_ms() / 1000));
         let Some(draft) = draft else { return };
         let saved = owner::blocking(|| draft.save()).await;
-        let saved = self.attestation.saved(saved);
+        let saved = self.attestation.handle_save_result(saved);
         if let Some(signed) = or_abort(saved) {
             self.deps.metrics.checkpoints.inc();
             self.gossip_checkpoint(&signed);
@@ -195,7 +195,7 @@ impl Task {
     }
 
     fn gossip_block(&self) {
-        if let Some(block) = or_abort(self.attestation.signed_block()) {
+        if let Some(block) = or_abort(self.attestation.last_signed_header()) {
             self.gossip(&Gossip::Block(block));
         }
     }
@@ -263,7 +263,7 @@ impl Task {
             }
             Notice::Split { size } => {
                 self.earlier_dispute_height = None;
-                self.deps.halt.dispute(true);
+                self.deps.halt.set_disputed(true);
                 self.alarm("split");
                 tracing::error!(
                     size,
@@ -271,20 +271,20 @@ impl Task {
                 );
             }
             Notice::Upheld => {
-                self.deps.halt.dispute(false);
+                self.deps.halt.set_disputed(false);
                 tracing::info!("the dispute is over: attestation and writes go on");
             }
-            Notice::LostBlocks => self.deps.halt.blame_lost_blocks(),
+            Notice::LostBlocks => self.deps.halt.set_reason_to_lost_blocks(),
             Notice::Halt(reason) => {
                 if self.deps.halt.reason().is_none() {
-                    self.deps.halt.set(reason);
+                    self.deps.halt.halt_with_reason(reason);
                 }
             }
         }
     }
 
     fn alarm(&self, kind: &str) {
-        self.deps.metrics.alarm(kind);
+        self.deps.metrics.raise_alarm(kind);
     }
 
     fn report_dropped_gossip(&mut self, kind: &'static str, node: NodeId) {
@@ -297,7 +297,7 @@ impl Task {
 
 fn or_abort<T>(result: Result<T, StorageError>) -> T {
     result.unwrap_or_else(|error| {
-        owner::halt(&format!("failed to read or store checkpoints: {error}"))
+        owner::abort_process(&format!("failed to read or store checkpoints: {error}"))
     })
 }
 

@@ -58,7 +58,7 @@ pub fn module_directory(data: &Path) -> PathBuf {
 ///
 /// Contracts are read from `code`, and compiled contracts are cached under `data`. `runtime` is one
 /// of [`Runtime`]'s constructors.
-pub fn tools(
+pub fn create_execution_tools(
     runtime: fn(ModuleCache, Box<dyn CodeSource>) -> Runtime,
     code: Box<dyn CodeSource>,
     data: &Path,
@@ -68,7 +68,11 @@ pub fn tools(
     let modules = ModuleCache::open(engine, &module_directory(data))?;
     let runtime = Arc::new(runtime(modules, code));
     Ok((
-        Tools { runtime, keys: Arc::new(KeyCache::new()), build: super::tree::on_all_cores },
+        Tools {
+            runtime,
+            keys: Arc::new(KeyCache::new()),
+            build_parts: super::tree::build_on_all_cores,
+        },
         fingerprint,
     ))
 }

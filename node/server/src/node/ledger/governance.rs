@@ -204,8 +204,8 @@ fn governance_state(state: &StatePort, genesis: Hash) -> anyhow::Result<Governan
         time_ms: head.time_ms,
         checkpoint: Checkpoint { genesis, epoch, size: head.log_size, root: head.log_root },
         configuration: registry.configuration()?,
-        pending: registry.pending_ids()?,
-        recovery_pending: registry.recovery()?.is_some(),
+        pending: registry.pending_proposal_ids()?,
+        recovery_pending: registry.pending_recovery()?.is_some(),
     })
 }
 

@@ -95,12 +95,12 @@ impl History {
     /// complete.
     pub(in crate::node) fn own_history_from(&self) -> Option<u64> {
         let has_joined = self.registered.borrow().iter().any(|it| it.id == self.node);
-        self.ledger.view().history_from().ok().filter(|_| has_joined)
+        self.ledger.view().history_start_height().ok().filter(|_| has_joined)
     }
 
     /// Returns the height from which `node` has the history. For a peer, this is the value that it
     /// last reported.
-    pub(in crate::node) fn of(&self, node: NodeId) -> Option<u64> {
+    pub(in crate::node) fn history_from_of(&self, node: NodeId) -> Option<u64> {
         if node == self.node {
             self.own_history_from()
         } else {
@@ -115,7 +115,7 @@ impl History {
 
     fn peer_histories(&self) -> PeerHistories {
         let connected = self.network.peers().into_iter().filter(|peer| peer.connected);
-        connected.filter_map(|peer| Some((peer.node, self.of(peer.node)?))).collect()
+        connected.filter_map(|peer| Some((peer.node, self.history_from_of(peer.node)?))).collect()
     }
 
     async fn poll(&self) {
@@ -165,7 +165,7 @@ impl History {
 pub(in crate::node) fn serve(ledger: &LedgerCell, request: Request, from: u64, max_bytes: u32) {
     match read_block_range(&ledger.view(), from, max_bytes.min(MAX_REPLY_BYTES) as usize) {
         Ok(BlockRead::Available(range)) => {
-            request.respond.respond(cbor::encode(&range.blocks)).ok();
+            request.responder.respond(cbor::encode(&range.blocks)).ok();
         }
         Ok(BlockRead::BeforeSnapshot { .. }) => {}
         Err(error) => tracing::error!(%error, from, "failed to read blocks for a peer"),
@@ -221,7 +221,8 @@ impl Fetcher {
             let step = self.run_slice(&mut request_sizes, sleep_while_running);
             // The ledger's base is the height of its snapshot. The blocks up to that height are
             // missing.
-            let missing = self.history.ledger.view().base().unwrap_or(progress.missing_blocks);
+            let missing =
+                self.history.ledger.view().base_height().unwrap_or(progress.missing_blocks);
             match (progress.missing_blocks, missing) {
                 (0, 1..) => tracing::info!(blocks = missing, "fetching the earlier history"),
                 (1.., 0) => tracing::info!("the history is complete"),
@@ -230,13 +231,17 @@ impl Fetcher {
             if missing < progress.missing_blocks {
                 backoff = IDLE_PAUSE;
             }
-            let new_progress =
-                Progress { missing_blocks: missing, replayed_height: self.backfill.replayed() };
+            let new_progress = Progress {
+                missing_blocks: missing,
+                replayed_height: self.backfill.replayed_height(),
+            };
             if missing == 0 || new_progress != progress {
                 progress = new_progress;
                 last_progress = Instant::now();
             }
-            self.metrics.ledger.history(progress.missing_blocks, progress.replayed_height);
+            self.metrics
+                .ledger
+                .set_backfill_progress(progress.missing_blocks, progress.replayed_height);
             let is_stalled = last_progress.elapsed() >= STALLED_AFTER;
             let was_stalled = self.history.is_stalled.swap(is_stalled, Ordering::Relaxed);
             if is_stalled && !was_stalled {
@@ -249,7 +254,7 @@ impl Fetcher {
                 Ok(_) => started.elapsed(),
                 Err(_) if !sleep_while_running(Duration::ZERO) => return,
                 Err(error) => {
-                    self.metrics.alarm("history");
+                    self.metrics.raise_alarm("history");
                     tracing::error!(%error, "failed to fetch the earlier history");
                     backoff = (backoff * 2).min(MAX_PAUSE);
                     backoff
@@ -290,7 +295,7 @@ impl Fetcher {
                     );
                     self.backfill.receive(blocks.unwrap_or_default());
                 }
-                Step::Module(hash) => {
+                Step::FetchModule(hash) => {
                     if let Some(Err(error)) = self.modules.install_blocking(hash, &self.runtime) {
                         self.backfill.receive(Vec::new());
                         anyhow::bail!("cannot obtain module {hash}: {error}");

@@ -77,7 +77,10 @@ impl Introducer {
                 (leader_seen_at.elapsed() >= ACCEPT_INTRODUCTIONS_AFTER).then(|| sender.clone());
             if self
                 .network
-                .set_introductions(Introductions { own: own_introduction.clone(), incoming })
+                .set_introductions(Introductions {
+                    own_introduction: own_introduction.clone(),
+                    incoming,
+                })
                 .await
                 .is_err()
             {

@@ -95,22 +95,22 @@ impl<I: FnMut(SnapshotMark) -> Result<(), NotInstalled>> Writer<I> {
                 Err(_) => break,
             };
         }
-        if let Err(error) = self.parts.disk.before_write() {
+        if let Err(error) = self.parts.disk.free_ballast_if_needed() {
             tracing::error!(%error, "failed to check free disk space");
         }
         let started = Instant::now();
         let task_number = match batch.write(&self.parts.log) {
             Ok(task_number) => task_number,
-            Err(error) => owner::halt(&format!("failed to write the Raft log: {error}")),
+            Err(error) => owner::abort_process(&format!("failed to write the Raft log: {error}")),
         };
-        self.parts.metrics.storage.log_write.observe(started.elapsed().as_secs_f64());
+        self.parts.metrics.storage.raft_log_write_seconds.observe(started.elapsed().as_secs_f64());
         self.parts.raft.send_internal(Input::Persisted(task_number));
         Ok(deferred_job)
     }
 
     fn compact(&self, mark: SnapshotMark) {
         if let Err(error) = self.parts.log.compact_to(mark.index) {
-            owner::halt(&format!("failed to compact the Raft log: {error}"));
+            owner::abort_process(&format!("failed to compact the Raft log: {error}"));
         }
     }
 }

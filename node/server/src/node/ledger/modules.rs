@@ -68,7 +68,7 @@ impl Modules {
             // may write the same module here.
             let temporary_file = file.with_extension(hex::encode(keyfile::random::<8>()));
             let stored = fs::write(&temporary_file, module)
-                .and_then(|()| files::publish(&temporary_file, &file));
+                .and_then(|()| files::sync_and_rename(&temporary_file, &file));
             stored.map_err(|error| ModuleError::Storage(error.to_string()))?;
         }
         Ok(hash)

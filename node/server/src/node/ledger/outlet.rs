@@ -47,7 +47,7 @@ pub(in crate::node) struct NodeOutlet {
     pub nodes: RegisteredNodes,
     /// The time of the last log line for each alarm kind and node. The map needs no cleanup,
     /// because there are few kinds and few nodes.
-    pub logged: BTreeMap<(&'static str, NodeId), Instant>,
+    pub alarm_logged_at: BTreeMap<(&'static str, NodeId), Instant>,
 }
 
 /// Minimum time between log lines for the same kind of alarm about the same node.
@@ -60,33 +60,33 @@ impl Outlet for NodeOutlet {
 
     fn traffic(&self, period: Duration) -> Traffic {
         Traffic {
-            received: self.network.bulk_received(period),
-            sent: self.network.bulk_sent(period),
+            received: self.network.peers_sending_bulk_data(period),
+            sent: self.network.peers_receiving_bulk_data(period),
         }
     }
 
     fn write(&mut self, task: WriteTask) {
         if self.log.send(LogJob::Write(task)).is_err() {
-            owner::halt("the log writer thread stopped unexpectedly");
+            owner::abort_process("the log writer thread stopped unexpectedly");
         }
     }
 
     fn apply(&mut self, entry: Committed) {
         if self.work.send(Work::Entry(entry)).is_err() {
-            owner::halt("the verify thread stopped unexpectedly");
+            owner::abort_process("the verify thread stopped unexpectedly");
         }
     }
 
     fn handle_other(&mut self, output: Output) {
         let runtime = self.runtime.clone();
         let _runtime = runtime.enter();
-        for returned in &output.returned {
+        for returned in &output.returned_transactions {
             self.log_returned(returned);
         }
         if let Some(leadership) = output.leadership {
             let term = leadership.term;
             let leader = leadership.leader;
-            self.metrics.raft.leadership(&leadership);
+            self.metrics.raft.observe_leadership(&leadership);
             tracing::info!(role = ?leadership.role, term, ?leader, "leadership");
         }
         if !output.snapshot_wanted.is_empty() {
@@ -101,7 +101,7 @@ impl Outlet for NodeOutlet {
         if let Some(mark) = output.compact
             && self.log.send(LogJob::Compact(mark)).is_err()
         {
-            owner::halt("the log writer thread stopped unexpectedly");
+            owner::abort_process("the log writer thread stopped unexpectedly");
         }
         for alarm in &output.alarms {
             self.handle_alarm(alarm);
@@ -142,12 +142,12 @@ impl NodeOutlet {
             Alarm::Message { reason: MessageRefusal::UnknownPeer, .. } => {
                 self.metrics.alarms.with_label_values(&[kind]).inc()
             }
-            _ => self.metrics.alarm(kind),
+            _ => self.metrics.raise_alarm(kind),
         }
         if let Alarm::Message { reason: MessageRefusal::LogLost { claimed, last_index }, .. } =
             alarm
         {
-            return self.halt.set(format!(
+            return self.halt.halt_with_reason(format!(
                 "this node acknowledged Raft entry {claimed} to node {from}, but its log ends at {last_index}: \
                  its disk was restored from a copy or has lost data. The node no longer votes; replace this node \
                  (`precinto node prepare`, then `precinto node replace`)"
@@ -159,14 +159,14 @@ impl NodeOutlet {
                 | Alarm::TwoBlocks { .. }
                 | Alarm::Message { reason: MessageRefusal::CommittedConflict(_), .. }
         ) {
-            self.halt.diverge();
+            self.halt.record_divergence();
         }
         let now = Instant::now();
-        let logged = self.logged.get(&(kind, from));
+        let logged = self.alarm_logged_at.get(&(kind, from));
         if logged.is_some_and(|logged_at| now - *logged_at < ALARM_LOG_INTERVAL) {
             return;
         }
-        self.logged.insert((kind, from), now);
+        self.alarm_logged_at.insert((kind, from), now);
         match alarm {
             Alarm::Message { reason, .. } => {
                 tracing::warn!(from, %reason, "dropped a Raft message");

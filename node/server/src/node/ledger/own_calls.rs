@@ -27,7 +27,7 @@ impl OwnCalls {
             Ok(transaction) => transaction,
             Err(error) => return tracing::error!(%error, method, "failed to sign a call"),
         };
-        match self.submitter.submit_own(vec![transaction]).pop() {
+        match self.submitter.submit_local(vec![transaction]).pop() {
             Some(Ok(id)) => tracing::info!(method, %id, "called by itself"),
             Some(Err(error)) => tracing::warn!(method, %error, "failed to submit a call"),
             None => {}

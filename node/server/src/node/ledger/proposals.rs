@@ -38,7 +38,7 @@ const RETRY_AFTER: Duration = Duration::from_secs(10);
 pub(in crate::node) struct ProposalAdvancer;
 
 impl GovernanceTask for ProposalAdvancer {
-    fn due(&self, view: &LedgerView) -> Result<TaskAction, ProveError> {
+    fn next_action(&self, view: &LedgerView) -> Result<TaskAction, ProveError> {
         let state = StatePort(view.clone());
         let registry = Registry::new(&state);
         let pending = registry.pending_proposals()?;
@@ -61,8 +61,8 @@ impl GovernanceTask for ProposalAdvancer {
 pub(in crate::node) struct RecoveryPublisher(pub PathBuf);
 
 impl GovernanceTask for RecoveryPublisher {
-    fn due(&self, view: &LedgerView) -> Result<TaskAction, ProveError> {
-        let Some(digest) = Registry::new(&StatePort(view.clone())).recovery()? else {
+    fn next_action(&self, view: &LedgerView) -> Result<TaskAction, ProveError> {
+        let Some(digest) = Registry::new(&StatePort(view.clone())).pending_recovery()? else {
             return Ok(TaskAction::Nothing);
         };
         let file = files::read_small(&self.0)
@@ -173,7 +173,7 @@ pub(in crate::node) async fn export_configuration(
                 let file = dir.join(name);
                 let temporary_file = file.with_extension("draft");
                 if let Err(error) = fs::write(&temporary_file, bytes)
-                    .and_then(|()| files::publish(&temporary_file, &file))
+                    .and_then(|()| files::sync_and_rename(&temporary_file, &file))
                 {
                     tracing::error!(%error, file = %file.display(), "failed to export the channel's configuration");
                 }

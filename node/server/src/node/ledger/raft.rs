@@ -74,7 +74,7 @@ impl RaftHandle {
     }
 
     /// Waits until this node's ledger reflects everything that was committed before the call.
-    /// Returns `false` if no leader confirms this in time. [`Self::within`] describes how `limit`
+    /// Returns `false` if no leader confirms this in time. [`Self::with_replication_timeout`] describes how `limit`
     /// applies.
     pub(in crate::node) async fn read_barrier(&self, limit: Duration) -> bool {
         let confirmed = async {
@@ -93,12 +93,12 @@ impl RaftHandle {
                 }
             }
         };
-        self.within(limit, confirmed).await.unwrap_or(false)
+        self.with_replication_timeout(limit, confirmed).await.unwrap_or(false)
     }
 
     /// Awaits a future that depends on replication, and returns `None` on timeout. The timeout is
     /// `limit`, extended by up to [`SLOW_LINK_EXTENSION`] while a link is slow.
-    pub(in crate::node) async fn within<F: Future>(
+    pub(in crate::node) async fn with_replication_timeout<F: Future>(
         &self,
         limit: Duration,
         future: F,
@@ -288,9 +288,9 @@ impl<O: Outlet> Driver<O> {
             self.outlet.apply(entry);
         }
         for outcome in std::mem::take(&mut output.reads) {
-            if let Some(reply) = self.reads.remove(&outcome.read) {
+            if let Some(reply) = self.reads.remove(&outcome.read_id) {
                 // Ignore a failed send: the client may have disconnected.
-                let _ = reply.send(outcome.ready);
+                let _ = reply.send(outcome.is_ready);
             }
         }
         self.outlet.handle_other(output);

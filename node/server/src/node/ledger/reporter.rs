@@ -61,7 +61,7 @@ pub(in crate::node) struct EvidenceEntry {
     /// Ledger time at which the evidence arrived, as Unix time in milliseconds.
     pub noticed_ms: u64,
     /// Size of the evidence file, in bytes.
-    pub bytes: usize,
+    pub size_bytes: usize,
     /// The accused node.
     pub node: NodeId,
     /// The code of the proven misconduct. `None` if the accused only contradicts this node's
@@ -69,14 +69,14 @@ pub(in crate::node) struct EvidenceEntry {
     pub misconduct: Option<&'static str>,
     /// The block height at which the ledger recorded this kind of misconduct for the accused node,
     /// if it has.
-    pub notarized: Option<u64>,
+    pub notarized_height: Option<u64>,
     /// The arguments of the `report` call. `None` if no misconduct is proven, if it is already on
     /// the ledger, or if the evidence exceeds the size limit of a state value.
     report: Option<Vec<u8>>,
 }
 
 impl GovernanceTask for Reporter {
-    fn due(&self, view: &LedgerView) -> Result<TaskAction, ProveError> {
+    fn next_action(&self, view: &LedgerView) -> Result<TaskAction, ProveError> {
         let nodes = self.nodes.borrow().clone();
         let mut evidence_store = self.evidence_store.borrow().clone();
         if !Arc::ptr_eq(&evidence_store.nodes, &nodes) {
@@ -88,9 +88,9 @@ impl GovernanceTask for Reporter {
         }
         let mut action = TaskAction::Nothing;
         for entry in &mut evidence_store.entries {
-            if let (Some(misconduct), None) = (entry.misconduct, entry.notarized) {
-                entry.notarized = evidence::notarized(view, entry.node, misconduct)?;
-                if entry.notarized.is_some() {
+            if let (Some(misconduct), None) = (entry.misconduct, entry.notarized_height) {
+                entry.notarized_height = evidence::report_height(view, entry.node, misconduct)?;
+                if entry.notarized_height.is_some() {
                     entry.report = None;
                 } else if let Some(args) = entry.report.clone() {
                     action = TaskAction::Call(GovernanceCall { method: "report", args });
@@ -128,7 +128,7 @@ impl Reporter {
                 tracing::error!(%error, file = %name, number, "failed to write an evidence file");
             }
             if let Some(Node { id, member, .. }) = accused {
-                self.metrics.alarm("misconduct");
+                self.metrics.raise_alarm("misconduct");
                 tracing::error!(node = id, member, misconduct = label, file = %name, "evidence proves misconduct by a node");
             }
         }
@@ -136,10 +136,10 @@ impl Reporter {
         Some(EvidenceEntry {
             number: *number,
             noticed_ms: *noticed_ms,
-            bytes: bytes.len(),
+            size_bytes: bytes.len(),
             node: evidence.node,
             misconduct,
-            notarized: None,
+            notarized_height: None,
             report: report.filter(|args| args.len() <= MAX_STATE_VALUE_BYTES),
         })
     }
@@ -168,5 +168,5 @@ fn write(directory: &Path, file: &Path, bytes: &[u8]) -> io::Result<()> {
     fs::create_dir_all(directory)?;
     let temporary_file = file.with_extension("draft");
     fs::write(&temporary_file, bytes)?;
-    files::publish(&temporary_file, file)
+    files::sync_and_rename(&temporary_file, file)
 }

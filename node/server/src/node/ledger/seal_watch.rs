@@ -45,9 +45,9 @@ pub(in crate::node) fn start(
                 if previous_seal.is_none() {
                     pending_since = Instant::now();
                 }
-                seal.stuck = pending_since.elapsed() >= seal.patience();
+                seal.stuck = pending_since.elapsed() >= seal.overdue_after();
                 if seal.stuck && !previous_seal.is_some_and(|it| it.stuck) {
-                    metrics.alarm("seal");
+                    metrics.raise_alarm("seal");
                     tracing::error!(
                         ?seal,
                         "failed to seal the next signer set; `precinto status` names the remedy"
@@ -66,5 +66,5 @@ fn pending_seal(state: &StatePort, connected: &[NodeId]) -> Result<Option<Pendin
     if registry.next_signer_set()?.is_none() {
         return Ok(None);
     }
-    Ok(Some(PendingSeal::of(&registry.configuration()?, connected)))
+    Ok(Some(PendingSeal::for_configuration(&registry.configuration()?, connected)))
 }

@@ -35,13 +35,13 @@ pub(in crate::node) struct Sealer {
 }
 
 impl GovernanceTask for Sealer {
-    fn due(&self, view: &LedgerView) -> Result<TaskAction, ProveError> {
+    fn next_action(&self, view: &LedgerView) -> Result<TaskAction, ProveError> {
         let call = |seal: &Seal| GovernanceCall { method: "seal", args: cbor::encode(seal) };
-        Ok(match Sealing::of(view, &self.provable)? {
-            Sealing::Nothing => TaskAction::Nothing,
-            Sealing::NotYet => TaskAction::NotYet,
-            Sealing::Incomplete(seal) => TaskAction::Soon(call(&seal)),
-            Sealing::Due(seal) => TaskAction::Call(call(&seal)),
+        Ok(match Sealing::determine(view, &self.provable)? {
+            Sealing::NoPendingSet => TaskAction::Nothing,
+            Sealing::AwaitingSignatures => TaskAction::NotYet,
+            Sealing::SignedByMajority(seal) => TaskAction::CallSoon(call(&seal)),
+            Sealing::SignedByAll(seal) => TaskAction::Call(call(&seal)),
         })
     }
 }

@@ -37,11 +37,11 @@ impl NodeSigner {
         call: OfficerCall,
         state: &dyn StateView,
     ) -> Result<Vec<u8>, NodeError> {
-        self.sign_with(officer, (keyfile::random(), call), state)
+        self.sign_with_nonce(officer, (keyfile::random(), call), state)
     }
 
     /// Like [`NodeSigner::sign`], but with a given nonce.
-    pub(in crate::node) fn sign_with(
+    pub(in crate::node) fn sign_with_nonce(
         &self,
         officer: Option<OnBehalf>,
         (nonce, call): (Nonce, OfficerCall),

@@ -32,7 +32,7 @@ use tokio::{
 };
 
 use self::{
-    chunks::Chunks,
+    chunks::ChunkFetcher,
     serving::{ChunkLookup, SnapshotServer},
     staging::{GRACE, RefusedPeers, Staged, Staging},
 };
@@ -107,7 +107,7 @@ impl Snapshots {
 
     /// Builds a snapshot on this thread, and returns whether that succeeded.
     fn build_now(self: &Arc<Self>) -> bool {
-        let parent = self.directory.snapshots();
+        let parent = self.directory.snapshots_path();
         let view = self.ledger.view();
         let has_space = |bytes| self.disk.has_space_for(bytes);
         match self.state.serving.build(&parent, &view, has_space) {
@@ -117,7 +117,7 @@ impl Snapshots {
                 true
             }
             Err(error) => {
-                self.metrics.alarm("no-snapshot");
+                self.metrics.raise_alarm("no-snapshot");
                 tracing::error!(%error, "failed to create a snapshot");
                 false
             }
@@ -144,7 +144,7 @@ impl Snapshots {
     }
 
     fn reopen(self: &Arc<Self>) {
-        match self.state.serving.reopen(&self.directory.snapshots()) {
+        match self.state.serving.reopen(&self.directory.snapshots_path()) {
             Ok(Some(source)) => self.raft.send_internal(Input::SnapshotReady(source)),
             Ok(None) => {}
             Err(error) => tracing::warn!(%error, "failed to reopen an earlier snapshot"),
@@ -170,14 +170,14 @@ impl Snapshots {
         match self.state.serving.chunk(index, chunk as usize) {
             Ok(ChunkLookup::Chunk { bytes, last }) => {
                 // If the peer has disconnected, it repeats the request.
-                if request.respond.respond(bytes).is_ok() && last {
+                if request.responder.respond(bytes).is_ok() && last {
                     self.report_delivery(request.from, true);
                 }
             }
             Ok(ChunkLookup::Gone) => {
                 // An empty reply means that the snapshot is gone. The replica must offer the peer
                 // another one.
-                let _ = request.respond.respond(Vec::new());
+                let _ = request.responder.respond(Vec::new());
                 self.report_delivery(request.from, false);
             }
             Err(error) => {
@@ -214,13 +214,13 @@ impl Snapshots {
     /// Records a failed download. An invalid snapshot means a malicious peer or a damaged disk, so
     /// it raises an alarm and logs the peer for the operator. Any other failure is temporary.
     fn record_failure(&self, offer: &SnapshotOffer, error: &anyhow::Error) {
-        self.state.staging.failed();
+        self.state.staging.mark_failed();
         let index = offer.mark.index;
         let from = offer.from;
         let text = format!("{error:#}");
         if matches!(error.downcast_ref(), Some(StorageError::BadSnapshot(_))) {
             self.state.refused_peers.record(from);
-            self.metrics.alarm("snapshot");
+            self.metrics.raise_alarm("snapshot");
             tracing::error!(index, from, error = text, "refused a peer's snapshot");
         } else {
             tracing::warn!(index, from, error = text, "failed to fetch a snapshot");
@@ -233,14 +233,14 @@ impl Snapshots {
     ) -> anyhow::Result<(Applied, Staged<Executor>)> {
         ensure!(self.halt.reason().is_none(), "this node halted");
         ensure!(
-            !self.state.refused_peers.is_recent(offer.from),
+            !self.state.refused_peers.was_refused_recently(offer.from),
             "this peer's last snapshot was refused"
         );
         let manifest = manifest_of(offer)?;
         let bytes = manifest.chunks.len() as u64 * SNAPSHOT_CHUNK_BYTES as u64;
         ensure!(self.disk.has_space_for(bytes), "not enough free disk space for {bytes} bytes");
         let SnapshotMark { index, term } = offer.mark;
-        let content = manifest.block.content;
+        let content = manifest.block.content_hash;
         let time_ms = manifest.block.time_ms;
         let this = self.clone();
         let mut install = spawn_blocking(move || {
@@ -248,8 +248,8 @@ impl Snapshots {
             this.state.staging.begin(&this.directory, identity, manifest)
         })
         .await??;
-        let chunks = Chunks { network: &self.network, from: offer.from, index };
-        while let Some(chunk) = install.loader().next_chunk() {
+        let chunks = ChunkFetcher { network: &self.network, from: offer.from, index };
+        while let Some(chunk) = install.loader().next_chunk_index() {
             ensure!(self.disk.has_space_for(0), "the disk is full");
             let bytes = chunks.fetch(chunk as u32).await?;
             let put = spawn_blocking(move || install.loader().put_chunk(&bytes).map(|()| install));
@@ -261,9 +261,10 @@ impl Snapshots {
         let runtime = tokio::runtime::Handle::current();
         // A failed fetch is ignored here: the verification reports any module that is missing.
         let fetch_module = move |hash: &Hash| drop(modules.install_blocking(*hash, &runtime));
-        let verified =
-            spawn_blocking(move || open::verify_fetching(install, &genesis, &tools, &fetch_module))
-                .await??;
+        let verified = spawn_blocking(move || {
+            open::fetch_modules_and_verify_snapshot(install, &genesis, &tools, &fetch_module)
+        })
+        .await??;
         let (ledger, executor) = verified;
         Ok((Applied { index, term, content, time_ms }, Staged { ledger, executor }))
     }
@@ -280,18 +281,18 @@ impl Snapshots {
     /// [`NotInstalled`] if the node has halted. The caller must then not reset the Raft log.
     pub(in crate::node) fn install(&self, mark: SnapshotMark) -> Result<(), NotInstalled> {
         let Some(Staged { ledger, executor }) = self.state.staging.take(mark) else {
-            owner::halt("cannot install a snapshot that was not staged");
+            owner::abort_process("cannot install a snapshot that was not staged");
         };
         let raft_log = self.raft_log.clone();
         let (done, installed) = mpsc::channel();
         let activate = move |old: &Ledger| Ok((ledger.activate(&raft_log, old)?, executor));
         let work = Work::Install(Box::new(Install { activate: Box::new(activate), done }));
         if self.work.send(work).is_err() {
-            owner::halt("the apply thread stopped before a snapshot was installed");
+            owner::abort_process("the apply thread stopped before a snapshot was installed");
         }
         // If the node has halted, the apply thread drops the job and its sender, so `recv` fails.
         installed.recv().map_err(|_| NotInstalled)?;
-        self.state.staging.installed();
+        self.state.staging.mark_installed();
         tracing::info!(index = mark.index, "a snapshot took over");
         Ok(())
     }

@@ -92,7 +92,7 @@ impl Submitter {
 
     /// Accepts a client's transactions, and counts the results in the metrics. The signature checks
     /// block, so call this only on a thread that may block.
-    pub(in crate::node) fn submit_own(
+    pub(in crate::node) fn submit_local(
         &self,
         transactions: Vec<Vec<u8>>,
     ) -> Vec<Result<TransactionId, SubmitError>> {
@@ -156,7 +156,7 @@ impl Submitter {
             timer.tick().await;
             self.inner.waiters.forget_abandoned();
             if self.inner.raft.has_slow_link() {
-                self.inner.intake.postpone(POSTPONE_BY);
+                self.inner.intake.postpone_resends(POSTPONE_BY);
             }
             self.send(Due::All);
         }
@@ -166,7 +166,7 @@ impl Submitter {
 /// Returns the current wall-clock time and monotonic time.
 pub(in crate::node) fn now() -> Now {
     static START: LazyLock<Instant> = LazyLock::new(Instant::now);
-    Now { wall_ms: wall_clock_ms(), steady: START.elapsed() }
+    Now { wall_ms: wall_clock_ms(), monotonic: START.elapsed() }
 }
 
 async fn forward(parts: &SubmitterParts, leader: NodeId, request: Batch) {

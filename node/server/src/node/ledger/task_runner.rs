@@ -19,13 +19,13 @@ const POLL_INTERVAL: Duration = Duration::from_secs(1);
 /// leader withholds it. An unchanged call is also resubmitted at this interval.
 const TAKEOVER_CHECKS: u32 = 15;
 
-/// A [`TaskAction::Soon`] call is held back for this many checks.
+/// A [`TaskAction::CallSoon`] call is held back for this many checks.
 const GRACE_CHECKS: u32 = 3;
 
 /// A governance task that any node can perform.
 pub(in crate::node) trait GovernanceTask: Send + Sync + 'static {
     /// Returns the action that the task needs in `view`, the newest state.
-    fn due(&self, view: &LedgerView) -> Result<TaskAction, ProveError>;
+    fn next_action(&self, view: &LedgerView) -> Result<TaskAction, ProveError>;
 }
 
 /// The action that a governance task needs.
@@ -36,7 +36,7 @@ pub(in crate::node) enum TaskAction {
     NotYet,
     /// This call is valid, but is held back briefly because it may still improve. For example, a
     /// seal may gain more signatures.
-    Soon(GovernanceCall),
+    CallSoon(GovernanceCall),
     /// This call is needed now.
     Call(GovernanceCall),
 }
@@ -73,7 +73,7 @@ impl TaskRunner {
             timer.tick().await;
             let shared_task = task.clone();
             let view = self.ledger.view();
-            let action = owner::blocking(move || shared_task.due(&view)).await;
+            let action = owner::blocking(move || shared_task.next_action(&view)).await;
             match action {
                 Ok(TaskAction::Nothing) => {
                     checks_while_pending = 0;
@@ -81,8 +81,8 @@ impl TaskRunner {
                     continue;
                 }
                 Ok(TaskAction::NotYet) => {}
-                Ok(TaskAction::Soon(_)) if checks_while_pending < GRACE_CHECKS => {}
-                Ok(TaskAction::Call(call) | TaskAction::Soon(call)) => {
+                Ok(TaskAction::CallSoon(_)) if checks_while_pending < GRACE_CHECKS => {}
+                Ok(TaskAction::Call(call) | TaskAction::CallSoon(call)) => {
                     let should_submit = checks_while_pending >= TAKEOVER_CHECKS
                         || self.raft.status().leader == Some(self.node);
                     if should_submit

@@ -17,7 +17,7 @@ const MAX_HELPERS: usize = 7;
 
 /// Reads the parts on this thread and builds them on helper threads. This thread also builds a part
 /// whenever the helpers' queue is full.
-pub(super) fn on_all_cores(parts: &mut dyn Iterator<Item = TreePart>) -> Vec<BuiltPart> {
+pub(super) fn build_on_all_cores(parts: &mut dyn Iterator<Item = TreePart>) -> Vec<BuiltPart> {
     let cores = thread::available_parallelism().map_or(1, NonZero::get);
     let helper_count = (cores - 1).clamp(1, MAX_HELPERS);
     let (sender, receiver) = sync_channel::<TreePart>(2 * helper_count);

@@ -65,7 +65,7 @@ fn prepare(entry: Committed, keys: &KeyCache) -> Job {
 }
 
 /// Decodes a block that is to be executed again, and checks the signatures of its items.
-pub fn prepare_again(bytes: &[u8], keys: &KeyCache) -> Result<PreparedBlock, BlockError> {
+pub fn prepare_for_replay(bytes: &[u8], keys: &KeyCache) -> Result<PreparedBlock, BlockError> {
     let block = Block::decode(bytes)?;
     Ok(PreparedBlock::prechecked_by(block, |items| precheck_in_parallel(items, keys)))
 }

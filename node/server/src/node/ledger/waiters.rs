@@ -26,7 +26,7 @@ pub(in crate::node) struct Waiters(Mutex<State>);
 impl Waiters {
     /// Returns a receiver that completes when the transaction finishes. Call this before looking up
     /// the transaction's status, or the notification may be missed.
-    pub(in crate::node) fn wait(
+    pub(in crate::node) fn subscribe(
         &self,
         id: TransactionId,
     ) -> Result<oneshot::Receiver<()>, TooManyWaiters> {
@@ -77,8 +77,8 @@ mod tests {
     #[test]
     fn only_the_waiters_of_a_finished_transaction_are_woken() {
         let waiters = Waiters::default();
-        let mut both = [waiters.wait(ID).unwrap(), waiters.wait(ID).unwrap()];
-        let mut other = waiters.wait(OTHER).unwrap();
+        let mut both = [waiters.subscribe(ID).unwrap(), waiters.subscribe(ID).unwrap()];
+        let mut other = waiters.subscribe(OTHER).unwrap();
         waiters.wake([ID]);
         assert!(both.iter_mut().all(|waiter| waiter.try_recv().is_ok()));
         assert!(other.try_recv().is_err());
@@ -87,10 +87,10 @@ mod tests {
     #[test]
     fn waiters_are_bounded_and_abandoned_ones_are_freed() {
         let waiters = Waiters::default();
-        let waiting: Vec<_> = (0..MAX_WAITERS).map(|_| waiters.wait(ID).unwrap()).collect();
-        assert_eq!(waiters.wait(OTHER).err(), Some(TooManyWaiters));
+        let waiting: Vec<_> = (0..MAX_WAITERS).map(|_| waiters.subscribe(ID).unwrap()).collect();
+        assert_eq!(waiters.subscribe(OTHER).err(), Some(TooManyWaiters));
         drop(waiting);
         waiters.forget_abandoned();
-        waiters.wait(OTHER).unwrap();
+        waiters.subscribe(OTHER).unwrap();
     }
 }

@@ -18,12 +18,12 @@ use precinto_protocol::{
 };
 use precinto_storage::{BlockSummary, LedgerView};
 
-use crate::node::services::search::last_height;
+use crate::node::services::search::last_height_until;
 
 /// Maximum number of calls in the index, which then takes about 30 MB.
 const MAX_CALLS: usize = 250_000;
 
-/// One call of [`KeyIndex::step`] stops after this many blocks and transactions, so that other
+/// One call of [`KeyIndex::index_next`] stops after this many blocks and transactions, so that other
 /// requests can run while the index loads.
 const MAX_ITEMS_PER_STEP: u32 = 5_000;
 
@@ -61,7 +61,7 @@ pub(in crate::node) struct KeyIndex {
 
 impl KeyIndex {
     /// Indexes the next batch of blocks. Returns `true` once the index has caught up with `view`.
-    pub(super) fn step(&mut self, view: &LedgerView, member: &str) -> anyhow::Result<bool> {
+    pub(super) fn index_next(&mut self, view: &LedgerView, member: &str) -> anyhow::Result<bool> {
         let Some(head) = view.head()?.map(|it| it.block) else { return Ok(true) };
         if head.height <= self.last_indexed.height && self.base.is_some_and(|base| base.height == 0)
         {
@@ -69,11 +69,11 @@ impl KeyIndex {
         }
         // Rebuild the index when the base changes. Installing a snapshot raises the base, and
         // fetching the earlier history lowers it.
-        let base = view.base()?;
+        let base = view.base_height()?;
         if self.base.is_none_or(|known| known.height != base) {
             let base_ms = view.summary(base)?.filter(|_| base > 0).map_or(0, |it| it.time_ms);
             let start_height =
-                last_height(view, base + 1, head.time_ms.saturating_sub(RETENTION_MS))?;
+                last_height_until(view, base + 1, head.time_ms.saturating_sub(RETENTION_MS))?;
             let base = Some(BlockMark { height: base, time_ms: base_ms });
             let last_indexed = BlockMark { height: start_height, time_ms: head.time_ms };
             *self = KeyIndex { base, last_indexed, ..KeyIndex::default() };
@@ -82,10 +82,10 @@ impl KeyIndex {
         while self.last_indexed.height < head.height && examined < MAX_ITEMS_PER_STEP {
             let summary =
                 view.summary(self.last_indexed.height + 1)?.context("a block is missing")?;
-            if summary.outcomes > 0 {
+            if summary.outcome_count > 0 {
                 self.index_block(view, &summary, member)?;
             }
-            examined += 1 + summary.outcomes;
+            examined += 1 + summary.outcome_count;
             self.last_indexed = BlockMark { height: summary.height, time_ms: summary.time_ms };
         }
         Ok(self.last_indexed.height >= head.height)
@@ -103,7 +103,7 @@ impl KeyIndex {
             return Ok(());
         }
         let items = Block::decode(&block)?.content().items;
-        for stored in view.outcomes(summary.height, 0, summary.outcomes as usize)? {
+        for stored in view.outcomes(summary.height, 0, summary.outcome_count as usize)? {
             let record: OutcomeRecord = cbor::decode(&stored.bytes)?;
             let item = items.get(record.index as usize).context("a block lacks an item")?;
             let is_stale =
@@ -147,7 +147,7 @@ impl KeyIndex {
         KeyedCalls {
             calls: calls.map(|(nonce, call)| (*nonce, call.id)).collect(),
             since_ms: start_ms.max(base_ms).max(self.last_evicted_ms),
-            unseen: (base_ms > start_ms).then_some(start_ms..=base_ms),
+            unsearched_ms: (base_ms > start_ms).then_some(start_ms..=base_ms),
         }
     }
 }

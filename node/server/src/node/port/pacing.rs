@@ -27,9 +27,9 @@ const DELAY_PER_TRANSACTION: Duration = Duration::from_millis(4);
 const MAX_DELAY: Duration = Duration::from_secs(2);
 
 fn is_lagging(progress: &SignatureProgress, log_size: u64, now: Instant) -> bool {
-    log_size.saturating_sub(progress.by_majority) > MAX_UNSIGNED_LEAVES
+    log_size.saturating_sub(progress.majority_signed_size) > MAX_UNSIGNED_LEAVES
         && progress
-            .advanced
+            .advanced_at
             .is_some_and(|advanced_at| now.duration_since(advanced_at) < OFFLINE_AFTER)
 }
 
@@ -39,10 +39,10 @@ impl SharedPort {
         let log_size = || self.0.provable.newest().map_or(0, |it| it.block.log_size);
         let keeps_up =
             |progress: &SignatureProgress| !is_lagging(progress, log_size(), Instant::now());
-        if keeps_up(&self.0.signed.borrow()) {
+        if keeps_up(&self.0.signature_progress.borrow()) {
             return;
         }
-        let mut progress = self.0.signed.clone();
+        let mut progress = self.0.signature_progress.clone();
         let limit = DELAY_PER_TRANSACTION * count as u32;
         // Ignore a timeout: the request is only delayed, never refused.
         let _ = timeout(limit.min(MAX_DELAY), progress.wait_for(keeps_up)).await.is_ok();
@@ -57,8 +57,8 @@ mod tests {
     fn only_members_that_lag_and_still_sign_delay_writes() {
         let now = Instant::now();
         let progress = SignatureProgress {
-            by_majority: 100,
-            advanced: Some(now),
+            majority_signed_size: 100,
+            advanced_at: Some(now),
             ..SignatureProgress::default()
         };
         assert!(!is_lagging(&progress, 100 + MAX_UNSIGNED_LEAVES, now));

@@ -27,7 +27,7 @@ impl Port {
         // block could never be proven.
         let minimum_state = self.provable.newest().ok_or_else(not_attested)?;
         let proof_queries = proof_queries(&minimum_state, subjects)?;
-        let mut signature_progress = self.signed.clone();
+        let mut signature_progress = self.signature_progress.clone();
         let deadline = Instant::now() + SIGNATURE_TIMEOUT;
         loop {
             signature_progress.mark_unchanged();
@@ -125,7 +125,7 @@ fn to_node_error(error: ProveError) -> NodeError {
         ProveError::NotCovered(_) | ProveError::Outdated(_) => {
             NodeError::new(codes::NOT_ATTESTED, message).retryable()
         }
-        ProveError::NotHeld(_) => NodeError::new(codes::HISTORY_NOT_HELD, message),
+        ProveError::HistoryMissing(_) => NodeError::new(codes::HISTORY_NOT_HELD, message),
         ProveError::TooLarge => NodeError::new(codes::PROOF_TOO_LARGE, message),
         ProveError::Storage(_) | ProveError::View(_) | ProveError::Unreadable(_) => {
             internal(&error.into())

@@ -22,7 +22,7 @@ pub(super) struct PreparingGuard<'a> {
 
 impl Submissions {
     /// Counts transactions as submitted, and as being prepared.
-    pub(super) fn submit(&self, count: usize) -> PreparingGuard<'_> {
+    pub(super) fn start_preparing(&self, count: usize) -> PreparingGuard<'_> {
         self.total.fetch_add(count as u64, Ordering::Relaxed);
         self.preparing.fetch_add(count as u64, Ordering::Relaxed);
         PreparingGuard { counter: &self.preparing, count: count as u64 }
@@ -31,15 +31,15 @@ impl Submissions {
     /// Returns the approximate number of transactions that are being prepared or are waiting for a
     /// block.
     pub(super) fn load(&self, pending: &Pending) -> usize {
-        self.preparing.load(Ordering::Relaxed) as usize + pending.unfinished()
+        self.preparing.load(Ordering::Relaxed) as usize + pending.pending_count()
     }
 
     /// Returns the node's backlog.
     pub(super) fn backlog(&self, pending: &Pending) -> Backlog {
         // Take the maximum, not the sum: a resubmitted or partly checked batch is in both counts.
-        let unfinished = self.preparing.load(Ordering::Relaxed).max(pending.unfinished() as u64);
+        let unfinished = self.preparing.load(Ordering::Relaxed).max(pending.pending_count() as u64);
         let submitted = self.total.load(Ordering::Relaxed);
-        Backlog { unfinished, finished: pending.finished(), submitted }
+        Backlog { unfinished, finished: pending.finished_count(), submitted }
     }
 }
 
@@ -57,7 +57,7 @@ mod tests {
     fn transactions_count_as_backlog_while_they_are_prepared() {
         let submissions = Submissions::default();
         let pending = Pending::default();
-        let guards = (submissions.submit(5), submissions.submit(100));
+        let guards = (submissions.start_preparing(5), submissions.start_preparing(100));
         let busy = Backlog { unfinished: 105, finished: 0, submitted: 105 };
         assert_eq!(submissions.backlog(&pending), busy);
         drop(guards);

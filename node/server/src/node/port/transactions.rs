@@ -34,11 +34,12 @@ impl SharedPort {
         ids: Vec<TransactionId>,
         wait: Wait,
     ) -> Result<Vec<TransactionView>, NodeError> {
-        let deadline = Instant::now() + wait.within;
+        let deadline = Instant::now() + wait.timeout;
         let overloaded_error =
             |_| NodeError::new(codes::OVERLOADED, "too many clients are waiting").retryable();
         // Subscribe before reading the status, so that no completion is missed in between.
-        let subscribe = |id: &TransactionId| self.0.waiters.wait(*id).map_err(overloaded_error);
+        let subscribe =
+            |id: &TransactionId| self.0.waiters.subscribe(*id).map_err(overloaded_error);
         let receivers: Vec<_> = ids.iter().map(subscribe).collect::<Result<_, _>>()?;
         let may_finish = self.may_still_finish(&ids).await?;
         let awaited = receivers.into_iter().zip(may_finish).filter(|(_, may_finish)| *may_finish);
@@ -49,9 +50,10 @@ impl SharedPort {
         let views = read(ids.clone()).await?;
         let leaves = views.iter().filter_map(|view| Some(view.outcome.as_ref()?.leaf));
         let Some(last_leaf) = leaves.max().filter(|_| wait.attested) else { return Ok(views) };
-        let mut progress = self.0.signed.clone();
+        let mut progress = self.0.signature_progress.clone();
         let _ =
-            timeout_at(deadline, progress.wait_for(|progress| progress.attested > last_leaf)).await;
+            timeout_at(deadline, progress.wait_for(|progress| progress.attested_size > last_leaf))
+                .await;
         read(ids).await
     }
 
@@ -84,7 +86,7 @@ async fn wait_for_all(receivers: Vec<oneshot::Receiver<()>>) {
 
 fn views(port: &Port, ids: &[TransactionId]) -> anyhow::Result<Vec<TransactionView>> {
     let StatusLookup { statuses, view } = look_up_statuses(&port.pending, &port.ledger, ids)?;
-    let attested_size = port.signed.borrow().attested;
+    let attested_size = port.signature_progress.borrow().attested_size;
     let mut blocks = BlockReader { view: &view, cached: None };
     let views = ids.iter().zip(statuses).map(|(&id, local_status)| {
         let status = match local_status {

@@ -67,7 +67,7 @@ impl Port {
             return;
         }
         let (valid, slots) = split_errors(batch.items);
-        let results = self.submitter.submit_own(valid).into_iter();
+        let results = self.submitter.submit_local(valid).into_iter();
         let results = results.map(|result| result.map_err(|error| submit_error(&error)));
         let mut results = fill_slots(slots, results).into_iter();
         for (count, client) in batch.clients {
@@ -108,7 +108,7 @@ impl SharedPort {
         if self.0.halt.writes_stopped().is_some() {
             return None;
         }
-        if let Some(clock) = self.0.link.wrong_clock() {
+        if let Some(clock) = self.0.link.clock_problem() {
             return Some(
                 NodeError::new(
                     codes::CLOCK_WRONG,
@@ -137,7 +137,7 @@ impl SharedPort {
         }
         let Port { submissions, pending, batcher, halt, .. } = &*self.0;
         let load = submissions.load(pending);
-        let _preparing = submissions.submit(count);
+        let _preparing = submissions.start_preparing(count);
         self.pace(count).await;
         let (transactions, slots) = split_errors(signed.await);
         let (result_sender, result_receiver) = oneshot::channel();
@@ -167,7 +167,7 @@ impl SharedPort {
         if clients.is_empty() {
             return;
         }
-        let collected = self.0.collector.complete(items, is_bulk).await.into_iter();
+        let collected = self.0.collector.add_endorsements(items, is_bulk).await.into_iter();
         let items: Vec<_> = collected.map(|it| it.map_err(endorsement_error)).collect();
         run_batch(items.len(), move || self.0.submit_batch(Batch { items, clients })).await;
     }
@@ -192,7 +192,10 @@ impl SharedPort {
         let count = calls.len();
         let sign = move || {
             let state = StatePort(port.ledger.view());
-            calls.into_iter().map(|call| port.signer.sign_with(officer, call, &state)).collect()
+            calls
+                .into_iter()
+                .map(|call| port.signer.sign_with_nonce(officer, call, &state))
+                .collect()
         };
         run_batch(count, sign).await
     }
@@ -203,7 +206,7 @@ pub(super) fn with_random_nonces(calls: Vec<OfficerCall>) -> Vec<(Nonce, Officer
 }
 
 /// Wraps transactions that a client has signed in the result type of [`SharedPort::sign`].
-pub(super) async fn signed(transactions: Vec<Vec<u8>>) -> Vec<Result<Vec<u8>, NodeError>> {
+pub(super) async fn presigned(transactions: Vec<Vec<u8>>) -> Vec<Result<Vec<u8>, NodeError>> {
     transactions.into_iter().map(Ok).collect()
 }
 
@@ -235,7 +238,7 @@ fn endorsement_error(error: CollectError) -> NodeError {
         CollectError::Rejected { code, .. } => NodeError::new(code, message),
         CollectError::Unavailable(_) => internal(&anyhow::Error::new(error)),
         CollectError::Failed(failed) => NodeError {
-            retryable: failed.retryable(),
+            retryable: failed.is_retryable(),
             ..NodeError::new(codes::ENDORSEMENT_FAILED, message)
         },
     }

@@ -32,7 +32,7 @@ use crate::{
 /// The results of checking the signatures of the members' nodes.
 pub(super) struct Signatures {
     /// The progress of the signatures, as this node computed it.
-    pub(super) signed: watch::Receiver<SignatureProgress>,
+    pub(super) signature_progress: watch::Receiver<SignatureProgress>,
     /// Evidence of misconduct: data that a node should not have signed.
     pub(super) evidence_store: watch::Receiver<EvidenceStore>,
 }
@@ -68,29 +68,30 @@ impl Shared {
             raft: self.raft.clone(),
             network: self.network.clone(),
             heights: until_stopped(self.heights.clone(), self.host.stopping.clone()),
-            signed: signatures.signed,
+            signature_progress: signatures.signature_progress,
             provable: self.provable.clone(),
-            registered: self.registered.clone(),
+            registered: self.registered_nodes.clone(),
             evidence_store: signatures.evidence_store,
             halt: self.halt.clone(),
             link: self.link.clone(),
             metrics: self.metrics.clone(),
             history: self.history.clone(),
             withholdings: Default::default(),
-            keyed: Default::default(),
+            key_index: Default::default(),
             lookup_key: config.key("lookup.key")?,
         };
         let lookup_key = port.lookup_key.clone();
         let metrics = HttpMetrics::register(&registry)?;
         let node: Arc<dyn NodePort> = Arc::new(SharedPort(Arc::new(port)));
-        let arrivals = until_stopped(exchange.arrived.subscribe(), self.host.stopping.clone());
+        let arrivals =
+            until_stopped(exchange.newest_arrival.subscribe(), self.host.stopping.clone());
         let controls = Arc::new(Live::new(exchange.clone()));
         let search = Indexes::start(exchange.clone(), controls.clone());
         let analytics = Analytics::start(exchange.clone(), controls, search.clone(), lookup_key);
         let library = Library::start(exchange.clone());
         let records = Arc::new(RecordService::open(config, node.clone(), exchange, arrivals)?);
         Ok(precinto_api::router(ApiConfig {
-            decoder: &crate::decoding::UPLOADS,
+            decoder: &crate::decoding::UPLOAD_DECODER,
             webhooks: Webhooks::open_with(
                 &config.webhooks,
                 config.secrets.key()?.cloned(),
@@ -98,7 +99,7 @@ impl Shared {
                 records.clone(),
                 self.host.outbound.clone(),
             )?,
-            saved: config.saved.clone(),
+            saved_data_directory: config.saved_dir.clone(),
             node,
             tlog,
             records,
@@ -120,7 +121,7 @@ impl Shared {
             }),
             accounts: self.host.accounts.clone(),
             sso: self.host.sso.clone(),
-            trail: self.host.trail.clone(),
+            trail: self.host.audit_trail.clone(),
             channels: self.host.channels.clone(),
             siblings: self.host.siblings.clone(),
             trusted_proxy: config.trusted_proxy,
@@ -133,7 +134,7 @@ impl Shared {
 
     /// Creates the transparency log service, and starts requesting cosignatures from the configured
     /// witnesses.
-    pub(super) fn tlog(&self, config: &NodeConfig) -> anyhow::Result<Arc<Tlog>> {
+    pub(super) fn start_tlog(&self, config: &NodeConfig) -> anyhow::Result<Arc<Tlog>> {
         let tlog = Arc::new(Tlog {
             node: self.node.id,
             origin: self.origin,
@@ -141,11 +142,11 @@ impl Shared {
             ledger: self.ledger.clone(),
             pending: self.pending.clone(),
             provable: self.provable.clone(),
-            nodes: self.registered.clone(),
+            nodes: self.registered_nodes.clone(),
             network: self.network.clone(),
             witnessed: watch::Sender::new(WitnessedCheckpoint::load(config, self.origin.epoch)),
         });
-        let witnessed_gauge = self.metrics.witnessed.clone();
+        let witnessed_gauge = self.metrics.last_witnessed_time.clone();
         let outbound = self.host.outbound.clone();
         let missing_gauge = self.metrics.witnesses_missing.clone();
         let witness_task =

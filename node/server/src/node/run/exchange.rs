@@ -29,7 +29,7 @@ const MAX_QUEUED_NOTIFICATIONS: usize = 4096;
 
 impl Shared {
     /// Opens the vault, and starts the tasks of the exchange, which fetch the missing records.
-    pub(super) fn exchange(
+    pub(super) fn start_exchange(
         &self,
         config: &NodeConfig,
         calls: OwnCalls,
@@ -47,15 +47,15 @@ impl Shared {
         })?;
         let (arrived, _) = watch::channel(vault.newest_arrival());
         let exchange = Arc::new(Exchange {
-            arrived,
+            newest_arrival: arrived,
             file_scan_needed: Notify::new(),
-            own_missing: Notify::new(),
+            recovery_needed: Notify::new(),
             recovery: watch::Sender::new(None),
             lost_files: parking_lot::Mutex::default(),
-            replaced: Default::default(),
-            wrong_files: 0.into(),
+            replaced_versions: Default::default(),
+            rejected_chunk_count: 0.into(),
             started_ms: wall_clock_ms(),
-            ids: IdStore::open(&vault, &config.vault_key, self.node.id)?,
+            id_key_store: IdStore::open(&vault, &config.vault_key, self.node.id)?,
             node: self.node.id,
             member: self.node.member.clone(),
             created_ms: self.genesis.created_ms,
@@ -65,7 +65,7 @@ impl Shared {
             loading: Default::default(),
             events: exchange::EventReader::default(),
             heights: self.heights.clone(),
-            nodes: self.registered.clone(),
+            nodes: self.registered_nodes.clone(),
             network: self.network.clone(),
             raft: self.raft.clone(),
             calls,
@@ -76,16 +76,16 @@ impl Shared {
             link: self.link.clone(),
             main: self.host.main.clone(),
             metrics: self.metrics.clone(),
-            confirmed: tokio::sync::Mutex::default(),
+            last_confirmation: tokio::sync::Mutex::default(),
             has_caught_up: AtomicBool::default(),
-            touched: broadcast::Sender::new(MAX_QUEUED_NOTIFICATIONS),
+            delivery_changes: broadcast::Sender::new(MAX_QUEUED_NOTIFICATIONS),
         });
         owner::spawn_task("exchange", exchange::fetch_missing(exchange.clone()));
         owner::spawn_task("recovery", exchange.clone().recover());
         owner::spawn_task("id keys", exchange.clone().share_id_keys());
         owner::spawn_task("uploads", exchange.clone().expire_uploads());
-        owner::spawn_task("destructions", exchange.clone().declare());
-        owner::spawn_task("reading", exchange.clone().exchange_access_reports());
+        owner::spawn_task("erasure declarations", exchange.clone().declare_erasures());
+        owner::spawn_task("access reports", exchange.clone().exchange_access_reports());
         owner::spawn_task("inventory", exchange.clone().watch_vault());
         owner::spawn_task("indexing", exchange.clone().complete_index());
         owner::spawn_task(

@@ -10,27 +10,27 @@ use crate::{
     node::health::{
         clock::ClockMonitor,
         disk::Disk,
-        housekeeping::{Backups, Housekeeping},
-        link::LinkWatch,
+        housekeeping::{BackupMonitor, Housekeeping},
+        link::LinkMonitor,
     },
     node_config::NodeConfig,
 };
 
 /// Creates the guard that checks the free space in every directory that the channel writes to.
 pub(super) fn open_disk(config: &NodeConfig) -> anyhow::Result<Arc<Disk>> {
-    let NodeConfig { data, vault, audit, saved, code, users, .. } = config;
-    let disk = Disk::open(data, config.disk_reserve)
+    let NodeConfig { data, vault, audit, saved_dir: saved, code, users, .. } = config;
+    let disk = Disk::open(data, config.disk_reserve_bytes)
         .with_context(|| format!("cannot reserve disk space in {}", data.display()))?;
     let other_directories =
         [users.with_file_name("."), vault.clone(), audit.clone(), saved.clone(), code.clone()];
-    Ok(Arc::new(disk.guarding(other_directories.into())))
+    Ok(Arc::new(disk.with_directories(other_directories.into())))
 }
 
 impl Shared {
-    pub(super) fn clocks(&self) -> ClockMonitor {
+    pub(super) fn clock_monitor(&self) -> ClockMonitor {
         ClockMonitor {
             node: self.node.id,
-            nodes: self.registered.clone(),
+            nodes: self.registered_nodes.clone(),
             network: self.network.clone(),
             halt: self.halt.clone(),
             link: self.link.clone(),
@@ -38,11 +38,11 @@ impl Shared {
         }
     }
 
-    pub(super) fn link_watch(&self) -> LinkWatch {
-        LinkWatch {
+    pub(super) fn link_watch(&self) -> LinkMonitor {
+        LinkMonitor {
             link: self.link.clone(),
             node: self.node.id,
-            nodes: self.registered.clone(),
+            nodes: self.registered_nodes.clone(),
             ledger: self.ledger.clone(),
             raft: self.raft.clone(),
             network: self.network.clone(),
@@ -60,9 +60,9 @@ impl Shared {
             halt: self.halt.clone(),
             disk: self.disk.clone(),
             metrics: self.metrics.clone(),
-            nodes: self.registered.clone(),
+            nodes: self.registered_nodes.clone(),
             history: self.history.clone(),
-            backups: Backups::of(config),
+            backups: BackupMonitor::from_config(config),
             tls: self.host.tls.clone(),
             config: Arc::new(config.clone()),
         }

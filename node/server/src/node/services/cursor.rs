@@ -27,7 +27,7 @@ impl RecordKey {
     }
 
     /// Combines this key with a record type into a [`RecordRef`].
-    pub(in crate::node) fn with(self, record_type: RecordType) -> RecordRef {
+    pub(in crate::node) fn into_record_ref(self, record_type: RecordType) -> RecordRef {
         RecordRef { owner: self.owner, record_type, id: self.id }
     }
 }

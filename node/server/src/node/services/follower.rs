@@ -100,11 +100,11 @@ impl<T: Tracker> Live<T> {
 
     /// Returns the value, and whether it is current. Waits only briefly for it to become current.
     pub(in crate::node) async fn latest(&self) -> Result<(Snapshot<T>, bool), NodeError> {
-        self.within(MAX_WAIT).await
+        self.latest_within(MAX_WAIT).await
     }
 
     /// Like `latest`, but waits up to `wait` for the value to become current.
-    pub(in crate::node) async fn within(
+    pub(in crate::node) async fn latest_within(
         &self,
         wait: Duration,
     ) -> Result<(Snapshot<T>, bool), NodeError> {
@@ -169,7 +169,7 @@ pub(in crate::node) struct Follower<T> {
     details: DetailsIndex,
     /// Signals every delivery to this node.
     deliveries: watch::Receiver<u64>,
-    /// Receives the records whose delivery status changed; see [`Exchange::touched`].
+    /// Receives the records whose delivery status changed; see [`Exchange::delivery_changes`].
     delivery_changes: Option<broadcast::Receiver<Vec<RecordRef>>>,
     pass: Option<Pass>,
     /// The UTC day on which the last pass began; `None` before the first.
@@ -185,8 +185,8 @@ impl<T: Tracker> Follower<T> {
             due: BTreeSet::new(),
             awaiting_delivery: BTreeSet::new(),
             details: DetailsIndex::default(),
-            deliveries: exchange.arrived.subscribe(),
-            delivery_changes: T::FOLLOWS_DELIVERIES.then(|| exchange.touched.subscribe()),
+            deliveries: exchange.newest_arrival.subscribe(),
+            delivery_changes: T::FOLLOWS_DELIVERIES.then(|| exchange.delivery_changes.subscribe()),
             pass: None,
             last_pass_day: None,
             next_event: Position { height: 0, index: 0 },
@@ -254,7 +254,7 @@ impl<T: Tracker> Follower<T> {
         while let Some(pass) = self.pass.clone().filter(|_| remaining > 0) {
             let record_type = T::TYPES[pass.type_index];
             let mut versions = Vec::new();
-            agreement_view.ledger.each_after(
+            agreement_view.ledger.each_record_after(
                 record_type,
                 None,
                 pass.after.as_ref(),
@@ -352,7 +352,7 @@ impl<T: Tracker> Follower<T> {
             return Ok(true);
         };
         self.next_event = Position { height: changes.last.height, index: changes.last.index + 1 };
-        self.mark_due(changes.affected);
+        self.mark_due(changes.records_to_recheck);
         if changes.agreements_changed {
             self.pass = Some(Pass::default());
         }
@@ -360,9 +360,10 @@ impl<T: Tracker> Follower<T> {
         let versions =
             versions.filter(|it| !T::FOLLOWS_DELIVERIES || agreement_view.affects_deliveries(it));
         self.mark_due(
-            versions.map(|(record_type, version)| RecordKey::of(version).with(*record_type)),
+            versions
+                .map(|(record_type, version)| RecordKey::of(version).into_record_ref(*record_type)),
         );
-        self.mark_due(changes.destroyed.into_iter().filter(|_| T::FOLLOWS_DELIVERIES));
+        self.mark_due(changes.erased_records.into_iter().filter(|_| T::FOLLOWS_DELIVERIES));
         if changes.has_more {
             return Ok(false);
         }
@@ -390,7 +391,7 @@ impl<T: Tracker> Follower<T> {
         )?);
         let horizon_ms = wall_clock_ms() + HORIZON_MS;
         for (index, recheck) in schedule {
-            let record = || RecordKey::of(&versions[index]).with(record_type);
+            let record = || RecordKey::of(&versions[index]).into_record_ref(record_type);
             match recheck {
                 Recheck::At(time_ms) if time_ms > horizon_ms => {}
                 Recheck::At(time_ms) => self.due.extend([(time_ms, record())]),

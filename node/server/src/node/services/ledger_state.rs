@@ -60,11 +60,11 @@ pub(in crate::node) struct LedgerState {
 impl LedgerState {
     /// Creates a reader of the newest state.
     pub(in crate::node) fn newest(ledger: &LedgerCell) -> Result<LedgerState, NodeError> {
-        LedgerState::of(ledger.view())
+        LedgerState::from_view(ledger.view())
     }
 
     /// Creates a reader of the state of `view`.
-    pub(in crate::node) fn of(view: LedgerView) -> Result<LedgerState, NodeError> {
+    pub(in crate::node) fn from_view(view: LedgerView) -> Result<LedgerState, NodeError> {
         Ok(LedgerState {
             state: StatePort(view),
             contracts: Mutex::default(),
@@ -85,17 +85,17 @@ impl LedgerState {
         record: &RecordRef,
     ) -> Result<Option<Version<Facts>>, NodeError> {
         let Some(key) = self.record_key(RECORD, record)? else { return Ok(None) };
-        let version = |bytes: Vec<u8>| read(decode_version(record.record_type, &bytes));
-        read(self.state.get(&key))?.map(version).transpose()
+        let version = |bytes: Vec<u8>| or_internal(decode_version(record.record_type, &bytes));
+        or_internal(self.state.get(&key))?.map(version).transpose()
     }
 
     /// Returns the newest version of a record, with the transaction that recorded it.
-    pub(in crate::node) fn record(
+    pub(in crate::node) fn newest_with_transaction(
         &self,
         record: &RecordRef,
     ) -> Result<Option<RecordedVersion>, NodeError> {
         let Some(key) = self.record_key(HISTORY, record)? else { return Ok(None) };
-        let Some(log) = read(self.state.record_log(&key))? else { return Ok(None) };
+        let Some(log) = or_internal(self.state.record_log(&key))? else { return Ok(None) };
         self.version_in_history(record.record_type, &key, log.size() - 1)
     }
 
@@ -106,7 +106,7 @@ impl LedgerState {
         number: u32,
     ) -> Result<Option<RecordedVersion>, NodeError> {
         let Some(key) = self.record_key(HISTORY, record)? else { return Ok(None) };
-        let size = read(self.state.record_log(&key))?.map_or(0, |log| log.size());
+        let size = or_internal(self.state.record_log(&key))?.map_or(0, |log| log.size());
         match u64::from(number) {
             number @ 1.. if number <= size => {
                 self.version_in_history(record.record_type, &key, number - 1)
@@ -116,12 +116,12 @@ impl LedgerState {
     }
 
     /// Returns at most [`MAX_EARLIER`] of the versions before `newest`, in descending order.
-    pub(in crate::node) fn earlier(
+    pub(in crate::node) fn earlier_versions(
         &self,
         record_type: RecordType,
         newest: &Version<Facts>,
     ) -> impl Iterator<Item = Result<Version<Facts>, NodeError>> + use<'_> {
-        let record = RecordKey::of(newest).with(record_type);
+        let record = RecordKey::of(newest).into_record_ref(record_type);
         let numbers = (1..newest.number).rev().take(MAX_EARLIER);
         numbers
             .filter_map(move |it| self.version_by_number(&record, it).transpose())
@@ -130,19 +130,21 @@ impl LedgerState {
 
     /// Calls `visit` with the newest version of every record of this type and member. Does nothing
     /// if the type's contract is not installed.
-    pub(in crate::node) fn each(
+    pub(in crate::node) fn each_record(
         &self,
         record_type: RecordType,
         member: &str,
         mut visit: impl FnMut(Version<Facts>) -> Result<(), NodeError>,
     ) -> Result<(), NodeError> {
-        self.each_after(record_type, Some(member), None, |version| visit(version).map(|()| true))
+        self.each_record_after(record_type, Some(member), None, |version| {
+            visit(version).map(|()| true)
+        })
     }
 
     /// Calls `visit` with the newest version of each record, ordered by owner and id. If `member`
     /// is set, visits only that member's records. Starts after the key `after`, and stops when
     /// `visit` returns false.
-    pub(in crate::node) fn each_after(
+    pub(in crate::node) fn each_record_after(
         &self,
         record_type: RecordType,
         member: Option<&str>,
@@ -156,7 +158,9 @@ impl LedgerState {
         if after.as_ref().is_some_and(|after| !prefix.is_prefix_of(after)) {
             return Err(bad_cursor());
         }
-        self.walk_after(&prefix, after, |bytes| visit(read(decode_version(record_type, bytes))?))
+        self.walk_after(&prefix, after, |bytes| {
+            visit(or_internal(decode_version(record_type, bytes))?)
+        })
     }
 
     /// Returns the key prefix under which the newest versions of a type are stored; `None` if the
@@ -176,35 +180,44 @@ impl LedgerState {
         &self,
         member: &str,
     ) -> Result<Option<RecordId>, NodeError> {
-        self.value(&key(self.contract(model::CONTRACT)?, &[model::ACTIVE, member.as_bytes()]))
+        self.value(&key(
+            self.required_contract_id(model::CONTRACT)?,
+            &[model::ACTIVE, member.as_bytes()],
+        ))
     }
 
     /// Returns an owner's tables; none if the network does not have the tables contract.
     pub(in crate::node) fn tables(&self, owner: &str) -> Result<Vec<Table>, NodeError> {
         let Some(contract) = self.contract_id(tables::CONTRACT)? else { return Ok(Vec::new()) };
-        self.all(&key(contract, &[tables::TABLE, owner.as_bytes()]))
+        self.values_under(&key(contract, &[tables::TABLE, owner.as_bytes()]))
     }
 
     /// Returns the tables of all owners.
     pub(in crate::node) fn all_tables(&self) -> Result<Vec<Table>, NodeError> {
         let Some(contract) = self.contract_id(tables::CONTRACT)? else { return Ok(Vec::new()) };
-        self.all(&key(contract, &[tables::TABLE]))
+        self.values_under(&key(contract, &[tables::TABLE]))
     }
 
     /// Whether any member ever published a table with this digest.
     pub(in crate::node) fn is_published(&self, file: &Hash) -> Result<bool, NodeError> {
         let Some(contract) = self.contract_id(tables::CONTRACT)? else { return Ok(false) };
-        Ok(!read(self.state.scan(&key(contract, &[tables::DIGEST, file.as_bytes()]), None, 1))?
-            .is_empty())
+        Ok(!or_internal(self.state.scan(
+            &key(contract, &[tables::DIGEST, file.as_bytes()]),
+            None,
+            1,
+        ))?
+        .is_empty())
     }
 
     /// Returns the member that published a version of a table.
     pub(in crate::node) fn publisher(&self, version: &TableVersion) -> Result<MemberId, NodeError> {
         let owner = version.owner.as_bytes();
         let name = version.name.as_bytes();
-        let log = key(self.contract(tables::CONTRACT)?, &[tables::HISTORY, owner, name]);
-        let bytes = read(self.state.record_log_entry(&log, version.number))?.unwrap_or_default();
-        Ok(read(cbor::decode::<RecordLogEntry>(&bytes))?.member)
+        let log =
+            key(self.required_contract_id(tables::CONTRACT)?, &[tables::HISTORY, owner, name]);
+        let bytes =
+            or_internal(self.state.record_log_entry(&log, version.number))?.unwrap_or_default();
+        Ok(or_internal(cbor::decode::<RecordLogEntry>(&bytes))?.member)
     }
 
     /// Calls `visit` with each version of a table, until `visit` returns false. Skips withdrawn
@@ -228,7 +241,7 @@ impl LedgerState {
     ) -> Result<(), NodeError> {
         let Some(contract) = self.contract_id(tables::CONTRACT)? else { return Ok(()) };
         let prefix = key(contract, &[tables::VERSION, owner.as_bytes(), name.as_bytes()]);
-        self.walk(&prefix, |bytes| Ok(visit(read(cbor::decode(bytes))?)))
+        self.walk(&prefix, |bytes| Ok(visit(or_internal(cbor::decode(bytes))?)))
     }
 
     /// Returns the number of access reports that a member's node has notarized, one per period;
@@ -238,7 +251,7 @@ impl LedgerState {
         node: (&str, NodeId),
     ) -> Result<Option<u64>, NodeError> {
         let Some(key) = self.access_report_key(node)? else { return Ok(None) };
-        Ok(Some(read(self.state.record_log(&key))?.map_or(0, |log| log.size())))
+        Ok(Some(or_internal(self.state.record_log(&key))?.map_or(0, |log| log.size())))
     }
 
     /// Returns a node's notarized access report and its log entry. `index` starts at zero.
@@ -248,10 +261,10 @@ impl LedgerState {
         index: u64,
     ) -> Result<Option<(Reading, RecordLogEntry)>, NodeError> {
         let Some(key) = self.access_report_key(node)? else { return Ok(None) };
-        let entry = read(self.state.record_log_entry(&key, index))?;
+        let entry = or_internal(self.state.record_log_entry(&key, index))?;
         let decode_report = |bytes: Vec<u8>| {
-            let entry: RecordLogEntry = read(cbor::decode(&bytes))?;
-            Ok((read(cbor::decode(&entry.payload))?, entry))
+            let entry: RecordLogEntry = or_internal(cbor::decode(&bytes))?;
+            Ok((or_internal(cbor::decode(&entry.payload))?, entry))
         };
         entry.map(decode_report).transpose()
     }
@@ -265,15 +278,15 @@ impl LedgerState {
     }
 
     /// Returns the length of the period that one access report covers, in milliseconds.
-    pub(in crate::node) fn reading_period_ms(&self) -> Result<u64, NodeError> {
+    pub(in crate::node) fn report_period_ms(&self) -> Result<u64, NodeError> {
         let period_ms = Registry::new(&self.state).parameter(parameter::READING_PERIOD_MS);
-        Ok(read(period_ms)?.filter(|it| *it > 0).unwrap_or(PERIOD_MS))
+        Ok(or_internal(period_ms)?.filter(|it| *it > 0).unwrap_or(PERIOD_MS))
     }
 
     /// Whether `until_ms` is the end of a reporting period. Checks the current period length, and
     /// every earlier length that governance has replaced since `until_ms`.
-    pub(in crate::node) fn ends_reading_period(&self, until_ms: u64) -> Result<bool, NodeError> {
-        if until_ms.is_multiple_of(self.reading_period_ms()?) {
+    pub(in crate::node) fn ends_report_period(&self, until_ms: u64) -> Result<bool, NodeError> {
+        if until_ms.is_multiple_of(self.report_period_ms()?) {
             return Ok(true);
         }
         let registry = Registry::new(&self.state);
@@ -283,8 +296,8 @@ impl LedgerState {
                 && change.name == parameter::READING_PERIOD_MS
                 && until_ms.is_multiple_of(old_period_ms.filter(|it| *it > 0).unwrap_or(PERIOD_MS))
         };
-        for id in (1..=read(registry.proposal_count())?).rev() {
-            if read(registry.proposal(id))?.is_some_and(|proposal| {
+        for id in (1..=or_internal(registry.proposal_count())?).rev() {
+            if or_internal(registry.proposal(id))?.is_some_and(|proposal| {
                 proposal.status == ProposalStatus::Enacted
                     && proposal.closed_ms >= Some(until_ms)
                     && proposal.changes.iter().any(matches_old_period)
@@ -297,7 +310,7 @@ impl LedgerState {
 
     /// Returns the ledger time, as Unix time in milliseconds.
     pub(in crate::node) fn time_ms(&self) -> Result<u64, NodeError> {
-        Ok(read(self.view().head())?.map_or(0, |head| head.block.time_ms))
+        Ok(or_internal(self.view().head())?.map_or(0, |head| head.block.time_ms))
     }
 
     /// Returns the agreements that a member has signed; none if the network does not have the
@@ -309,10 +322,10 @@ impl LedgerState {
         let Some(contract) = self.contract_id(agreements::CONTRACT)? else {
             return Ok(SignedAgreements::default());
         };
-        let former_members = read(Registry::new(&self.state).former_members())?;
+        let former_members = or_internal(Registry::new(&self.state).former_members())?;
         let mut signed = Vec::new();
         self.walk(&key(contract, &[AGREEMENT]), |bytes| {
-            let agreement: Agreement = read(cbor::decode(bytes))?;
+            let agreement: Agreement = or_internal(cbor::decode(bytes))?;
             if agreement.party(member).is_some_and(|party| party.signed_ms.is_some()) {
                 signed.push(agreement.after_removals(&former_members));
             }
@@ -346,16 +359,16 @@ impl LedgerState {
         &self,
         key: &StateKey,
     ) -> Result<Option<T>, NodeError> {
-        read(self.state.get(key))?.map(|bytes| read(cbor::decode(&bytes))).transpose()
+        or_internal(self.state.get(key))?.map(|bytes| or_internal(cbor::decode(&bytes))).transpose()
     }
 
-    fn all<T: Encode<()> + for<'b> Decode<'b, ()>>(
+    fn values_under<T: Encode<()> + for<'b> Decode<'b, ()>>(
         &self,
         prefix: &StateKey,
     ) -> Result<Vec<T>, NodeError> {
         let mut values = Vec::new();
         self.walk(prefix, |bytes| {
-            values.push(read(cbor::decode(bytes))?);
+            values.push(or_internal(cbor::decode(bytes))?);
             Ok(true)
         })?;
         Ok(values)
@@ -377,7 +390,7 @@ impl LedgerState {
         mut visit: impl FnMut(&[u8]) -> Result<bool, NodeError>,
     ) -> Result<(), NodeError> {
         loop {
-            let page = read(self.state.scan(prefix, after.as_ref(), PAGE_SIZE))?;
+            let page = or_internal(self.state.scan(prefix, after.as_ref(), PAGE_SIZE))?;
             for (_, bytes) in &page {
                 if !visit(bytes)? {
                     return Ok(());
@@ -398,7 +411,7 @@ impl LedgerState {
         component: &[u8],
         record: &RecordRef,
     ) -> Result<Option<StateKey>, NodeError> {
-        let contract = self.contract(contract_of(record.record_type))?;
+        let contract = self.required_contract_id(contract_of(record.record_type))?;
         Ok(try_key(contract, &[component, record.owner.as_bytes(), &record.id.0]))
     }
 
@@ -411,12 +424,12 @@ impl LedgerState {
         if let Some(id) = cache.get(name) {
             return Ok(*id);
         }
-        let id = read(Registry::new(&self.state).contract(name))?.map(|it| it.id);
+        let id = or_internal(Registry::new(&self.state).contract(name))?.map(|it| it.id);
         cache.insert(name, id);
         Ok(id)
     }
 
-    fn contract(&self, name: &'static str) -> Result<u32, NodeError> {
+    fn required_contract_id(&self, name: &'static str) -> Result<u32, NodeError> {
         self.contract_id(name)?.ok_or_else(|| {
             let message = format!("this network does not have the contract {name}");
             NodeError::new(code::UNKNOWN_CONTRACT, message)
@@ -429,10 +442,10 @@ impl LedgerState {
         key: &StateKey,
         index: u64,
     ) -> Result<Option<RecordedVersion>, NodeError> {
-        let entry = read(self.state.record_log_entry(key, index))?;
+        let entry = or_internal(self.state.record_log_entry(key, index))?;
         let decode = |bytes: Vec<u8>| {
-            let entry: RecordLogEntry = read(cbor::decode(&bytes))?;
-            let version = read(decode_version(record_type, &entry.payload))?;
+            let entry: RecordLogEntry = or_internal(cbor::decode(&bytes))?;
+            let version = or_internal(decode_version(record_type, &entry.payload))?;
             Ok((version, TransactionId(entry.transaction)))
         };
         entry.map(decode).transpose()
@@ -448,7 +461,7 @@ fn try_key(contract: u32, components: &[&[u8]]) -> Option<StateKey> {
     components.iter().try_fold(StateKey::new(contract), |key, it| key.component(it).ok())
 }
 
-fn read<T, E: Into<anyhow::Error>>(result: Result<T, E>) -> Result<T, NodeError> {
+fn or_internal<T, E: Into<anyhow::Error>>(result: Result<T, E>) -> Result<T, NodeError> {
     result.map_err(|error| internal(&error.into()))
 }
 
@@ -495,13 +508,13 @@ mod tests {
                 height: 0,
                 raft_index: 0,
                 raft_term: 1,
-                content: Hash::ZERO,
+                content_hash: Hash::ZERO,
                 time_ms: 0,
                 state_root: Hash::ZERO,
                 log_size: frontier.size(),
                 log_root: frontier.root(),
-                outcomes: 0,
-                events: 0,
+                outcome_count: 0,
+                event_count: 0,
             },
             commit_index: 0,
             block: Vec::new(),
@@ -522,9 +535,12 @@ mod tests {
     fn contracts_are_looked_up_by_name() {
         let ledger = ledger_with(&[]);
         for _ in 0..2 {
-            assert_eq!(ledger.contract(agreements::CONTRACT).unwrap(), AGREEMENTS);
-            assert_eq!(ledger.contract(control::CONTRACT).unwrap(), 6);
-            assert_eq!(ledger.contract(aeo::CONTRACT).unwrap_err().code, code::UNKNOWN_CONTRACT);
+            assert_eq!(ledger.required_contract_id(agreements::CONTRACT).unwrap(), AGREEMENTS);
+            assert_eq!(ledger.required_contract_id(control::CONTRACT).unwrap(), 6);
+            assert_eq!(
+                ledger.required_contract_id(aeo::CONTRACT).unwrap_err().code,
+                code::UNKNOWN_CONTRACT
+            );
         }
     }
 
@@ -536,7 +552,7 @@ mod tests {
             let id = RecordId([1; 16]);
             let record = RecordRef { owner: "u".repeat(length), record_type, id };
             assert_eq!(ledger.version(&record).unwrap(), None);
-            assert!(ledger.record(&record).unwrap().is_none());
+            assert!(ledger.newest_with_transaction(&record).unwrap().is_none());
             assert!(ledger.version_by_number(&record, 1).unwrap().is_none());
         }
     }

@@ -6,7 +6,7 @@ use precinto_protocol::{
     records::Version,
     tables::{COMMON, TableKind, TableVersion},
 };
-use precinto_records::{NOTARIZED, RecordType};
+use precinto_records::{NOTARIZED_TYPES, RecordType};
 use precinto_storage::LedgerView;
 
 use super::{
@@ -24,7 +24,7 @@ impl OfflineLedger {
     pub fn new(view: LedgerView) -> anyhow::Result<OfflineLedger> {
         Ok(OfflineLedger {
             state: AgreementView {
-                ledger: LedgerState::of(view)?,
+                ledger: LedgerState::from_view(view)?,
                 agreements: SignedAgreements::default(),
             },
         })
@@ -42,9 +42,9 @@ impl OfflineLedger {
         member: &str,
         mut visit: impl FnMut(RecordType, Version<()>) -> anyhow::Result<()>,
     ) -> anyhow::Result<()> {
-        NOTARIZED.into_iter().try_for_each(|record_type| {
+        NOTARIZED_TYPES.into_iter().try_for_each(|record_type| {
             let mut result = Ok(());
-            self.state.ledger.each_after(record_type, Some(member), None, |version| {
+            self.state.ledger.each_record_after(record_type, Some(member), None, |version| {
                 result = visit(record_type, version.map(drop));
                 Ok(result.is_ok())
             })?;
@@ -59,7 +59,7 @@ impl OfflineLedger {
 
     /// Returns the version with which the document `commitment` was filed, and the state of the
     /// owner's copy. Returns `None` if the document was never notarized.
-    pub fn version_with(
+    pub fn version_with_commitment(
         &self,
         record: &RecordRef,
         commitment: &Hash,
@@ -67,7 +67,8 @@ impl OfflineLedger {
         let ledger = &self.state.ledger;
         let record_type = record.record_type;
         let Some(newest) = &ledger.version(record)? else { return Ok(None) };
-        let Some(version) = &ledger.version_with((record_type, newest), commitment)? else {
+        let Some(version) = &ledger.version_with_commitment((record_type, newest), commitment)?
+        else {
             return Ok(None);
         };
         let state = self

@@ -88,7 +88,7 @@ impl<P: Projection> ParsedDocument<P> {
     ) -> Self {
         let included = IncludedRecord {
             content_digest: content_digest(version, &entry.withheld, basis),
-            item: P::read(version, &basis.visible(document, &entry.withheld), basis),
+            item: P::read(version, &basis.visible_document(document, &entry.withheld), basis),
             keep_until_ms: entry.keep_until_ms.unwrap_or(u64::MAX),
         };
         ParsedDocument { ends_ms: included.ends_ms(version, basis), record: included }
@@ -145,7 +145,7 @@ impl<P: Projection> Projected<P> {
                 self.included_records.get(&version.member).and_then(|it| it.get(version.id));
             if let (Some(basis), Some(included)) = (basis, included) {
                 let absent_fields =
-                    exchange.vault.withheld(&version.commitment).map_err(vault_error)?;
+                    exchange.vault.withheld_fields(&version.commitment).map_err(vault_error)?;
                 if included.content_digest == content_digest(version, &absent_fields, basis)
                     && wall_clock_ms() < included.keep_until_ms
                 {

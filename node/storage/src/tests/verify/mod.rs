@@ -43,7 +43,7 @@ fn intact() -> OnDisk {
     let (raft_log, ledger) = backend.channel().create(identity()).unwrap();
     BlockGenerator::fill(&raft_log, &ledger);
     ledger.sync().unwrap();
-    SnapshotFiles::build(&backend.channel().snapshots(), &ledger.view()).unwrap();
+    SnapshotFiles::build(&backend.channel().snapshots_path(), &ledger.view()).unwrap();
     drop((raft_log, ledger));
     // Opening flushes what was only in the write-ahead log into table files.
     drop(backend.channel().open(NODE, &genesis_hash()).unwrap());
@@ -86,7 +86,7 @@ fn by_snapshot(after: u64) -> OnDisk {
 fn intact_storage_has_no_findings() {
     let checked = examine(&intact().channel());
     assert_eq!(named(&checked), []);
-    assert!(checked.iter().all(|c| c.unchecked.is_none() && c.rows > 0), "{checked:#?}");
+    assert!(checked.iter().all(|c| c.incomplete_reason.is_none() && c.rows > 0), "{checked:#?}");
     let rows = |check| checked.iter().find(|c| c.check == check).unwrap().rows;
     assert_eq!(rows(Check::RaftLog), 2 * BLOCKS);
     assert_eq!(rows(Check::Blocks), 2 * (BLOCKS + 1));
@@ -101,8 +101,8 @@ fn intact_storage_that_began_with_a_snapshot_has_no_findings() {
         let mut examination = Examination::open(&backend.channel(), NODE, &genesis_hash()).unwrap();
         let checked = Check::ALL.map(|check| examination.run(check));
         assert_eq!(named(&checked), []);
-        assert!(checked.iter().all(|c| c.unchecked.is_none()), "{checked:#?}");
-        assert_eq!(examination.begins_at(), Some(BLOCKS));
+        assert!(checked.iter().all(|c| c.incomplete_reason.is_none()), "{checked:#?}");
+        assert_eq!(examination.first_height(), Some(BLOCKS));
         let rows = |check| checked.iter().find(|c| c.check == check).unwrap().rows;
         assert_eq!(rows(Check::Blocks), 2 * (1 + after));
         assert_eq!(rows(Check::Outcomes), 2 * 2 * after);
@@ -119,7 +119,7 @@ fn a_new_storage_has_no_findings_and_a_missing_one_is_an_error() {
     drop(running);
     let checked = examine(&backend.channel());
     assert_eq!(named(&checked), []);
-    assert!(checked.iter().all(|c| c.unchecked.is_none()), "{checked:#?}");
+    assert!(checked.iter().all(|c| c.incomplete_reason.is_none()), "{checked:#?}");
 }
 
 /// A copy of a storage, to be damaged.
@@ -211,16 +211,19 @@ fn a_corrupt_table_file_is_reported() {
     assert_eq!((findings.len(), findings[0].2), (1, "blocks"));
     // The check that needs the table reports that it could not be completed.
     let blocks = checked.iter().find(|c| c.check == Check::Blocks).unwrap();
-    assert!(blocks.unchecked.as_ref().is_some_and(|why| why.contains("rocksdb")), "{blocks:?}");
+    assert!(
+        blocks.incomplete_reason.as_ref().is_some_and(|why| why.contains("rocksdb")),
+        "{blocks:?}"
+    );
     let others = checked.iter().filter(|c| c.check != Check::Blocks);
-    assert!(others.clone().all(|c| c.unchecked.is_none() && c.rows > 0), "{checked:#?}");
+    assert!(others.clone().all(|c| c.incomplete_reason.is_none() && c.rows > 0), "{checked:#?}");
 }
 
 #[test]
 fn a_lost_store_is_reported_with_its_severity() {
     let intact = intact();
     for (lost, problem, severity) in [
-        ("raft", Problem::StoreMissing, Severity::Promise),
+        ("raft", Problem::StoreMissing, Severity::Unrecoverable),
         ("ledger-0", Problem::StoreMissing, Severity::Ledger),
     ] {
         let copy = StorageCopy::of(&intact);
@@ -240,7 +243,7 @@ fn a_lost_store_is_reported_with_its_severity() {
 #[test]
 fn a_damaged_snapshot_is_a_notice() {
     let copy = StorageCopy::of(&intact());
-    let snapshots = copy.backend.channel().snapshots();
+    let snapshots = copy.backend.channel().snapshots_path();
     let newest = fs::read_dir(snapshots).unwrap().next().unwrap().unwrap().path();
     fs::write(newest.join("chunk-00000"), b"damage").unwrap();
     let checked = examine(&copy.backend.channel());

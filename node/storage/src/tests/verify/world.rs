@@ -110,7 +110,7 @@ impl BlockGenerator {
 
     fn next(&mut self, height: u64) -> BlockBatch {
         let (state_writes, record_logs) = self.write(height);
-        let previous = self.summaries.last().map_or(Hash::ZERO, |summary| summary.content);
+        let previous = self.summaries.last().map_or(Hash::ZERO, |summary| summary.content_hash);
         let raft_index = height * 2;
         let term = 1 + height / 3;
         let time_ms = 1_000 + height;
@@ -118,13 +118,13 @@ impl BlockGenerator {
             height,
             raft_index,
             raft_term: term,
-            content: Hash::ZERO,
+            content_hash: Hash::ZERO,
             time_ms,
             state_root: self.trie.root(),
             log_size: 0,
             log_root: Hash::ZERO,
-            outcomes: 0,
-            events: 0,
+            outcome_count: 0,
+            event_count: 0,
         };
         let mut batch = BlockAdditions::default();
         let block = if height == 0 {
@@ -133,19 +133,19 @@ impl BlockGenerator {
             let origin = Origin { channel: genesis_hash(), epoch: 0 };
             let place = BlockPlace { origin, term, raft_index, previous };
             let block = Block::sign(&BlockContent::new(time_ms, Vec::new()), place, &leader());
-            summary.content = block.header.content;
+            summary.content_hash = block.header.content;
             self.order(raft_index, term, block.encode());
             self.outcomes(&summary, &mut batch);
             self.leaf(&mut batch, cbor::encode(&block_leaf(&summary, &block)));
-            summary.outcomes = 2;
-            summary.events = 1;
+            summary.outcome_count = 2;
+            summary.event_count = 1;
             block.encode()
         };
         summary.log_size = self.log.size();
         summary.log_root = self.log.root();
         self.summaries.push(summary.clone());
         BlockBatch {
-            events: vec![b"event".to_vec(); summary.events as usize],
+            events: vec![b"event".to_vec(); summary.event_count as usize],
             summary,
             commit_index: raft_index,
             block,
@@ -190,7 +190,7 @@ impl BlockGenerator {
         self.trie.update([(log_key(), Some(Entry::record_log(&self.records)))]);
         let append = RecordLogAppend {
             key: log_key().as_bytes().to_vec(),
-            first,
+            first_index: first,
             entries,
             commitment: cbor::encode(&self.records),
         };

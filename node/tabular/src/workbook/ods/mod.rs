@@ -43,9 +43,11 @@ pub(super) fn appearance(input: impl Read + Seek, name: &str) -> Result<Appearan
                 sheet.appearance.open_comment(sheet.rows.start)?;
             }
             Node::Close("annotation") => in_comment = false,
-            Node::Text(text) if in_comment => sheet.appearance.comment(text)?,
-            Node::Close("s" | "tab") if in_comment => sheet.appearance.comment(" ")?,
-            Node::Close(name) if in_comment && name != "span" => sheet.appearance.comment("\n")?,
+            Node::Text(text) if in_comment => sheet.appearance.append_to_comment(text)?,
+            Node::Close("s" | "tab") if in_comment => sheet.appearance.append_to_comment(" ")?,
+            Node::Close(name) if in_comment && name != "span" => {
+                sheet.appearance.append_to_comment("\n")?
+            }
             _ => {}
         }
         match node {
@@ -73,7 +75,7 @@ pub(super) fn appearance(input: impl Read + Seek, name: &str) -> Result<Appearan
         }
         Ok(())
     })?;
-    sheet.appearance.results = match (is_calculation_manual, is_from_office_suite) {
+    sheet.appearance.formula_results = match (is_calculation_manual, is_from_office_suite) {
         (true, _) => FormulaResults::Outdated,
         (false, true) => FormulaResults::Calculated,
         (false, false) => FormulaResults::OnLoad,
@@ -138,7 +140,7 @@ impl Sheet {
             }
             Node::Open("table-cell" | "covered-table-cell", tag) => self.open_cell(tag)?,
             Node::Open("p" | "span", tag) => {
-                let is_struck = self.style(tag, "style-name")?.is_some_and(|it| it.struck);
+                let is_struck = self.style(tag, "style-name")?.is_some_and(|it| it.is_struck);
                 self.span_is_struck.push(is_struck || self.span_is_struck.last() == Some(&true));
             }
             Node::Close("p" | "span") => _ = self.span_is_struck.pop(),
@@ -158,7 +160,7 @@ impl Sheet {
         let left = self.columns.end;
         self.columns = left..range_end(left, tag, "number-columns-repeated");
         self.span_is_struck.clear();
-        let [kind, formula, number, other_values @ ..] = tag.all([
+        let [kind, formula, number, other_values @ ..] = tag.get_many([
             "value-type",
             "formula",
             "value",
@@ -189,7 +191,7 @@ impl Sheet {
             for top in rows {
                 for shift in 0..if right == left { self.columns.end - left } else { 1 } {
                     let bottom = top.saturating_add(extra_rows);
-                    self.appearance.merge(Area {
+                    self.appearance.add_merge(Area {
                         top,
                         left: left + shift,
                         bottom,
@@ -210,14 +212,14 @@ impl Sheet {
         for column in self.columns.clone() {
             let inherited = self.column_styles.get(column as usize).copied().flatten();
             let mut style = cell.style.or(inherited).unwrap_or_default();
-            style.struck |= cell.has_struck_text;
-            style.formula = cell.is_formula;
+            style.is_struck |= cell.has_struck_text;
+            style.is_formula = cell.is_formula;
             if cell.is_percentage && style.format == 0 {
                 style.format = self.appearance.formats.add("0%")?;
             }
-            self.appearance.set(self.rows.start, column, style)?;
+            self.appearance.set_style(self.rows.start, column, style)?;
             if cell.is_formula && cell.has_result {
-                self.appearance.calculated.insert(column);
+                self.appearance.calculated_columns.insert(column);
             }
         }
         Ok(())

@@ -74,7 +74,7 @@ impl Styles {
             }
             Node::Open("text-properties", tag) => {
                 if let Some((_, style)) = &mut self.open_named {
-                    let lines = tag.all(["text-line-through-style", "text-line-through-type"]);
+                    let lines = tag.get_many(["text-line-through-style", "text-line-through-type"]);
                     // The text is struck through unless one of the attributes is `none`. If both
                     // are absent, `min` gives `None`, and the parent style decides.
                     style.struck = lines.iter().flatten().map(|it| it != "none").min();
@@ -144,7 +144,7 @@ impl Styles {
             code += &number.code;
         }
         let struck = inheritance_chain().find_map(|it| it.struck).unwrap_or(false);
-        let style = Style { format: formats.add(&code)?, struck, formula: false };
+        let style = Style { format: formats.add(&code)?, is_struck: struck, is_formula: false };
         self.resolved.insert(name.into(), style);
         Ok(style)
     }

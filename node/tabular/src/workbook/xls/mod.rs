@@ -20,7 +20,7 @@ use super::{
     MAX_SHEETS,
     appearance::{Formats, Style},
     damaged,
-    display::built_in,
+    display::built_in_format_code,
 };
 use crate::{Error, MAX_XLS_BYTES, kind::unsupported};
 
@@ -51,7 +51,7 @@ pub(super) struct Xls {
     stream: Vec<u8>,
     sheets: Vec<SheetEntry>,
     /// The shared strings. The flag is `true` if any part of the string is struck through.
-    texts: Vec<(Box<str>, bool)>,
+    shared_strings: Vec<(Box<str>, bool)>,
     /// Whether each font is struck through.
     font_is_struck: Vec<bool>,
     format_codes: BTreeMap<u32, String>,
@@ -86,7 +86,7 @@ impl Xls {
         file.open_stream(name)
             .and_then(|reader| reader.take(MAX_XLS_BYTES).read_to_end(&mut stream))
             .map_err(damaged)?;
-        record::each(&stream, |record| book.handle(record))?;
+        record::for_each(&stream, |record| book.handle(record))?;
         Ok(Xls { stream, ..book })
     }
 
@@ -132,13 +132,14 @@ impl Xls {
                 // Skip the counts, which some writers get wrong.
                 record.u64()?;
                 while record.has_more() {
-                    if self.texts.len() == MAX_TEXTS {
+                    if self.shared_strings.len() == MAX_TEXTS {
                         return Err(Error::too_large(format!(
                             "the workbook has more than {MAX_TEXTS} texts"
                         )));
                     }
                     let (text, fonts) = record.text()?;
-                    self.texts.push((text.into(), fonts.iter().any(|font| self.is_struck(*font))));
+                    self.shared_strings
+                        .push((text.into(), fonts.iter().any(|font| self.is_struck(*font))));
                 }
             }
             _ => {}
@@ -165,9 +166,9 @@ impl Xls {
     /// Returns the cell styles. A cell refers to its style by an index into this list.
     fn cell_styles(&self, formats: &mut Formats) -> Result<Vec<Style>, Error> {
         let style = |&[font, id]: &[u32; 2]| {
-            let format =
-                formats.add(self.format_codes.get(&id).map_or(built_in(id), String::as_str))?;
-            Ok(Style { format, struck: self.is_struck(font), formula: false })
+            let format = formats
+                .add(self.format_codes.get(&id).map_or(built_in_format_code(id), String::as_str))?;
+            Ok(Style { format, is_struck: self.is_struck(font), is_formula: false })
         };
         self.styles.iter().map(style).collect()
     }

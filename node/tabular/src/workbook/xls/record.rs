@@ -21,7 +21,7 @@ fn incomplete_error() -> Error {
 
 /// Calls `visit` for each record of the first substream in `stream`. Skips the records of embedded
 /// charts.
-pub(super) fn each(
+pub(super) fn for_each(
     mut stream: &[u8],
     mut visit: impl FnMut(Record<'_>) -> Result<(), Error>,
 ) -> Result<(), Error> {

@@ -65,7 +65,7 @@ impl Xls {
         max_text: u64,
     ) -> Result<Content<'_>, Error> {
         let mut appearance = Appearance::default();
-        appearance.results =
+        appearance.formula_results =
             if self.is_calculated { FormulaResults::Calculated } else { FormulaResults::OnLoad };
         let styles = self.cell_styles(&mut appearance.formats)?;
         let mut sheet = Content {
@@ -77,19 +77,19 @@ impl Xls {
             calculates_on_save: true,
         };
         let stream = self.substream(name).ok_or_else(|| damaged("an XLS sheet is missing"))?;
-        record::each(stream, |record| sheet.handle(record))?;
+        record::for_each(stream, |record| sheet.handle(record))?;
         if sheet.is_calculation_manual && !sheet.calculates_on_save {
-            sheet.appearance.results = FormulaResults::Outdated;
+            sheet.appearance.formula_results = FormulaResults::Outdated;
         }
         sheet.cells.sort_unstable_by_key(|(row, column, ..)| (*row, *column));
         let mut shared_text_bytes = 0;
         for (row, column, style, value) in &sheet.cells {
-            sheet.appearance.set(*row, *column, *style)?;
+            sheet.appearance.set_style(*row, *column, *style)?;
             match value {
                 Value::Shared(shared) => shared_text_bytes += shared.len() as u64,
                 Value::Number(0.0) => {}
                 Value::Text(text) if text.is_empty() => {}
-                _ => sheet.appearance.calculated.extend(style.formula.then_some(column)),
+                _ => sheet.appearance.calculated_columns.extend(style.is_formula.then_some(column)),
             }
         }
         if shared_text_bytes > max_text { Err(too_much_text(max_text)) } else { Ok(sheet) }
@@ -101,19 +101,19 @@ impl<'a> Content<'a> {
     pub(in crate::workbook) fn cells(&self) -> impl Iterator<Item = (u32, u32, Cell)> {
         self.cells.iter().map(|(row, column, style, value)| {
             let cell = match value {
-                Value::Number(number) => cell::of(&match self
+                Value::Number(number) => cell::from_data(&match self
                     .appearance
                     .formats
                     .get(style.format)
-                    .and_then(|it| it.time())
+                    .and_then(|it| it.time_kind())
                 {
                     Some(kind) => {
                         Data::DateTime(ExcelDateTime::new(*number, kind, self.book.is_1904))
                     }
                     None => Data::Float(*number),
                 }),
-                Value::Shared(text) => Cell::of_text(text),
-                Value::Text(text) => Cell::of_text(text),
+                Value::Shared(text) => Cell::from_text(text),
+                Value::Text(text) => Cell::from_text(text),
                 Value::Bool(value) => Cell::Bool(*value),
                 Value::Error(text) => Cell::Error((*text).into()),
             };
@@ -133,7 +133,7 @@ impl<'a> Content<'a> {
                 }
             }
             STRING => {
-                if let Some((_, _, Style { formula: true, .. }, value)) = self.cells.last_mut() {
+                if let Some((_, _, Style { is_formula: true, .. }, value)) = self.cells.last_mut() {
                     *value = Value::Text(record.text()?.0.into());
                 }
             }
@@ -154,12 +154,12 @@ impl<'a> Content<'a> {
             MERGE_CELLS => {
                 for _ in 0..record.u16()? {
                     let [top, bottom, left, right] = record.fields()?;
-                    self.appearance.merge(Area { top, left, bottom, right })?;
+                    self.appearance.add_merge(Area { top, left, bottom, right })?;
                 }
             }
             CALC_MODE => self.is_calculation_manual = record.u16()? == 0,
             CALC_SAVE_RECALC => self.calculates_on_save = record.u16()? != 0,
-            UNCALCED => self.appearance.results = FormulaResults::Outdated,
+            UNCALCED => self.appearance.formula_results = FormulaResults::Outdated,
             _ => {}
         }
         Ok(())
@@ -169,21 +169,21 @@ impl<'a> Content<'a> {
     fn read_cell(&mut self, row: u32, column: u32, record: &mut Record<'_>) -> Result<(), Error> {
         let book: &'a Xls = self.book;
         let mut style = self.styles.get(usize::from(record.u16()?)).copied().unwrap_or_default();
-        style.formula = record.kind == FORMULA;
+        style.is_formula = record.kind == FORMULA;
         let value = match record.kind {
             RK | MUL_RK => Value::Number(unpack_rk_number(record.u32()?)),
             LABEL_SST => {
                 let (text, struck) = book
-                    .texts
+                    .shared_strings
                     .get(record.u32()? as usize)
                     .ok_or_else(|| damaged("an XLS text is missing"))?;
-                style.struck |= struck;
+                style.is_struck |= struck;
                 Value::Shared(text)
             }
             LABEL | RICH_LABEL => {
                 let text = record.text()?.0;
                 for _ in 0..if record.kind == RICH_LABEL { record.u16()? } else { 0 } {
-                    style.struck |= book.is_struck(record.fields::<2>()?[1]);
+                    style.is_struck |= book.is_struck(record.fields::<2>()?[1]);
                 }
                 Value::Text(text.into())
             }

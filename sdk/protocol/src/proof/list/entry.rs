@@ -6,7 +6,7 @@
 
 use alloc::{string::String, vec::Vec};
 
-use crate::aeo::{PublicIdentifier, Scheme, normalize_number, spelling::plain};
+use crate::aeo::{PublicIdentifier, Scheme, normalize_number, spelling::normalize_pasted_char};
 
 /// Words for "number" that may follow a label, as in `RUT NRO`.
 const NUMBER_WORDS: [&str; 6] = ["N", "NO", "NR", "NRO", "NUM", "NUMBER"];
@@ -26,12 +26,13 @@ fn normalize_entry(entry: &str) -> String {
         }
         _ => character.to_ascii_uppercase(),
     };
-    let text: String = entry.chars().filter_map(plain).map(normalize_char).collect();
+    let text: String =
+        entry.chars().filter_map(normalize_pasted_char).map(normalize_char).collect();
     text.trim_matches(' ').into()
 }
 
 /// Whether an entry is the authorization number `number`.
-pub(super) fn is_number(entry: &str, number: &str) -> bool {
+pub(super) fn matches_authorization_number(entry: &str, number: &str) -> bool {
     let text = normalize_entry(entry);
     text.bytes().all(|byte| byte.is_ascii_alphanumeric() || b" -".contains(&byte))
         && normalize_number(&text).is_some_and(|it| it == number)

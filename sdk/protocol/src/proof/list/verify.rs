@@ -4,7 +4,7 @@ use alloc::{string::String, vec::Vec};
 
 use super::{
     ListProof, ListRow, ListSubject, MAX_LIST_ROWS,
-    entry::{is_number, spells},
+    entry::{matches_authorization_number, spells},
 };
 use crate::{
     aeo::{
@@ -170,7 +170,7 @@ impl ListProof {
         let has_wrong_tag = |subject: &ListSubject| {
             let key_and_identifier = lookup_key.zip(subject.identifier.as_ref());
             key_and_identifier.is_some_and(|(key, claimed)| {
-                identifier::tag(key, &claimed.scheme, &claimed.value) != subject.tag
+                identifier::compute_lookup_tag(key, &claimed.scheme, &claimed.value) != subject.tag
             })
         };
         if self.rows().flat_map(|it| &it.subjects).any(has_wrong_tag) {
@@ -287,7 +287,8 @@ impl PartInputs {
     /// verdict, if there is any.
     fn find_tie(&self, row: &ListRow, deciding_authorization: &Authorization) -> Option<Tie> {
         if row.only.is_some() {
-            return is_number(&row.entry, &deciding_authorization.number).then_some(Tie::Number);
+            return matches_authorization_number(&row.entry, &deciding_authorization.number)
+                .then_some(Tie::Number);
         }
         let matches_entry = |subject: &ListSubject| {
             subject.identifier.as_ref().is_some_and(|identifier| spells(&row.entry, identifier))

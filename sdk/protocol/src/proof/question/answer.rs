@@ -97,7 +97,7 @@ impl ProofFile {
             Subject::Document(_) | Subject::Table { .. } => return Ok(answer),
         };
         if let Some((key, Named { tag, identifier })) = lookup_key.zip(queried_operator)
-            && identifier::tag(key, &identifier.scheme, &identifier.value) != *tag
+            && identifier::compute_lookup_tag(key, &identifier.scheme, &identifier.value) != *tag
         {
             return Err(WRONG_TAG.into());
         }
@@ -210,7 +210,7 @@ impl ProofFile {
                 question.role = Some(*role);
                 let decision = operators.decide(mra.as_ref(), &question);
                 let deciding_authorization =
-                    decision.closest().and_then(|it| it.authorization.clone());
+                    decision.closest_to_eligible().and_then(|it| it.authorization.clone());
                 (decision.complete || decision.reason == BenefitReason::Due).then(|| Decision {
                     reason: decision.reason_name(),
                     authorization: deciding_authorization,

@@ -33,6 +33,7 @@ class Comparison:
     """
 
     owner: str
+    """`all` for the images of all members, or `own` for those of this member."""
     nature: str
     label: str | None
     cases: int
@@ -49,7 +50,7 @@ class Comparison:
         return bool(np.percentile(advantage[1:], 2.5).round(4) > 0)
 
     def results(self) -> Iterator[dict[str, Any]]:
-        """Yields the card's entry of each method."""
+        """Yields one entry per method for the model card."""
         for method, draws in self.auc.items():
             low, high = np.percentile(draws[1:], [2.5, 97.5])
             estimate = {"value": draws[0], "low": min(low, draws[0]), "high": max(high, draws[0])}
@@ -71,7 +72,7 @@ def truth_of(cases: Sequence[Case], labels: Sequence[str]) -> Flags:
 
 
 def scans_of(cases: Sequence[Case]) -> Numbers:
-    """Returns a scan index for each image, from 0. The scans of one consignment share an index."""
+    """Returns the index of each image's group, from 0: its consignment, or its scan if it has none."""
     scans = [it.scan.consignment or it.scan for it in cases]
     numbers = {scan: n for n, scan in enumerate(dict.fromkeys(scans))}
     return np.array([numbers[it] for it in scans], dtype=np.int64)

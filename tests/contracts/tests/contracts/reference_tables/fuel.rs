@@ -10,7 +10,7 @@ use precinto_protocol::{
     limits::CALL_FUEL,
     tables::{DigestQuery, Edition, HistoryQuery, InForceQuery, Publish, VersionsQuery},
 };
-use reference_tables::{MAX_LOOKED_AT, code};
+use reference_tables::{MAX_SCANNED_VERSIONS, code};
 
 use super::{UY, code_of, date, digest, native, officer, publish};
 
@@ -33,7 +33,7 @@ fn query<A: Encode<()>>(ledger: &mut MockLedger, method: &str, args: &A) -> u64 
 fn a_daily_table_is_answered_for_years_back_and_refused_beyond() {
     let mut ledger = native();
     let first_ms = ledger.time_ms;
-    for day in 0..=MAX_LOOKED_AT as u32 {
+    for day in 0..=MAX_SCANNED_VERSIONS as u32 {
         ledger.call(&officer(UY), "publish", &daily(day)).expect("published");
     }
     let as_known = |day: u32| InForceQuery {
@@ -42,7 +42,7 @@ fn a_daily_table_is_answered_for_years_back_and_refused_beyond() {
         day: Some(daily(day).edition.effective),
         known_ms: Some(first_ms),
     };
-    let last = MAX_LOOKED_AT as u32 - 1;
+    let last = MAX_SCANNED_VERSIONS as u32 - 1;
     let farthest = query(&mut ledger, "in-force", &as_known(last));
     assert!(farthest < CALL_FUEL, "the farthest question: {farthest}");
     let beyond = ledger.query("in-force", &as_known(last + 1));

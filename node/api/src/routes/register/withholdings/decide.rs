@@ -28,22 +28,22 @@ use crate::{
     access::{
         audit::{Act, Kind},
         auth::Caller,
-        read_audit::act,
+        read_audit::new_action,
     },
     codes,
     error::ApiError,
-    extender::Naming,
-    grounds::{self, Place},
+    extender::NameRequirement,
+    grounds::{self, GroundsLocation},
     http::extract::{ApiJson, ApiQuery},
     idempotency::{Reply, submit_one},
     model::WaitParams,
     ports::port::{OfficerCall, Wait},
     routes::{
-        aeo::{self, forms::reference, guarding::revision},
+        aeo::{self, forms::validate_reference, guarding::contract_revision},
         common::{
             calls::{CommandResult, Submitted, command_outcome},
             fields,
-            times::{TimeForm, takes_effect},
+            times::{TimeForm, parse_effective_ms},
         },
         register::RegisterReader,
     },
@@ -103,12 +103,12 @@ async fn decide(
 ) -> CommandResult {
     let node = &*state.node;
     let supervisor = caller.acting_as(Role::Supervisor, &node.channel())?;
-    let wait_limit = wait.limit()?;
-    let number = aeo::fields::number(&form.number)?;
-    let class = fields::named("class", &form.class)?;
-    let reference = reference(form.reference)?;
-    let mut effective_ms = takes_effect(form.effective.map(TimeForm::Text).as_ref())?;
-    if revision(node).await? < WITHHOLDING_REVISION {
+    let wait_limit = wait.to_wait()?;
+    let number = aeo::fields::parse_number(&form.number)?;
+    let class = fields::parse_enum("class", &form.class)?;
+    let reference = validate_reference(form.reference)?;
+    let mut effective_ms = parse_effective_ms(form.effective.map(TimeForm::Text).as_ref())?;
+    if contract_revision(node).await? < WITHHOLDING_REVISION {
         let detail = "this channel's aeo contract cannot withhold benefits: it needs an upgrade to release 0.5";
         return Err(ApiError::new(codes::CONTRACT_OUTDATED, detail));
     }
@@ -127,7 +127,7 @@ async fn decide(
     // The grounds (the reason class, the reference and the control result) must stay erasable, but
     // blocks store the arguments of a call permanently. The node therefore stores the grounds
     // locally, and signs a call with a placeholder.
-    let placeholder = state.grounds.keep(operator, class, reference.clone(), control_result)?;
+    let placeholder = state.grounds.store(operator, class, reference.clone(), control_result)?;
     let args = ChangeWithholding {
         operator,
         mra,
@@ -142,7 +142,7 @@ async fn decide(
     let submitted = submit_one(node, supervisor, call, Reply::Transaction).await;
     // Discard the grounds only if the request itself was refused. After a failure of the node, the
     // transaction may still be committed.
-    if submitted.as_ref().is_err_and(|it| !it.is_of_node()) {
+    if submitted.as_ref().is_err_and(|it| !it.is_caused_by_node()) {
         state.grounds.discard(&placeholder)?;
     }
     let id = submitted?;
@@ -171,8 +171,8 @@ async fn finish_decision(
     lifting: Option<(ReasonClass, String)>,
 ) {
     let transactions =
-        state.node.wait(vec![id], Wait { attested: false, within: OUTCOME_WAIT }).await;
-    if transactions.iter().flatten().any(|it| ApiError::of_transaction(it).is_some()) {
+        state.node.wait(vec![id], Wait { attested: false, timeout: OUTCOME_WAIT }).await;
+    if transactions.iter().flatten().any(|it| ApiError::from_failed_transaction(it).is_some()) {
         // Ignore a failure, which is already logged. Any leftover grounds are removed when the
         // operator's grounds are erased.
         state.grounds.discard(&args.reference).ok();
@@ -187,7 +187,7 @@ async fn finish_decision(
         tracing::warn!(detail, "failed to release the operators that depend on a released one");
     }
     // Record the extensions on the ledger, so that other nodes learn them.
-    state.extender.settle().await;
+    state.extender.try_record_extensions().await;
 }
 
 /// Erases the grounds of the member's decisions on an operator's benefits.
@@ -206,20 +206,25 @@ pub(crate) async fn erase_grounds(
     ApiJson(form): ApiJson<GroundsForm>,
 ) -> Result<Json<GroundsErased>, ApiError> {
     caller.require(Role::Supervisor)?;
-    let number = aeo::fields::number(&form.number)?;
+    let number = aeo::fields::parse_number(&form.number)?;
     let party = state.node.member();
     let register = state.search.register().await?;
     let (operator, _) = find_partner_operator(&register, &party, form.member.as_deref(), &number)?;
     drop(register);
-    let removals = state.extender.recorded().await?;
+    let removals = state.extender.recorded_removals().await?;
     let decisions = removals.withholdings().logs().flatten().map(|it| &it.decision);
     let own_decisions = decisions.filter(|it| it.operator == operator && it.party == party);
     let locations = Vec::from_iter(own_decisions.map(|it| grounds::locate(it).0));
     let count = |place| locations.iter().filter(|it| **it == place).count();
     let audit_params = json!({ "operator": operator.to_hex() });
-    state.trail.record(Act { asked: audit_params, ..act(&parts, &caller, Kind::Account) })?;
+    state
+        .trail
+        .record(Act { asked: audit_params, ..new_action(&parts, &caller, Kind::Account) })?;
     state.grounds.erase(operator)?;
-    Ok(Json(GroundsErased { erased: count(Place::Private), permanent: count(Place::Ledger) }))
+    Ok(Json(GroundsErased {
+        erased: count(GroundsLocation::Private),
+        permanent: count(GroundsLocation::Ledger),
+    }))
 }
 
 /// Parses the id of a control result. Fails unless the result belongs to this node's member, is not
@@ -244,9 +249,10 @@ async fn check_own_result(
         stored_result.document.and_then(|it| serde_json::from_str(&it).ok());
     let document =
         document.ok_or_else(|| refusal("is the id of a result whose document this node lacks"))?;
-    let reader = RegisterReader::new(state, caller, Naming::Required).await?;
-    match reader.with_checker(|checker| Shipment::read(&document).names(operator, checker, &party))
-    {
+    let reader = RegisterReader::new(state, caller, NameRequirement::Required).await?;
+    match reader.with_checker(|checker| {
+        Shipment::read(&document).mentions_firm_of(operator, checker, &party)
+    }) {
         true => Ok(id),
         false => {
             Err(refusal("is the id of a control result that does not name this operator's firm"))

@@ -9,11 +9,11 @@ use serde::Deserialize;
 use serde_json::json;
 use utoipa::IntoParams;
 
-use super::{Log, WithholdingHistory, key, logs};
+use super::{WithholdingHistory, WithholdingLog, log_key, logs};
 use crate::{
     access::{auth::Caller, read_audit::ReadAudit},
     error::ApiError,
-    extender::Naming,
+    extender::NameRequirement,
     http::{
         extract::ApiQuery,
         limits::{DEFAULT_PAGE, MAX_BATCH},
@@ -22,7 +22,7 @@ use crate::{
     routes::{
         common::fields::{self, FieldError},
         filters::check_member,
-        register::{RegisterReader, rows::Rows},
+        register::{RegisterReader, rows::RowBuilder},
     },
     state::AppState,
 };
@@ -79,11 +79,11 @@ pub(crate) async fn list(
         return Err(ApiError::parameter("limit", format!("must be between 1 and {MAX_BATCH}")));
     }
     let operator = params.operator.as_deref().map(|it| fields::hash("operator", it));
-    let operator = operator.transpose().map_err(FieldError::parameter)?;
+    let operator = operator.transpose().map_err(FieldError::into_parameter_error)?;
     let same_firm = params.same_firm.as_deref().map(|it| fields::hash("same_firm", it));
-    let same_firm = same_firm.transpose().map_err(FieldError::parameter)?;
+    let same_firm = same_firm.transpose().map_err(FieldError::into_parameter_error)?;
     check_member(&*state.node, "party", params.party.as_deref()).await?;
-    let reader = RegisterReader::new(&state, &caller, Naming::Preferred).await?;
+    let reader = RegisterReader::new(&state, &caller, NameRequirement::Preferred).await?;
     let member = state.node.member();
     let now = reader.as_of(None).times();
     let all_withholdings = reader.removals.withholdings();
@@ -94,7 +94,7 @@ pub(crate) async fn list(
         Some(after) => {
             let bad_cursor =
                 || ApiError::parameter("after", "must be the `next` value of the previous page");
-            logs.iter().position(|log| key(&log[0]) == *after).ok_or_else(bad_cursor)? + 1
+            logs.iter().position(|log| log_key(&log[0]) == *after).ok_or_else(bad_cursor)? + 1
         }
     };
     let firm_sources = same_firm.map(|tag| withholding_sources(all_withholdings, tag, &member));
@@ -102,7 +102,7 @@ pub(crate) async fn list(
         Some(operator) != same_firm
             && !withholding_sources(all_withholdings, operator, &member).is_disjoint(firm)
     };
-    let matches_filters = |log: &&Log<'_>| {
+    let matches_filters = |log: &&WithholdingLog<'_>| {
         let last_decision = &log[log.len() - 1].decision;
         (last_decision.is_withheld || params.lifted)
             && params.party.as_ref().is_none_or(|it| *it == last_decision.party)
@@ -113,18 +113,23 @@ pub(crate) async fn list(
     };
     let total = logs.iter().filter(matches_filters).count();
     let remaining_logs = Vec::from_iter(logs[start..].iter().filter(matches_filters));
-    let next = (remaining_logs.len() > limit).then(|| key(&remaining_logs[limit - 1][0]));
+    let next = (remaining_logs.len() > limit).then(|| log_key(&remaining_logs[limit - 1][0]));
     let histories = Vec::from_iter(
         remaining_logs
             .iter()
             .take(limit)
-            .map(|it| WithholdingHistory::of(it, &reader.register, now)),
+            .map(|it| WithholdingHistory::from_log(it, &reader.register, now)),
     );
     let height = reader.register.state().height;
-    let (names, removals) = reader.finish(histories.iter().flat_map(WithholdingHistory::shown));
+    let (names, removals) =
+        reader.finish(histories.iter().flat_map(WithholdingHistory::shown_authorizations));
     let audit_details = json!({ "party": params.party, "operator": params.operator });
-    audit.record(names.audited(audit_details), height, histories.len())?;
-    let rows = Rows { names: names.reported(&state, &caller).await, removals, as_of: now };
+    audit.record(names.extend_audit_params(audit_details), height, histories.len())?;
+    let rows = RowBuilder {
+        names: names.report_reads_or_clear(&state, &caller).await,
+        removals,
+        as_of: now,
+    };
     let withholdings = histories.iter().map(|it| it.row(&rows)).collect();
     Ok(Json(WithholdingsAnswer { withholdings, total, next }))
 }

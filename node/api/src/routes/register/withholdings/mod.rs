@@ -20,15 +20,15 @@ use precinto_protocol::{
 use precinto_register::{Register, without_repetitions};
 use precinto_wire::withholdings::{WithholdingAnswer, WithholdingRow};
 
-use super::rows::Rows;
-use crate::grounds::{self, Place};
+use super::rows::RowBuilder;
+use crate::grounds::{self, GroundsLocation};
 
 /// A party's decisions on an operator, oldest first.
-pub(super) type Log<'a> = Cow<'a, [RecordedWithholding]>;
+pub(super) type WithholdingLog<'a> = Cow<'a, [RecordedWithholding]>;
 
 /// Returns one log for each pair of party and operator. If an extension is in force but not yet on
 /// the ledger, it is appended to its log.
-pub(super) fn logs(withholdings: &Withholdings) -> Vec<Log<'_>> {
+pub(super) fn logs(withholdings: &Withholdings) -> Vec<WithholdingLog<'_>> {
     let latest = AsOf { effective_ms: u64::MAX, recorded_ms: u64::MAX };
     let mut logs = BTreeMap::new();
     for log in withholdings.logs() {
@@ -71,14 +71,14 @@ pub(super) struct WithholdingHistory {
 
 impl WithholdingHistory {
     /// Builds the history from `log`, and looks up the authorizations that its decisions affect.
-    pub(super) fn of(
+    pub(super) fn from_log(
         log: &[RecordedWithholding],
         register: &Register,
         now: AsOf,
     ) -> WithholdingHistory {
         let last = &last_decision(log).decision;
         let partner_authorizations = |operator: Hash| {
-            let mut authorizations = register.of_operator(&operator, now);
+            let mut authorizations = register.operator_authorizations_at(&operator, now);
             authorizations.retain(|it| it.authorization.member != last.party);
             authorizations.sort_by_key(|it| it.standing != Standing::Valid);
             authorizations
@@ -91,11 +91,11 @@ impl WithholdingHistory {
         }
     }
 
-    pub(super) fn shown(&self) -> impl Iterator<Item = &StandingAuthorization> {
+    pub(super) fn shown_authorizations(&self) -> impl Iterator<Item = &StandingAuthorization> {
         self.authorizations.iter().chain(&self.source)
     }
 
-    pub(super) fn row(&self, rows: &Rows) -> WithholdingRow {
+    pub(super) fn row(&self, rows: &RowBuilder) -> WithholdingRow {
         let last = last_decision(&self.log);
         let mut earlier = Vec::from_iter(without_repetitions(&self.log));
         // The row shows the last decision separately. If the last entry repeats an earlier one,
@@ -106,8 +106,12 @@ impl WithholdingHistory {
         WithholdingRow {
             last: answer(last),
             earlier: earlier.into_iter().map(answer).collect(),
-            authorizations: self.authorizations.iter().map(|it| rows.withheld(it)).collect(),
-            source: self.source.as_ref().map(|it| rows.withheld(it)),
+            authorizations: self
+                .authorizations
+                .iter()
+                .map(|it| rows.withheld_authorization(it))
+                .collect(),
+            source: self.source.as_ref().map(|it| rows.withheld_authorization(it)),
             uncovered: Vec::new(),
         }
     }
@@ -118,9 +122,9 @@ pub fn answer(entry: &RecordedWithholding) -> WithholdingAnswer {
     let decision = &entry.decision;
     let (location, reference) = grounds::locate(decision);
     let grounds = match location {
-        Place::Ledger => None,
-        Place::Private => Some("private".into()),
-        Place::Unavailable => Some("unavailable".into()),
+        GroundsLocation::Ledger => None,
+        GroundsLocation::Private => Some("private".into()),
+        GroundsLocation::Unavailable => Some("unavailable".into()),
     };
     WithholdingAnswer {
         operator: decision.operator.to_hex(),
@@ -175,6 +179,6 @@ pub(in crate::routes) fn by_partners(
 }
 
 /// Returns the key of a decision's log: `party/operator`.
-pub(super) fn key(entry: &RecordedWithholding) -> String {
-    super::notices::key(&entry.decision.party, &entry.decision.operator.to_hex())
+pub(super) fn log_key(entry: &RecordedWithholding) -> String {
+    super::notices::dismissal_key(&entry.decision.party, &entry.decision.operator.to_hex())
 }

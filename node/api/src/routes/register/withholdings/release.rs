@@ -19,10 +19,11 @@ use precinto_protocol::{
 use crate::{
     codes,
     error::ApiError,
-    extender::Naming,
+    extender::NameRequirement,
     ports::port::{OfficerCall, Wait},
     routes::{
-        aeo::guarding::revision, common::calls::command_outcome, transactions::missing_result,
+        aeo::guarding::contract_revision, common::calls::command_outcome,
+        transactions::missing_result_error,
     },
     state::AppState,
 };
@@ -40,12 +41,12 @@ const COMMIT_WAIT: Duration = Duration::from_secs(10);
 
 /// Returns the removed members and the withholdings as a verifier derives them from the ledger,
 /// which means without the implied extensions.
-pub(in crate::routes) fn provable(removals: &Removals) -> Removals {
+pub(in crate::routes) fn provable_removals(removals: &Removals) -> Removals {
     removals.clone().with_withholdings(Arc::new(removals.withholdings().without_implied()))
 }
 
 /// Returns the refusal of a proof that would show a withheld authorization as eligible.
-pub(in crate::routes) fn not_recorded(standing: &StandingAuthorization) -> ApiError {
+pub(in crate::routes) fn unrecorded_extension_error(standing: &StandingAuthorization) -> ApiError {
     let detail = format!(
         "the benefits of {} of {} are withheld together with those of a linked operator, but the ledger had no entry for that \
          at the requested times, so a proof would call them due",
@@ -66,7 +67,7 @@ pub(super) async fn prepare_lifting(
 ) -> Result<Option<u64>, ApiError> {
     let node = &*state.node;
     let party = node.member();
-    let snapshot = state.extender.snapshot(Naming::Unneeded).await?;
+    let snapshot = state.extender.snapshot(NameRequirement::Unneeded).await?;
     let now_ms = snapshot.register.state().time_ms;
     let withholdings = snapshot.removals.withholdings().clone();
     drop(snapshot);
@@ -83,7 +84,7 @@ pub(super) async fn prepare_lifting(
     else {
         return Ok(requested_effective_ms);
     };
-    if log.len() + 1 >= OLD_MAX_DECISIONS && revision(node).await? < EXTENDING_REVISION {
+    if log.len() + 1 >= OLD_MAX_DECISIONS && contract_revision(node).await? < EXTENDING_REVISION {
         let detail = "this channel's aeo contract records no further lifting for this operator: it needs an upgrade to release 0.6";
         return Err(ApiError::new(codes::CONTRACT_OUTDATED, detail));
     }
@@ -107,8 +108,9 @@ pub(super) async fn prepare_lifting(
         method: "withhold".into(),
         args: cbor::encode(&args),
     };
-    let id = node.call_as(supervisor, vec![call]).await.pop().ok_or_else(missing_result)??;
-    let wait = Wait { attested: false, within: COMMIT_WAIT };
+    let id =
+        node.call_as(supervisor, vec![call]).await.pop().ok_or_else(missing_result_error)??;
+    let wait = Wait { attested: false, timeout: COMMIT_WAIT };
     match command_outcome(node, id, Some(wait)).await {
         // The node has recorded the extension in the meantime.
         Err(error) if error.problem().code == codes::NOT_NEWEST => Ok(requested_effective_ms),
@@ -125,13 +127,15 @@ pub(super) async fn release_dependent(
     lifting: &ChangeWithholding,
     (class, reference): (ReasonClass, &str),
 ) -> Result<(), ApiError> {
-    let extended = state.extender.snapshot(Naming::Unneeded).await?.extended;
+    let extended = state.extender.snapshot(NameRequirement::Unneeded).await?.extended;
     let mut calls = Vec::new();
-    for operator in extended.dependent.get(&lifting.operator).into_iter().flatten().copied() {
+    for operator in
+        extended.dependent_releases.get(&lifting.operator).into_iter().flatten().copied()
+    {
         let decision_count = extended.withholdings.log(&operator, &state.node.member()).len();
         let args = ChangeWithholding {
             operator,
-            reference: state.grounds.keep(operator, class, reference.into(), None)?,
+            reference: state.grounds.store(operator, class, reference.into(), None)?,
             follows: decision_count.try_into().ok(),
             ..lifting.clone()
         };
@@ -141,7 +145,7 @@ pub(super) async fn release_dependent(
     if !calls.is_empty() {
         let ids = state.node.call_as(supervisor, calls).await;
         let ids = ids.into_iter().collect::<Result<_, _>>()?;
-        state.node.wait(ids, Wait { attested: false, within: COMMIT_WAIT }).await?;
+        state.node.wait(ids, Wait { attested: false, timeout: COMMIT_WAIT }).await?;
     }
     Ok(())
 }

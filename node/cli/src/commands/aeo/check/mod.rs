@@ -20,16 +20,16 @@ use precinto_tabular::{MAX_FILE_BYTES, Options};
 use precinto_wire::checks::{CheckAnswer, CheckRow};
 
 pub(crate) use self::results::truncate_cell;
-pub(super) use self::results::{cells, note, yes_or_no};
 use self::results::{print_rows, print_summary, warn_of_missing_names, write_table};
+pub(super) use self::results::{result_cells, unidentified_note, yes_or_no};
 pub use self::spellings::SpellingCommand;
-use super::{changes::warn_of_unpermitted, declarations};
+use super::{changes::warn_of_missing_findings, declarations};
 use crate::{
     commands::verify,
     exit::Failure,
     input,
     named::EnumParser,
-    output::{self, loading::OPERATORS, received::Receive},
+    output::{self, loading::OPERATOR_INDEX, received::Receive},
     reading,
 };
 
@@ -55,7 +55,7 @@ struct Manifest {
 
 impl Manifest {
     /// Describes which columns were read as the identifier, number, name and country.
-    fn describe(&self) -> String {
+    fn describe_columns(&self) -> String {
         let part = |(part, column): &(&str, usize)| {
             format!(
                 "{}: {}",
@@ -174,7 +174,8 @@ impl Check {
         list.date = self.date;
         list.known = self.known;
         list.findings = self.findings;
-        let response = OPERATORS.with_progress(client, client.aeo_check(&list).received()).await?;
+        let response =
+            OPERATOR_INDEX.with_progress(client, client.aeo_check(&list).keep_json()).await?;
         let checked: CheckAnswer = response.decode()?;
         if let Some(file) = &self.output {
             write_table(file, &manifest, &checked, &list)?;
@@ -206,7 +207,7 @@ impl Check {
             }
             print_summary(&manifest, &checked, &response.as_of);
         }
-        warn_of_unpermitted(&checked.unpermitted);
+        warn_of_missing_findings(&checked.unpermitted);
         if list.scheme.is_none() {
             warn_of_missing_names(&checked);
         }
@@ -225,7 +226,7 @@ impl Check {
         if let Some(file) = &self.proof {
             write_proof(client, &list.at(&response.as_of), &checked, file, self.bare).await?;
         }
-        crate::cut_off::verdict(self.check, checked.eligible == checked.rows.len())
+        crate::cut_off::check_outcome(self.check, checked.eligible == checked.rows.len())
     }
 
     fn read_manifest(&self) -> anyhow::Result<Manifest> {
@@ -261,7 +262,7 @@ impl Check {
             output::notice(format_args!(
                 "{}: columns read: {}",
                 file.display(),
-                output::plain(&manifest.describe())
+                output::plain(&manifest.describe_columns())
             ));
         }
         Ok(manifest)
@@ -288,7 +289,7 @@ async fn write_proof(
         None => client.aeo_check_proof(list, false).await?,
     };
     let proof = ListProof::decode(&bytes).context("cannot read the node's proof")?;
-    let proven = verify::list::rows_at_node(client, &proof).await?;
+    let proven = verify::list::verify_with_node_trust_file(client, &proof).await?;
     let is_same =
         |(row, proven): (&CheckRow, &ProvenRow)| match (&row.result.authorization, &proven.verdict)
         {

@@ -14,7 +14,7 @@ use precinto_wire::{
 
 use super::{Manifest, spellings};
 use crate::{
-    commands::aeo::{changes::unpermitted_partners, show::print_as_known, withholding},
+    commands::aeo::{changes::partners_without_alerts, show::print_as_known, withholding},
     output::{
         self, Table,
         table_writer::{Destination, TableWriter, is_xlsx},
@@ -32,7 +32,7 @@ fn findings_cell(checked: &CheckAnswer, row: &CheckRow) -> Option<String> {
     let count = row.findings?;
     // Mention the partners whose findings are unavailable. A plain 0 would suggest that they found
     // nothing.
-    Some(match unpermitted_partners(&checked.unpermitted) {
+    Some(match partners_without_alerts(&checked.unpermitted) {
         Some(partners) => format!("{count} (without {partners})"),
         None => count.to_string(),
     })
@@ -51,7 +51,7 @@ pub(crate) fn truncate_cell(text: &str) -> String {
 }
 
 /// Returns the cells of a result: its match, eligibility, reason, issuer, number, status and name.
-pub(in crate::commands::aeo) fn cells(result: &CheckedAnswer) -> [String; 7] {
+pub(in crate::commands::aeo) fn result_cells(result: &CheckedAnswer) -> [String; 7] {
     let authorization = result.authorization.clone();
     let authorization =
         authorization.map(|it| [it.member, it.number, it.standing, it.name.unwrap_or_default()]);
@@ -70,7 +70,7 @@ pub(in crate::commands::aeo) fn cells(result: &CheckedAnswer) -> [String; 7] {
 
 /// Explains why an entry does not identify one operator: returns the error in the entry, or the
 /// possible matches. Returns an empty string if there are neither.
-pub(in crate::commands::aeo) fn note(result: &CheckedAnswer) -> String {
+pub(in crate::commands::aeo) fn unidentified_note(result: &CheckedAnswer) -> String {
     let candidate = |row: &AuthorizationRow| {
         let name = row.name.as_ref().map(|name| format!("{name}, ")).unwrap_or_default();
         format!("{name}{} of {} ({})", row.number, row.member, row.standing)
@@ -107,7 +107,7 @@ pub(super) fn print_rows(manifest: &Manifest, checked: &CheckAnswer, with_findin
             shown_columns.iter().map(|index| entry.cells.get(*index).map_or("", String::as_str));
         let input_cells =
             input_cells.chain(shown_columns.is_empty().then_some(&*row.entry)).map(truncate_cell);
-        let mut results = cells(&row.result).map(|it| truncate_cell(&it));
+        let mut results = result_cells(&row.result).map(|it| truncate_cell(&it));
         if row.confirmed.is_some() {
             results[0] = "confirmed".into();
         } else if row.result.evidence == ["name"] {
@@ -135,14 +135,14 @@ pub(super) fn print_rows(manifest: &Manifest, checked: &CheckAnswer, with_findin
     }
 }
 
-/// Returns the remarks on a row. If no operator was identified, they come from [`note`]. Otherwise
+/// Returns the remarks on a row. If no operator was identified, they come from [`unidentified_note`]. Otherwise
 /// they list the withholdings, explain an indirect match, and say whether the name or the country
 /// could not be compared.
 fn row_note(entry: &Entry, row: &CheckRow) -> String {
     let result = &row.result;
     let unreadable = result.unreadable_country.then(|| "the country is unreadable".to_owned());
     let Some(authorization) = &result.authorization else {
-        let note = Some(note(result)).filter(|it| !it.is_empty());
+        let note = Some(unidentified_note(result)).filter(|it| !it.is_empty());
         return Vec::from_iter(unreadable.into_iter().chain(note)).join("; ");
     };
     let issuer_status =
@@ -218,7 +218,7 @@ pub(super) fn warn_of_missing_names(checked: &CheckAnswer) {
     if checked.rows.iter().any(|it| may_match_missing_name(checked, it)) {
         let cause = match checked.names {
             true => format!("this node lacks the names of {} authorizations", checked.unnamed),
-            false if crate::cut_off::since().is_some() => {
+            false if crate::cut_off::column_value().is_some() => {
                 "this node shows no names until it has caught up, or not to your account".into()
             }
             false => "your account may not read names".into(),
@@ -265,7 +265,7 @@ pub(super) fn write_table(
         is_xlsx(file),
         headings.iter().map(|it| (it.as_str(), it == "line")),
     )?;
-    let columns_read = manifest.describe();
+    let columns_read = manifest.describe_columns();
     let rows = manifest.entries.iter().zip(&checked.rows);
     for (input, row @ CheckRow { entry, result, .. }) in rows {
         let missing_names_note = (list.scheme.is_none() && may_match_missing_name(checked, row))
@@ -287,7 +287,7 @@ pub(super) fn write_table(
             Some(row_note(input, row)).filter(|it| !it.is_empty()).or(missing_names_note),
         ];
         let count = list.findings.then(|| findings_cell(checked, row).unwrap_or_default());
-        let row = [input.line.to_string(), entry.clone()].into_iter().chain(cells(result));
+        let row = [input.line.to_string(), entry.clone()].into_iter().chain(result_cells(result));
         let row = row.chain(details.map(Option::unwrap_or_default)).chain(query_cells.clone());
         let input_cells = (0..manifest.headings.len())
             .map(|index| input.cells.get(index).cloned().unwrap_or_default());

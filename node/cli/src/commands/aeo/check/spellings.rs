@@ -50,7 +50,7 @@ impl SpellingCommand {
             SpellingCommand::Confirm { name, number, country, issuer } => {
                 let body = ConfirmSpellingForm { name, country, number, member: issuer };
                 let confirmed: Received<ConfirmedSpelling> =
-                    client.call(Request::Post(&body), &PATH, &()).received().await?;
+                    client.call(Request::Post(&body), &PATH, &()).keep_json().await?;
                 let text = describe(&confirmed);
                 output::result(
                     json,
@@ -60,14 +60,14 @@ impl SpellingCommand {
             }
             SpellingCommand::List => {
                 let response: Received<SpellingsAnswer> =
-                    client.call(Request::<()>::Get, &PATH, &()).received().await?;
+                    client.call(Request::<()>::Get, &PATH, &()).keep_json().await?;
                 if json { output::json(&response) } else { print(&response.spellings) }
             }
             SpellingCommand::Delete { spelling } => {
                 let body = DeleteSpellingForm { spelling };
                 let path = [&PATH[..], &["delete"]].concat();
                 let response: Received<DeletedSpellingAnswer> =
-                    client.call(Request::Post(&body), &path, &()).received().await?;
+                    client.call(Request::Post(&body), &path, &()).keep_json().await?;
                 let Some(ConfirmedSpelling { number, member, .. }) = &response.deleted else {
                     let message = format!("the spelling {} has no decision", body.spelling);
                     let hint = "`precinto aeo spelling list` shows the decisions that hold";

@@ -28,9 +28,9 @@ const MAX_TAGS_PER_REQUEST: usize = 1000;
 /// An authorization with the details that may be exported.
 pub(super) struct ExportRow {
     /// The authorization and its status.
-    pub(super) standing: StandingAuthorization,
+    pub(super) with_status: StandingAuthorization,
     /// The response fields that newer releases add to those in `standing`.
-    pub(super) added: additions::Authorization,
+    pub(super) newer_fields: additions::Authorization,
     /// The scheme and the identifier from which the operator's lookup tag derives.
     pub(super) identifier: Option<(String, String)>,
     pub(super) holder: Option<Holder>,
@@ -62,7 +62,7 @@ impl Holders {
             let current = page.records.iter().filter(|it| it.withdrawn.is_none());
             holders.extend(current.filter_map(|stored| {
                 let record: Value = serde_json::from_str(stored.record.as_ref()?.get()).ok()?;
-                Some((normalize_number(record["number"].as_str()?)?, Holder::of(&record)))
+                Some((normalize_number(record["number"].as_str()?)?, Holder::from_record(&record)))
             }));
             cursor = page.next;
             if cursor.is_none() {
@@ -91,7 +91,7 @@ impl Holders {
                     holder.identifiers.iter().map(|it| (rows.len(), to_written_identifier(it))),
                 );
             }
-            rows.push(ExportRow { standing, added, identifier, holder });
+            rows.push(ExportRow { with_status: standing, newer_fields: added, identifier, holder });
         }
         for chunk in candidates.chunks(MAX_TAGS_PER_REQUEST) {
             let identifiers: Vec<WrittenIdentifier> =
@@ -100,7 +100,8 @@ impl Holders {
                 chunk.iter().zip(lookup_tags(client, &identifiers).await?)
             {
                 let exported = &mut rows[*index];
-                if tag.is_some_and(|it| it.to_hex() == exported.standing.authorization.operator) {
+                if tag.is_some_and(|it| it.to_hex() == exported.with_status.authorization.operator)
+                {
                     exported.identifier =
                         Some((candidate.scheme.clone(), candidate.identifier.clone()));
                 }

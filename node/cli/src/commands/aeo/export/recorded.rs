@@ -5,7 +5,7 @@ use precinto_import::aeo::{ListedTerms, RecordedAuthorization};
 use precinto_protocol::aeo::Date;
 
 /// Returns the error for an authorization that contains a value unknown to this release.
-pub(super) fn unknown_value(number: &str) -> ClientError {
+pub(super) fn unknown_value_error(number: &str) -> ClientError {
     let reason = format!(
         "authorization {number} has a value that this release does not know; upgrade precinto"
     );
@@ -29,7 +29,7 @@ pub(super) fn to_recorded(response: &StandingAuthorization) -> Option<RecordedAu
             consent: terms.consent,
             publish: terms.identifier.is_some(),
         },
-        later: None,
+        pending_amendment: None,
         versions: Vec::new(),
         record: terms.record.clone(),
         standing: response.standing.parse().ok()?,

@@ -16,7 +16,7 @@ use super::{
     report::{Report, print_errors},
 };
 use crate::{
-    WAIT,
+    TRANSACTION_TIMEOUT,
     output::{self, progress::Progress},
 };
 
@@ -35,7 +35,7 @@ pub(super) const STATUSES_IN_FLIGHT: usize = 16;
 pub(super) const MAX_STALLED_ROUNDS: u32 = 8;
 
 /// Pause before another round.
-pub(super) const PAUSE: Duration = Duration::from_secs(1);
+pub(super) const RETRY_PAUSE: Duration = Duration::from_secs(1);
 
 /// The requests of a row that are not committed yet.
 #[derive(Debug)]
@@ -45,14 +45,14 @@ pub(super) struct PendingRow {
     /// The grant or the amendment.
     pub request: Option<Box<RawValue>>,
     /// The change of status, with its index in [`Report::statuses`].
-    pub status: Option<(usize, Box<RawValue>)>,
-    /// A known conflict that prevents writing the row's terms, as returned by [`kind`]. The row's
+    pub status_request: Option<(usize, Box<RawValue>)>,
+    /// A known conflict that prevents writing the row's terms, as returned by [`cause_or_code`]. The row's
     /// suspension is still sent.
     pub conflict: Option<String>,
 }
 
 /// Returns the cause of a conflict, or else the error's code.
-pub(super) fn kind(error: &PlannedError) -> &String {
+pub(super) fn cause_or_code(error: &PlannedError) -> &String {
     error.cause.as_ref().unwrap_or(&error.code)
 }
 
@@ -100,7 +100,7 @@ pub(super) async fn write(
     verbose: bool,
 ) -> anyhow::Result<()> {
     let (statuses, other_rows): (Vec<PendingRow>, Vec<PendingRow>) =
-        pending.into_iter().partition(|it| it.status.is_some());
+        pending.into_iter().partition(|it| it.status_request.is_some());
     let status_count = statuses.len();
     let other_count = other_rows.len();
     let refused_before = report.refused.len();
@@ -113,7 +113,7 @@ pub(super) async fn write(
         .send_until_done(statuses)
         .await?;
         if verbose {
-            report.print_recorded(status_count);
+            report.print_recorded_statuses(status_count);
         }
     }
     let started_at = Instant::now();
@@ -148,11 +148,11 @@ impl Writer<'_> {
                 return Ok(());
             }
             if failed.iter().any(|row| row.problem.is_none()) || stalled_rounds > 0 {
-                tokio::time::sleep(PAUSE).await;
+                tokio::time::sleep(RETRY_PAUSE).await;
             }
             let indexes = failed.iter().map(|row| row.pending.index).collect::<Vec<_>>();
             let mut plans = Vec::new();
-            match self.planner.each(&indexes, |_, planned| plans.push(planned)).await {
+            match self.planner.plan_each(&indexes, |_, planned| plans.push(planned)).await {
                 Ok(()) => pending_rows.extend(
                     failed
                         .drain(..)
@@ -180,7 +180,7 @@ impl Writer<'_> {
         FailedRow { mut pending, mut problem }: FailedRow,
         mut planned: PlannedRow,
     ) -> Option<PendingRow> {
-        planned.errors.retain(|it| Some(kind(it)) != pending.conflict.as_ref());
+        planned.errors.retain(|it| Some(cause_or_code(it)) != pending.conflict.as_ref());
         let text = |request: Option<&Box<RawValue>>| request.map(|it| it.get().to_owned());
         let planned_status_request =
             text(planned.status_change.as_ref().and_then(|it| it.request.as_ref()));
@@ -193,11 +193,12 @@ impl Writer<'_> {
                 self.mark_committed(&mut pending);
             }
         }
-        if pending.request.is_none() && pending.status.is_none() {
+        if pending.request.is_none() && pending.status_request.is_none() {
             return None;
         }
         let is_plan_unchanged = text(planned.request.as_ref()) == text(pending.request.as_ref())
-            && planned_status_request == text(pending.status.as_ref().map(|(_, request)| request));
+            && planned_status_request
+                == text(pending.status_request.as_ref().map(|(_, request)| request));
         let (detail, code, hint) = match (problem, planned.errors.into_iter().next()) {
             (None, None) if is_plan_unchanged => return Some(pending),
             (Some(refusal), _) => (refusal.detail, refusal.code, refusal.hint),
@@ -209,7 +210,7 @@ impl Writer<'_> {
             ),
         };
         let status_note = match pending
-            .status
+            .status_request
             .and_then(|(index, _)| self.report.statuses.as_ref()?.get(index))
             .map(|it| it.has_terms)
         {
@@ -218,7 +219,7 @@ impl Writer<'_> {
             Some(false) => "keeps its status: ",
         };
         let row = &self.planner.rows[pending.index];
-        let error = RowError::of_row(row.place, format!("{status_note}{detail} [{code}]"), hint);
+        let error = RowError::for_row(row.place, format!("{status_note}{detail} [{code}]"), hint);
         self.report.refused.push(RowError {
             field: "number".into(),
             value: row.number.clone(),
@@ -234,13 +235,13 @@ impl Writer<'_> {
         let statuses = self.report.statuses.as_deref_mut().unwrap_or_default();
         if pending.request.take().is_some() {
             self.report.done += 1;
-            pending.status.iter().for_each(|(index, _)| statuses[*index].has_terms = true);
-        } else if let Some((status_index, _)) = pending.status.take() {
+            pending.status_request.iter().for_each(|(index, _)| statuses[*index].has_terms = true);
+        } else if let Some((status_index, _)) = pending.status_request.take() {
             statuses[status_index].done = true;
         } else {
             return;
         }
-        self.progress.add(usize::from(pending.status.is_none()));
+        self.progress.add(usize::from(pending.status_request.is_none()));
     }
 
     /// Sends each row once, and returns those that are not done.
@@ -250,7 +251,7 @@ impl Writer<'_> {
     ) -> Result<Vec<FailedRow>, ClientError> {
         let client = &self.planner.client;
         let mut failed = Vec::new();
-        let has_statuses = pending_rows.first().is_some_and(|it| it.status.is_some());
+        let has_statuses = pending_rows.first().is_some_and(|it| it.status_request.is_some());
         let (size, in_flight) =
             if has_statuses { (1, STATUSES_IN_FLIGHT) } else { (BATCH_SIZE, BATCHES_IN_FLIGHT) };
         let mut unsent_rows = pending_rows.drain(..);
@@ -278,7 +279,7 @@ impl Writer<'_> {
                     }
                 }
                 failed.extend(
-                    (pending.request.is_some() || pending.status.is_some())
+                    (pending.request.is_some() || pending.status_request.is_some())
                         .then_some(FailedRow { pending, problem }),
                 );
             }
@@ -294,10 +295,12 @@ async fn send_status_change(
     pending: &PendingRow,
 ) -> Vec<Outcome> {
     let send = async |request: &RawValue| {
-        Ok(client.aeo_send(&request, Some(WAIT)).await?.status == Status::Committed)
+        Ok(client.aeo_send(&request, Some(TRANSACTION_TIMEOUT)).await?.status == Status::Committed)
     };
     let mut outcomes = Vec::new();
-    for request in pending.request.iter().chain(pending.status.iter().map(|(_, request)| request)) {
+    for request in
+        pending.request.iter().chain(pending.status_request.iter().map(|(_, request)| request))
+    {
         outcomes.push(Outcome::from(send(request).await));
         if !matches!(outcomes.last(), Some(Outcome::Done)) {
             break;
@@ -311,13 +314,14 @@ async fn write_batch(
     batch: &[PendingRow],
 ) -> Result<Vec<Vec<Outcome>>, ClientError> {
     let rows: Vec<_> = batch.iter().map(|it| &it.request).collect();
-    let mut results = match client.aeo_batch_of(&rows, BatchMode::SkipBad, Some(WAIT)).await {
-        Ok(answer) => answer.results.into_iter(),
-        // The batch may have been committed before the connection broke, so every outcome is
-        // unknown.
-        Err(error) if error.retryable() => Vec::new().into_iter(),
-        Err(error) => return Err(error),
-    };
+    let mut results =
+        match client.aeo_batch_of(&rows, BatchMode::SkipBad, Some(TRANSACTION_TIMEOUT)).await {
+            Ok(answer) => answer.results.into_iter(),
+            // The batch may have been committed before the connection broke, so every outcome is
+            // unknown.
+            Err(error) if error.retryable() => Vec::new().into_iter(),
+            Err(error) => return Err(error),
+        };
     let outcome = |_| {
         let result = results
             .next()

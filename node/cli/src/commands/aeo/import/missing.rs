@@ -14,13 +14,13 @@ use precinto_import::Remedy;
 use serde::Serialize;
 
 use super::{
-    apply::{MAX_STALLED_ROUNDS, PAUSE, STATUSES_IN_FLIGHT},
+    apply::{MAX_STALLED_ROUNDS, RETRY_PAUSE, STATUSES_IN_FLIGHT},
     report::print_limited,
 };
 use crate::{
-    WAIT,
+    TRANSACTION_TIMEOUT,
     exit::Failure,
-    output::{self, loading::OPERATORS},
+    output::{self, loading::OPERATOR_INDEX},
     remedy::with_flags,
 };
 
@@ -63,7 +63,7 @@ impl MissingFromFile {
         with_suspended: bool,
     ) -> anyhow::Result<MissingFromFile> {
         let mut comparison =
-            match OPERATORS.with_progress(client, client.aeo_missing(&file_numbers)).await {
+            match OPERATOR_INDEX.with_progress(client, client.aeo_missing(&file_numbers)).await {
                 Err(error)
                     if error.code() == Some("unknown-path")
                         && file_numbers.suspend_missing.is_none() =>
@@ -151,7 +151,7 @@ impl MissingFromFile {
         for attempt in 0..MAX_STALLED_ROUNDS {
             let requests = pending
                 .iter()
-                .map(|it| client.aeo_send(&it.request, Some(WAIT)))
+                .map(|it| client.aeo_send(&it.request, Some(TRANSACTION_TIMEOUT)))
                 .collect::<Vec<_>>();
             let results: Vec<_> =
                 stream::iter(requests).buffer_unordered(STATUSES_IN_FLIGHT).collect().await;
@@ -163,7 +163,7 @@ impl MissingFromFile {
                 break;
             }
             error = results.into_iter().filter_map(Result::err).max_by_key(ClientError::retryable);
-            tokio::time::sleep(PAUSE).await;
+            tokio::time::sleep(RETRY_PAUSE).await;
             let still_missing = client.aeo_missing(&self.file_numbers).await?.authorizations;
             let in_force: BTreeSet<_> = still_missing
                 .iter()
@@ -190,7 +190,7 @@ impl MissingFromFile {
     }
 
     /// Fails if a suspension that the user asked for is not on the ledger.
-    pub(super) fn conclude(&self) -> anyhow::Result<()> {
+    pub(super) fn check_all_suspended(&self) -> anyhow::Result<()> {
         if let Some(PlannedRefusal { detail, hint, remedy, .. }) = &self.comparison.problem {
             let remedy =
                 remedy.clone().map(|it| Remedy { option: it.option.into(), values: it.values });

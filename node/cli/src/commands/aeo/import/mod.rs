@@ -196,7 +196,7 @@ async fn import_table(
 ) -> anyhow::Result<Report> {
     let offer_draft_mapping = || {
         if verbose {
-            table.offer(options.reading.has_mapping())
+            table.suggest_mapping(options.reading.has_mapping())
         }
     };
     let (mut list, mapping) =
@@ -208,8 +208,10 @@ async fn import_table(
         return Err(Failure::failed("failed", message, hint).into());
     }
     Decision::Reinstate
-        .set(&mut list.rows, &options.reinstate)
-        .and_then(|()| Decision::KeepSuspended.set(&mut list.rows, &options.keep_suspended))
+        .apply_to_rows(&mut list.rows, &options.reinstate)
+        .and_then(|()| {
+            Decision::KeepSuspended.apply_to_rows(&mut list.rows, &options.keep_suspended)
+        })
         .map_err(|cause| {
             let hint = "check the numbers of --reinstate and --keep-suspended";
             Failure::failed("failed", format!("{name}: {cause}"), hint)
@@ -219,17 +221,17 @@ async fn import_table(
         output::line(format_args!("{name}: read as {read_as}; days are UTC"));
     }
     reading::print_notices(&name, &list.notices);
-    report::print_unread(&name, &list);
-    let unreadable_rows = list.bad();
-    let total_rows = list.bad() + list.rows.len();
+    report::print_ignored_columns(&name, &list);
+    let unreadable_rows = list.invalid_row_count();
+    let total_rows = list.invalid_row_count() + list.rows.len();
     let List {
         rows,
         errors,
         unread,
-        unknown,
+        unknown_columns: unknown,
         notices,
         columns,
-        unaddressed,
+        incomplete_address_lines: unaddressed,
         sender,
         is_partial,
         ..
@@ -295,11 +297,11 @@ async fn import_table(
     if verbose {
         report.print_difference();
     }
-    report.print_partners();
+    report.warn_of_partner_duplicates();
     if !options.dry_run {
         if verbose && !report.new.is_empty() {
-            prompts::confirm(&report.unknown)?;
-            prompts::confirm_partners(report.partners.len())?;
+            prompts::confirm_ignored_columns(&report.unknown)?;
+            prompts::confirm_partner_duplicates(report.partners.len())?;
         }
         report.absence.suspend(&planner.client, verbose).await?;
         apply::write(&planner, write_plan.pending, &mut report, verbose).await?;
@@ -346,7 +348,7 @@ async fn plan_rows<'a>(
         write_plan.add(index, planned, report);
         progress.add(1);
     };
-    planner.each(&Vec::from_iter(0..rows.len()), on_plan).await?;
+    planner.plan_each(&Vec::from_iter(0..rows.len()), on_plan).await?;
     Ok(planner)
 }
 
@@ -366,7 +368,7 @@ fn read_with_prompts(
             Err(error) => error,
         };
         match error.remedy.as_ref().filter(|remedy| verbose && remedy.option == "harmless") {
-            Some(remedy) if prompts::are_harmless(&remedy.values)? => {
+            Some(remedy) if prompts::confirm_harmless_remarks(&remedy.values)? => {
                 mapping.harmless.extend_from_slice(&remedy.values)
             }
             _ => return Err(reading::failure(table.path, error)),
@@ -410,12 +412,12 @@ fn fail_if_incomplete(report: &Report) -> anyhow::Result<()> {
         let hint = "see the reasons above; the other rows were processed";
         return Err(Failure::failed("rows-refused", message, hint).into());
     }
-    report.absence.conclude()
+    report.absence.check_all_suspended()
 }
 
 /// Returns the operator (scheme and identifier) and the authorization number in the first row of an
 /// import file.
-pub fn first(file: &Path) -> Option<(String, String)> {
+pub fn first_operator_and_number(file: &Path) -> Option<(String, String)> {
     let row = read(BufReader::new(&File::open(file).ok()?), &Mapping::default(), false)
         .ok()?
         .rows

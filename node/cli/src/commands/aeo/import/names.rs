@@ -14,8 +14,8 @@ use precinto_import::{
 use serde::Serialize;
 use serde_json::value::RawValue;
 
-use super::apply::{MAX_STALLED_ROUNDS, PAUSE};
-use crate::{WAIT, output::progress::Progress};
+use super::apply::{MAX_STALLED_ROUNDS, RETRY_PAUSE};
+use crate::{TRANSACTION_TIMEOUT, output::progress::Progress};
 
 /// Type of the records that hold names.
 const AEO_RECORD_TYPE: &str = "aeo";
@@ -162,7 +162,9 @@ impl Names {
                 pending.iter().map(|it| it.document.clone()).collect();
             let expected_versions = pending.iter().map(|it| it.expected_version).collect();
             let options = FilingOptions::new(BatchMode::SkipBad, expected_versions);
-            match client.file_records_with(AEO_RECORD_TYPE, &documents, &options, Some(WAIT)).await
+            match client
+                .file_records_with(AEO_RECORD_TYPE, &documents, &options, Some(TRANSACTION_TIMEOUT))
+                .await
             {
                 Ok(results) => {
                     let mut results = results.into_iter().map(|it| it.filing);
@@ -178,7 +180,7 @@ impl Names {
             if pending.is_empty() {
                 return;
             }
-            tokio::time::sleep(PAUSE).await;
+            tokio::time::sleep(RETRY_PAUSE).await;
         }
         self.unfinished += pending.len();
     }
@@ -189,7 +191,7 @@ impl Names {
             filing.transaction.as_ref().is_some_and(|it| it.status == Status::Committed);
         if let Some(fault) = filing.faults.first() {
             let NameRefusal { reason, hint, .. } =
-                NameRefusal::of_invalid(&fault.pointer, &fault.hint);
+                NameRefusal::from_validation_error(&fault.pointer, &fault.hint);
             self.record_unfiled(row, &fault.pointer, &reason, hint);
         } else if let Some(problem) = filing.error.as_ref().filter(|it| !it.retryable) {
             self.record_unfiled(row, &problem.code, &problem.detail, &problem.hint);

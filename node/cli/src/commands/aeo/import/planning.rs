@@ -44,7 +44,7 @@ fn outdated_node_error(cause: &str) -> Failure {
 
 impl Planner<'_> {
     /// Plans the rows at `indexes`, and calls `on_plan` with each index and its plan, in order.
-    pub(super) async fn each(
+    pub(super) async fn plan_each(
         &self,
         indexes: &[usize],
         mut on_plan: impl FnMut(usize, PlannedRow),

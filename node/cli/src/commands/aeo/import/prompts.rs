@@ -14,7 +14,7 @@ const MAX_REPLY_BYTES: u64 = 4096;
 ///
 /// # Errors
 /// If any reply is not yes.
-pub(super) fn confirm(columns: &[UnknownColumn]) -> anyhow::Result<()> {
+pub(super) fn confirm_ignored_columns(columns: &[UnknownColumn]) -> anyhow::Result<()> {
     if is_interactive() { ask_columns(columns, io::stdin().lock()) } else { Ok(()) }
 }
 
@@ -23,7 +23,7 @@ pub(super) fn confirm(columns: &[UnknownColumn]) -> anyhow::Result<()> {
 ///
 /// # Errors
 /// If the reply is not yes.
-pub(super) fn confirm_partners(row_count: usize) -> anyhow::Result<()> {
+pub(super) fn confirm_partner_duplicates(row_count: usize) -> anyhow::Result<()> {
     if row_count == 0 || !is_interactive() {
         return Ok(());
     }
@@ -44,7 +44,7 @@ pub(super) fn confirm_partners(row_count: usize) -> anyhow::Result<()> {
 
 /// Asks whether each remark is harmless, if the command runs on a terminal. Returns whether every
 /// reply is yes.
-pub(super) fn are_harmless(remarks: &[String]) -> io::Result<bool> {
+pub(super) fn confirm_harmless_remarks(remarks: &[String]) -> io::Result<bool> {
     if is_interactive() { ask_remarks(remarks, io::stdin().lock()) } else { Ok(false) }
 }
 

@@ -15,7 +15,7 @@ use super::{
     names::{Names, Renaming, UnfiledNames},
 };
 use crate::{
-    commands::aeo::scheduled::describe_kept,
+    commands::aeo::scheduled::describe_kept_status,
     output::{self, error_file::ErrorFile},
 };
 
@@ -255,7 +255,7 @@ impl Report {
     }
 
     /// Prints how many of the planned status changes were recorded on the ledger.
-    pub fn print_recorded(&self, planned: usize) {
+    pub fn print_recorded_statuses(&self, planned: usize) {
         let done = || self.statuses.iter().flatten().filter(|it| it.done);
         output::line(format_args!("Recorded {} of {planned} changes of status", done().count()));
         if let proposals @ 1.. = done().filter(|it| it.code == "revoke").count() {
@@ -296,7 +296,7 @@ impl Report {
     }
 
     /// Warns of rows that repeat a partner's authorizations.
-    pub fn print_partners(&self) {
+    pub fn warn_of_partner_duplicates(&self) {
         let Some(PartnerDuplicate { place, number, member }) = self.partners.first() else {
             return;
         };
@@ -354,8 +354,9 @@ impl Report {
         let mut kept_period_lines = Vec::new();
         for entry in &self.to_amend {
             let row = row_label(entry.row.row().place, &entry.row.row().number);
-            kept_period_lines
-                .extend(entry.kept.iter().map(|span| format!("{row} {}", describe_kept(span))));
+            kept_period_lines.extend(
+                entry.kept.iter().map(|span| format!("{row} {}", describe_kept_status(span))),
+            );
         }
         print_limited(&kept_period_lines, String::clone, output::line);
         let conflict = |entry: &Conflict| {
@@ -385,7 +386,7 @@ impl Report {
 }
 
 /// Prints the headings of the ignored columns.
-pub fn print_unread(file: &str, list: &List) {
+pub fn print_ignored_columns(file: &str, list: &List) {
     if !list.unread.is_empty() {
         output::notice(format_args!("{file}: ignored columns: {}", list.unread.join(", ")));
     }
@@ -445,7 +446,7 @@ mod tests {
 
     #[test]
     fn a_value_that_looks_like_a_formula_stays_text() {
-        let error = RowError { value: "=6*7".into(), ..RowError::of_row(2, "a;@b", "-1.5") };
+        let error = RowError { value: "=6*7".into(), ..RowError::for_row(2, "a;@b", "-1.5") };
         let file = tempfile::NamedTempFile::new().unwrap();
         write_errors(file.path(), &[error]).unwrap();
         assert!(std::fs::read_to_string(file).unwrap().ends_with("\n2,,'=6*7,a;'@b,-1.5\n"));
@@ -456,7 +457,7 @@ mod tests {
         let error = RowError {
             field: "types".into(),
             value: "AEO\"C".into(),
-            ..RowError::of_row(3, "is unknown", "did you mean, perhaps, AEOC?")
+            ..RowError::for_row(3, "is unknown", "did you mean, perhaps, AEOC?")
         };
         let dir = tempfile::tempdir().unwrap();
         let file = dir.path().join("errors.csv");

@@ -7,7 +7,7 @@ use precinto_import::{Remedy, RowError, aeo::Row};
 
 use super::{
     Options,
-    apply::{PendingRow, kind},
+    apply::{PendingRow, cause_or_code},
     names::NameToFile,
     report::{Amendment, InterpretedRow, PartnerDuplicate, Report, StatusRow, Successor},
 };
@@ -30,7 +30,7 @@ impl<'a> WritePlan<'a> {
     /// queues the row's requests and its company name for writing.
     pub(super) fn add(&mut self, index: usize, mut planned: PlannedRow, report: &mut Report) {
         let row = &self.rows[index];
-        let conflict = planned.errors.first().map(kind).cloned();
+        let conflict = planned.errors.first().map(cause_or_code).cloned();
         let is_refused = !planned.errors.is_empty();
         if is_refused {
             self.report_refusal(
@@ -89,7 +89,7 @@ impl<'a> WritePlan<'a> {
         let request = planned.request.take();
         let should_write = !self.options.dry_run;
         if should_write && (request.is_some() || status.is_some()) {
-            self.pending.push(PendingRow { index, request, status, conflict });
+            self.pending.push(PendingRow { index, request, status_request: status, conflict });
         }
         if row.name.is_some() && is_granted && !is_refused {
             let name_to_file =
@@ -130,7 +130,7 @@ impl<'a> WritePlan<'a> {
             value,
             code: code.into(),
             remedy,
-            ..RowError::of_row(row.place, reason, hint)
+            ..RowError::for_row(row.place, reason, hint)
         };
         report.refused.extend(is_rejected_by_ledger.then(|| error.clone()));
         report.errors.push(error);

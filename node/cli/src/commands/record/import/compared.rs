@@ -62,7 +62,7 @@ impl Comparisons {
 
     /// Returns the number of valid records that the node would refuse to file. These are withdrawn
     /// records and, unless `restore` is set, records that repeat an earlier version.
-    pub(super) fn skipped(&self, restore: bool) -> usize {
+    pub(super) fn skipped_count(&self, restore: bool) -> usize {
         self.count("withdrawn") + if restore { 0 } else { self.count("earlier") }
     }
 

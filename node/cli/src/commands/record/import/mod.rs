@@ -26,12 +26,12 @@ use precinto_import::{
     records::{self, Record, RefusedRecord, Summary},
 };
 use precinto_protocol::commitment::RecordType;
-use precinto_records::{FILED, MAX_RECORD_BYTES};
+use precinto_records::{FILEABLE_TYPES, MAX_RECORD_BYTES};
 use serde_json::value::RawValue;
 use tokio::{sync::mpsc, task::spawn_blocking};
 
 use self::report::Report;
-use super::file::{BATCH, BATCH_BYTES, IN_FLIGHT, send_batch};
+use super::file::{MAX_BATCH_BYTES, MAX_BATCH_DOCUMENTS, MAX_CONCURRENT_BATCHES, send_batch};
 use crate::{
     draft::{DraftOptions, ImportTable},
     exit::{Failure, ProblemsFound},
@@ -112,7 +112,7 @@ impl Import {
         }
         let offer_draft = || {
             if !json {
-                table.offer(self.reading.has_mapping())
+                table.suggest_mapping(self.reading.has_mapping())
             }
         };
         let max_shown = if self.dry_run { self.show.into() } else { 0 };
@@ -125,7 +125,7 @@ impl Import {
                 offer_draft()
             }
         })?;
-        let skipped_places = report.checked(summary);
+        let skipped_places = report.finish_check(summary);
         let is_blocked = report.invalid > 0 && !self.skip_bad;
         if !self.dry_run && !is_blocked {
             let progress = Progress::new("Filing", Some(report.valid), !json);
@@ -138,7 +138,7 @@ impl Import {
             )
             .await?;
         }
-        report.conclude(self.dry_run || is_blocked, start_time.elapsed(), json)?;
+        report.finish_and_print(self.dry_run || is_blocked, start_time.elapsed(), json)?;
         if is_blocked {
             offer_draft();
             let invalid = report.invalid;
@@ -153,7 +153,7 @@ impl Import {
             return Err(Failure::retry("not-final", message, hint).into());
         }
         let refused =
-            if self.dry_run { report.compared.skipped(self.restore) } else { report.refused };
+            if self.dry_run { report.compared.skipped_count(self.restore) } else { report.refused };
         if report.invalid + refused == 0 { Ok(()) } else { Err(ProblemsFound.into()) }
     }
 
@@ -172,7 +172,7 @@ impl Import {
         let expected_versions = &expected_versions.unwrap_or_default();
         let mut ledger_versions = LedgerVersions::new();
         let mode = if skipped_places.is_some() { BatchMode::SkipBad } else { BatchMode::Check };
-        let (sender, mut receiver) = mpsc::channel(IN_FLIGHT);
+        let (sender, mut receiver) = mpsc::channel(MAX_CONCURRENT_BATCHES);
         let mut input = input.try_clone()?;
         let mapping = mapping.clone();
         let record_type = self.record_type;
@@ -198,7 +198,7 @@ impl Import {
             Ok::<(Batch, Vec<ComparedFiling>), ClientError>((batch, results))
         };
         let mut responses =
-            stream::poll_fn(|cx| receiver.poll_recv(cx)).map(send).buffered(IN_FLIGHT);
+            stream::poll_fn(|cx| receiver.poll_recv(cx)).map(send).buffered(MAX_CONCURRENT_BATCHES);
         while let Some(response) = responses.next().await {
             let (batch, results) = response?;
             anyhow::ensure!(
@@ -240,7 +240,7 @@ fn read_batches(
         batches.blocking_send(std::mem::take(batch)).map_err(stopped_error)
     };
     let summary = records::read::<Error>(BufReader::new(input), record_type, mapping, |item| {
-        match (item.and_then(|it| it.of_member(member)).and_then(encode), &skipped_places) {
+        match (item.and_then(|it| it.require_owner(member)).and_then(encode), &skipped_places) {
             (Ok((record, _)), Some(skipped_places)) if skipped_places.contains(&record.place) => {}
             (Ok((record, document)), _) => {
                 batch.bytes += document.get().len();
@@ -250,8 +250,8 @@ fn read_batches(
             (Err(_), Some(_)) => {}
             (Err(refused), None) => batch.refused.push(refused),
         }
-        let is_full = batch.records.len() + batch.refused.len() == BATCH;
-        if is_full || batch.bytes + MAX_RECORD_BYTES > BATCH_BYTES {
+        let is_full = batch.records.len() + batch.refused.len() == MAX_BATCH_DOCUMENTS;
+        if is_full || batch.bytes + MAX_RECORD_BYTES > MAX_BATCH_BYTES {
             flush(&mut batch)
         } else {
             Ok(())
@@ -268,6 +268,6 @@ fn encode(record: Record) -> Result<(Record, Box<RawValue>), RefusedRecord> {
         return Ok((record, document));
     }
     let reason = format!("the record exceeds {MAX_RECORD_BYTES} bytes");
-    let errors = vec![RowError::of_row(record.place, reason, "split it into several records")];
+    let errors = vec![RowError::for_row(record.place, reason, "split it into several records")];
     Err(RefusedRecord { reference: None, place: record.place, lines: record.lines, errors })
 }

@@ -169,7 +169,7 @@ impl Report {
     }
 
     /// Ends the check. Returns the positions of the records that must not be filed.
-    pub(super) fn checked(&mut self, summary: Summary) -> BTreeSet<Place> {
+    pub(super) fn finish_check(&mut self, summary: Summary) -> BTreeSet<Place> {
         self.valid -= summary.incomplete.difference(&self.invalid_places).count();
         self.understood.retain(|it| !summary.incomplete.contains(&it.place));
         self.compared.finish(|place| !summary.incomplete.contains(place));
@@ -182,7 +182,7 @@ impl Report {
         std::mem::take(&mut self.invalid_places)
     }
 
-    pub(super) fn conclude(
+    pub(super) fn finish_and_print(
         &mut self,
         is_check: bool,
         elapsed: Duration,
@@ -254,11 +254,11 @@ fn row_errors(record: &Record, filing: Filing) -> Vec<RowError> {
         RowError {
             field,
             code: fault.code.clone().into(),
-            ..RowError::of_row(place, format!("{} [{}]", fault.hint, fault.code), "")
+            ..RowError::for_row(place, format!("{} [{}]", fault.hint, fault.code), "")
         }
     });
     let refusal = filing
         .error
-        .map(|it| RowError::of_row(record.place, format!("{} [{}]", it.detail, it.code), it.hint));
+        .map(|it| RowError::for_row(record.place, format!("{} [{}]", it.detail, it.code), it.hint));
     faults.chain(refusal).collect()
 }

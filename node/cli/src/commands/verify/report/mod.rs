@@ -116,7 +116,7 @@ impl Verify {
         let refusal = "a directory or a report answers only the questions that the files store";
         let hint = "to ask another question, verify one file without --report";
         let has_no_query_options =
-            self.refuse_questions(refusal).is_ok() && self.witnesses.is_empty();
+            self.refuse_query_options(refusal).is_ok() && self.witnesses.is_empty();
         ensure!(has_no_query_options, Failure::usage("invalid-argument", refusal, hint));
         let open_report = |file: &Path| {
             anyhow::Ok((Format::from_extension(file)?, Destination::open(Some(file), false)?))
@@ -128,7 +128,7 @@ impl Verify {
         self.file.metadata().with_context(|| format!("cannot read {}", self.file.display()))?;
         let excluded_paths = [Some(ctx.genesis), self.trust.as_deref(), self.report.as_deref()];
         let [genesis, trust, existing_report] = excluded_paths.map(|it| it?.canonicalize().ok());
-        if let Some(file) = existing_report.as_deref().filter(|it| rows::is_evidence(it)) {
+        if let Some(file) = existing_report.as_deref().filter(|it| rows::looks_like_proof(it)) {
             let message = format!("the report would replace the proof {}", file.display());
             return Err(
                 Failure::usage("bad-file", message, "choose another name for the report").into()
@@ -146,7 +146,7 @@ impl Verify {
         let mut newest = NewestData::default();
         let verify_path = |path: &PathBuf| {
             progress.add(1);
-            self.row(path, path.strip_prefix(root).unwrap_or(path), &mut newest, ctx)
+            self.verify_to_row(path, path.strip_prefix(root).unwrap_or(path), &mut newest, ctx)
         };
         let mut rows: Vec<Row> = paths.iter().map(verify_path).collect();
         drop(progress);
@@ -190,10 +190,10 @@ impl Verify {
             program: format!("precinto {}", env!("CARGO_PKG_VERSION")),
             directory: plain(&self.file.to_string_lossy()),
             network: genesis.as_ref().map(|it| plain(&it.name)),
-            channel: ctx.trusted.channel.clone(),
+            channel: ctx.trust_file.channel.clone(),
             fingerprint: fingerprint.to_hex(),
             trust_file_sha256: self.trust.as_deref().map(digest).transpose()?,
-            required_members: ctx.trusted.members,
+            required_members: ctx.trust_file.members,
             members: genesis
                 .iter()
                 .flat_map(|it| &it.members)
@@ -225,13 +225,13 @@ impl Report {
     fn needing_attention(&self) -> impl Iterator<Item = (&Row, String)> {
         let reason = |row: &Row| match &row.reason {
             Some(reason) => Some(format!("{}: {reason}", row.result.label())),
-            None => row.is_overtaken.then(|| row.finding.notes[0].clone()),
+            None => row.is_overtaken.then(|| row.conclusion.notes[0].clone()),
         };
         self.files.iter().filter_map(move |it| Some((it, reason(it)?)))
     }
 
     /// Returns the labels and values of the report's header.
-    fn head(&self) -> Vec<(&'static str, String)> {
+    fn header_fields(&self) -> Vec<(&'static str, String)> {
         let required = self
             .required_members
             .map_or("more than half of the members".into(), |it| format!("{it} members"));
@@ -249,7 +249,7 @@ impl Report {
 
     fn signers(&self, row: &Row) -> String {
         let name = |id: &String| self.members.get(id).unwrap_or(id).clone();
-        row.finding.signers.iter().map(name).collect::<Vec<_>>().join("; ")
+        row.conclusion.signers.iter().map(name).collect::<Vec<_>>().join("; ")
     }
 
     fn write(&self, format: Format, mut out: Box<dyn Write + Send>) -> anyhow::Result<()> {
@@ -275,24 +275,24 @@ impl Report {
                 let mut table =
                     TableWriter::new(out, true, headings.map(|it| (it, it == "Height")))?;
                 for row in &self.files {
-                    let finding = &row.finding;
+                    let conclusion = &row.conclusion;
                     let text = |cell: &Option<String>| cell.clone().unwrap_or_default();
                     table.row([
                         &*row.path,
                         "",
                         row.result_label(),
                         &text(&row.reason),
-                        finding.kind,
-                        &finding.subject,
-                        &finding.question,
-                        &finding.answer,
-                        &finding.notes.join(" "),
+                        conclusion.kind,
+                        &conclusion.subject,
+                        &conclusion.question,
+                        &conclusion.answer,
+                        &conclusion.notes.join(" "),
                         &self.signers(row),
-                        &text(&finding.height.map(|height| height.to_string())),
-                        &text(&finding.time_ms.map(output::time)),
+                        &text(&conclusion.height.map(|height| height.to_string())),
+                        &text(&conclusion.time_ms.map(output::time)),
                         &text(&row.sha256),
                     ])?;
-                    for entry in &finding.entries {
+                    for entry in &conclusion.entries {
                         let result = entry.result_label();
                         let notes = entry.notes().join(" ");
                         let cells = [
@@ -301,7 +301,7 @@ impl Report {
                             "",
                             "list entry",
                             &entry.subject,
-                            &finding.question,
+                            &conclusion.question,
                             &entry.answer,
                             &notes,
                         ];
@@ -310,7 +310,7 @@ impl Report {
                 }
                 let summary_rows = [("Result", self.headline())]
                     .into_iter()
-                    .chain(self.head())
+                    .chain(self.header_fields())
                     .chain([("Limits", NOT_PROVEN.into())]);
                 table.add_sheet("Check", summary_rows)?;
                 table.finish()?;
@@ -327,14 +327,14 @@ impl Report {
             return output::notice(format_args!("Wrote the report to {}", file.display()));
         }
         let mut table = Table::new(["FILE", "KIND", "ANSWER", "SUBJECT"]);
-        for Row { path, finding, .. } in
+        for Row { path, conclusion, .. } in
             self.files.iter().filter(|it| it.result == Outcome::Verified)
         {
             table.row([
                 path.clone(),
-                finding.kind.into(),
-                finding.answer.clone(),
-                finding.subject.clone(),
+                conclusion.kind.into(),
+                conclusion.answer.clone(),
+                conclusion.subject.clone(),
             ]);
         }
         output::table(&table);

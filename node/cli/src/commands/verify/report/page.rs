@@ -35,7 +35,7 @@ pub(super) fn page(report: &Report) -> Markup {
                         @if problems.len() > MAX_LISTED_PROBLEMS { li { (problems.len() - MAX_LISTED_PROBLEMS) " more at the top of the table" } }
                     }
                 }
-                dl { @for (name, value) in report.head() { dt { (name) } dd { (value) } } }
+                dl { @for (name, value) in report.header_fields() { dt { (name) } dd { (value) } } }
                 table {
                     thead { tr { @for heading in ["File", "Result", "Subject", "Question and answer", "Signed"] { th scope="col" { (heading) } } } }
                     tbody { @for row in &report.files { (file_rows(report, row)) } }
@@ -48,27 +48,27 @@ pub(super) fn page(report: &Report) -> Markup {
 }
 
 fn file_rows(report: &Report, row: &Row) -> Markup {
-    let finding = &row.finding;
+    let conclusion = &row.conclusion;
     html! {
         tr.failed[row.result != Outcome::Verified && !row.is_unrelated].overtaken[row.is_overtaken] {
             td { (row.path) @if let Some(digest) = &row.sha256 { code { "SHA-256 " (digest) } } }
-            td { b { (row.result_label()) } small { (finding.kind) } }
+            td { b { (row.result_label()) } small { (conclusion.kind) } }
             @if let Some(reason) = &row.reason {
                 td colspan="3" { (reason) }
             } @else {
-                td { (finding.subject) }
+                td { (conclusion.subject) }
                 td {
-                    @if !finding.question.is_empty() { div { (finding.question) } }
-                    b { (finding.answer) }
-                    @for note in &finding.notes { div.note { (note) } }
+                    @if !conclusion.question.is_empty() { div { (conclusion.question) } }
+                    b { (conclusion.answer) }
+                    @for note in &conclusion.notes { div.note { (note) } }
                 }
                 td {
-                    @if let Some((height, time_ms)) = finding.height.zip(finding.time_ms) { (output::time(time_ms)) " UTC, height " (height) }
+                    @if let Some((height, time_ms)) = conclusion.height.zip(conclusion.time_ms) { (output::time(time_ms)) " UTC, height " (height) }
                     small { (report.signers(row)) }
                 }
             }
         }
-        @for (position, entry) in (1_usize..).zip(&finding.entries) {
+        @for (position, entry) in (1_usize..).zip(&conclusion.entries) {
             tr.overtaken[entry.overtaken.is_some()] {
                 td { small { (row.path) ", entry " (position) } (entry.entry) }
                 td { (entry.result_label()) }

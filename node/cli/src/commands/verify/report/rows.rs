@@ -13,7 +13,7 @@ use sha2::{Digest, Sha256};
 
 use super::super::{
     Verify, VerifyContext,
-    description::{Entry, Finding},
+    description::{Conclusion, Entry},
     newest::{AnsweredQuery, NewestData},
     read,
 };
@@ -66,7 +66,7 @@ pub(super) struct Row {
     #[serde(skip)]
     pub(super) is_unrelated: bool,
     #[serde(flatten)]
-    pub(super) finding: Finding,
+    pub(super) conclusion: Conclusion,
     /// The file's questions. A list proof has one question per entry.
     #[serde(skip)]
     queries: Vec<AnsweredQuery>,
@@ -92,27 +92,28 @@ impl Row {
 
     /// Marks each answer that the newest data changes, and puts the note about it first.
     pub(super) fn mark_overtaken(&mut self, newest: &NewestData, ctx: &VerifyContext<'_>) {
-        let changes = Vec::from_iter(self.queries.iter().map(|it| newest.change(it, ctx)));
+        let changes =
+            Vec::from_iter(self.queries.iter().map(|it| newest.describe_changed_answer(it, ctx)));
         let mut notes = Vec::from_iter(changes.iter().flatten().cloned());
         self.is_overtaken = !notes.is_empty();
-        if self.is_overtaken && !self.finding.entries.is_empty() {
+        if self.is_overtaken && !self.conclusion.entries.is_empty() {
             notes = vec![format!(
                 "The newest data changes the answer of {} of its entries.",
                 notes.len()
             )];
-            self.finding
+            self.conclusion
                 .entries
                 .iter_mut()
                 .zip(changes)
                 .for_each(|(entry, note)| entry.overtaken = note);
         }
-        self.finding.notes.splice(0..0, notes);
+        self.conclusion.notes.splice(0..0, notes);
     }
 }
 
 /// Returns whether a file looks like a proof, a receipt, an exported record or an audit summary,
 /// judging by its name and first bytes.
-pub(super) fn is_evidence(path: &Path) -> bool {
+pub(super) fn looks_like_proof(path: &Path) -> bool {
     /// The first bytes of a tagged COSE_Sign1 message.
     const RECEIPT_PREFIX: &[u8] = &[0xd2, 0x84];
     let header =
@@ -171,7 +172,7 @@ fn classify_error(error: &anyhow::Error) -> (Outcome, String) {
 impl Verify {
     /// Verifies the file at `path`, and returns its row, which shows the file as `name`. Adds the
     /// data of a verified file to `newest`.
-    pub(super) fn row(
+    pub(super) fn verify_to_row(
         &self,
         path: &Path,
         name: &Path,
@@ -185,18 +186,18 @@ impl Verify {
             reason: None,
             is_overtaken: false,
             is_unrelated: false,
-            finding: Finding::default(),
+            conclusion: Conclusion::default(),
             queries: Vec::new(),
         };
         let verification = digest(path).and_then(|digest| {
             row.sha256 = Some(digest);
             let mut description = self.verify_file(&read(path)?, ctx)?;
-            self.conclude(&mut description, ctx.trusted).map(|()| description)
+            self.conclude(&mut description, ctx.trust_file).map(|()| description)
         });
         match verification {
             Ok(description) => {
-                row.finding = description.finding;
-                row.finding.notes.extend(description.warnings);
+                row.conclusion = description.conclusion;
+                row.conclusion.notes.extend(description.warnings);
                 row.queries = description
                     .parts
                     .into_iter()
@@ -205,8 +206,9 @@ impl Verify {
             }
             Err(error) => {
                 let code = error.downcast_ref::<Failure>().map(Failure::code);
-                let has_unknown_format =
-                    row.sha256.is_some() && code != Some("record-altered") && !is_evidence(path);
+                let has_unknown_format = row.sha256.is_some()
+                    && code != Some("record-altered")
+                    && !looks_like_proof(path);
                 let (result, reason) = match classify_error(&error) {
                     (Outcome::Refused, _) if has_unknown_format => (
                         Outcome::NotChecked,

@@ -10,7 +10,7 @@ use super::register::Registrar;
 pub(in crate::node) struct ClockMetrics {
     offset: GaugeVec,
     /// 1 while this node's clock is wrong.
-    pub off: IntGauge,
+    pub is_wrong: IntGauge,
 }
 
 impl ClockMetrics {
@@ -21,7 +21,7 @@ impl ClockMetrics {
                 "How far this node's clock is ahead of another node's.",
                 &["node"],
             )?,
-            off: registrar.gauge(
+            is_wrong: registrar.gauge(
                 "precinto_clock_off",
                 "1 if this node's clock is over 10 s off from a majority of the voters.",
             )?,

@@ -81,7 +81,12 @@ impl LedgerMetrics {
     }
 
     /// Records that a block of `bytes` bytes was executed and committed.
-    pub(in crate::node) fn block(&self, effects: &BlockEffects, bytes: usize, elapsed: Duration) {
+    pub(in crate::node) fn observe_block(
+        &self,
+        effects: &BlockEffects,
+        bytes: usize,
+        elapsed: Duration,
+    ) {
         self.blocks.inc();
         self.block_seconds.observe(elapsed.as_secs_f64());
         self.block_bytes.observe(bytes as f64);
@@ -112,7 +117,7 @@ impl LedgerMetrics {
 
     /// Records the progress of the backfill, which fetches and replays the blocks from before a
     /// snapshot.
-    pub(in crate::node) fn history(&self, missing_blocks: u64, replayed_height: u64) {
+    pub(in crate::node) fn set_backfill_progress(&self, missing_blocks: u64, replayed_height: u64) {
         self.history_missing.set(missing_blocks as i64);
         self.history_replayed.set(replayed_height as i64);
     }

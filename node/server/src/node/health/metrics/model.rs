@@ -48,10 +48,10 @@ impl ModelMetrics {
             self.shares.reset();
         }
         // `of` is the denominator: the number of declarations that were compared.
-        for comparison in shares.iter().filter(|comparison| comparison.of > 0) {
+        for comparison in shares.iter().filter(|comparison| comparison.total > 0) {
             self.shares
                 .with_label_values(&[comparison.name, "recent"])
-                .set(comparison.count as f64 / comparison.of as f64);
+                .set(comparison.count as f64 / comparison.total as f64);
             self.shares.with_label_values(&[comparison.name, "test"]).set(comparison.expected);
         }
     }

@@ -91,7 +91,7 @@ impl RaftMetrics {
     }
 
     /// Records a change of the role, the term or the leader.
-    pub(in crate::node) fn leadership(&self, leadership: &Leadership) {
+    pub(in crate::node) fn observe_leadership(&self, leadership: &Leadership) {
         if leadership.role == RaftRole::Candidate {
             self.elections.inc();
         }

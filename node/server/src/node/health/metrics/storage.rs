@@ -13,7 +13,7 @@ pub(in crate::node) struct StorageMetrics {
     bytes: IntGaugeVec,
     write_stalled: IntGaugeVec,
     /// Time of one synced write of the Raft log.
-    pub log_write: Histogram,
+    pub raft_log_write_seconds: Histogram,
     disk_free: IntGauge,
     disk_full: IntGauge,
 }
@@ -31,7 +31,7 @@ impl StorageMetrics {
                 "1 while a store stalls writes because compaction is behind.",
                 &["store"],
             )?,
-            log_write: registrar.histogram(
+            raft_log_write_seconds: registrar.histogram(
                 "precinto_log_write_seconds",
                 "Duration of a synced Raft log write.",
                 LOG_WRITE_SECONDS,
@@ -47,13 +47,13 @@ impl StorageMetrics {
         })
     }
 
-    pub(in crate::node) fn store(&self, name: &str, metrics: DatabaseMetrics) {
+    pub(in crate::node) fn observe_database(&self, name: &str, metrics: DatabaseMetrics) {
         self.bytes.with_label_values(&[name]).set(metrics.bytes as i64);
         self.write_stalled.with_label_values(&[name]).set(i64::from(metrics.write_stalled));
     }
 
     pub(in crate::node) fn set_free_space(&self, space: &FreeSpace) {
-        self.disk_free.set(space.free as i64);
-        self.disk_full.set(i64::from(space.full));
+        self.disk_free.set(space.free_bytes as i64);
+        self.disk_full.set(i64::from(space.is_full));
     }
 }

@@ -3,7 +3,7 @@
 
 use std::fmt;
 
-use precinto_execution::{KeyCache, Proposal};
+use precinto_execution::{KeyCache, SimulatedTransaction};
 use precinto_protocol::{
     call::Signer,
     identity::{MemberId, NodeId},
@@ -74,7 +74,7 @@ enum MissingCause {
 
 impl EndorsementFailed {
     /// Returns whether a retry may succeed, because a member gave no usable reply.
-    pub(in crate::node) fn retryable(&self) -> bool {
+    pub(in crate::node) fn is_retryable(&self) -> bool {
         self.members.iter().any(|missing| matches!(missing.cause, MissingCause::Unavailable(_)))
     }
 
@@ -107,7 +107,7 @@ fn format_members(members: &[MissingEndorser]) -> String {
 
 /// The progress of collecting one transaction's endorsements.
 pub(super) struct Collection {
-    proposal: Proposal,
+    simulated: SimulatedTransaction,
     collected: Vec<(Signer, Endorsement)>,
     /// The nodes not asked yet, in order of preference.
     candidates: Vec<Candidate>,
@@ -115,19 +115,19 @@ pub(super) struct Collection {
 }
 
 impl Collection {
-    /// Starts a collection for `proposal`. Earlier `candidates` are preferred.
-    pub(super) fn new(proposal: Proposal, candidates: Vec<Candidate>) -> Collection {
-        Collection { proposal, collected: Vec::new(), candidates, missing: Vec::new() }
+    /// Starts a collection for `simulated`. Earlier `candidates` are preferred.
+    pub(super) fn new(simulated: SimulatedTransaction, candidates: Vec<Candidate>) -> Collection {
+        Collection { simulated, collected: Vec::new(), candidates, missing: Vec::new() }
     }
 
     /// Returns the next step.
-    pub(super) fn step(&self) -> Step {
+    pub(super) fn next_step(&self) -> Step {
         let collected = self.collected.iter().map(|(signer, _)| signer);
         let remaining = self.candidates.iter().map(|candidate| &candidate.signer);
         let pool: Vec<Signer> = collected.chain(remaining).cloned().collect();
         // Choose the fewest signers in the pool that satisfy the policy. The result holds indices
         // into the pool, where the collected endorsements precede the candidates.
-        let Some(chosen) = self.proposal.policy.completion(&self.proposal.signers, &pool) else {
+        let Some(chosen) = self.simulated.policy.completion(&self.simulated.signers, &pool) else {
             return Step::Failed(self.failure());
         };
         let (collected, to_request): (Vec<_>, Vec<_>) =
@@ -136,7 +136,7 @@ impl Collection {
             let node = |index: usize| self.candidates[index - self.collected.len()].node;
             return Step::Request(to_request.into_iter().map(node).collect());
         }
-        let mut transaction = self.proposal.transaction.clone();
+        let mut transaction = self.simulated.transaction.clone();
         transaction
             .endorsements
             .extend(collected.into_iter().map(|index| self.collected[index].1.clone()));
@@ -146,15 +146,15 @@ impl Collection {
 
     /// Returns the transaction to send to endorsers, without the endorsements collected here.
     pub(super) fn transaction(&self) -> &Transaction {
-        &self.proposal.transaction
+        &self.simulated.transaction
     }
 
     /// Returns the error to report if the collection ends now.
     pub(super) fn failure(&self) -> EndorsementFailed {
-        let call = self.proposal.transaction.statement.call();
+        let call = self.simulated.transaction.statement.call();
         EndorsementFailed {
             method: format!("{}.{}", call.contract, call.method),
-            policy: self.proposal.policy.to_string(),
+            policy: self.simulated.policy.to_string(),
             members: self.missing.clone(),
         }
     }
@@ -185,7 +185,7 @@ impl Collection {
     }
 
     fn is_valid(&self, endorsement: &Endorsement, key: &PublicKey, keys: &KeyCache) -> bool {
-        let statement = &self.proposal.transaction.statement;
+        let statement = &self.simulated.transaction.statement;
         let digest = endorsement_digest(&statement.id(), statement.call().contract_version);
         endorsement.key_id == key.key_id()
             && keys.verify(key, digest.as_bytes(), &endorsement.signature)

@@ -12,7 +12,7 @@ use std::{
 use futures::{StreamExt, future::join_all, stream};
 use minicbor::bytes::ByteVec;
 use precinto_core::StatePort;
-use precinto_execution::{Proposal, Registry, Simulation, SimulationError, ViewError};
+use precinto_execution::{Registry, SimulatedTransaction, Simulation, SimulationError, ViewError};
 use precinto_network::{NetworkHandle, RequestError, RequestLane};
 use precinto_protocol::{
     cbor,
@@ -28,7 +28,7 @@ use super::{
     endorser::MAX_TRANSACTIONS,
 };
 use crate::node::{
-    messages::{EndorseAnswer, EndorseRequest, PeerRequest, readable},
+    messages::{EndorseReply, EndorseRequest, PeerRequest, sanitize_refusal},
     owner,
 };
 
@@ -87,7 +87,7 @@ type CollectResult = Result<Vec<u8>, CollectError>;
 
 /// A local check of a transaction: either a full simulation, or only the checks that precede the
 /// call.
-type LocalCheck = fn(&mut Simulation<'_>, &[u8]) -> Result<Proposal, SimulationError>;
+type LocalCheck = fn(&mut Simulation<'_>, &[u8]) -> Result<SimulatedTransaction, SimulationError>;
 const FULL_SIMULATION: LocalCheck = |simulation, bytes| simulation.run(bytes);
 const PRE_CALL_CHECKS: LocalCheck = |simulation, bytes| simulation.check(bytes);
 
@@ -130,7 +130,7 @@ impl Collector {
         if transactions.is_empty() {
             return Vec::new();
         }
-        let permit = self.parts.endorser.slots().clone().acquire_owned().await;
+        let permit = self.parts.endorser.simulation_slots().clone().acquire_owned().await;
         let permit = permit.expect("the semaphore is never closed");
         let simulator = self.parts.simulator.clone();
         let simulate = move || {
@@ -172,7 +172,7 @@ impl Collector {
     /// If the contract call fails, the result carries the call's error code. With `is_bulk`, this
     /// node relies on the endorsers to simulate the calls, and simulates only those that were not
     /// endorsed.
-    pub(in crate::node) async fn complete(
+    pub(in crate::node) async fn add_endorsements(
         self: &Arc<Self>,
         transactions: Vec<(Vec<u8>, bool)>,
         is_bulk: bool,
@@ -262,7 +262,7 @@ impl Collector {
         transactions: Vec<(Vec<u8>, bool)>,
         local_check: LocalCheck,
     ) -> Vec<CollectionState> {
-        let permit = self.parts.endorser.slots().clone().acquire_owned().await;
+        let permit = self.parts.endorser.simulation_slots().clone().acquire_owned().await;
         let permit = permit.expect("the semaphore is never closed");
         let collector = self.clone();
         let start = move || {
@@ -357,7 +357,11 @@ impl Collector {
         deadline: Instant,
     ) -> Result<Vec<Reply>, String> {
         let replies = if node == self.parts.node {
-            self.parts.endorser.answer(request).await.ok_or("this node cannot endorse now")?
+            self.parts
+                .endorser
+                .handle_request(request)
+                .await
+                .ok_or("this node cannot endorse now")?
         } else {
             let body = cbor::encode(&PeerRequest::Endorse(request));
             let network = &self.parts.network;
@@ -378,12 +382,12 @@ impl Collector {
     }
 }
 
-impl From<EndorseAnswer> for Reply {
-    fn from(answer: EndorseAnswer) -> Reply {
+impl From<EndorseReply> for Reply {
+    fn from(answer: EndorseReply) -> Reply {
         match answer {
-            EndorseAnswer::Endorsed(endorsement) => Reply::Endorsed(endorsement),
-            EndorseAnswer::Refused { code, message } => {
-                let (code, message) = readable(&code, &message);
+            EndorseReply::Endorsed(endorsement) => Reply::Endorsed(endorsement),
+            EndorseReply::Refused { code, message } => {
+                let (code, message) = sanitize_refusal(&code, &message);
                 Reply::Refused { code, message }
             }
         }
@@ -397,7 +401,7 @@ fn next_requests(states: &mut [CollectionState], is_expired: bool) -> BTreeMap<N
     let mut next_requests: BTreeMap<NodeId, Vec<usize>> = BTreeMap::new();
     for (index, state) in states.iter_mut().enumerate() {
         let CollectionState::Collecting(collection) = state else { continue };
-        match collection.step() {
+        match collection.next_step() {
             Step::Complete(transaction) => *state = CollectionState::Done(Ok(transaction.encode())),
             // No node could satisfy the policy. Pass the transaction on unchanged, so that
             // admission reports what is missing.
@@ -440,14 +444,14 @@ fn batches(indices: &[usize], states: &[CollectionState]) -> Vec<Vec<(usize, Byt
 /// Starts the collection for a transaction that passed the local check. Returns the final result
 /// for any other transaction.
 fn initial_state(
-    check_result: Result<Proposal, SimulationError>,
+    check_result: Result<SimulatedTransaction, SimulationError>,
     (candidates, rotation): (&Candidates, usize),
     bytes: Vec<u8>,
 ) -> CollectionState {
     match check_result {
-        Ok(proposal) => {
-            let candidates = candidates.for_proposal(&proposal, rotation);
-            CollectionState::Collecting(Box::new(Collection::new(proposal, candidates)))
+        Ok(simulated) => {
+            let candidates = candidates.for_proposal(&simulated, rotation);
+            CollectionState::Collecting(Box::new(Collection::new(simulated, candidates)))
         }
         // Pass the transaction on unchanged, so that admission reports the reason.
         Err(SimulationError::Refused(_)) => CollectionState::Done(Ok(bytes)),
@@ -511,8 +515,8 @@ impl Candidates {
     /// Returns the candidates in request order. The author's member comes last. Connected nodes
     /// precede disconnected ones, and every member's first node precedes any member's second node.
     /// `rotation` decides which member is first.
-    fn for_proposal(&self, proposal: &Proposal, rotation: usize) -> Vec<Candidate> {
-        let author = &proposal.signers[0].member;
+    fn for_proposal(&self, simulated: &SimulatedTransaction, rotation: usize) -> Vec<Candidate> {
+        let author = &simulated.signers[0].member;
         let mut nodes: Vec<&(Rank, Candidate)> = self.nodes.iter().collect();
         nodes.sort_by_key(|(rank, candidate)| {
             let Rank { member, index_in_member, connected } = *rank;

@@ -3,7 +3,7 @@
 use std::{sync::Arc, time::Duration};
 
 use minicbor::bytes::ByteVec;
-use precinto_execution::{Proposal, Simulation, SimulationError};
+use precinto_execution::{SimulatedTransaction, Simulation, SimulationError};
 use precinto_protocol::{
     keys::SigningKey,
     transaction::{Endorsement, endorsement_digest},
@@ -14,7 +14,7 @@ use super::{Rules, Simulator};
 use crate::node::{
     health::{halt::Halt, metrics::Metrics},
     ledger::raft::RaftHandle,
-    messages::{EndorseAnswer, EndorseRequest},
+    messages::{EndorseReply, EndorseRequest},
     owner,
 };
 
@@ -42,7 +42,7 @@ pub(in crate::node) struct Endorser {
     heights: watch::Receiver<u64>,
     raft: RaftHandle,
     halt: Halt,
-    slots: Arc<Semaphore>,
+    simulation_slots: Arc<Semaphore>,
     metrics: Arc<Metrics>,
 }
 
@@ -57,12 +57,12 @@ impl Endorser {
     ) -> Endorser {
         let key = Arc::new(key);
         let slots = Arc::new(Semaphore::new(SIMULATION_SLOTS));
-        Endorser { simulator, key, rules, heights, raft, halt, slots, metrics }
+        Endorser { simulator, key, rules, heights, raft, halt, simulation_slots: slots, metrics }
     }
 
     /// Returns the semaphore of simulation slots, which this node's collector shares.
-    pub(super) fn slots(&self) -> &Arc<Semaphore> {
-        &self.slots
+    pub(super) fn simulation_slots(&self) -> &Arc<Semaphore> {
+        &self.simulation_slots
     }
 
     /// Returns the Raft handle. The collector uses it to wait until this node has caught up.
@@ -72,21 +72,21 @@ impl Endorser {
 
     /// Returns one reply per transaction, in order. Returns `None` if this node cannot validate the
     /// request now: it accepts no writes, is behind the requester, or is overloaded.
-    pub(in crate::node) async fn answer(
+    pub(in crate::node) async fn handle_request(
         &self,
         request: EndorseRequest,
-    ) -> Option<Vec<EndorseAnswer>> {
+    ) -> Option<Vec<EndorseReply>> {
         let EndorseRequest { height, transactions } = request;
         let is_refused = |transaction: &ByteVec| self.halt.refusal(transaction).is_some();
         if transactions.len() > MAX_TRANSACTIONS || transactions.iter().any(is_refused) {
             return None;
         }
         let mut heights = self.heights.clone();
-        let ready = self.raft.within(READY_TIMEOUT, async {
+        let ready = self.raft.with_replication_timeout(READY_TIMEOUT, async {
             // Wait for the requester's height, so that the simulation includes every change that
             // the requester has seen.
             heights.wait_for(|executed| *executed >= height).await.ok()?;
-            self.slots.clone().acquire_owned().await.ok()
+            self.simulation_slots.clone().acquire_owned().await.ok()
         });
         let permit = ready.await??;
         let endorser = self.clone();
@@ -97,7 +97,7 @@ impl Endorser {
         owner::blocking(work).await
     }
 
-    fn endorse_all(&self, transactions: &[ByteVec]) -> Option<Vec<EndorseAnswer>> {
+    fn endorse_all(&self, transactions: &[ByteVec]) -> Option<Vec<EndorseReply>> {
         let answers = self.simulator.simulate(|simulation, _| {
             transactions.iter().map(|bytes| self.endorse(simulation, bytes)).collect::<Option<_>>()
         });
@@ -107,34 +107,34 @@ impl Endorser {
         })
     }
 
-    fn endorse(&self, simulation: &mut Simulation<'_>, bytes: &[u8]) -> Option<EndorseAnswer> {
+    fn endorse(&self, simulation: &mut Simulation<'_>, bytes: &[u8]) -> Option<EndorseReply> {
         let answer = match simulation.run(bytes) {
-            Ok(proposal) => self.sign_unless_refused(&proposal),
+            Ok(simulated) => self.sign_unless_refused(&simulated),
             Err(SimulationError::Fatal(error)) => {
                 tracing::error!(%error, "failed to simulate a transaction");
                 return None;
             }
-            Err(refused) => EndorseAnswer::refused(refused.code(), &refused.to_string()),
+            Err(refused) => EndorseReply::refused(refused.code(), &refused.to_string()),
         };
         let label = match answer {
-            EndorseAnswer::Endorsed(_) => "endorsed",
-            EndorseAnswer::Refused { .. } => "refused",
+            EndorseReply::Endorsed(_) => "endorsed",
+            EndorseReply::Refused { .. } => "refused",
         };
         self.metrics.endorsements.with_label_values(&[label]).inc();
         Some(answer)
     }
 
-    fn sign_unless_refused(&self, proposal: &Proposal) -> EndorseAnswer {
-        let statement = &proposal.transaction.statement;
+    fn sign_unless_refused(&self, simulated: &SimulatedTransaction) -> EndorseReply {
+        let statement = &simulated.transaction.statement;
         let call = statement.call();
-        let author = &proposal.signers[0].member;
-        if let Some(rule) = self.rules.refusal(&call.contract, &call.method, author) {
+        let author = &simulated.signers[0].member;
+        if let Some(rule) = self.rules.refusing_rule(&call.contract, &call.method, author) {
             let message = format!("this member does not endorse {rule}");
-            return EndorseAnswer::refused(REFUSED_BY_RULE, &message);
+            return EndorseReply::refused(REFUSED_BY_RULE, &message);
         }
         let digest = endorsement_digest(&statement.id(), call.contract_version);
         let signature = self.simulator.tools.keys.sign(&self.key, digest.as_bytes());
         tracing::debug!(id = %statement.id(), %author, method = call.method, "endorsed");
-        EndorseAnswer::Endorsed(Endorsement { key_id: self.key.key_id(), signature })
+        EndorseReply::Endorsed(Endorsement { key_id: self.key.key_id(), signature })
     }
 }

@@ -55,7 +55,12 @@ impl Rules {
     }
 
     /// Returns the first rule that refuses this call by `member`, if any.
-    pub(super) fn refusal(&self, contract: &str, method: &str, member: &str) -> Option<String> {
+    pub(super) fn refusing_rule(
+        &self,
+        contract: &str,
+        method: &str,
+        member: &str,
+    ) -> Option<String> {
         let applies = |rule: &&Rule| {
             rule.contract.matches(contract)
                 && rule.method.matches(method)
@@ -127,7 +132,7 @@ mod tests {
     #[test]
     fn a_rule_refuses_only_matching_calls() {
         let rules = rules(&["aeo.annul", "aeo.* of br-rfb", "*.revoke of pe-sunat"]);
-        let refused = |contract, method, member| rules.refusal(contract, method, member);
+        let refused = |contract, method, member| rules.refusing_rule(contract, method, member);
         assert_eq!(refused("aeo", "annul", "uy-dna").as_deref(), Some("aeo.annul"));
         assert_eq!(refused("aeo", "certify", "br-rfb").as_deref(), Some("aeo.* of br-rfb"));
         assert_eq!(
@@ -136,7 +141,7 @@ mod tests {
         );
         assert_eq!(refused("aeo", "certify", "uy-dna"), None);
         assert_eq!(refused("governance", "enrol", "br-rfb"), None);
-        assert_eq!(Rules::default().refusal("aeo", "annul", "uy-dna"), None);
+        assert_eq!(Rules::default().refusing_rule("aeo", "annul", "uy-dna"), None);
     }
 
     #[test]

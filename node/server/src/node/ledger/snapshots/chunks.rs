@@ -21,7 +21,7 @@ const CHUNK_PAUSE: Duration = Duration::from_millis(500);
 const CHUNK_RETRY_PERIOD: Duration = Duration::from_secs(20);
 
 /// Downloads the chunks of one snapshot from one peer.
-pub(super) struct Chunks<'a> {
+pub(super) struct ChunkFetcher<'a> {
     /// The connections to the peers.
     pub network: &'a NetworkHandle,
     /// The peer that has the snapshot.
@@ -30,7 +30,7 @@ pub(super) struct Chunks<'a> {
     pub index: u64,
 }
 
-impl Chunks<'_> {
+impl ChunkFetcher<'_> {
     /// Fetches one chunk, without verifying it.
     ///
     /// # Errors

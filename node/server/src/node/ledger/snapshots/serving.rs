@@ -36,7 +36,7 @@ impl SnapshotServer {
     /// `has_space` returns whether the disk has space for the given number of additional bytes.
     ///
     /// # Errors
-    /// As [`SnapshotFiles::build_within`].
+    /// As [`SnapshotFiles::build_with_space_check`].
     pub(super) fn build(
         &self,
         parent: &Path,
@@ -58,7 +58,7 @@ impl SnapshotServer {
                 return Err(StorageError::DiskFull("not enough free space for a snapshot".into()));
             }
         }
-        self.serve(SnapshotFiles::build_within(parent, view, has_space)?)
+        self.serve(SnapshotFiles::build_with_space_check(parent, view, has_space)?)
     }
 
     /// Serves the newest snapshot from before a restart, so that peers can resume their downloads.

@@ -75,7 +75,7 @@ impl<E> Staging<E> {
     }
 
     /// Records that a download failed, so that its files are removed later.
-    pub(super) fn failed(&self) {
+    pub(super) fn mark_failed(&self) {
         self.0.lock().leftovers_since.get_or_insert_with(Instant::now);
     }
 
@@ -97,7 +97,7 @@ impl<E> Staging<E> {
     }
 
     /// Records that the snapshot replaced the ledger, so that the old ledger is removed later.
-    pub(super) fn installed(&self) {
+    pub(super) fn mark_installed(&self) {
         self.0.lock().leftovers_since = Some(Instant::now());
     }
 
@@ -129,7 +129,7 @@ impl RefusedPeers {
     }
 
     /// Returns whether a snapshot from `peer` was refused within the last [`REFUSED_PAUSE`].
-    pub(super) fn is_recent(&self, peer: NodeId) -> bool {
+    pub(super) fn was_refused_recently(&self, peer: NodeId) -> bool {
         self.0.lock().get(&peer).is_some_and(|since| since.elapsed() < REFUSED_PAUSE)
     }
 }

@@ -36,13 +36,13 @@ impl TestLedger {
             height: 0,
             raft_index: 0,
             raft_term: 0,
-            content: Hash::ZERO,
+            content_hash: Hash::ZERO,
             time_ms: 0,
             state_root: Hash::ZERO,
             log_size: 0,
             log_root: Frontier::new().root(),
-            outcomes: 0,
-            events: 0,
+            outcome_count: 0,
+            event_count: 0,
         };
         let batch = BlockBatch {
             summary: genesis,
@@ -63,7 +63,9 @@ impl TestLedger {
 
     /// Advances the ledger to the Raft entry at `index`.
     fn advance(&self, index: u64) {
-        self.ledger.advance(Applied { index, term: 1, commit: index }, &membership()).unwrap();
+        self.ledger
+            .advance_applied(Applied { index, term: 1, commit: index }, &membership())
+            .unwrap();
     }
 
     /// Builds a snapshot of the current ledger, with a manifest that claims the Raft index `index`.
@@ -122,7 +124,7 @@ fn chunk_file(parent: &Path, index: u64) -> std::path::PathBuf {
 #[test]
 fn the_two_newest_snapshots_are_served_and_the_newest_again_after_a_restart() {
     let storage = TestLedger::new();
-    let parent = storage.directory.snapshots();
+    let parent = storage.directory.snapshots_path();
     let serving = SnapshotServer::default();
     assert!(serving.reopen(&parent).unwrap().is_none());
     for index in 1..=3 {
@@ -149,7 +151,7 @@ fn the_two_newest_snapshots_are_served_and_the_newest_again_after_a_restart() {
 #[test]
 fn a_snapshot_at_the_same_mark_is_not_rebuilt() {
     let storage = TestLedger::new();
-    let parent = storage.directory.snapshots();
+    let parent = storage.directory.snapshots_path();
     let serving = SnapshotServer::default();
     storage.advance(1);
     let first = serving.build(&parent, &storage.ledger.view(), |_| true).unwrap();
@@ -163,7 +165,7 @@ fn a_snapshot_at_the_same_mark_is_not_rebuilt() {
 #[test]
 fn a_damaged_snapshot_fails_one_read_and_can_be_rebuilt() {
     let storage = TestLedger::new();
-    let parent = storage.directory.snapshots();
+    let parent = storage.directory.snapshots_path();
     let serving = SnapshotServer::default();
     storage.advance(1);
     serving.build(&parent, &storage.ledger.view(), |_| true).unwrap();
@@ -181,10 +183,11 @@ fn a_snapshot_ignores_commits_after_its_view_was_taken() {
     storage.advance(1);
     let view = storage.ledger.view();
     storage.advance(2);
-    let source =
-        SnapshotServer::default().build(&storage.directory.snapshots(), &view, |_| true).unwrap();
+    let source = SnapshotServer::default()
+        .build(&storage.directory.snapshots_path(), &view, |_| true)
+        .unwrap();
     assert_eq!(source.mark, mark(1));
-    let newest = SnapshotFiles::open_newest(&storage.directory.snapshots()).unwrap().unwrap();
+    let newest = SnapshotFiles::open_newest(&storage.directory.snapshots_path()).unwrap().unwrap();
     assert_eq!(newest.manifest().encode(), source.manifest);
 }
 
@@ -225,7 +228,7 @@ fn a_manifest_with_a_different_mark_or_membership_is_refused() {
 fn only_the_sender_of_an_invalid_snapshot_is_avoided() {
     let refused = RefusedPeers::default();
     refused.record(2);
-    assert!(refused.is_recent(2) && !refused.is_recent(3));
+    assert!(refused.was_refused_recently(2) && !refused.was_refused_recently(3));
 }
 
 #[test]
@@ -251,7 +254,7 @@ fn leftovers_of_a_failed_download_are_removed() {
     let staging = Staging::<()>::default();
     let sweep = || staging.sweep(&storage.directory, NO_GRACE).unwrap();
     drop(storage.begin(&staging, 5));
-    staging.failed();
+    staging.mark_failed();
     sweep();
     assert_eq!(storage.ledgers(), ["ledger-0"]);
     let install = storage.begin(&staging, 6);
@@ -280,7 +283,7 @@ fn a_sweep_removes_the_old_ledger_after_the_grace_period_but_no_active_download(
     assert_eq!(storage.ledgers(), ["ledger-0", "ledger-5.tmp"]);
     let install = staging.take(mark(5)).unwrap();
     let ledger = install.ledger.activate(&storage.raft_log, &storage.ledger).unwrap();
-    staging.installed();
+    staging.mark_installed();
     sweep(GRACE);
     assert_eq!(
         storage.ledgers(),
@@ -293,7 +296,7 @@ fn a_sweep_removes_the_old_ledger_after_the_grace_period_but_no_active_download(
     sweep(NO_GRACE);
     assert_eq!(storage.ledgers(), ["ledger-5", "ledger-9.tmp"]);
     drop(install);
-    staging.installed();
+    staging.mark_installed();
     sweep(NO_GRACE);
     assert_eq!(storage.ledgers(), ["ledger-5"]);
     assert_eq!(ledger.view().state(b"key").unwrap(), Some(b"value".to_vec()));
@@ -327,14 +330,14 @@ async fn a_chunk_request_is_retried_until_it_succeeds_or_the_snapshot_is_gone() 
     server.set_peers(peers.clone()).await.unwrap();
     requester.set_peers(peers).await.unwrap();
     // The nodes may not be connected yet, so the first attempts may fail.
-    let chunks = Chunks { network: &requester, from: 2, index: 9 };
+    let chunks = ChunkFetcher { network: &requester, from: 2, index: 9 };
     let send_replies = async {
         for reply in [None, Some(b"chunk".to_vec()), Some(Vec::new())] {
             let request = inbox.snapshots.recv().await.unwrap();
             let decoded: SnapshotRequest = cbor::decode(&request.body).unwrap();
             assert!(matches!(decoded, SnapshotRequest::Chunk { index: 9, chunk: 3 }));
             if let Some(reply) = reply {
-                request.respond.respond(reply).unwrap();
+                request.responder.respond(reply).unwrap();
             }
         }
     };

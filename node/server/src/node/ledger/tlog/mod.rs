@@ -65,7 +65,7 @@ impl TlogPort for Tlog {
     }
 
     fn consistency(&self, from: u64) -> BoxFuture<'_, Result<Vec<u8>, NodeError>> {
-        async move { self.receipt_since(from) }.boxed()
+        async move { self.consistency_receipt(from) }.boxed()
     }
 
     fn proof(&self, id: TransactionId) -> BoxFuture<'_, Result<String, NodeError>> {
@@ -100,16 +100,16 @@ impl Tlog {
 }
 
 /// Builds a Merkle proof path with `build_path`. Fails if this node is missing a needed tree node.
-fn path(
+fn merkle_path(
     view: &LedgerView,
     build_path: impl FnOnce(SubtreeLookup<'_>) -> Result<Vec<Hash>, LogProofError>,
 ) -> Result<Vec<Hash>, NodeError> {
-    or_internal(log_path(view, build_path))?.ok_or_else(not_held)
+    or_internal(log_path(view, build_path))?.ok_or_else(missing_history_error)
 }
 
 /// Returns the error for an older part of the log that is missing because this node joined from a
 /// snapshot.
-fn not_held() -> NodeError {
+fn missing_history_error() -> NodeError {
     NodeError::new(codes::HISTORY_NOT_HELD, "this node does not have that older part of the log")
 }
 

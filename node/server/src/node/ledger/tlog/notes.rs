@@ -16,7 +16,7 @@ use precinto_protocol::{
 };
 use precinto_storage::LedgerView;
 
-use super::{Tlog, or_internal, path};
+use super::{Tlog, merkle_path, or_internal};
 
 /// A checkpoint and its note.
 #[derive(Clone)]
@@ -84,10 +84,10 @@ impl Tlog {
 
     /// Returns a committed transaction's statement with its inclusion proof (C2SP tlog-proof).
     pub(super) fn proof_of(&self, id: TransactionId) -> Result<String, NodeError> {
-        let (index, leaf) = self.statement(id)?;
+        let (index, leaf) = self.statement_leaf(id)?;
         let CheckpointNote { checkpoint, note } = self.best_checkpoint(index)?;
         let view = self.ledger.view();
-        let path = path(&view, |node| inclusion_proof(index, checkpoint.size, node))?;
+        let path = merkle_path(&view, |node| inclusion_proof(index, checkpoint.size, node))?;
         let leaf = Base64::encode_string(&leaf);
         let path = hash_lines(&path);
         Ok(format!("c2sp.org/tlog-proof@v1\nextra {leaf}\nindex {index}\n{path}\n{note}"))

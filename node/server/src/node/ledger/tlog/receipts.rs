@@ -19,7 +19,7 @@ use precinto_protocol::{
 };
 use tokio::time::{sleep, timeout};
 
-use super::{Tlog, not_held, or_internal, path};
+use super::{Tlog, merkle_path, missing_history_error, or_internal};
 use crate::node::messages::PeerRequest;
 
 /// Time that another node has to execute a transaction, sign a checkpoint that covers it, and
@@ -32,12 +32,12 @@ const RETRY_PAUSE: Duration = Duration::from_millis(200);
 impl Tlog {
     /// Returns a committed transaction's statement with this node's receipt, encoded.
     pub(super) fn receipt_of(&self, id: TransactionId) -> Result<Vec<u8>, NodeError> {
-        let (index, leaf) = self.statement(id)?;
+        let (index, leaf) = self.statement_leaf(id)?;
         let checkpoint = self.checkpoint_covering(index)?;
         // Read the checkpoint first and open the view second, so that the view contains every leaf
         // that the checkpoint covers.
         let view = self.ledger.view();
-        let path = path(&view, |node| inclusion_proof(index, checkpoint.size, node))?;
+        let path = merkle_path(&view, |node| inclusion_proof(index, checkpoint.size, node))?;
         let receipt = Receipt::sign(&checkpoint, Evidence::Inclusion { index, path }, &self.key);
         let statement = or_internal(Statement::decode(&leaf))?;
         Ok(TransparentStatement { statement, receipts: vec![receipt] }.encode())
@@ -66,7 +66,7 @@ impl Tlog {
                 .await;
         let mut statements =
             local_statement.into_iter().chain(replies.into_iter().flatten().flatten());
-        let mut combined = statements.next().ok_or_else(not_held)?;
+        let mut combined = statements.next().ok_or_else(missing_history_error)?;
         combined.receipts.extend(statements.flat_map(|it| it.receipts));
         Ok(combined.encode())
     }
@@ -94,17 +94,17 @@ impl Tlog {
     }
 
     /// Returns a receipt that proves that the current log extends the log of `old_size` leaves.
-    pub(super) fn receipt_since(&self, old_size: u64) -> Result<Vec<u8>, NodeError> {
+    pub(super) fn consistency_receipt(&self, old_size: u64) -> Result<Vec<u8>, NodeError> {
         let checkpoint = self.checkpoint_covering(old_size)?;
         let view = self.ledger.view();
-        let path = path(&view, |node| consistency_proof(old_size, checkpoint.size, node))?;
+        let path = merkle_path(&view, |node| consistency_proof(old_size, checkpoint.size, node))?;
         let evidence = Evidence::Consistency { old: old_size, path };
         Ok(Receipt::sign(&checkpoint, evidence, &self.key).encode())
     }
 
     /// Returns the index and the bytes of the log leaf that holds a committed transaction's
     /// statement.
-    pub(super) fn statement(&self, id: TransactionId) -> Result<(u64, Vec<u8>), NodeError> {
+    pub(super) fn statement_leaf(&self, id: TransactionId) -> Result<(u64, Vec<u8>), NodeError> {
         let StatusLookup { mut statuses, view } =
             or_internal(look_up_statuses(&self.pending, &self.ledger, &[id]))?;
         let record: OutcomeRecord = match statuses.remove(0) {
@@ -115,7 +115,7 @@ impl Tlog {
             // the snapshot.
             LocalStatus::Unknown => match or_internal(view.summary(0))? {
                 Some(_) => return Err(not_committed(Status::Unknown).retryable()),
-                None => return Err(not_held()),
+                None => return Err(missing_history_error()),
             },
         };
         if record.outcome != Outcome::Committed {
@@ -123,7 +123,7 @@ impl Tlog {
         }
         // The statement's leaf directly precedes the outcome's leaf.
         let index = record.leaf - 1;
-        let leaf = or_internal(view.leaf(index))?.ok_or_else(not_held)?;
+        let leaf = or_internal(view.leaf(index))?.ok_or_else(missing_history_error)?;
         Ok((index, leaf))
     }
 }

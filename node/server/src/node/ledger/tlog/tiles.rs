@@ -2,7 +2,7 @@
 
 use precinto_api::{NodeError, Tile, TileKind};
 
-use super::{Tlog, not_held, or_internal};
+use super::{Tlog, missing_history_error, or_internal};
 
 /// Number of tree levels that one tile spans.
 const TILE_HEIGHT: u8 = 8;
@@ -34,7 +34,7 @@ impl Tlog {
                 (leaves.len(), bundle(&leaves))
             }
         };
-        if item_count == width { Ok(bytes) } else { Err(not_held()) }
+        if item_count == width { Ok(bytes) } else { Err(missing_history_error()) }
     }
 }
 

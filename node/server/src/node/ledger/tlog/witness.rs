@@ -18,9 +18,8 @@ use reqwest::{StatusCode, Url};
 use tokio::{fs, sync::watch, task::spawn_blocking, time::sleep};
 
 use super::{
-    Tlog,
+    Tlog, merkle_path,
     notes::{CheckpointNote, hash_lines},
-    path,
 };
 use crate::{node::health::clock::wall_clock_ms, node_config::NodeConfig};
 
@@ -79,8 +78,10 @@ impl WitnessedCheckpoint {
     /// Loads the checkpoint that an earlier run stored, if it belongs to `epoch` and at least one
     /// of its cosigners is still a configured witness.
     pub(in crate::node) fn load(config: &NodeConfig, epoch: u32) -> Option<WitnessedCheckpoint> {
-        let witnessed =
-            Self::read(&std::fs::read_to_string(&config.witnessed).ok()?, &config.witnesses);
+        let witnessed = Self::read(
+            &std::fs::read_to_string(&config.witnessed_note_file).ok()?,
+            &config.witnesses,
+        );
         witnessed.filter(|it| it.signed_note.checkpoint.epoch == u64::from(epoch))
     }
 
@@ -127,7 +128,7 @@ impl WitnessTask {
             tlog: tlog.clone(),
             witnesses: config.witnesses.clone(),
             http,
-            file: config.witnessed.clone(),
+            file: config.witnessed_note_file.clone(),
             time_gauge,
             missing_gauge,
         })
@@ -271,7 +272,7 @@ impl Session<'_> {
 /// Returns the consistency proof from the log of `old` leaves to the log of `new` leaves, as text
 /// lines.
 async fn consistency_lines(tlog: Arc<Tlog>, old: u64, new: u64) -> anyhow::Result<String> {
-    let prove = move || path(&tlog.ledger.view(), |node| consistency_proof(old, new, node));
+    let prove = move || merkle_path(&tlog.ledger.view(), |node| consistency_proof(old, new, node));
     Ok(hash_lines(&spawn_blocking(prove).await??))
 }
 

@@ -10,7 +10,7 @@ use super::testing::VerdictReport;
 
 /// Converts a declaration's score. `random` is true if the declaration was selected for a random
 /// control.
-pub(super) fn scored(reference: &str, random: bool, score: Score) -> DeclarationScore {
+pub(super) fn declaration_score(reference: &str, random: bool, score: Score) -> DeclarationScore {
     let Score { score, line, reasons, threats, at_stake, absent, unchecked, later_results, .. } =
         score;
     let convert_threat = |ThreatScore { threat, score, line, reasons, found_codes }| ThreatAnswer {
@@ -27,7 +27,13 @@ pub(super) fn scored(reference: &str, random: bool, score: Score) -> Declaration
     };
     let threats = threats.into_iter().map(convert_threat).collect();
     let at_stake = at_stake.map(convert_money);
-    let details = ScoreDetails { threats, at_stake, absent, unchecked, later_results };
+    let details = ScoreDetails {
+        threats,
+        at_stake,
+        absent_fields: absent,
+        unchecked_fields: unchecked,
+        uses_later_results: later_results,
+    };
     DeclarationScore {
         reference: reference.into(),
         score,

@@ -140,7 +140,7 @@ impl Evaluation {
 impl Evaluations {
     /// Returns the latest outcome, and queues an evaluation if that outcome is too old for
     /// `freshness`.
-    pub(super) fn latest(
+    pub(super) fn latest_or_enqueue(
         &self,
         job: &EvaluationJob,
         freshness: Freshness,
@@ -209,10 +209,10 @@ impl Evaluations {
         max_wait: Duration,
     ) -> LatestOutcome {
         let mut finished = self.finished.subscribe();
-        let mut latest = self.latest(job, freshness, current_version);
+        let mut latest = self.latest_or_enqueue(job, freshness, current_version);
         let wait = async {
             while !latest.is_current && finished.changed().await.is_ok() {
-                latest = self.latest(job, freshness, current_version);
+                latest = self.latest_or_enqueue(job, freshness, current_version);
             }
         };
         let _ = timeout(max_wait, wait).await;

@@ -92,7 +92,7 @@ pub(super) fn check(exchange: &Exchange, card: &ExternalCard) -> Result<(), Node
     let manifest: Manifest = cbor::decode(&file)
         .map_err(|_| invalid(&"the manifest is not uploaded, or is malformed"))?;
     if manifest.root().is_none_or(|it| it.to_hex() != card.manifest_root)
-        || OwnerRecordCount::count(&manifest.records) != card.external.sources
+        || OwnerRecordCount::count_by_owner(&manifest.records) != card.external.sources
     {
         return Err(invalid(&"the manifest does not match the card"));
     }

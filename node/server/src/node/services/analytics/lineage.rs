@@ -91,7 +91,7 @@ impl Lineages {
     }
 
     /// Returns the lineage of a model that is not withdrawn.
-    pub(super) async fn of(self: &Arc<Self>, id: RecordId) -> LineageResult {
+    pub(super) async fn load(self: &Arc<Self>, id: RecordId) -> LineageResult {
         let (record, commitment) = self.models.locate(id, &id.to_string())?;
         if let Some(lineage) = self.cached(id) {
             return lineage;
@@ -106,7 +106,8 @@ impl Lineages {
             let _guard = load_lock;
             let lineage = async {
                 let card = this.models.card(&record, &commitment)?;
-                let file = this.models.file(&record, card.manifest(), MAX_MANIFEST_BYTES).await?;
+                let file =
+                    this.models.read_file(&record, card.manifest(), MAX_MANIFEST_BYTES).await?;
                 let decode = move || TrainingRecords::read(&file);
                 let trained_on =
                     owner::blocking(decode).await.map_err(|error| unreadable(id, &error))?;
@@ -132,7 +133,7 @@ impl Lineages {
         let mut cache = self.cache.lock();
         cache.push_front(CacheEntry { model_id: id, lineage, read_at: Instant::now() });
         let record_count =
-            |lineage: &LineageResult| lineage.as_ref().map_or(0, |it| it.trained_on.records());
+            |lineage: &LineageResult| lineage.as_ref().map_or(0, |it| it.trained_on.record_count());
         while cache.len() > MAX_MODELS
             || cache.iter().map(|entry| record_count(&entry.lineage)).sum::<usize>() > MAX_RECORDS
         {

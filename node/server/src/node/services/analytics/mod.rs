@@ -62,7 +62,7 @@ const UPDATE_INTERVAL: Duration = Duration::from_millis(500);
 
 /// Timeout of each wait during a request, such as the wait for current rates or for a free scoring
 /// slot.
-const WAIT: Duration = Duration::from_secs(15);
+const WAIT_TIMEOUT: Duration = Duration::from_secs(15);
 
 /// Maximum number of requests that are scored concurrently. Others wait, so that scoring cannot
 /// starve consensus.
@@ -138,8 +138,8 @@ impl Analytics {
             let exchange = self.exchange.clone();
             let active = owner::blocking(move || active_model(&exchange)).await.ok();
             if active.is_none() {
-                self.exchange.metrics.training_records(0, 0);
-                self.watch(None);
+                self.exchange.metrics.set_training_records(0, 0);
+                self.update_model_metrics(None);
             }
             let is_needed = active.is_some() || self.has_rates.load(Ordering::Relaxed);
             if !is_needed || self.exchange.check_caught_up().await.is_err() {
@@ -152,13 +152,14 @@ impl Analytics {
                 continue;
             }
             let lineage = match active {
-                Some(id) => self.lineages.of(id).await.ok(),
+                Some(id) => self.lineages.load(id).await.ok(),
                 None => None,
             };
             // Pause after a failed load, so that the model is not read again twice a second.
             let model = match active.filter(|active_id| {
-                last_failed_load
-                    .is_none_or(|(id, failed_at)| id != *active_id || failed_at.elapsed() > WAIT)
+                last_failed_load.is_none_or(|(id, failed_at)| {
+                    id != *active_id || failed_at.elapsed() > WAIT_TIMEOUT
+                })
             }) {
                 Some(id) => {
                     let loaded = self.models.load(id, &id.to_string()).await.ok();
@@ -169,11 +170,11 @@ impl Analytics {
             };
             match self.current_rates().await {
                 Ok((rates, _)) => {
-                    self.watch(model.as_ref().zip(Some(&RatesVersion::of(&rates))));
+                    self.update_model_metrics(model.as_ref().zip(Some(&RatesVersion::of(&rates))));
                     let health = owner::blocking(move || lineage.map(|it| it.health(&rates))).await;
                     let (record_count, uncovered) =
                         health.map_or((0, 0), |health| (health.records, health.uncovered));
-                    self.exchange.metrics.training_records(record_count, uncovered);
+                    self.exchange.metrics.set_training_records(record_count, uncovered);
                 }
                 Err(error) => tracing::error!(%error, "failed to update the rates for scoring"),
             }
@@ -224,10 +225,10 @@ impl Analytics {
         let busy_error = |_| {
             NodeError::new(codes::OVERLOADED, "the node is checking another manifest").retryable()
         };
-        timeout(WAIT, self.manifest_lock.clone().lock_owned()).await.map_err(busy_error)
+        timeout(WAIT_TIMEOUT, self.manifest_lock.clone().lock_owned()).await.map_err(busy_error)
     }
 
-    /// Waits at most `WAIT` for data that the node loads after a start.
+    /// Waits at most `WAIT_TIMEOUT` for data that the node loads after a start.
     async fn wait_for_loading<T>(
         &self,
         loading: impl Future<Output = Result<T, NodeError>>,
@@ -235,11 +236,15 @@ impl Analytics {
         let message = "the rates are not ready yet";
         let timeout_error =
             |_| self.exchange.loading.error(Controls::NAME, codes::RATES_LOADING, message);
-        timeout(WAIT, loading).await.map_err(timeout_error)?
+        timeout(WAIT_TIMEOUT, loading).await.map_err(timeout_error)?
     }
 
     /// Returns the id of the named model, or of the active model, and the name to use in errors.
-    fn find(&self, keys: &IdKeys, name: Option<&str>) -> Result<(RecordId, String), NodeError> {
+    fn resolve_model(
+        &self,
+        keys: &IdKeys,
+        name: Option<&str>,
+    ) -> Result<(RecordId, String), NodeError> {
         let id_and_name = match name {
             Some(name) => LedgerState::newest(&self.exchange.ledger)
                 .and_then(|ledger| self.exchange.locate((&ledger, keys), RecordType::Model, name))
@@ -255,16 +260,16 @@ impl Analytics {
     async fn score_all(&self, request: ScoreRequest) -> Result<Scores, NodeError> {
         self.exchange.check_caught_up().await?;
         let keys = self.exchange.id_keys().await?;
-        let (id, name) = self.find(&keys, request.model.as_deref())?;
+        let (id, name) = self.resolve_model(&keys, request.model.as_deref())?;
         let loaded = self.models.load(id, &name).await?;
-        let limit = MAX_EXPLAINED_NODES / loaded.model.overall().nodes();
-        if request.reasons > 0 && request.declarations.len() > limit {
+        let limit = MAX_EXPLAINED_NODES / loaded.model.overall().node_count();
+        if request.max_reasons > 0 && request.declarations.len() > limit {
             let message = format!("this model can explain at most {limit} declarations at a time");
             let hint = Some("Send fewer declarations, or do not request reasons.".into());
             return Err(NodeError { hint, ..NodeError::new(codes::TOO_MANY_ITEMS, message) });
         }
-        let lineage = self.wait_for_loading(self.lineages.of(loaded.record.id)).await;
-        let permit = timeout(WAIT, self.scoring_slots.clone().acquire_owned()).await;
+        let lineage = self.wait_for_loading(self.lineages.load(loaded.record.id)).await;
+        let permit = timeout(WAIT_TIMEOUT, self.scoring_slots.clone().acquire_owned()).await;
         let permit = permit.map_err(|_| {
             NodeError::new(codes::OVERLOADED, "too many scoring requests are waiting").retryable()
         })?;
@@ -284,17 +289,19 @@ impl Analytics {
                 let declaration = read_declaration(text.as_bytes())?;
                 let consignment = Consignment::of_declaration(&declaration, &member);
                 let reference = declaration["reference"].as_str().unwrap_or_default();
-                let random = keys.draw(reference).is_some_and(|draw| draw < request.random_share);
+                let random = keys
+                    .random_control_value(reference)
+                    .is_some_and(|draw| draw < request.random_share);
                 Ok((
                     reference.to_owned(),
                     random,
-                    scorer.score(&model.model, &consignment, request.reasons),
+                    scorer.score(&model.model, &consignment, request.max_reasons),
                 ))
             };
             let declarations =
                 request.declarations.iter().take_while(|_| live_request.strong_count() > 0);
             let scores: Vec<Result<_, _>> = declarations.map(score).collect();
-            (scores, scorer.results(), lineage.map(|it| it.health(&rates)))
+            (scores, scorer.result_count(), lineage.map(|it| it.health(&rates)))
         })
         .await;
         match health {
@@ -315,13 +322,14 @@ impl Analytics {
         valid_scores.iter().for_each(|score| request_drift.add(&loaded.model, score));
         warnings.extend(request_drift.warnings(&loaded.model));
         if is_active {
-            self.observe(&loaded, &valid_scores);
+            self.record_scores(&loaded, &valid_scores);
         }
-        let scored =
-            |(reference, random, score): (String, _, _)| answers::scored(&reference, random, score);
+        let scored = |(reference, random, score): (String, _, _)| {
+            answers::declaration_score(&reference, random, score)
+        };
         Ok(Scores {
             model: loaded.card.reference.clone(),
-            results,
+            result_count: results,
             warnings: warnings.into_iter().map(answers::warning).collect(),
             since_training,
             scores: scores.into_iter().map(|it| it.map(scored)).collect(),
@@ -340,7 +348,7 @@ fn warning(code: &str, operation: &str, cause: &str) -> Warning {
 }
 
 impl AnalyticsPort for Analytics {
-    fn results(&self, query: ResultsQuery) -> PortFuture<'_, ResultsPage> {
+    fn training_results(&self, query: ResultsQuery) -> PortFuture<'_, ResultsPage> {
         Box::pin(async move {
             self.exchange.check_caught_up().await?;
             let exchange = self.exchange.clone();
@@ -352,15 +360,19 @@ impl AnalyticsPort for Analytics {
         Box::pin(self.score_all(request))
     }
 
-    fn health(&self, id: RecordId) -> PortFuture<'_, ModelHealth> {
+    fn model_health(&self, id: RecordId) -> PortFuture<'_, ModelHealth> {
         Box::pin(async move {
             self.exchange.check_caught_up().await?;
-            let model = self.models.evaluable(id, &id.to_string()).await?;
+            let model = self.models.load_evaluable(id, &id.to_string()).await?;
             if let EvaluableModel::External(external_model) = model.clone() {
                 let permit = self.lock_manifests().await?;
                 let manifest = self
                     .models
-                    .file(&external_model.record, &external_model.card.manifest, MAX_MANIFEST_BYTES)
+                    .read_file(
+                        &external_model.record,
+                        &external_model.card.manifest,
+                        MAX_MANIFEST_BYTES,
+                    )
                     .await?;
                 let exchange = self.exchange.clone();
                 let check = move || {
@@ -374,7 +386,7 @@ impl AnalyticsPort for Analytics {
             }
             let (lineage, (rates, _)) = self
                 .wait_for_loading(async {
-                    Ok((self.lineages.of(id).await?, self.current_rates().await?))
+                    Ok((self.lineages.load(id).await?, self.current_rates().await?))
                 })
                 .await?;
             let (rates_version, health) =

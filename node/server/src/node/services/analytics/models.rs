@@ -145,7 +145,7 @@ impl Models {
             );
             return Err(invalid(&record, &problem));
         }
-        let file = self.file(&record, &card.file, MAX_MODEL_BYTES as u64).await?;
+        let file = self.read_file(&record, &card.file, MAX_MODEL_BYTES as u64).await?;
         let model = owner::blocking(move || Model::read(&file)).await;
         let model = model.map_err(|error| invalid(&record, &error))?;
         let model = model.with_default_currency(card.currency).with_default_version(version);
@@ -160,7 +160,7 @@ impl Models {
 
     /// Returns the card of a model.
     pub(super) fn card(&self, record: &RecordRef, commitment: &Hash) -> Result<AnyCard, NodeError> {
-        let entry = self.exchange.readable(commitment)?.ok_or_else(|| {
+        let entry = self.exchange.readable_entry(commitment)?.ok_or_else(|| {
             if self.exchange.vault.is_lost(record, commitment) {
                 return invalid(
                     record,
@@ -174,7 +174,7 @@ impl Models {
     }
 
     /// Returns a built-in or an external model that is not withdrawn. Error messages use `name`.
-    pub(super) async fn evaluable(
+    pub(super) async fn load_evaluable(
         self: &Arc<Self>,
         id: RecordId,
         name: &str,
@@ -197,7 +197,7 @@ impl Models {
     }
 
     /// Reads a file that a card lists. Fails if the file is larger than `max_bytes`.
-    pub(super) async fn file(
+    pub(super) async fn read_file(
         &self,
         record: &RecordRef,
         listed_file: &File,
@@ -209,7 +209,7 @@ impl Models {
         let digest: Hash = listed_file.sha256.parse().map_err(|error| invalid(record, &error))?;
         let mut file = Vec::with_capacity(listed_file.bytes as usize);
         for index in 0..listed_file.bytes.div_ceil(CHUNK_BYTES as u64) as u32 {
-            file.extend(self.exchange.chunk(record.clone(), digest, index).await?);
+            file.extend(self.exchange.read_or_fetch_chunk(record.clone(), digest, index).await?);
         }
         if sha256(&[&file]) != digest {
             return Err(invalid(

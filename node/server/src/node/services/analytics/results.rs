@@ -32,14 +32,14 @@ pub(super) fn page(exchange: &Exchange, query: &ResultsQuery) -> Result<ResultsP
     let mut examined_count = 0;
     let mut bytes = 0;
     let member = query.member.as_deref();
-    agreement_view.ledger.each_after(
+    agreement_view.ledger.each_record_after(
         RecordType::ControlResult,
         member,
         after.as_ref(),
         |version| {
             let key = RecordKey::of(&version);
             if let Some(result) =
-                training_result(exchange, &agreement_view, version, query.outline)?
+                training_result(exchange, &agreement_view, version, query.omits_documents)?
             {
                 bytes += result.document.as_ref().map_or(0, String::len);
                 page.results.push(result);

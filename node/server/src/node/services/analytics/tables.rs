@@ -26,7 +26,8 @@ use crate::{
         owner,
         port::internal,
         services::{
-            exchange::Exchange, ledger_state::LedgerState, records::tables::read, search::Indexes,
+            exchange::Exchange, ledger_state::LedgerState, records::tables::read_vault_file,
+            search::Indexes,
         },
     },
     table_cache::{CORRELATIONS, Cache, EXCHANGE_RATES, ReadCorrelation, ReadExchangeRates},
@@ -178,9 +179,9 @@ impl Tables {
                 let message = format!("the file exceeds {} MiB", MAX_FILE_BYTES >> 20);
                 Err(NodeError::new(codes::TOO_MANY_ITEMS, message))
             }
-            Some(_) => read(&exchange.vault, &file).map_err(|error| internal(&error)),
+            Some(_) => read_vault_file(&exchange.vault, &file).map_err(|error| internal(&error)),
         };
-        cache.get((file, job), async { owner::blocking(read_file).await }).await
+        cache.get_or_decode((file, job), async { owner::blocking(read_file).await }).await
     }
 }
 

@@ -15,7 +15,7 @@ use precinto_protocol::aeo::Date;
 use serde_json::Value;
 
 use super::{
-    Analytics, ModelDrift, WAIT,
+    Analytics, ModelDrift, WAIT_TIMEOUT,
     evaluations::{EvaluationJob, Freshness, LatestOutcome, Outcome, RatesVersion},
     models::{EvaluableModel, LoadedModel},
 };
@@ -83,15 +83,17 @@ impl Analytics {
             EvaluableModel::BuiltIn(loaded) => {
                 let file = self
                     .models
-                    .file(&loaded.record, &loaded.card.file, MAX_MODEL_BYTES as u64)
+                    .read_file(&loaded.record, &loaded.card.file, MAX_MODEL_BYTES as u64)
                     .await?;
                 Ok((file, ModelDescription::BuiltIn(Box::new(loaded.card.clone()))))
             }
             EvaluableModel::External(registered) => {
-                let lineage = self.lineages.of(registered.record.id).await?;
+                let lineage = self.lineages.load(registered.record.id).await?;
                 let (rates, _) = self.current_rates().await?;
-                let unseen_from =
-                    owner::blocking(move || lineage.trained_on.unseen_from(&rates.history).0).await;
+                let unseen_from = owner::blocking(move || {
+                    lineage.trained_on.first_day_after_training(&rates.history).0
+                })
+                .await;
                 let external = External {
                     name: model.name().into(),
                     unseen_from,
@@ -106,15 +108,17 @@ impl Analytics {
         self.exchange.check_caught_up().await?;
         let keys = self.exchange.id_keys().await?;
         let mut models = Vec::new();
-        for name in [query.model.as_deref()].into_iter().chain(query.against.as_deref().map(Some)) {
-            let (id, name) = self.find(&keys, name)?;
-            models.push(self.models.evaluable(id, &name).await?);
+        for name in
+            [query.model.as_deref()].into_iter().chain(query.comparison_model.as_deref().map(Some))
+        {
+            let (id, name) = self.resolve_model(&keys, name)?;
+            models.push(self.models.load_evaluable(id, &name).await?);
         }
         let job = EvaluationJob { models, period: Period { from: query.from, until: query.until } };
         let rates_version = RatesVersion::of(&self.wait_for_loading(self.current_rates()).await?.0);
         let review = self
             .evaluations
-            .wait_for_current(&job, (Freshness::Metrics, &rates_version), WAIT)
+            .wait_for_current(&job, (Freshness::Metrics, &rates_version), WAIT_TIMEOUT)
             .await
             .into_current()?;
         serde_json::to_value(&*review).map_err(|error| internal(&error.into()))
@@ -129,7 +133,7 @@ impl Analytics {
         let model = &EvaluableModel::BuiltIn(model.clone());
         verdict_report(
             model,
-            self.evaluations.latest(
+            self.evaluations.latest_or_enqueue(
                 &since_training_job(model),
                 Freshness::Background,
                 rates_version,
@@ -155,7 +159,7 @@ impl Analytics {
     }
 
     /// Adds the active model's scores to the drift monitor, which feeds the metrics.
-    pub(super) fn observe(&self, active: &LoadedModel, scores: &[&Score]) {
+    pub(super) fn record_scores(&self, active: &LoadedModel, scores: &[&Score]) {
         let mut drift = self.drift.lock();
         if drift.commitment != Some(active.commitment) {
             *drift = ModelDrift {
@@ -164,13 +168,13 @@ impl Analytics {
             };
         }
         for score in scores {
-            drift.monitor.fade();
+            drift.monitor.decay_counts();
             drift.monitor.add(&active.model, score);
         }
     }
 
     /// Updates the metrics of the active model, and keeps its verdict current.
-    pub(super) fn watch(&self, active: Option<(&Arc<LoadedModel>, &RatesVersion)>) {
+    pub(super) fn update_model_metrics(&self, active: Option<(&Arc<LoadedModel>, &RatesVersion)>) {
         let mut warnings = Vec::new();
         let mut shares = Vec::new();
         if let Some((active, rates_version)) = active {
@@ -178,8 +182,11 @@ impl Analytics {
             let drift = self.drift.lock();
             if drift.commitment == Some(active.commitment) {
                 warnings.extend(drift.monitor.warnings(&active.model));
-                shares = [drift.monitor.values(&active.model), drift.monitor.scores(&active.model)]
-                    .concat();
+                shares = [
+                    drift.monitor.compare_known_values(&active.model),
+                    drift.monitor.compare_distributions(&active.model),
+                ]
+                .concat();
             }
         }
         self.exchange.metrics.model.set(&warnings, &shares);
@@ -202,7 +209,7 @@ fn verdict_report(
     if let EvaluableModel::BuiltIn(model) = model
         && judgement.is_none_or(|it| it.verdict == Verdict::TooFewCases)
     {
-        warnings.extend(model.card.evaluation.as_ref().and_then(|it| it.weakness()));
+        warnings.extend(model.card.evaluation.as_ref().and_then(|it| it.weakness_warning()));
     }
     let (verdict, summary) = match (&outcome, judgement) {
         (Some(Err(error)), _) => {

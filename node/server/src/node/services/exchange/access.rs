@@ -61,25 +61,25 @@ impl Exchange {
         absent_fields: &[String],
         purpose: Option<Purpose>,
     ) -> Result<Option<ReadTerms<'a>>, NodeError> {
-        let agreements = agreement_view.agreements.of(version);
+        let agreements = agreement_view.agreements.for_version(version);
         // If no agreement covers an earlier version, apply the agreements of the newest version.
         // Otherwise the earlier version would reveal fields that those agreements withhold.
         if grants.is_empty() && version.number != newest.number {
             grants = agreement_view.ledger.grants(agreements, &self.member, record_type, newest)?;
         }
-        let basis = Basis::among(&grants, purpose);
+        let basis = Basis::select(&grants, purpose);
         if purpose.is_some() && basis.is_none() {
             return Ok(None);
         }
         // Fall back to the last signed agreement if it replaced another one. Its withheld fields
         // must stay hidden even after a party suspends or leaves it.
         let basis = basis.or_else(|| {
-            let last_signed = agreement_view.signed_with(&version.member, record_type)?;
+            let last_signed = agreement_view.last_signed_with(&version.member, record_type)?;
             let agreement = agreements.iter().find(|agreement| {
                 agreement.id == last_signed.id && agreement.terms.replaces.is_some()
             })?;
             let share = agreement.terms.shares.iter().find(|it| it.record_type == record_type)?;
-            Basis::among(&[Grant { agreement, share }], None)
+            Basis::select(&[Grant { agreement, share }], None)
         });
         let is_hidden = |field| {
             absent_fields.contains(field) || basis.is_some_and(|it| it.withheld().contains(field))
@@ -108,7 +108,7 @@ impl Exchange {
         if version.member == self.member {
             return Ok(Some(Access { entry, sharing: None, state }));
         }
-        self.check_owner(&version.member)?;
+        self.check_can_show_records_of(&version.member)?;
         if purpose.is_none() && can_have_photos(version) {
             let combined_agreements = agreement_view.combined_agreements(&self.member, version)?;
             grants = agreement_view.ledger.grants(
@@ -166,20 +166,20 @@ impl Exchange {
             let mut purposes = Vec::new();
             let mut roles = reader.roles.clone();
             if let Some(mut version) = agreement_view.version(&record)? {
-                if reader.alerts {
-                    version = self.last_for_alerts(&agreement_view, version)?;
+                if reader.is_alert {
+                    version = self.last_version_for_alerts(&agreement_view, version)?;
                 }
                 let typed_version = (record.record_type, &version);
                 let agreements = match content {
                     Content::Document => {
                         agreement_view.combined_agreements(&self.member, &version)?
                     }
-                    Content::Attachment => agreement_view.agreements.of(&version),
+                    Content::Attachment => agreement_view.agreements.for_version(&version),
                 };
                 let mut shares = agreements.iter().flat_map(|it| &it.terms.shares);
                 let withholds_fields = shares.any(|it| !it.withheld.is_empty());
                 let absent_fields =
-                    withholds_fields.then(|| self.vault.withheld(&version.commitment));
+                    withholds_fields.then(|| self.vault.withheld_fields(&version.commitment));
                 let absent_fields =
                     absent_fields.transpose().map_err(vault_error)?.unwrap_or_default();
                 let mut grants = agreement_view.ledger.grants(
@@ -205,7 +205,7 @@ impl Exchange {
                         format!("no agreement in force shares record {} for {purpose}", record.id);
                     return Err(NodeError::new(codes::UNKNOWN_FILE, message));
                 }
-                if reader.alerts {
+                if reader.is_alert {
                     for purpose in ALERT_PURPOSES {
                         purposes.extend(terms(Some(purpose))?.map(|_| purpose));
                     }
@@ -216,7 +216,7 @@ impl Exchange {
                 {
                     purposes.push(purpose);
                     // An empty list of roles marks a read for training; see `Reads::training`.
-                    if reader.trains && roles.contains(&Role::Analyst) {
+                    if reader.is_training && roles.contains(&Role::Analyst) {
                         roles.clear();
                     }
                 } else if let Some(terms) = terms(None)? {
@@ -238,7 +238,7 @@ impl Exchange {
         purpose: Purpose,
     ) -> Result<bool, NodeError> {
         let (_, version) = record;
-        let Some(entry) = self.readable(&version.commitment)? else { return Ok(false) };
+        let Some(entry) = self.readable_entry(&version.commitment)? else { return Ok(false) };
         let files = |purpose| {
             self.access(agreement_view, record.into(), entry.clone(), purpose)
                 .map(|access| access.map(|access| access.entry.files))

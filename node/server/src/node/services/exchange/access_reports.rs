@@ -82,7 +82,7 @@ impl Exchange {
         };
         let last_notarized_ms = last_report.map_or(self.created_ms, |(_, entry)| entry.time_ms);
         let now_ms = ledger.time_ms()?;
-        let period_end_ms = now_ms - now_ms % ledger.reading_period_ms()?;
+        let period_end_ms = now_ms - now_ms % ledger.report_period_ms()?;
         if period_end_ms <= last_notarized_ms {
             return Ok(());
         }
@@ -145,7 +145,9 @@ impl Exchange {
                     .map_err(vault_error)?;
                 continue;
             };
-            if let Some((reading, entry)) = ledger.notarized_report(reporter, progress.requested)? {
+            if let Some((reading, entry)) =
+                ledger.notarized_report(reporter, progress.requested_periods)?
+            {
                 let transaction = TransactionId(entry.transaction);
                 pending.push(PendingReport {
                     member: node.member.clone(),
@@ -161,7 +163,7 @@ impl Exchange {
     /// Requests a notarized report from a node. If the node does not reply, a later round repeats
     /// the request.
     async fn request_report(self: &Arc<Self>, pending: PendingReport) {
-        let body = cbor::encode(&PeerRequest::Reading(pending.reading.until_ms));
+        let body = cbor::encode(&PeerRequest::AccessReport(pending.reading.until_ms));
         let reply =
             self.network.request(pending.reading.node, RequestLane::Request, body, REPORT_TIMEOUT);
         let Ok(reply) = reply.await else { return };
@@ -182,7 +184,7 @@ impl Exchange {
     ) -> Result<(), NodeError> {
         let PendingReport { member, reading, transaction, mut progress } = pending;
         let is_period_end =
-            LedgerState::newest(&self.ledger)?.ends_reading_period(reading.until_ms)?;
+            LedgerState::newest(&self.ledger)?.ends_report_period(reading.until_ms)?;
         // Accept a report only for the end of a period. Otherwise a node could notarize reports
         // constantly and fill this node's disk.
         let delivered = delivered.filter(|_| is_period_end);
@@ -190,12 +192,12 @@ impl Exchange {
             .and_then(|delivered| delivered.open(&self.member, &reading.root).zip(Some(delivered)));
         let Some((contents, list)) = verified else {
             progress.add_missing_report();
-            self.metrics.alarm("reading");
+            self.metrics.raise_alarm("reading");
             tracing::error!(member, node = reading.node, %transaction, "a partner node did not deliver its notarized access report");
             return self.vault.set_report_progress(reading.node, &progress).map_err(vault_error);
         };
         if progress.add_report(reading.until_ms, &contents.reads) {
-            self.metrics.alarm("reading");
+            self.metrics.raise_alarm("reading");
             tracing::warn!(member, node = reading.node, %transaction, "a partner node read far more of this member's records than usual");
         }
         let report = ReceivedReport { member, reading, transaction, list };

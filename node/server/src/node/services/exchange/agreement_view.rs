@@ -54,7 +54,7 @@ impl AgreementView {
         receiver: &str,
         version: &Version<Facts>,
     ) -> Result<&[Agreement], NodeError> {
-        let agreements = self.agreements.of(version);
+        let agreements = self.agreements.for_version(version);
         let grants =
             || self.ledger.grants(agreements, receiver, RecordType::ControlResult, version);
         let has_photos = can_have_photos(version) && grants()?.iter().any(shares_photos);
@@ -63,7 +63,11 @@ impl AgreementView {
 
     /// Among the agreements that share `record_type`, returns the one that `partner` signed last,
     /// even if it is no longer in force.
-    pub(super) fn signed_with(&self, partner: &str, record_type: RecordType) -> Option<&Agreement> {
+    pub(super) fn last_signed_with(
+        &self,
+        partner: &str,
+        record_type: RecordType,
+    ) -> Option<&Agreement> {
         let shares_type = |agreement: &&Agreement| {
             agreement.terms.shares.iter().any(|share| share.record_type == record_type)
         };
@@ -114,7 +118,7 @@ impl Ledger for AgreementView {
     type Facts = Facts;
     type Error = anyhow::Error;
 
-    fn version(&self, record: &RecordRef) -> anyhow::Result<Option<Version<Facts>>> {
+    fn newest_version(&self, record: &RecordRef) -> anyhow::Result<Option<Version<Facts>>> {
         Ok(AgreementView::version(self, record)?)
     }
 
@@ -132,7 +136,7 @@ impl Ledger for AgreementView {
         )?)
     }
 
-    fn state(
+    fn copy_state(
         &self,
         holder: &str,
         newest: (RecordType, &Version<Facts>),

@@ -38,7 +38,11 @@ impl Exchange {
         agreement_view: &'a AgreementView,
         version: &Version<Facts>,
     ) -> Result<Option<Basis<'a>>, NodeError> {
-        self.basis_by(agreement_view, (RecordType::ControlResult, version), select_alert_basis)
+        self.basis_chosen_by(
+            agreement_view,
+            (RecordType::ControlResult, version),
+            select_alert_basis,
+        )
     }
 
     /// Returns the fields of a partner's version that may appear in an alert. Also accepts a
@@ -66,7 +70,7 @@ impl Exchange {
         let document = serde_json::from_str(&copy.text).map_err(|error| internal(&error.into()))?;
         let ends_ms = basis.keep_until_ms(version).into_iter().chain(terms.ends_ms).min();
         let hides_operators = basis.withheld().iter().chain(&copy.withheld).any(is_operator_field);
-        let document = basis.visible(&document, &copy.withheld).into_owned();
+        let document = basis.visible_document(&document, &copy.withheld).into_owned();
         Ok(Some(AlertDocument { document, ends_ms, hides_operators }))
     }
 
@@ -80,7 +84,7 @@ impl Exchange {
         let record_type = RecordType::ControlResult;
         let facts = Some(version.facts.scope(version.recorded_ms));
         let query = Asked { owner: &version.member, receiver: &self.member, record_type, facts };
-        let agreements = agreement_view.agreements.of(version);
+        let agreements = agreement_view.agreements.for_version(version);
         agreements.iter().filter(|it| permits_alerts(it)).find_map(|agreement| {
             let signed_ms = agreement.party(query.owner)?.signed_ms?;
             let signed_ms = signed_ms.max(agreement.party(query.receiver)?.signed_ms?);
@@ -92,13 +96,13 @@ impl Exchange {
             let share =
                 agreement.terms.shares.iter().find(|share| share.record_type == record_type)?;
             (has_begun && grants.any(|it| it.agreement.id == agreement.id))
-                .then(|| Basis::under(Grant { agreement, share }))
+                .then(|| Basis::from_grant(Grant { agreement, share }))
         })
     }
 
     /// Returns the last version of a partner's control result that an agreement shares for alerts.
     /// Returns `newest` if there is no such version.
-    pub(super) fn last_for_alerts(
+    pub(super) fn last_version_for_alerts(
         &self,
         agreement_view: &AgreementView,
         newest: Version<Facts>,
@@ -106,7 +110,7 @@ impl Exchange {
         let record_type = RecordType::ControlResult;
         for version in [Ok(newest.clone())]
             .into_iter()
-            .chain(agreement_view.ledger.earlier(record_type, &newest))
+            .chain(agreement_view.ledger.earlier_versions(record_type, &newest))
         {
             let version = version?;
             let grants = agreement_view.ledger.grants(
@@ -124,7 +128,10 @@ impl Exchange {
 
     /// Returns the partners whose control results cannot raise an alert on a firm, because their
     /// sharing is suspended, has no purpose that permits alerts, or withholds the operators.
-    pub(in crate::node) fn without_alerts(&self, agreement_view: &AgreementView) -> Vec<MemberId> {
+    pub(in crate::node) fn partners_without_alerts(
+        &self,
+        agreement_view: &AgreementView,
+    ) -> Vec<MemberId> {
         let cannot_alert = |owner: &&MemberId| {
             let receiver = &*self.member;
             let record_type = RecordType::ControlResult;
@@ -171,7 +178,7 @@ fn select_alert_basis<'a>(grants: &[Grant<'a>]) -> Option<Basis<'a>> {
         .filter(|it| permits_alerts(it.agreement))
         .min_by_key(|it| it.share.withheld.len())
         .copied()
-        .map(Basis::under)
+        .map(Basis::from_grant)
 }
 
 /// Whether an agreement withholds the operators, or a field that is needed to attribute a finding

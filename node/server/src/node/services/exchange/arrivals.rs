@@ -11,7 +11,7 @@ use crate::node::services::ledger_state::LedgerState;
 impl Exchange {
     /// Returns at most `limit` of the `<contract>.received` events, starting at the cursor `from`.
     /// The height of each event is its arrival number.
-    pub(in crate::node) fn received(
+    pub(in crate::node) fn received_events(
         &self,
         from: Cursor,
         limit: usize,
@@ -24,7 +24,7 @@ impl Exchange {
             let record_type = record.record_type;
             let record_ref = RecordRef { owner: owner.clone(), record_type, id: record.id };
             let (Some((version, transaction)), Some(contract)) =
-                (ledger.record(&record_ref)?, contract(record_type))
+                (ledger.newest_with_transaction(&record_ref)?, contract(record_type))
             else {
                 continue;
             };

@@ -11,7 +11,7 @@ use std::{sync::Arc, time::Duration};
 use precinto_api::{NodeError, codes};
 use precinto_exchange::{Reference, VaultError};
 use precinto_protocol::{agreements::RecordRef, hash::Hash};
-use precinto_records::NOTARIZED;
+use precinto_records::NOTARIZED_TYPES;
 use tokio::time::{Instant, sleep, timeout};
 
 use super::{Exchange, vault_error};
@@ -35,7 +35,7 @@ struct MissingFile {
 }
 
 /// Copies missing files, for the life of the node.
-pub(super) async fn copy(exchange: Arc<Exchange>) {
+pub(super) async fn copy_missing_files(exchange: Arc<Exchange>) {
     loop {
         let (scan_time, is_complete) = exchange.copy_files().await;
         sleep(scan_time * PAUSE_FACTOR).await;
@@ -88,7 +88,7 @@ impl Exchange {
     /// Returns the next batch of files that this member's records refer to but the vault lacks.
     fn missing_files(&self, after: &Reference) -> Result<Vec<MissingFile>, VaultError> {
         let mut missing = Vec::new();
-        for reference in self.vault.references(after) {
+        for reference in self.vault.references_after(after) {
             let reference = reference?;
             missing.extend(self.missing_file(reference));
             if missing.len() == BATCH_SIZE {
@@ -103,11 +103,11 @@ impl Exchange {
     /// reads the entry.
     fn missing_file(&self, reference: Reference) -> Option<MissingFile> {
         let (file, commitment) = &reference;
-        if self.vault.file(file).ok()?.is_some_and(|it| it.complete) {
+        if self.vault.file_state(file).ok()?.is_some_and(|it| it.complete) {
             return None;
         }
         let entry = self.vault.get(commitment).ok()??;
-        let record_type = entry.kind.parse().ok().filter(|it| NOTARIZED.contains(it))?;
+        let record_type = entry.kind.parse().ok().filter(|it| NOTARIZED_TYPES.contains(it))?;
         let record = RecordRef { owner: entry.member, record_type, id: entry.id };
         (record.owner == self.member).then_some(MissingFile { reference, record })
     }
@@ -118,13 +118,18 @@ impl Exchange {
         let (file, _) = missing.reference;
         loop {
             let this = self.clone();
-            let file_state = owner::blocking(move || this.vault.file(&file)).await;
+            let file_state = owner::blocking(move || this.vault.file_state(&file)).await;
             let file_state = file_state.map_err(vault_error)?;
             if file_state.is_some_and(|it| it.complete) {
                 return Ok(());
             }
             self.check_spare_space()?;
-            self.chunk(missing.record.clone(), file, file_state.map_or(0, |it| it.chunks)).await?;
+            self.read_or_fetch_chunk(
+                missing.record.clone(),
+                file,
+                file_state.map_or(0, |it| it.chunks),
+            )
+            .await?;
         }
     }
 }

@@ -12,7 +12,7 @@ use precinto_protocol::{
     identity::MemberId,
     records::{RecordId, Version, WithdrawalReason},
 };
-use precinto_records::{FILED, Facts, RecordType};
+use precinto_records::{FILEABLE_TYPES, Facts, RecordType};
 
 use super::{AgreementView, Exchange, holders::Erasures, vault_error};
 use crate::node::services::{
@@ -72,7 +72,7 @@ pub(super) struct Counters {
 
 impl Tracker for Counters {
     const NAME: &str = "deliveries";
-    const TYPES: &[RecordType] = &FILED;
+    const TYPES: &[RecordType] = &FILEABLE_TYPES;
     const FOLLOWS_DELIVERIES: bool = true;
 
     fn reconsider(
@@ -102,20 +102,21 @@ impl Counters {
         let key = (record_type, version.id);
         let is_own = version.member == exchange.member;
         let grants = receiver_grants(exchange, agreement_view, record_type, version)?;
-        let record = RecordKey::of(version).with(record_type);
+        let record = RecordKey::of(version).into_record_ref(record_type);
         // Partners may have to erase an operator's details (if consent is missing), a withdrawn
         // record, or replaced versions whose erasure was ordered.
         let is_erasable = is_own
             && (record_type == RecordType::Aeo
                 || version.withdrawn.is_some()
                 || (version.number > 1
-                    && agreement_view.ledger.replaced_order(&record)?.is_some()));
+                    && agreement_view.ledger.erase_replaced_order(&record)?.is_some()));
         let mut holders = Vec::new();
         if is_erasable || (is_own && !grants.is_empty()) {
-            holders = exchange.vault.holders(record_type, &version.id).map_err(vault_error)?;
+            holders =
+                exchange.vault.deliveries_of(record_type, &version.id).map_err(vault_error)?;
         }
         if is_erasable && !holders.is_empty() {
-            let erasures = Erasures::of(&agreement_view.ledger, &record)?;
+            let erasures = Erasures::read_for(&agreement_view.ledger, &record)?;
             for records in self.unerased.values_mut() {
                 records.remove(&key);
             }
@@ -213,8 +214,8 @@ fn receiver_grants<'a>(
 }
 
 fn delivery_state(delivery: Option<&DeliveryEntry>) -> State {
-    match delivery.map(|delivery| &delivery.answer) {
-        Some(Some(answer)) if answer.fault.is_none() => State::Verified,
+    match delivery.map(|delivery| &delivery.ack) {
+        Some(Some(answer)) if answer.error_code.is_none() => State::Verified,
         Some(Some(_)) => State::Refused,
         Some(None) => State::Sent,
         None => State::Unsent,

@@ -42,7 +42,7 @@ impl DetailsIndex {
     }
 
     /// Returns the records of an authorization.
-    pub(super) fn of(&self, member: &str, number: &str) -> Vec<RecordRef> {
+    pub(super) fn records_of(&self, member: &str, number: &str) -> Vec<RecordRef> {
         let bound = |byte| (member.to_owned(), number.to_owned(), RecordId([byte; 16]));
         let record = |id| RecordRef { owner: member.into(), record_type: RecordType::Aeo, id };
         self.records.range(bound(0)..=bound(u8::MAX)).map(|(_, _, id)| record(*id)).collect()

@@ -55,7 +55,7 @@ impl Exchange {
             let mut fully_erased = BTreeSet::new();
             let mut commitments = Vec::new();
             for record in batch {
-                let versions = self.versions(record)?;
+                let versions = self.stored_commitments(record)?;
                 if !versions.is_empty() {
                     fully_erased.insert(record.clone());
                     commitments.extend(versions);
@@ -69,7 +69,7 @@ impl Exchange {
     }
 
     /// Returns the commitments of all stored documents of a record.
-    pub(super) fn versions(&self, record: &RecordRef) -> Result<Vec<Hash>, NodeError> {
+    pub(super) fn stored_commitments(&self, record: &RecordRef) -> Result<Vec<Hash>, NodeError> {
         let RecordRef { owner, record_type, id } = record;
         self.vault.versions(record_type.name(), owner, id).map_err(vault_error)
     }
@@ -85,14 +85,14 @@ impl Exchange {
                     records.insert(RecordRef { owner, record_type, id });
                 }
             };
-            let scan_result = self.vault.each_expired(wall_clock_ms(), ERASURE_BATCH, visit);
+            let scan_result = self.vault.for_each_expired(wall_clock_ms(), ERASURE_BATCH, visit);
             scan_result.map_err(vault_error)?;
             if expired.is_empty() {
                 return Ok(());
             }
             let mut fully_erased = BTreeSet::new();
             for record in records {
-                if self.versions(&record)?.iter().all(|it| expired.contains(it)) {
+                if self.stored_commitments(&record)?.iter().all(|it| expired.contains(it)) {
                     fully_erased.insert(record);
                 }
             }
@@ -116,7 +116,7 @@ impl Exchange {
         // Persist the erasure first. If the node stops between the two writes, it erases the
         // remaining versions before it declares anything.
         self.vault.record_erasures(&erasures).map_err(vault_error)?;
-        self.vault.destroy_all(versions).map_err(vault_error)?;
+        self.vault.erase_all(versions).map_err(vault_error)?;
         self.notify_changed(erasures.iter().map(|(record, _)| record.clone()).collect());
         for (RecordRef { owner, id, .. }, _) in &erasures {
             tracing::info!(owner, record = %id, "destroyed a record");
@@ -130,20 +130,20 @@ impl Exchange {
         ledger: &LedgerState,
         record: &RecordRef,
     ) -> Result<Option<u64>, NodeError> {
-        let declarations = ledger.destructions(record)?;
+        let declarations = ledger.erasure_declarations(record)?;
         let own_declaration =
             declarations.into_iter().find(|it| it.holder == self.member && it.node == self.node);
         Ok(own_declaration.map(|it| it.declared_ms))
     }
 
     /// Wipes the vault and declares erasures, for the life of the node.
-    pub(in crate::node) async fn declare(self: Arc<Self>) {
+    pub(in crate::node) async fn declare_erasures(self: Arc<Self>) {
         // Finish any wipe left over from the last run, without waiting for a leader.
         let this = self.clone();
         if let Err(error) = owner::blocking(move || this.wipe()).await {
             tracing::error!(%error, "failed to wipe erased records");
         }
-        self.caught_up().await;
+        self.wait_until_caught_up().await;
         loop {
             let this = self.clone();
             let start = Instant::now();
@@ -157,7 +157,7 @@ impl Exchange {
     fn wipe(&self) -> Result<(), NodeError> {
         self.vault.wipe().map_err(|error| {
             if !matches!(error, VaultError::Full) {
-                self.metrics.alarm("vault");
+                self.metrics.raise_alarm("vault");
             }
             vault_error(error)
         })
@@ -166,16 +166,18 @@ impl Exchange {
     fn erase_and_declare(&self) -> Result<(), NodeError> {
         let ledger = LedgerState::newest(&self.ledger)?;
         self.erase_expired(&ledger)?;
-        let mut undeclared = self.vault.undeclared().map_err(vault_error)?;
+        let mut undeclared = self.vault.undeclared_erasures().map_err(vault_error)?;
         undeclared.truncate(DECLARATION_BATCH);
         // Erase any versions of these records that a crash left behind.
         let records: Vec<RecordRef> = undeclared.iter().map(|(record, _)| record.clone()).collect();
         self.erase(&ledger, &records)?;
-        let replaced = self.replaced.undeclared(DECLARATION_BATCH);
+        let replaced = self.replaced_versions.undeclared(DECLARATION_BATCH);
         let mut orders = Vec::new();
         if !replaced.is_empty() {
-            orders =
-                self.follow_orders(&AgreementView::newest(&self.ledger, &self.member)?, replaced)?;
+            orders = self.carry_out_erasure_orders(
+                &AgreementView::newest(&self.ledger, &self.member)?,
+                replaced,
+            )?;
         }
         self.wipe()?;
         // While a backup is running, its copy of the vault may still contain the erased keys, so
@@ -189,7 +191,7 @@ impl Exchange {
             // A record can be erased more than once. Only a declaration with a new time belongs to
             // this erasure.
             if declared_ms.is_some() && declared_ms != previous_declared_ms {
-                self.vault.remove_declared(&record).map_err(vault_error)?;
+                self.vault.remove_declared_erasure(&record).map_err(vault_error)?;
             } else {
                 let args = cbor::encode(&Destroyed { record, node: self.node });
                 self.calls.submit(agreements::CONTRACT, "destroyed", args);

@@ -13,7 +13,7 @@ use precinto_protocol::{
     outcome::Event,
     records::Version,
 };
-use precinto_records::{Facts, NOTARIZED, RecordType, contract, decode_version};
+use precinto_records::{Facts, NOTARIZED_TYPES, RecordType, contract, decode_version};
 use precinto_storage::{LedgerView, Position};
 
 use super::DetailsIndex;
@@ -30,9 +30,9 @@ pub(in crate::node) struct EventPage {
     /// Records that must be checked again although they have no new version. Either their erasure
     /// was ordered, or they are in the [`DetailsIndex`] and their authorization was granted or
     /// changed.
-    pub affected: Vec<RecordRef>,
+    pub records_to_recheck: Vec<RecordRef>,
     /// Records whose erasure a node has declared.
-    pub destroyed: Vec<RecordRef>,
+    pub erased_records: Vec<RecordRef>,
     /// Number of events that were read, relevant or not.
     pub count: usize,
     /// Position of the last event that was read or skipped.
@@ -44,8 +44,8 @@ pub(in crate::node) struct EventPage {
 impl EventPage {
     fn is_empty(&self) -> bool {
         self.versions.is_empty()
-            && self.destroyed.is_empty()
-            && self.affected.is_empty()
+            && self.erased_records.is_empty()
+            && self.records_to_recheck.is_empty()
             && !self.agreements_changed
     }
 }
@@ -139,14 +139,16 @@ fn read_page(
             && event.contract == aeo::CONTRACT
             && let Ok(Transition { authorization, .. }) = cbor::decode(&event.payload)
         {
-            page.affected.extend(details.of(&authorization.member, &authorization.number));
+            page.records_to_recheck
+                .extend(details.records_of(&authorization.member, &authorization.number));
         }
         match decode_erasure(&event).map_err(|error| internal(&error.into()))? {
-            Some((record, true)) => page.affected.push(record),
-            Some((record, false)) => page.destroyed.push(record),
+            Some((record, true)) => page.records_to_recheck.push(record),
+            Some((record, false)) => page.erased_records.push(record),
             None => {}
         }
-        let record_type = NOTARIZED.into_iter().find(|it| contract(*it) == Some(&event.contract));
+        let record_type =
+            NOTARIZED_TYPES.into_iter().find(|it| contract(*it) == Some(&event.contract));
         if let Some(record_type) = record_type {
             let version = decode_version(record_type, &event.payload);
             page.versions.push((record_type, version.map_err(|error| internal(&error.into()))?));

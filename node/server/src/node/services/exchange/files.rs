@@ -76,14 +76,14 @@ impl Exchange {
         let reply = match &requested.file {
             None => {
                 let content =
-                    rules.content(member, &requested.record, share).map_err(vault_error)?;
+                    rules.shared_content(member, &requested.record, share).map_err(vault_error)?;
                 chunk_of_reply(&content, requested.index)
             }
             Some(file) => self.file_chunk(&requested.record, share, (file, requested.index))?,
         };
         if let Some(ChunkReply { content, .. }) = &reply {
             let begins_record = requested.file.is_none() && requested.index == 0;
-            let delivery = rules.release(requested.record, (member, node), grant);
+            let delivery = rules.delivery_entry(requested.record, (member, node), grant);
             self.record_chunk_delivery(delivery, begins_record, content.len())?;
         }
         let is_lost = |file| {
@@ -102,9 +102,10 @@ impl Exchange {
         bytes: usize,
     ) -> Result<(), NodeError> {
         let DeliveryEntry { record, member, node, .. } = &delivery;
-        let deliveries = self.vault.holders(record.record_type, &record.id).map_err(vault_error)?;
+        let deliveries =
+            self.vault.deliveries_of(record.record_type, &record.id).map_err(vault_error)?;
         let is_recorded = deliveries.iter().any(|it| (it.record, it.node) == (*record, *node));
-        self.charge(member, usize::from(begins_record || !is_recorded), bytes);
+        self.charge_quota(member, usize::from(begins_record || !is_recorded), bytes);
         if !is_recorded {
             let record = self.own_record_ref(record);
             self.vault.record_deliveries(&[delivery]).map_err(vault_error)?;
@@ -127,7 +128,7 @@ impl Exchange {
         if !entry.as_ref().is_some_and(has_file) {
             return Ok(None);
         }
-        let state = self.vault.file(file).map_err(vault_error)?;
+        let state = self.vault.file_state(file).map_err(vault_error)?;
         let Some(state) = state.filter(|state| state.complete) else { return Ok(None) };
         let content = self.vault.chunk(file, index).map_err(vault_error)?;
         Ok(content.map(|content| ChunkReply { bytes: state.bytes, content }))
@@ -183,7 +184,7 @@ impl Exchange {
     /// Returns a chunk of a stored record's file. If the vault lacks the chunk, fetches it from a
     /// node of the record's owner. If this member is the owner, also tries the nodes that hold a
     /// copy.
-    pub(in crate::node) async fn chunk(
+    pub(in crate::node) async fn read_or_fetch_chunk(
         self: &Arc<Self>,
         record: RecordRef,
         file: Hash,
@@ -212,7 +213,7 @@ impl Exchange {
         }
         // Start with another node after each rejected chunk, so that one node with wrong content
         // cannot block the file.
-        let first_index = self.wrong_files.load(Ordering::Relaxed) % requests.len().max(1);
+        let first_index = self.rejected_chunk_count.load(Ordering::Relaxed) % requests.len().max(1);
         requests.rotate_left(first_index);
         for (node, is_reclaim) in requests {
             let request = if is_reclaim { PeerRequest::ReclaimChunk } else { PeerRequest::Chunk };
@@ -221,12 +222,12 @@ impl Exchange {
                     let this = self.clone();
                     let store_result = owner::blocking(move || {
                         this.vault
-                            .add_fetched(&file, &owner, bytes, index, &content)
+                            .add_fetched_chunk(&file, &owner, bytes, index, &content)
                             .map(|()| content)
                     });
                     return store_result.await.map_err(|error| {
-                        self.wrong_files.fetch_add(1, Ordering::Relaxed);
-                        self.refused(error)
+                        self.rejected_chunk_count.fetch_add(1, Ordering::Relaxed);
+                        self.chunk_rejection_error(error)
                     });
                 }
                 // A null reply from a partner that owns the record means that the file is lost.
@@ -261,14 +262,15 @@ impl Exchange {
 
     /// Returns the member's other nodes, and the active nodes to which `record` was delivered.
     fn active_holders(&self, record: &VersionRef) -> Result<BTreeSet<NodeId>, NodeError> {
-        let deliveries = self.vault.holders(record.record_type, &record.id).map_err(vault_error)?;
+        let deliveries =
+            self.vault.deliveries_of(record.record_type, &record.id).map_err(vault_error)?;
         let nodes = deliveries.iter().map(|it| it.node).chain(self.other_nodes_of(&self.member));
         Ok(nodes.filter(|it| *it != self.node && self.member_of(*it).is_some()).collect())
     }
 
     /// Returns the readable part of the version that lists `file`. That is either the record's
     /// newest version, or a version that awaits approval.
-    pub(in crate::node) fn entry_with(
+    pub(in crate::node) fn entry_with_file(
         &self,
         record: &RecordRef,
         file: Hash,
@@ -293,7 +295,7 @@ impl Exchange {
             && version.is_none_or(|it| it.withdrawn.is_none())
             && let Some(proposal) =
                 self.vault.proposal(record.record_type, &record.id).map_err(vault_error)?
-            && proposal.files()
+            && proposal.is_filing()
         {
             entry = self.vault.get(&proposal.record.commitment).map_err(vault_error)?;
             entry = entry.filter(|it| it.files.contains(&file));
@@ -314,7 +316,7 @@ impl Exchange {
         file: Hash,
         index: u32,
     ) -> Result<ChunkLookup, NodeError> {
-        let entry = self.entry_with(&record, file)?;
+        let entry = self.entry_with_file(&record, file)?;
         let RecordRef { record_type, id, .. } = record;
         let record = VersionRef { record_type, id, commitment: entry.commitment };
         let chunk_request = ChunkRequest { record, file: Some(file), index };
@@ -329,11 +331,11 @@ impl Exchange {
 
     /// Converts the error for a chunk that the vault rejected. Raises an alarm if the file does not
     /// match its digest, as when a partner sent other content.
-    pub(in crate::node) fn refused(&self, error: VaultError) -> NodeError {
+    pub(in crate::node) fn chunk_rejection_error(&self, error: VaultError) -> NodeError {
         match error {
             VaultError::Chunk(rule) => NodeError::new(codes::WRONG_CHUNK, rule),
             VaultError::Digest(file) => {
-                self.metrics.alarm("record");
+                self.metrics.raise_alarm("record");
                 tracing::error!(%file, "file does not match its SHA-256 digest; deleted it");
                 NodeError::new(codes::WRONG_DIGEST, VaultError::Digest(file).to_string())
             }

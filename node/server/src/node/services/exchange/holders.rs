@@ -1,6 +1,6 @@
 //! The nodes that received one of this member's records, and whether they have erased it.
 
-use precinto_api::{Holder, NodeError, ReadBy, ReplacedErasure};
+use precinto_api::{Holder, NodeError, ReplacedErasure, ReportedReads};
 use precinto_exchange::{DeliveryEntry, ReceivedAck, VersionRef};
 use precinto_protocol::{
     agreements::{Destruction, EraseReplaced, RecordRef},
@@ -24,7 +24,7 @@ fn declared_ms(
 ) -> Option<u64> {
     let matches_delivery = |declaration: &&Destruction| {
         (&declaration.holder, declaration.node) == (&delivery.member, delivery.node)
-            && declaration.declared_ms >= delivery.given_ms.min(deliveries_end_ms)
+            && declaration.declared_ms >= delivery.delivered_ms.min(deliveries_end_ms)
     };
     destructions.iter().find(matches_delivery).map(|it| it.declared_ms)
 }
@@ -45,15 +45,18 @@ pub(super) struct Erasures {
 }
 
 impl Erasures {
-    pub(super) fn of(ledger: &LedgerState, record: &RecordRef) -> Result<Erasures, NodeError> {
+    pub(super) fn read_for(
+        ledger: &LedgerState,
+        record: &RecordRef,
+    ) -> Result<Erasures, NodeError> {
         let with_declarations =
-            |order| ledger.replaced_destructions(&order).map(|declarations| (order, declarations));
-        let replaced = ledger.replaced_order(record)?.map(with_declarations).transpose()?;
+            |order| ledger.declarations_for_order(&order).map(|declarations| (order, declarations));
+        let replaced = ledger.erase_replaced_order(record)?.map(with_declarations).transpose()?;
         let withdrawal =
             ledger.version(record)?.filter(|it| it.withdrawn == Some(WithdrawalReason::Rights));
         let deliveries_end_ms = withdrawal.map_or(u64::MAX, |it| it.recorded_ms);
         Ok(Erasures {
-            whole_record_declarations: ledger.destructions(record)?,
+            whole_record_declarations: ledger.erasure_declarations(record)?,
             deliveries_end_ms,
             replaced,
         })
@@ -73,8 +76,10 @@ impl Erasures {
         // If a node never received the correction, erasing the replaced versions leaves it with no
         // version at all.
         let Some(newest) = ledger.version(&order.record)? else { return Ok(None) };
-        let delivered_version = ledger
-            .version_with((order.record.record_type, &newest), &delivery.record.commitment)?;
+        let delivered_version = ledger.version_with_commitment(
+            (order.record.record_type, &newest),
+            &delivery.record.commitment,
+        )?;
         let is_erased =
             delivered_version.is_some_and(|it| it.number < order.before.min(newest.number));
         Ok(self.replaced(delivery).and_then(|it| it.destroyed_ms).filter(|_| is_erased))
@@ -105,31 +110,33 @@ impl Exchange {
     ) -> Result<Vec<Holder>, NodeError> {
         let record = RecordRef { owner: self.member.clone(), record_type, id };
         let agreement_view = AgreementView::newest(&self.ledger, &self.member)?;
-        let erasures = Erasures::of(&agreement_view.ledger, &record)?;
-        let read_by = |it: precinto_exchange::ReadBy| {
-            let precinto_exchange::ReadBy { reads, until_ms, transaction } = it;
-            ReadBy { reads, until_ms, transaction }
+        let erasures = Erasures::read_for(&agreement_view.ledger, &record)?;
+        let read_by = |it: precinto_exchange::ReportedReads| {
+            let precinto_exchange::ReportedReads { reads, until_ms, transaction } = it;
+            ReportedReads { reads, until_ms, transaction }
         };
         let holder = |delivery: DeliveryEntry| {
-            let readers = self.vault.readers(record_type, &id, (&delivery.member, delivery.node));
+            let readers =
+                self.vault.reported_reads(record_type, &id, (&delivery.member, delivery.node));
             Ok(Holder {
                 readers: readers.map_err(vault_error)?.into_iter().map(read_by).collect(),
                 destroyed_ms: erasures.fully_erased_ms(&agreement_view.ledger, &delivery)?,
-                replaced: erasures.replaced(&delivery),
+                replaced_erasure: erasures.replaced(&delivery),
                 verified: delivery.is_verified(),
                 member: delivery.member,
                 node: delivery.node,
                 agreement: delivery.agreement,
-                given_ms: delivery.given_ms,
+                delivered_ms: delivery.delivered_ms,
             })
         };
-        let mut deliveries = self.vault.holders(record_type, &id).map_err(vault_error)?;
+        let mut deliveries = self.vault.deliveries_of(record_type, &id).map_err(vault_error)?;
         // Reconstruct deliveries from the erasure declarations: a restored vault lacks the
         // deliveries of copies that were erased before the restore.
         for declaration in
             erasures.whole_record_declarations.iter().filter(|it| it.holder != self.member)
         {
-            if let Some(agreement) = agreement_view.signed_with(&declaration.holder, record_type)
+            if let Some(agreement) =
+                agreement_view.last_signed_with(&declaration.holder, record_type)
                 && deliveries.iter().all(|delivery| delivery.node != declaration.node)
             {
                 deliveries.push(DeliveryEntry {
@@ -137,8 +144,11 @@ impl Exchange {
                     member: declaration.holder.clone(),
                     node: declaration.node,
                     agreement: agreement.id.clone(),
-                    given_ms: declaration.declared_ms,
-                    answer: Some(ReceivedAck { fault: None, received_ms: declaration.declared_ms }),
+                    delivered_ms: declaration.declared_ms,
+                    ack: Some(ReceivedAck {
+                        error_code: None,
+                        received_ms: declaration.declared_ms,
+                    }),
                 });
             }
         }

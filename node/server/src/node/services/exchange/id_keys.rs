@@ -84,7 +84,7 @@ impl IdStore {
     }
 
     /// Returns the keys known now.
-    pub(super) fn known(&self) -> IdKeys {
+    pub(super) fn current_keys(&self) -> IdKeys {
         self.keys.borrow().clone()
     }
 
@@ -97,7 +97,7 @@ impl IdStore {
     /// Adds keys, which are used only once they are stored. Returns whether that succeeded.
     fn add(&self, vault: &Vault, new_keys: &IdKeys) -> bool {
         let file = self.file.lock();
-        let keys = self.known().merged(new_keys);
+        let keys = self.current_keys().merged(new_keys);
         if keys.is_empty() {
             return true;
         }
@@ -112,7 +112,8 @@ impl IdStore {
         let encoded = self.secrets.encode(&Zeroizing::new(hex::encode(Zeroizing::new(copy))));
         let write_result = encoded.and_then(|it| keyfile::write_new(&temporary_path, &it));
         // Only warn about a failure, because the key directory may be read-only.
-        if let Err(error) = write_result.and_then(|()| Ok(files::publish(&temporary_path, &file)?))
+        if let Err(error) =
+            write_result.and_then(|()| Ok(files::sync_and_rename(&temporary_path, &file)?))
         {
             tracing::warn!(%error, "failed to write the copy of the id keys");
         }
@@ -124,7 +125,7 @@ impl IdStore {
 impl Exchange {
     /// Returns the member's id keys, of which there is at least one.
     pub(in crate::node) async fn id_keys(&self) -> Result<IdKeys, NodeError> {
-        let mut keys = self.ids.keys.subscribe();
+        let mut keys = self.id_key_store.keys.subscribe();
         if let Ok(Ok(keys)) = timeout(KEY_TIMEOUT, keys.wait_for(|it| !it.is_empty())).await {
             return Ok(keys.clone());
         }
@@ -144,9 +145,9 @@ impl Exchange {
     /// Adds the keys of another node, and returns all keys; `None` for a node of another member.
     pub(in crate::node) fn merge_id_keys(&self, from: NodeId, new_keys: &IdKeys) -> Option<IdKeys> {
         self.member_of(from).filter(|it| *it == self.member)?;
-        let known_keys = self.ids.known();
-        (known_keys.merged(new_keys) == known_keys || self.ids.add(&self.vault, new_keys))
-            .then(|| self.ids.known())
+        let known_keys = self.id_key_store.current_keys();
+        (known_keys.merged(new_keys) == known_keys || self.id_key_store.add(&self.vault, new_keys))
+            .then(|| self.id_key_store.current_keys())
     }
 
     /// Exchanges the keys with the member's other nodes, for the life of the node.
@@ -166,7 +167,7 @@ impl Exchange {
                 .as_ref()
                 .is_some_and(|it| it.missing == 0 || start.elapsed() > MAX_RECOVERY_WAIT);
             for node in self.other_nodes_of(&self.member) {
-                let known_keys = self.ids.known();
+                let known_keys = self.id_key_store.current_keys();
                 if last_offers.get(&node).is_some_and(|(keys, offered_at)| {
                     *keys == known_keys && offered_at.elapsed() < REPEAT_AFTER
                 }) {
@@ -186,10 +187,10 @@ impl Exchange {
                 // Wait only for older nodes, which have lower ids.
                 may_create &= is_done || node > self.node;
             }
-            if may_create && self.ids.known().is_empty() {
+            if may_create && self.id_key_store.current_keys().is_empty() {
                 let this = self.clone();
                 let key = self.vault.own_id_key(self.node, wall_clock_ms());
-                if !owner::blocking(move || this.ids.add(&this.vault, &key)).await {
+                if !owner::blocking(move || this.id_key_store.add(&this.vault, &key)).await {
                     sleep(KEY_TIMEOUT).await;
                 }
             }

@@ -17,9 +17,9 @@ const RETRY_PAUSE: Duration = Duration::from_secs(30);
 
 /// Returns the search terms for all fields that are present in an entry.
 pub(in crate::node) fn terms_of(entry: &Entry) -> Terms {
-    let record = Record::stored(entry.schema, &entry.text);
+    let record = Record::from_stored(entry.schema, &entry.text);
     let mut terms = record.map(|it| it.terms()).unwrap_or_default();
-    terms.member(&entry.member);
+    terms.add_member(&entry.member);
     terms
 }
 

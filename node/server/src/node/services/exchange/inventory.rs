@@ -5,7 +5,7 @@ use std::{sync::Arc, time::Duration};
 use precinto_api::NodeError;
 use precinto_exchange::Store;
 use precinto_protocol::{agreements::RecordRef, hash::Hash};
-use precinto_records::NOTARIZED;
+use precinto_records::NOTARIZED_TYPES;
 use precinto_storage::LedgerView;
 use tokio::time::{Instant, sleep, timeout};
 
@@ -23,7 +23,7 @@ const PAUSE_FACTOR: u32 = 99;
 pub const COPIED_WITHIN_MS: u64 = 5 * 60 * 1000;
 
 /// The newest version of a record that is not withdrawn.
-pub struct Expected {
+pub struct ExpectedRecord {
     /// The record.
     pub record: RecordRef,
     /// Commitment of the version.
@@ -33,16 +33,16 @@ pub struct Expected {
 }
 
 /// Calls `visit` for every record that a member's vault must contain.
-pub fn each_expected(
+pub fn each_expected_record(
     view: LedgerView,
     member: &str,
-    mut visit: impl FnMut(Expected) -> Result<(), NodeError>,
+    mut visit: impl FnMut(ExpectedRecord) -> Result<(), NodeError>,
 ) -> Result<(), NodeError> {
-    let ledger = LedgerState::of(view)?;
-    NOTARIZED.into_iter().try_for_each(|record_type| {
-        ledger.each(record_type, member, |version| match version.withdrawn {
+    let ledger = LedgerState::from_view(view)?;
+    NOTARIZED_TYPES.into_iter().try_for_each(|record_type| {
+        ledger.each_record(record_type, member, |version| match version.withdrawn {
             Some(_) => Ok(()),
-            None => visit(Expected {
+            None => visit(ExpectedRecord {
                 record: RecordRef { owner: version.member, record_type, id: version.id },
                 commitment: version.commitment,
                 recorded_ms: version.recorded_ms,
@@ -56,7 +56,7 @@ impl Exchange {
     pub(in crate::node) async fn watch_vault(self: Arc<Self>) {
         let [missing_gauge, damaged_gauge] =
             ["missing", "damaged"].map(|it| self.metrics.vault_defects.with_label_values(&[it]));
-        self.caught_up().await;
+        self.wait_until_caught_up().await;
         // Wait for the recovery first, so that records that partners are still returning raise no
         // alarm.
         let mut recovery = self.recovery.subscribe();
@@ -74,20 +74,20 @@ impl Exchange {
                 Ok(now_missing) => {
                     let now_damaged = self.vault.damaged_count() as i64;
                     if now_missing > missing_gauge.get() || now_damaged > damaged_gauge.get() {
-                        self.metrics.alarm("vault");
+                        self.metrics.raise_alarm("vault");
                         tracing::error!(
                             missing = now_missing,
                             damaged = now_damaged,
                             "the vault is missing own records or is damaged; see `precinto exchange status`, then stop the node and run `precinto fsck`"
                         );
-                        self.own_missing.notify_one();
+                        self.recovery_needed.notify_one();
                         self.file_scan_needed.notify_one();
                     }
                     missing_gauge.set(now_missing);
                     damaged_gauge.set(now_damaged);
                 }
                 Err(error) => {
-                    self.metrics.alarm("vault");
+                    self.metrics.raise_alarm("vault");
                     tracing::error!(%error, "failed to compare the vault with the ledger");
                 }
             }
@@ -99,7 +99,7 @@ impl Exchange {
         let is_only_node = self.other_nodes_of(&self.member).is_empty();
         let now_ms = wall_clock_ms();
         let mut missing_count = 0;
-        each_expected(self.ledger.view(), &self.member, |expected| {
+        each_expected_record(self.ledger.view(), &self.member, |expected| {
             let should_be_here = is_only_node || expected.recorded_ms + COPIED_WITHIN_MS < now_ms;
             if should_be_here
                 && self

@@ -56,7 +56,7 @@ pub(in crate::node) use details::DetailsIndex;
 pub(in crate::node) use events::EventReader;
 pub(in crate::node) use id_keys::IdStore;
 pub(in crate::node) use indexing::terms_of;
-pub use inventory::{COPIED_WITHIN_MS, Expected, each_expected};
+pub use inventory::{COPIED_WITHIN_MS, ExpectedRecord, each_expected_record};
 pub use quota::Quota;
 pub(in crate::node) use quota::Quotas;
 pub(in crate::node) use receiver::fetch_missing;
@@ -67,7 +67,7 @@ pub(in crate::node) use replaced::IN_FLIGHT_MS;
 pub(in crate::node) use state::Subject;
 pub(in crate::node) use status::Status;
 pub(in crate::node) use usage::{Basis, usable_entry};
-pub(in crate::node) use validation::entry;
+pub(in crate::node) use validation::build_vault_entry;
 
 use std::{
     collections::BTreeSet,
@@ -140,24 +140,24 @@ pub(in crate::node) struct Exchange {
     /// different ones.
     pub checker: Checker,
     /// The arrival number of the newest record received from another member.
-    pub arrived: watch::Sender<u64>,
+    pub newest_arrival: watch::Sender<u64>,
     /// Notified when records of this member have arrived from another node.
     pub file_scan_needed: Notify,
     /// Notified when the number of this member's missing or damaged records grows.
-    pub own_missing: Notify,
+    pub recovery_needed: Notify,
     /// The result of the last pass of the [`recovery`]; `None` before the first has ended.
     pub recovery: watch::Sender<Option<Recovery>>,
     /// Files of this member's records that no other node could return.
     pub lost_files: parking_lot::Mutex<BTreeSet<(VersionRef, Hash)>>,
     /// The in-memory state for the erasure of replaced versions.
-    pub replaced: replaced::ReplacedVersions,
+    pub replaced_versions: replaced::ReplacedVersions,
     /// Number of fetched chunks that could not be stored, for example because the file's digest was
     /// wrong. Each failure changes which node is tried first.
-    pub wrong_files: AtomicUsize,
+    pub rejected_chunk_count: AtomicUsize,
     /// Start of this run, Unix time in milliseconds.
     pub started_ms: u64,
     /// The member's id keys.
-    pub ids: IdStore,
+    pub id_key_store: IdStore,
     /// The hourly limits on fetching by other members, and their usage.
     pub quotas: Quotas,
     /// Reports whether the disk is full.
@@ -171,12 +171,12 @@ pub(in crate::node) struct Exchange {
     /// The node's Prometheus metrics.
     pub metrics: Arc<Metrics>,
     /// The time at which the ledger was last known to be up to date.
-    pub confirmed: Mutex<LastConfirmation>,
+    pub last_confirmation: Mutex<LastConfirmation>,
     /// Whether the node has caught up with the ledger at least once since it started.
     pub has_caught_up: AtomicBool,
     /// Announces the records that were delivered, acknowledged or erased here, after the vault has
     /// stored the change.
-    pub touched: broadcast::Sender<Vec<RecordRef>>,
+    pub delivery_changes: broadcast::Sender<Vec<RecordRef>>,
 }
 
 fn not_caught_up() -> NodeError {
@@ -207,7 +207,7 @@ impl Exchange {
     fn notify_changed(&self, records: Vec<RecordRef>) {
         // Sending fails until the delivery counters have subscribed. That is harmless: they start
         // with a scan of all records, which sees the change.
-        let _ = self.touched.send(records);
+        let _ = self.delivery_changes.send(records);
     }
 
     fn own_record_ref(&self, record: &VersionRef) -> RecordRef {
@@ -237,7 +237,7 @@ impl Exchange {
         if self.has_caught_up.load(Ordering::Relaxed) {
             return Ok(());
         }
-        if self.link.outage_cause().is_some() || !self.leader_confirms().await {
+        if self.link.outage_cause().is_some() || !self.leader_confirms_up_to_date().await {
             return Err(not_caught_up());
         }
         self.has_caught_up.store(true, Ordering::Relaxed);
@@ -245,9 +245,9 @@ impl Exchange {
     }
 
     /// Like [`Exchange::check_caught_up`], but always succeeds on a member's only node: no other
-    /// node can have erased that member's records. [`Exchange::check_owner`] then still refuses
+    /// node can have erased that member's records. [`Exchange::check_can_show_records_of`] then still refuses
     /// partners' records.
-    pub(in crate::node) async fn check_own_records(&self) -> Result<(), NodeError> {
+    pub(in crate::node) async fn check_can_show_own_records(&self) -> Result<(), NodeError> {
         let is_only_node =
             || self.member_of(self.node).is_some() && self.other_nodes_of(&self.member).is_empty();
         self.check_caught_up()
@@ -256,7 +256,7 @@ impl Exchange {
     }
 
     /// Refuses a partner's record before this node has caught up once.
-    pub(in crate::node) fn check_owner(&self, owner: &str) -> Result<(), NodeError> {
+    pub(in crate::node) fn check_can_show_records_of(&self, owner: &str) -> Result<(), NodeError> {
         let is_allowed = owner == self.member || self.has_caught_up.load(Ordering::Relaxed);
         if is_allowed { Ok(()) } else { Err(not_caught_up()) }
     }
@@ -270,7 +270,7 @@ impl Exchange {
 
     /// Waits until this node has caught up. Before that, the node would request records that have
     /// since been withdrawn, and would not know its own declarations.
-    async fn caught_up(&self) {
+    async fn wait_until_caught_up(&self) {
         while self.check_caught_up().await.is_err() {
             sleep(CATCH_UP_PAUSE).await;
         }
@@ -278,7 +278,7 @@ impl Exchange {
 
     /// Whether this node has executed everything that was committed at the time of the call.
     /// Returns false if no leader confirms that.
-    async fn leader_confirms(&self) -> bool {
+    async fn leader_confirms_up_to_date(&self) -> bool {
         self.raft.read_barrier(CONFIRM_TIMEOUT).await
     }
 

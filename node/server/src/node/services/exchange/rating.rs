@@ -29,11 +29,11 @@ impl Exchange {
         version: &Version<Facts>,
         purpose: Option<Purpose>,
     ) -> Result<Option<Basis<'a>>, NodeError> {
-        self.basis_by(agreement_view, (RecordType::ControlResult, version), |grants| {
+        self.basis_chosen_by(agreement_view, (RecordType::ControlResult, version), |grants| {
             let all_category_grants =
                 Vec::from_iter(grants.iter().copied().filter(|it| it.share.categories.is_empty()));
-            let Some(basis) = Basis::among(&all_category_grants, purpose) else {
-                return Basis::among(grants, purpose);
+            let Some(basis) = Basis::select(&all_category_grants, purpose) else {
+                return Basis::select(grants, purpose);
             };
             let query = Asked {
                 owner: &version.member,

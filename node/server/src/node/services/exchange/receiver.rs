@@ -20,7 +20,7 @@ use precinto_protocol::{
     identity::{MemberId, NodeId},
     records::{RecordId, Version},
 };
-use precinto_records::{Facts, NOTARIZED, RecordType};
+use precinto_records::{Facts, NOTARIZED_TYPES, RecordType};
 use precinto_storage::Position;
 use tokio::{
     sync::Notify,
@@ -118,7 +118,7 @@ impl OwnerQueue {
         let mut pause = TICK;
         loop {
             sleep(pause).await;
-            let has_postponed = self.records.lock().resume();
+            let has_postponed = self.records.lock().requeue_postponed();
             if has_postponed {
                 self.added.notify_one();
             }
@@ -127,7 +127,7 @@ impl OwnerQueue {
     }
 
     fn mark_done(&self, records: &[VersionRef]) {
-        if self.records.lock().done(records) {
+        if self.records.lock().mark_done(records) {
             self.needs_refill.notify_one();
         }
     }
@@ -135,12 +135,12 @@ impl OwnerQueue {
 
 /// Fetches missing records, for the life of the node.
 pub(in crate::node) async fn fetch_missing(exchange: Arc<Exchange>) {
-    exchange.caught_up().await;
+    exchange.wait_until_caught_up().await;
     let this = exchange.clone();
     if let Err(error) = owner::blocking(move || this.vault.queue_all_acks(this.node)).await {
         tracing::error!(%error, "failed to queue delivery acknowledgements for the owners of received records");
     }
-    owner::spawn_task("files", copying::copy(exchange.clone()));
+    owner::spawn_task("files", copying::copy_missing_files(exchange.clone()));
     owner::spawn_task("tables", exchange.clone().follow_tables());
     let mut heights = exchange.heights.clone();
     let mut queues: BTreeMap<MemberId, Arc<OwnerQueue>> = BTreeMap::new();
@@ -213,8 +213,8 @@ fn each_version_from(
     let mut after =
         previous_id.map(|it| RecordKey { owner: owner.clone(), id: RecordId(it.to_be_bytes()) });
     let mut should_continue = true;
-    for record_type in NOTARIZED.into_iter().filter(|it| *it >= first.record_type) {
-        ledger.each_after(record_type, Some(owner), after.take().as_ref(), |version| {
+    for record_type in NOTARIZED_TYPES.into_iter().filter(|it| *it >= first.record_type) {
+        ledger.each_record_after(record_type, Some(owner), after.take().as_ref(), |version| {
             should_continue = visit(record_type, version)?;
             Ok(should_continue)
         })?;
@@ -258,7 +258,7 @@ impl Exchange {
             changed.extend(page.versions);
             watched_details
                 .scheduled_checks
-                .extend(page.affected.into_iter().map(|record| (0, record)));
+                .extend(page.records_to_recheck.into_iter().map(|record| (0, record)));
             if !page.has_more {
                 break;
             }
@@ -299,10 +299,11 @@ impl Exchange {
             };
         if is_full_scan {
             next = next.max(Position { height: height + 1, index: 0 });
-            for (record_type, member) in
-                NOTARIZED.iter().flat_map(|it| members.iter().map(move |member| (*it, member)))
+            for (record_type, member) in NOTARIZED_TYPES
+                .iter()
+                .flat_map(|it| members.iter().map(move |member| (*it, member)))
             {
-                agreement_view.ledger.each(record_type, member, |it| {
+                agreement_view.ledger.each_record(record_type, member, |it| {
                     plan_fetch_or_erasure(record_type, it, &mut missing)
                 })?;
             }
@@ -335,7 +336,7 @@ impl Exchange {
         version: &Version<Facts>,
         watched_details: &mut WatchedDetails,
     ) -> Result<RequiredAction, NodeError> {
-        let record = RecordKey::of(version).with(RecordType::Aeo);
+        let record = RecordKey::of(version).into_record_ref(RecordType::Aeo);
         if let Some(time_ms) = watched_details.details.watch(agreement_view, version)? {
             let times = [time_ms, time_ms.saturating_add(SECOND_REQUEST_DELAY_MS)];
             watched_details.scheduled_checks.extend(times.map(|it| (it, record.clone())));
@@ -344,8 +345,8 @@ impl Exchange {
         // Read the vault only if a complete copy is forbidden. Otherwise, any partial copy is
         // allowed too.
         if agreement_view.forbids_copy(&self.member, version, &[])? {
-            for commitment in self.versions(&record)? {
-                let withheld = self.vault.withheld(&commitment).map_err(vault_error)?;
+            for commitment in self.stored_commitments(&record)? {
+                let withheld = self.vault.withheld_fields(&commitment).map_err(vault_error)?;
                 if agreement_view.forbids_copy(&self.member, version, &withheld)? {
                     // Check again soon, because another agreement may share a part of the record.
                     watched_details.scheduled_checks.insert(next_check);
@@ -366,7 +367,7 @@ impl Exchange {
         watched_details: &mut WatchedDetails,
         (missing, to_erase): (&mut MissingRecords, &mut Vec<RecordRef>),
     ) -> Result<(), NodeError> {
-        self.review_loss(record_type, version);
+        self.clear_stale_lost_mark(record_type, version);
         // This member's records can only be fetched from another of its nodes. Without one, a first
         // version needs no action.
         let is_own = version.member == self.member;
@@ -378,7 +379,7 @@ impl Exchange {
         } else {
             self.rules(agreement_view).required_action(record_type, version).map_err(rules_error)?
         };
-        let record = || RecordKey::of(version).with(record_type);
+        let record = || RecordKey::of(version).into_record_ref(record_type);
         if action != RequiredAction::Destroy {
             match self.erase_replaced(agreement_view, (record_type, version)) {
                 Ok(all_expired) => to_erase.extend(all_expired.then(record)),
@@ -393,7 +394,7 @@ impl Exchange {
             // Postpone the fetch until the last erasure is declared. A copy that arrived earlier
             // would be erased too.
             RequiredAction::Fetch(_)
-                if self.vault.is_undeclared(&record()).map_err(vault_error)? =>
+                if self.vault.has_undeclared_erasure(&record()).map_err(vault_error)? =>
             {
                 watched_details
                     .scheduled_checks
@@ -408,7 +409,7 @@ impl Exchange {
             RequiredAction::Destroy => {
                 let Version { member: owner, id, .. } = version;
                 let record = record();
-                match self.versions(&record) {
+                match self.stored_commitments(&record) {
                     Ok(stored) if stored.is_empty() => {}
                     Ok(_) => to_erase.push(record),
                     // A later scan retries the erasure. Other records must not wait for it.
@@ -440,7 +441,7 @@ impl Exchange {
                     continue;
                 }
             };
-            if request.records.is_empty() && request.receipts.is_empty() {
+            if request.records.is_empty() && request.acks.is_empty() {
                 queue.added.notified().await;
                 continue;
             }
@@ -479,7 +480,8 @@ impl Exchange {
         let receipts = match pending_acks {
             Some(cached_acks) => cached_acks.clone(),
             None => {
-                let stored_acks = self.vault.receipts(owner, MAX_REQUESTED).map_err(vault_error)?;
+                let stored_acks =
+                    self.vault.pending_acks(owner, MAX_REQUESTED).map_err(vault_error)?;
                 *pending_acks = (stored_acks.len() < MAX_REQUESTED).then(|| stored_acks.clone());
                 stored_acks
             }
@@ -528,28 +530,28 @@ impl Exchange {
         let [lost, not_held] = [LOST, NOT_HELD].map(|reason| {
             let replies = round_result.request.records.iter().zip(&round_result.replies);
             replies
-                .filter(|(_, reply)| reply.is(reason))
+                .filter(|(_, reply)| reply.has_reason(reason))
                 .map(|(record, _)| *record)
                 .collect::<Vec<_>>()
         });
         self.mark_lost(owner, &lost)?;
         let outcome = rules.receive(owner, round_result, |wanted, version, verified| {
-            validation::open(&self.checker, (wanted, version), verified, rules.now_ms)
+            validation::validated_entry(&self.checker, (wanted, version), verified, rules.now_ms)
         });
         let outcome = outcome.map_err(rules_error)?;
-        for DeliveryAck { record, fault } in &outcome.checked {
+        for DeliveryAck { record, error_code: fault } in &outcome.check_results {
             if let Some(code) = fault {
-                self.metrics.alarm("record");
+                self.metrics.raise_alarm("record");
                 tracing::error!(owner, record = %record.id, code, "a received record does not match the notarized record");
             }
             let verdict = fault.as_deref().unwrap_or("verified");
-            self.metrics.received.with_label_values(&[verdict]).inc();
+            self.metrics.received_records.with_label_values(&[verdict]).inc();
         }
-        self.arrived.send_replace(self.vault.newest_arrival());
-        if *owner == self.member && !outcome.checked.is_empty() {
+        self.newest_arrival.send_replace(self.vault.newest_arrival());
+        if *owner == self.member && !outcome.check_results.is_empty() {
             self.file_scan_needed.notify_one();
         }
-        queue.mark_done(&outcome.done);
+        queue.mark_done(&outcome.finished_records);
         queue.records.lock().postpone(not_held);
         Ok(outcome)
     }

@@ -21,7 +21,7 @@ use precinto_protocol::{
     identity::{MemberId, NodeId},
     records::Version,
 };
-use precinto_records::{Facts, NOTARIZED, RecordType};
+use precinto_records::{Facts, NOTARIZED_TYPES, RecordType};
 use tokio::time::{Instant, sleep, timeout};
 
 use super::{AgreementView, Exchange, Subject, holders::erased_ms, validation, vault_error};
@@ -139,7 +139,7 @@ impl Exchange {
     /// Repeats passes until one is complete, and starts again when more records are missing from
     /// the vault.
     pub(in crate::node) async fn recover(self: Arc<Self>) {
-        self.caught_up().await;
+        self.wait_until_caught_up().await;
         // The sources that have not reported their copies yet. `None` means all sources.
         let mut unsurveyed = None::<Vec<NodeId>>;
         let mut pause = FIRST_PAUSE;
@@ -162,7 +162,7 @@ impl Exchange {
             let nodes = self.nodes.borrow().clone();
             // Wait for the next pass. Start it early if more records are missing, or if this pass
             // was incomplete and the connected or registered nodes have changed.
-            while timeout(FIRST_PAUSE, self.own_missing.notified()).await.is_err()
+            while timeout(FIRST_PAUSE, self.recovery_needed.notified()).await.is_err()
                 && Instant::now() < end
             {
                 if !is_complete
@@ -187,7 +187,7 @@ impl Exchange {
     ) -> Result<Recovery, NodeError> {
         let mut status = Recovery::default();
         let mut index_wait_deadline = Instant::now() + MAX_INDEX_WAIT;
-        for record_type in NOTARIZED {
+        for record_type in NOTARIZED_TYPES {
             let mut after = None;
             loop {
                 let this = self.clone();
@@ -246,19 +246,24 @@ impl Exchange {
         let agreement_view = AgreementView::newest(&self.ledger, &self.member)?;
         let mut records = Vec::new();
         let mut version_count = 0;
-        agreement_view.ledger.each_after(record_type, Some(&self.member), after, |newest| {
-            let record = self.examine_record(&agreement_view, record_type, newest)?;
-            version_count += record.versions.len();
-            records.push(record);
-            Ok(version_count < MAX_REQUESTED)
-        })?;
+        agreement_view.ledger.each_record_after(
+            record_type,
+            Some(&self.member),
+            after,
+            |newest| {
+                let record = self.examine_record(&agreement_view, record_type, newest)?;
+                version_count += record.versions.len();
+                records.push(record);
+                Ok(version_count < MAX_REQUESTED)
+            },
+        )?;
         let nodes = self.nodes.borrow().clone();
         let other_nodes = nodes.iter().filter(|it| it.is_active() && it.id != self.node);
         let mut sources: Vec<Source> =
             other_nodes.map(|node| Source { member: node.member.clone(), node: node.id }).collect();
         sources.retain(|source| {
             source.member == self.member
-                || agreement_view.signed_with(&source.member, record_type).is_some()
+                || agreement_view.last_signed_with(&source.member, record_type).is_some()
         });
         sources.sort_by_key(|source| source.member != self.member);
         Ok(Page { records, sources })
@@ -271,13 +276,14 @@ impl Exchange {
         newest: Version<Facts>,
     ) -> Result<OwnRecord, NodeError> {
         let ledger = &agreement_view.ledger;
-        let record = RecordKey::of(&newest).with(record_type);
-        let mut deliveries = self.vault.holders(record_type, &newest.id).map_err(vault_error)?;
-        deliveries.retain(|it| it.record.commitment == newest.commitment && it.answer.is_some());
+        let record = RecordKey::of(&newest).into_record_ref(record_type);
+        let mut deliveries =
+            self.vault.deliveries_of(record_type, &newest.id).map_err(vault_error)?;
+        deliveries.retain(|it| it.record.commitment == newest.commitment && it.ack.is_some());
         if record_type == RecordType::Aeo {
             // Ignore deliveries whose copy was erased: an operator's details are delivered again if
             // the operator consents again.
-            let declarations = ledger.destructions(&record)?;
+            let declarations = ledger.erasure_declarations(&record)?;
             deliveries.retain(|it| erased_ms(&declarations, it).is_none());
         }
         let earlier = newest.number.saturating_sub(MAX_EARLIER_VERSIONS).max(1)..newest.number;
@@ -364,12 +370,14 @@ impl Exchange {
             }
             affected_records.push(self.own_record_ref(&record));
             if with_content && reply != ReclaimReply::Held {
-                let open =
-                    |it| validation::open(&self.checker, (&record, version), it, requested_ms).ok();
+                let open = |it| {
+                    validation::validated_entry(&self.checker, (&record, version), it, requested_ms)
+                        .ok()
+                };
                 let entry = reply.verified(&record, &version.schema).and_then(open);
                 *is_absent = entry.is_none();
                 if *is_absent {
-                    self.metrics.alarm("record");
+                    self.metrics.raise_alarm("record");
                     tracing::error!(node, record = %record.id, "a returned record does not match the notarized record");
                 }
                 entries.extend(entry);
@@ -393,7 +401,7 @@ impl Exchange {
                     self.erase(&agreement_view.ledger, std::slice::from_ref(record))?;
                 }
             }
-            self.arrived.send_replace(self.vault.newest_arrival());
+            self.newest_arrival.send_replace(self.vault.newest_arrival());
         }
         self.notify_changed(affected_records);
         Ok(page)
@@ -410,18 +418,18 @@ impl Exchange {
     ) -> Result<Option<DeliveryEntry>, NodeError> {
         let record_ref = self.own_record_ref(&record);
         let record_type = record.record_type;
-        let existing = self.vault.holders(record_type, &record.id).map_err(vault_error)?;
-        let declarations = agreement_view.ledger.destructions(&record_ref)?;
+        let existing = self.vault.deliveries_of(record_type, &record.id).map_err(vault_error)?;
+        let declarations = agreement_view.ledger.erasure_declarations(&record_ref)?;
         let existing = existing
             .into_iter()
             .find(|it| it.node == node && erased_ms(&declarations, it).is_none());
-        let answer = Some(ReceivedAck { fault: None, received_ms: requested_ms });
+        let answer = Some(ReceivedAck { error_code: None, received_ms: requested_ms });
         let is_newest = agreement_view
             .version(&record_ref)?
             .is_some_and(|it| it.commitment == record.commitment);
         Ok(match existing {
             Some(existing) if existing.record == record => {
-                Some(DeliveryEntry { answer, ..existing })
+                Some(DeliveryEntry { ack: answer, ..existing })
             }
             Some(_) if !is_newest => None,
             _ => {
@@ -434,15 +442,15 @@ impl Exchange {
                 let agreement = grant
                     .ok()
                     .map(|it| it.agreement)
-                    .or(agreement_view.signed_with(member, record_type));
+                    .or(agreement_view.last_signed_with(member, record_type));
                 let agreement = agreement.map(|it| it.id.clone()).unwrap_or_default();
                 Some(DeliveryEntry {
                     record,
                     member: member.clone(),
                     node,
                     agreement,
-                    given_ms: requested_ms,
-                    answer,
+                    delivered_ms: requested_ms,
+                    ack: answer,
                 })
             }
         })
@@ -462,7 +470,7 @@ impl Exchange {
         let ledger = LedgerState::newest(&self.ledger)?;
         for record in &newly_lost {
             if let Some(newest) = ledger.version(record)? {
-                self.review_loss(record.record_type, &newest);
+                self.clear_stale_lost_mark(record.record_type, &newest);
             }
         }
         tracing::warn!(
@@ -475,8 +483,8 @@ impl Exchange {
     }
 
     /// Removes the lost mark from a record that was filed again or withdrawn.
-    pub(super) fn review_loss(&self, record_type: RecordType, newest: &Version<Facts>) {
-        let record = RecordKey::of(newest).with(record_type);
+    pub(super) fn clear_stale_lost_mark(&self, record_type: RecordType, newest: &Version<Facts>) {
+        let record = RecordKey::of(newest).into_record_ref(record_type);
         let result = self.vault.unmark_lost(&record, |lost_commitment| {
             *lost_commitment != newest.commitment || newest.withdrawn.is_some()
         });
@@ -487,7 +495,7 @@ impl Exchange {
 
     /// Whether the recovery is unfinished and may still restore this version, which the vault
     /// lacks.
-    pub(in crate::node) fn may_return(
+    pub(in crate::node) fn may_be_recovered(
         &self,
         record_type: RecordType,
         version: &Version<Facts>,
@@ -503,6 +511,7 @@ impl Exchange {
         record_type: RecordType,
         version: &Version<Facts>,
     ) -> bool {
-        self.vault.is_lost(&RecordKey::of(version).with(record_type), &version.commitment)
+        self.vault
+            .is_lost(&RecordKey::of(version).into_record_ref(record_type), &version.commitment)
     }
 }

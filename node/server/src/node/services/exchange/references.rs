@@ -2,7 +2,7 @@
 //! *reference* is the identifier that the member has written in the record's document.
 
 use precinto_api::NodeError;
-use precinto_exchange::{Entry, IdKeys, MAX_FOUND, Search, Vault};
+use precinto_exchange::{Entry, IdKeys, MAX_PAGE_RECORDS, Search, Vault};
 use precinto_protocol::{
     agreements::RecordRef,
     identity::MemberId,
@@ -33,7 +33,7 @@ impl Exchange {
         record_type: RecordType,
         reference: &str,
     ) -> Result<ReferenceMatch, NodeError> {
-        let mut ids = keys.ids(record_type, reference);
+        let mut ids = keys.derive_ids(record_type, reference);
         let mut id = ids[0];
         let scope = (&self.member, record_type);
         let mut matches = newest_versions(ledger, scope, &ids)?;
@@ -71,15 +71,19 @@ impl<'a> Duplicates<'a> {
     /// Prepares the search.
     pub fn new(view: LedgerView, vault: &'a Vault) -> Result<Duplicates<'a>, NodeError> {
         let keys = vault.id_keys().map_err(vault_error)?.unwrap_or_else(|| vault.own_id_key(0, 0));
-        Ok(Duplicates { ledger: LedgerState::of(view)?, vault, keys })
+        Ok(Duplicates { ledger: LedgerState::from_view(view)?, vault, keys })
     }
 
     /// If another record has the same reference as `entry`, returns a message that says so. Ignores
     /// a record that was withdrawn without an erasure.
-    pub fn of(&self, record_type: RecordType, entry: &Entry) -> Result<Option<String>, NodeError> {
+    pub fn describe_duplicate(
+        &self,
+        record_type: RecordType,
+        entry: &Entry,
+    ) -> Result<Option<String>, NodeError> {
         let Some(reference) = reference_of(entry) else { return Ok(None) };
         let scope = (&entry.member, record_type);
-        let mut ids = self.keys.ids(record_type, &reference);
+        let mut ids = self.keys.derive_ids(record_type, &reference);
         ids.extend(find_ids_in_index(self.vault, scope, &reference)?);
         ids.retain(|it| *it != entry.id);
         Ok(newest_versions(&self.ledger, scope, &ids)?.into_iter().find_map(|other| {
@@ -109,7 +113,7 @@ fn find_ids_in_index(
     reference: &str,
 ) -> Result<Vec<RecordId>, NodeError> {
     let mut terms = Terms::default();
-    terms.reference(reference);
+    terms.add_reference(reference);
     let kind = record_type.name().into();
     let terms = terms.into_sorted();
     let mut search = Search {
@@ -118,7 +122,7 @@ fn find_ids_in_index(
         from_ms: 0,
         until_ms: u64::MAX,
         after: None,
-        limit: MAX_FOUND,
+        limit: MAX_PAGE_RECORDS,
         oldest_first: false,
     };
     let mut ids = Vec::new();
@@ -144,5 +148,5 @@ fn find_ids_in_index(
 }
 
 fn reference_of(entry: &Entry) -> Option<String> {
-    Record::stored(entry.schema, &entry.text)?.reference().map(Into::into)
+    Record::from_stored(entry.schema, &entry.text)?.reference().map(Into::into)
 }

@@ -48,7 +48,7 @@ pub(in crate::node) struct ReplacedVersions {
 
 impl ReplacedVersions {
     /// Protects a correction from erasure. Call this before the vault stores its document.
-    pub(in crate::node) fn spare(&self, commitment: Hash, replaces_version: u32) {
+    pub(in crate::node) fn protect_correction(&self, commitment: Hash, replaces_version: u32) {
         let mut corrections = self.corrections.lock();
         let drafted_ms = wall_clock_ms();
         while corrections.pop_front_if(|it| it.drafted_ms + IN_FLIGHT_MS < drafted_ms).is_some() {}
@@ -73,25 +73,27 @@ impl Exchange {
         if newest.number == 1 {
             return Ok(false);
         }
-        let record = RecordKey::of(newest).with(record_type);
+        let record = RecordKey::of(newest).into_record_ref(record_type);
         let is_own = newest.member == self.member;
-        let order = agreement_view.ledger.replaced_order(&record)?;
+        let order = agreement_view.ledger.erase_replaced_order(&record)?;
         let may_expire =
             !is_own && agreement_view.agreements.iter().any(|it| it.terms.keep_days.is_some());
         if order.is_none() && !may_expire {
             return Ok(false);
         }
-        let stored_versions = self.versions(&record)?;
+        let stored_versions = self.stored_commitments(&record)?;
         let mut to_erase = Vec::new();
         for commitment in stored_versions.iter().filter(|it| **it != newest.commitment) {
-            let must_erase =
-                match agreement_view.ledger.version_with((record_type, newest), commitment)? {
-                    Some(version) => {
-                        let subject = Subject { record_type, version: &version, newest };
-                        !agreement_view.copy_terms(&self.member, subject, None)?.state.is_readable()
-                    }
-                    None => is_own && self.is_abandoned_draft(&record, commitment)?,
-                };
+            let must_erase = match agreement_view
+                .ledger
+                .version_with_commitment((record_type, newest), commitment)?
+            {
+                Some(version) => {
+                    let subject = Subject { record_type, version: &version, newest };
+                    !agreement_view.copy_terms(&self.member, subject, None)?.state.is_readable()
+                }
+                None => is_own && self.is_abandoned_draft(&record, commitment)?,
+            };
             to_erase.extend(must_erase.then_some(*commitment));
         }
         if order.is_none() && !stored_versions.is_empty() && to_erase.len() == stored_versions.len()
@@ -99,25 +101,28 @@ impl Exchange {
             return Ok(true);
         }
         if !to_erase.is_empty() {
-            self.vault.destroy_all(&to_erase).map_err(vault_error)?;
+            self.vault.erase_all(&to_erase).map_err(vault_error)?;
             tracing::info!(owner = record.owner, record = %record.id, "erased replaced versions of a record");
         }
         if let Some(order) = order
-            && (is_own || agreement_view.signed_with(&record.owner, record_type).is_some())
+            && (is_own || agreement_view.last_signed_with(&record.owner, record_type).is_some())
             && !self.has_declared(&agreement_view.ledger, &order)?
         {
-            self.replaced.undeclared.lock().insert(record);
+            self.replaced_versions.undeclared.lock().insert(record);
         }
         Ok(false)
     }
 
     /// Erases a record's drafts that can never become a version. Returns whether there were any.
-    pub(in crate::node) fn erase_left_over(&self, record: &RecordRef) -> Result<bool, NodeError> {
+    pub(in crate::node) fn erase_abandoned_drafts(
+        &self,
+        record: &RecordRef,
+    ) -> Result<bool, NodeError> {
         let mut to_erase = Vec::new();
-        for commitment in self.versions(record)? {
+        for commitment in self.stored_commitments(record)? {
             to_erase.extend(self.is_abandoned_draft(record, &commitment)?.then_some(commitment));
         }
-        Ok(self.vault.destroy_all(&to_erase).map_err(vault_error)? > 0)
+        Ok(self.vault.erase_all(&to_erase).map_err(vault_error)? > 0)
     }
 
     /// Whether a document of this member can never become a version. An example is the second copy
@@ -125,7 +130,7 @@ impl Exchange {
     fn is_abandoned_draft(&self, record: &RecordRef, commitment: &Hash) -> Result<bool, NodeError> {
         let proposal = self.vault.proposal(record.record_type, &record.id).map_err(vault_error)?;
         let replaced_number = self
-            .replaced
+            .replaced_versions
             .corrections
             .lock()
             .iter()
@@ -140,28 +145,28 @@ impl Exchange {
         let Some(newest) = ledger.version(record)? else { return Ok(false) };
         Ok(proposal.is_none_or(|it| it.record.commitment != *commitment)
             && replaced_number.is_none_or(|it| it < newest.number)
-            && ledger.version_with((record.record_type, &newest), commitment)?.is_none())
+            && ledger.version_with_commitment((record.record_type, &newest), commitment)?.is_none())
     }
 
     fn has_declared(&self, ledger: &LedgerState, order: &EraseReplaced) -> Result<bool, NodeError> {
-        let declarations = ledger.replaced_destructions(order)?;
+        let declarations = ledger.declarations_for_order(order)?;
         Ok(declarations.iter().any(|it| it.holder == self.member && it.node == self.node))
     }
 
     /// Carries out the erasure orders for `records`. Returns the orders that this node has not
     /// declared yet.
-    pub(super) fn follow_orders(
+    pub(super) fn carry_out_erasure_orders(
         &self,
         agreement_view: &AgreementView,
         records: Vec<RecordRef>,
     ) -> Result<Vec<EraseReplaced>, NodeError> {
         let mut orders = Vec::new();
         for record in records {
-            let order = agreement_view.ledger.replaced_order(&record)?;
+            let order = agreement_view.ledger.erase_replaced_order(&record)?;
             let Some((order, newest)) = order.zip(agreement_view.version(&record)?) else {
                 continue;
             };
-            self.replaced.undeclared.lock().remove(&record);
+            self.replaced_versions.undeclared.lock().remove(&record);
             // This marks the record as undeclared again, unless its declaration is on the ledger.
             self.erase_replaced(agreement_view, (record.record_type, &newest))?;
             orders.extend((!self.has_declared(&agreement_view.ledger, &order)?).then_some(order));

@@ -39,7 +39,9 @@ impl Exchange {
             let mut belongs_to_record = false;
             // Check every stored version, because the file may belong to an earlier one.
             let VersionRef { record_type, id, .. } = record;
-            for commitment in this.versions(&RecordRef { owner: owner.clone(), record_type, id })? {
+            for commitment in
+                this.stored_commitments(&RecordRef { owner: owner.clone(), record_type, id })?
+            {
                 let copy = this
                     .rules(agreement_view)
                     .copy_of(owner, &VersionRef { commitment, ..record })
@@ -49,7 +51,7 @@ impl Exchange {
             }
             let came_from_owner = belongs_to_record
                 && (*owner == this.member
-                    || this.vault.came_from(&file, owner).map_err(vault_error)?);
+                    || this.vault.was_delivered_by(&file, owner).map_err(vault_error)?);
             let Some(bytes) = this.stored_bytes(&file).filter(|_| came_from_owner) else {
                 return Ok(None);
             };

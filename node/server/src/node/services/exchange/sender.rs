@@ -30,7 +30,7 @@ impl Exchange {
         request: FetchRequest,
     ) -> Option<Vec<RecordReply>> {
         let member = self.member_of(from)?;
-        if request.records.len().max(request.receipts.len()) > MAX_REQUESTED {
+        if request.records.len().max(request.acks.len()) > MAX_REQUESTED {
             tracing::warn!(from, "a peer requested too many records in one request");
             return None;
         }
@@ -55,12 +55,12 @@ impl Exchange {
 
     /// Whether this node's view of the agreements is recent enough to act on.
     pub(super) async fn is_up_to_date(&self) -> bool {
-        let mut last_confirmation = self.confirmed.lock().await;
-        let requested_at = now().steady;
+        let mut last_confirmation = self.last_confirmation.lock().await;
+        let requested_at = now().monotonic;
         if last_confirmation.is_recent(requested_at) {
             return true;
         }
-        let up_to_date = self.leader_confirms().await;
+        let up_to_date = self.leader_confirms_up_to_date().await;
         if up_to_date {
             *last_confirmation = LastConfirmation::at(requested_at);
         }
@@ -75,14 +75,15 @@ impl Exchange {
         let agreement_view = AgreementView::newest(&self.ledger, &self.member)?;
         let within_quota = self.within_quota(member);
         let affected_records =
-            request.records.iter().chain(request.receipts.iter().map(|it| &it.record));
+            request.records.iter().chain(request.acks.iter().map(|it| &it.record));
         let affected_records = affected_records.map(|it| self.own_record_ref(it)).collect();
         let requested = request.records.clone();
         let delivery = self.rules(&agreement_view).deliver((member, node), request, within_quota);
         self.notify_changed(affected_records);
-        let Delivery { mut replies, records, bytes, unreadable } = delivery.map_err(rules_error)?;
+        let Delivery { mut replies, record_count: records, bytes, unreadable } =
+            delivery.map_err(rules_error)?;
         for (record, reply) in requested.iter().zip(&mut replies) {
-            if reply.is(NOT_HELD)
+            if reply.has_reason(NOT_HELD)
                 && self.vault.is_lost(&self.own_record_ref(record), &record.commitment)
             {
                 *reply = RecordReply::Nothing(LOST.into());
@@ -91,7 +92,7 @@ impl Exchange {
         for (record, error) in unreadable {
             tracing::error!(%error, record = %record.id, "failed to read a record; it is not delivered");
         }
-        self.charge(member, records, bytes);
+        self.charge_quota(member, records, bytes);
         Ok(replies)
     }
 
@@ -101,16 +102,16 @@ impl Exchange {
     }
 
     /// Charges delivered records and bytes to a member's quota.
-    pub(super) fn charge(&self, member: &MemberId, records: usize, bytes: usize) {
+    pub(super) fn charge_quota(&self, member: &MemberId, records: usize, bytes: usize) {
         if *member == self.member {
             return;
         }
         let records = records as u64;
         let bytes = bytes as u64;
-        self.metrics.given.inc_by(records);
-        self.metrics.given_bytes.inc_by(bytes);
+        self.metrics.delivered_records.inc_by(records);
+        self.metrics.delivered_bytes.inc_by(bytes);
         if self.quotas.charge(member, records, bytes) {
-            self.metrics.alarm("quota");
+            self.metrics.raise_alarm("quota");
             tracing::warn!(member, "a member reached its hourly limit for fetching records");
         }
     }

@@ -50,7 +50,8 @@ impl AgreementView {
         facts.withdrawn = newest.withdrawn;
         facts.is_replaced = version.commitment != newest.commitment;
         if facts.is_replaced {
-            let order = ledger.replaced_order(&RecordKey::of(newest).with(record_type))?;
+            let order =
+                ledger.erase_replaced_order(&RecordKey::of(newest).into_record_ref(record_type))?;
             // A copy is barred if its erasure was ordered, or if a required consent is missing.
             facts.is_barred = order.is_some_and(|it| version.number < it.before);
         }
@@ -58,7 +59,8 @@ impl AgreementView {
             facts.is_covered = true;
             return Ok(CopyTerms { state: facts.state(), grants: Vec::new(), ends_ms: None });
         }
-        let grants = ledger.grants(self.agreements.of(version), holder, record_type, version)?;
+        let grants =
+            ledger.grants(self.agreements.for_version(version), holder, record_type, version)?;
         facts.is_covered = !grants.is_empty();
         facts.is_barred |= self.has_ordered_erasure(holder, record_type, version)?
             || match copy {
@@ -80,7 +82,8 @@ impl AgreementView {
         (record_type, newest): (RecordType, &Version<Facts>),
         copy: &Entry,
     ) -> Result<Option<(Version<Facts>, CopyState)>, NodeError> {
-        let version = self.ledger.version_with((record_type, newest), &copy.commitment)?;
+        let version =
+            self.ledger.version_with_commitment((record_type, newest), &copy.commitment)?;
         let Some(version) = version else { return Ok(None) };
         let subject = Subject { record_type, version: &version, newest };
         let state = self.copy_terms(holder, subject, Some(copy))?.state;
@@ -94,10 +97,10 @@ impl AgreementView {
         record_type: RecordType,
         Version { member: owner, id, .. }: &Version<Facts>,
     ) -> Result<bool, NodeError> {
-        if self.ledger.copies_ordered_ms(holder, owner, Some((record_type, *id)))?.is_some() {
+        if self.ledger.copy_erasure_ordered_ms(holder, owner, Some((record_type, *id)))?.is_some() {
             return Ok(true);
         }
-        let Some(ordered_ms) = self.ledger.copies_ordered_ms(holder, owner, None)? else {
+        let Some(ordered_ms) = self.ledger.copy_erasure_ordered_ms(holder, owner, None)? else {
             return Ok(false);
         };
         // An order for all of an owner's records stops applying to a record type once the two

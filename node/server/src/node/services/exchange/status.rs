@@ -44,7 +44,7 @@ impl Status {
     }
 
     async fn update_metrics(self: Arc<Self>) {
-        self.exchange.caught_up().await;
+        self.exchange.wait_until_caught_up().await;
         let mut known_partners: BTreeSet<MemberId> = BTreeSet::new();
         loop {
             match self.read().await {
@@ -57,7 +57,7 @@ impl Status {
                         }
                     }
                     known_partners.extend(partners.iter().map(|it| it.member.clone()));
-                    self.exchange.metrics.outstanding(&partners);
+                    self.exchange.metrics.set_outstanding_records(&partners);
                 }
                 Err(error) => {
                     tracing::error!(%error, "failed to determine the outstanding records");
@@ -141,7 +141,7 @@ impl Exchange {
     /// Returns the lost records of each owner that has any.
     fn lost_records(&self) -> Vec<LostRecords> {
         let mut owners: Vec<LostRecords> = Vec::new();
-        self.vault.each_lost(|lost_record| {
+        self.vault.for_each_lost(|lost_record| {
             let record = || LostRecord {
                 record_type: lost_record.record_type.name(),
                 id: lost_record.id.to_string(),
@@ -170,9 +170,9 @@ impl Exchange {
             let notarized_count = ledger.report_count((&partner.member, node))?.unwrap_or(0);
             let progress =
                 self.vault.report_progress(node).map_err(vault_error)?.unwrap_or_default();
-            partner.untold +=
-                progress.unreported + notarized_count.saturating_sub(progress.requested);
-            reported_ms.push(progress.reported_ms);
+            partner.untold += progress.unreported_periods
+                + notarized_count.saturating_sub(progress.requested_periods);
+            reported_ms.push(progress.reported_until_ms);
         }
         partner.told_ms = reported_ms.into_iter().min().filter(|it| *it > 0);
         Ok(())

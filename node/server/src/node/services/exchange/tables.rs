@@ -81,7 +81,7 @@ impl Exchange {
 
     /// Returns the size of a file, if the vault has all of it.
     pub(in crate::node) fn stored_bytes(&self, file: &Hash) -> Option<u64> {
-        self.vault.file(file).ok().flatten().filter(|it| it.complete).map(|it| it.bytes)
+        self.vault.file_state(file).ok().flatten().filter(|it| it.complete).map(|it| it.bytes)
     }
 
     /// Requests the missing files of common tables and of this member's tables. If `only_file` is
@@ -117,7 +117,7 @@ impl Exchange {
                 if owner::blocking(move || this.store_table(&file, is_common, &content)).await? {
                     break;
                 }
-                self.metrics.alarm("record");
+                self.metrics.raise_alarm("record");
                 tracing::error!(node, %file, "a received table does not match its SHA-256 digest");
             }
         }
@@ -131,7 +131,7 @@ impl Exchange {
             return Ok(false);
         }
         if is_common {
-            self.vault.mark_common(file).map_err(vault_error)?;
+            self.vault.mark_common_table(file).map_err(vault_error)?;
         }
         for (index, chunk) in (0..).zip(content.chunks(CHUNK_BYTES)) {
             self.vault.add_chunk(file, content.len() as u64, index, chunk).map_err(vault_error)?;
@@ -175,7 +175,7 @@ impl Exchange {
                 !published.is_empty() && self.vault.records_referring_to(file).next().is_none()
             );
         }
-        let is_received = self.vault.is_common(file).map_err(vault_error)?;
+        let is_received = self.vault.is_common_table(file).map_err(vault_error)?;
         Ok(published.iter().any(|(_, publisher)| is_received || *publisher == self.member)
             && !self.is_private(file, true)?)
     }
@@ -191,7 +191,7 @@ impl Exchange {
         entries
             .filter(|it| it.kind == record_type.name() && it.member != self.member)
             .map(|it| RecordRef { owner: it.member, record_type, id: it.id })
-            .find(|it| self.entry_with(it, *file).is_ok())
+            .find(|it| self.entry_with_file(it, *file).is_ok())
     }
 
     /// Whether a file is here only as part of a partner's record, so that the agreements apply to
@@ -213,14 +213,14 @@ impl Exchange {
     /// Whether a file must not be served as a table. That is the case if it belongs to a record
     /// that is not a reference table.
     ///
-    /// With `is_common`, the file of a partner's table is private too, with two exceptions: this
+    /// With `is_common_table`, the file of a partner's table is private too, with two exceptions: this
     /// member has the same table, or the file was published before the partner's record was filed.
     pub(in crate::node) fn is_private(
         &self,
         file: &Hash,
         is_common: bool,
     ) -> Result<bool, NodeError> {
-        if self.vault.is_common(file).map_err(vault_error)? {
+        if self.vault.is_common_table(file).map_err(vault_error)? {
             return Ok(false);
         }
         let record_type = RecordType::ReferenceTable;

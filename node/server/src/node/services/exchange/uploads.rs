@@ -31,11 +31,11 @@ impl Exchange {
     ) -> Result<Vec<Upload>, NodeError> {
         let ledger = LedgerState::newest(&self.ledger)?;
         let mut uploads = Vec::new();
-        let since_ms = self.vault.uploads_expire_since(wall_clock_ms()).map_err(vault_error)?;
+        let since_ms = self.vault.enable_upload_expiry(wall_clock_ms()).map_err(vault_error)?;
         for file in self.vault.unreferenced_files(after) {
             let sha256 = file.map_err(vault_error)?;
             if !ledger.is_published(&sha256)?
-                && let Some(state) = self.vault.file(&sha256).map_err(vault_error)?
+                && let Some(state) = self.vault.file_state(&sha256).map_err(vault_error)?
             {
                 let uploaded_ms = self.vault.uploaded_ms(&sha256);
                 let expires_ms = uploaded_ms.max(since_ms) + RETENTION_MS;
@@ -57,7 +57,7 @@ impl Exchange {
     /// Erases an unfiled upload.
     pub(in crate::node) fn remove_upload(&self, file: &Hash) -> Result<(), NodeError> {
         if LedgerState::newest(&self.ledger)?.is_published(file)?
-            || !self.vault.remove_unreferenced(file).map_err(vault_error)?
+            || !self.vault.remove_file_if_unreferenced(file).map_err(vault_error)?
         {
             let hint = "`precinto record uploads` lists the unfiled uploads. The file of a record is erased with that record.";
             let error = NodeError::new(
@@ -80,7 +80,7 @@ impl Exchange {
             let is_recovered = self.recovery.borrow().as_ref().is_some_and(|it| it.missing == 0);
             if is_recovered
                 && wall_clock_ms().abs_diff(last_sweep_ms) > SWEEP_INTERVAL_MS
-                && self.leader_confirms().await
+                && self.leader_confirms_up_to_date().await
             {
                 last_sweep_ms = wall_clock_ms();
                 let this = self.clone();

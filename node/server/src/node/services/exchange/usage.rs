@@ -9,7 +9,7 @@ use precinto_protocol::{
     hash::Hash,
     records::Version,
 };
-use precinto_records::{Facts, NOTARIZED, Record, RecordType};
+use precinto_records::{Facts, NOTARIZED_TYPES, Record, RecordType};
 use serde_json::Value;
 
 use super::{AgreementView, Exchange, terms_of, vault_error};
@@ -41,7 +41,7 @@ impl<'a> Basis<'a> {
         Basis { filed_ms: Some(filed_ms), ..self }
     }
 
-    pub(super) fn under(grant: Grant<'a>) -> Basis<'a> {
+    pub(super) fn from_grant(grant: Grant<'a>) -> Basis<'a> {
         Basis {
             grant: Some(grant),
             ends_ms: None,
@@ -52,11 +52,11 @@ impl<'a> Basis<'a> {
 
     /// Selects the agreement that withholds the fewest fields. If `purpose` is set, considers only
     /// agreements with that purpose, and prefers one that also shares results without findings.
-    pub(super) fn among(grants: &[Grant<'a>], purpose: Option<Purpose>) -> Option<Basis<'a>> {
+    pub(super) fn select(grants: &[Grant<'a>], purpose: Option<Purpose>) -> Option<Basis<'a>> {
         let has_purpose = |grant: &&Grant<'a>| {
             purpose.is_none_or(|wanted| grant.agreement.terms.purposes.contains(&wanted))
         };
-        let bases = grants.iter().filter(has_purpose).map(|grant| Basis::under(*grant));
+        let bases = grants.iter().filter(has_purpose).map(|grant| Basis::from_grant(*grant));
         bases.min_by_key(|it| (purpose.is_some() && it.findings_only(), it.withheld().len()))
     }
 
@@ -89,7 +89,7 @@ impl<'a> Basis<'a> {
 
     /// Returns a copy's document without the withheld fields. `already_absent` lists the fields
     /// that need not be removed.
-    pub(in crate::node) fn visible<'d>(
+    pub(in crate::node) fn visible_document<'d>(
         self,
         document: &'d Value,
         already_absent: &[String],
@@ -109,11 +109,11 @@ impl<'a> Basis<'a> {
         if !newly_withheld.is_empty() {
             let document = serde_json::from_str(&entry.text);
             let document: Value = document.map_err(|error| internal(&error.into()))?;
-            entry.text = self.visible(&document, &entry.withheld).to_string();
+            entry.text = self.visible_document(&document, &entry.withheld).to_string();
             entry.withheld.extend(newly_withheld);
-            let record = Record::stored(entry.schema, &entry.text);
+            let record = Record::from_stored(entry.schema, &entry.text);
             (entry.files, entry.time_ms) =
-                record.map(|it| (it.files(), it.time_ms())).unwrap_or_default();
+                record.map(|it| (it.file_digests(), it.time_ms())).unwrap_or_default();
             entry.terms = terms_of(entry).into_sorted();
         }
         Ok(())
@@ -152,7 +152,7 @@ pub(in crate::node) fn usable_entry(
             Ok(None)
         }
         Err(error) => Err(vault_error(error)),
-        Ok(entry) => Ok(entry.filter(|it| !it.is_over(wall_clock_ms()))),
+        Ok(entry) => Ok(entry.filter(|it| !it.is_expired(wall_clock_ms()))),
     }
 }
 
@@ -188,14 +188,14 @@ impl Exchange {
         (record_type, version): (RecordType, &Version<Facts>),
         purpose: Option<Purpose>,
     ) -> Result<Option<Basis<'a>>, NodeError> {
-        self.basis_by(agreement_view, (record_type, version), |grants| {
-            Basis::among(grants, purpose)
+        self.basis_chosen_by(agreement_view, (record_type, version), |grants| {
+            Basis::select(grants, purpose)
         })
     }
 
     /// Returns the basis for using a record's newest version now. `choose` selects among a
     /// partner's agreements.
-    pub(super) fn basis_by<'a>(
+    pub(super) fn basis_chosen_by<'a>(
         &self,
         agreement_view: &'a AgreementView,
         (record_type, version): (RecordType, &Version<Facts>),
@@ -212,7 +212,10 @@ impl Exchange {
     /// Returns the vault's entry for a commitment. A damaged entry counts as missing, so that it
     /// does not fail a whole search. An entry whose retention period has ended also counts as
     /// missing.
-    pub(in crate::node) fn readable(&self, commitment: &Hash) -> Result<Option<Entry>, NodeError> {
+    pub(in crate::node) fn readable_entry(
+        &self,
+        commitment: &Hash,
+    ) -> Result<Option<Entry>, NodeError> {
         usable_entry(self.vault.get(commitment))
     }
 
@@ -223,18 +226,19 @@ impl Exchange {
         &self,
         version: &Version<Facts>,
     ) -> Result<Option<Entry>, NodeError> {
-        Ok(self.readable(&version.commitment)?.filter(|it| it.member == version.member))
+        Ok(self.readable_entry(&version.commitment)?.filter(|it| it.member == version.member))
     }
 
     /// Counts the records of `owner` that have at least one version in the vault.
     pub(in crate::node) fn count_copies(&self, owner: &str) -> Result<u64, NodeError> {
         let ledger = LedgerState::newest(&self.ledger)?;
         let mut presence = PresenceCounter::default();
-        for record_type in NOTARIZED {
-            ledger.each(record_type, owner, |version| {
+        for record_type in NOTARIZED_TYPES {
+            ledger.each_record(record_type, owner, |version| {
                 if version.number > 1 {
-                    let stored_versions =
-                        self.versions(&RecordKey::of(&version).with(record_type))?;
+                    let stored_versions = self.stored_commitments(
+                        &RecordKey::of(&version).into_record_ref(record_type),
+                    )?;
                     presence.held += u64::from(!stored_versions.is_empty());
                     return Ok(());
                 }
@@ -257,7 +261,7 @@ impl Exchange {
         let mut groups: BTreeMap<Option<(String, Option<String>)>, PresenceCounter> =
             BTreeMap::new();
         let mut coverage = Coverage::default();
-        agreement_view.ledger.each_after(record_type, None, None, |version| {
+        agreement_view.ledger.each_record_after(record_type, None, None, |version| {
             let basis = self.basis(&agreement_view, (record_type, &version), purpose)?;
             let terms =
                 || agreement_view.copy_terms(&self.member, (record_type, &version).into(), None);

@@ -13,7 +13,7 @@ const INVALID_RECORD: &str = "invalid-record";
 ///
 /// # Errors
 /// `UNKNOWN_SCHEMA` or `INVALID_RECORD`.
-pub(super) fn open(
+pub(super) fn validated_entry(
     checker: &Checker,
     (version_ref, version): (&VersionRef, &Version<Facts>),
     verified: VerifiedContent,
@@ -21,7 +21,7 @@ pub(super) fn open(
 ) -> Result<Entry, &'static str> {
     let (record, opening, text) = match verified {
         VerifiedContent::Whole { text, secret } => {
-            let schema = Schema::with_hash(version.schema).ok_or(UNKNOWN_SCHEMA)?;
+            let schema = Schema::find_by_hash(version.schema).ok_or(UNKNOWN_SCHEMA)?;
             if schema.record_type != version_ref.record_type {
                 return Err(INVALID_RECORD);
             }
@@ -29,16 +29,16 @@ pub(super) fn open(
             (record.map_err(|_| INVALID_RECORD)?, Opening::Secret(secret), text)
         }
         VerifiedContent::Part(part) => {
-            let record = Record::shown(&part).ok_or(UNKNOWN_SCHEMA)?;
+            let record = Record::from_disclosure(&part).ok_or(UNKNOWN_SCHEMA)?;
             let text = record.value().to_string();
             (record, Opening::Part(part), text)
         }
     };
-    Ok(entry(&version.member, version_ref, &record, opening, text))
+    Ok(build_vault_entry(&version.member, version_ref, &record, opening, text))
 }
 
 /// Builds the vault entry of a record, with its search terms.
-pub(in crate::node) fn entry(
+pub(in crate::node) fn build_vault_entry(
     owner: &MemberId,
     version_ref: &VersionRef,
     record: &Record,
@@ -46,7 +46,7 @@ pub(in crate::node) fn entry(
     text: String,
 ) -> Entry {
     let mut terms = record.terms();
-    terms.member(owner);
+    terms.add_member(owner);
     Entry {
         commitment: version_ref.commitment,
         kind: version_ref.record_type.name().into(),
@@ -57,7 +57,7 @@ pub(in crate::node) fn entry(
         text,
         time_ms: record.time_ms(),
         terms: terms.into_sorted(),
-        files: record.files(),
+        files: record.file_digests(),
         withheld: Vec::new(),
         keep_until_ms: None,
     }
@@ -107,7 +107,13 @@ mod tests {
             let id = RecordId(*commitment.as_bytes().last_chunk().unwrap());
             let version_ref = VersionRef { record_type, id, commitment };
             let secret = Opening::Secret(*sha256(&[commitment.as_bytes()]).as_bytes());
-            entry(&MemberId::from("uy-dna"), &version_ref, &record.unwrap(), secret, text)
+            build_vault_entry(
+                &MemberId::from("uy-dna"),
+                &version_ref,
+                &record.unwrap(),
+                secret,
+                text,
+            )
         };
         let entries: Vec<Entry> = sample.unwrap().control_results().map(entry).collect();
         let document_bytes = entries.iter().map(|it| it.text.len() as u64).sum();

@@ -13,13 +13,13 @@ use precinto_protocol::{
 };
 use precinto_records::{Facts, RecordType};
 
-use super::{LedgerState, RecordKey, key, read};
+use super::{LedgerState, RecordKey, key, or_internal};
 
 impl LedgerState {
     /// Fails if the channel's `agreements` contract does not have `method`.
-    pub(in crate::node) fn check_erasure(&self, method: &str) -> Result<(), NodeError> {
-        self.contract(agreements::CONTRACT)?;
-        let contract = read(Registry::new(&self.state).contract(agreements::CONTRACT))?;
+    pub(in crate::node) fn check_erasure_method(&self, method: &str) -> Result<(), NodeError> {
+        self.required_contract_id(agreements::CONTRACT)?;
+        let contract = or_internal(Registry::new(&self.state).contract(agreements::CONTRACT))?;
         if contract.is_some_and(|contract| contract.policies.iter().any(|it| it.method == method)) {
             return Ok(());
         }
@@ -31,15 +31,15 @@ impl LedgerState {
     }
 
     /// Returns the declarations that a whole record is erased.
-    pub(in crate::node) fn destructions(
+    pub(in crate::node) fn erasure_declarations(
         &self,
         record: &RecordRef,
     ) -> Result<Vec<Destruction>, NodeError> {
-        self.erasure_key(DESTROYED, record)?.map_or(Ok(Vec::new()), |it| self.all(&it))
+        self.erasure_key(DESTROYED, record)?.map_or(Ok(Vec::new()), |it| self.values_under(&it))
     }
 
     /// Returns the owner's last order to erase a record's replaced versions.
-    pub(in crate::node) fn replaced_order(
+    pub(in crate::node) fn erase_replaced_order(
         &self,
         record: &RecordRef,
     ) -> Result<Option<EraseReplaced>, NodeError> {
@@ -47,13 +47,13 @@ impl LedgerState {
     }
 
     /// Returns the declarations of the nodes that have carried out an order.
-    pub(in crate::node) fn replaced_destructions(
+    pub(in crate::node) fn declarations_for_order(
         &self,
         order: &EraseReplaced,
     ) -> Result<Vec<Destruction>, NodeError> {
         let prefix = self.erasure_key(REPLACED_DESTROYED, &order.record)?;
         let declarations: Vec<ReplacedDestroyed> =
-            prefix.map_or(Ok(Vec::new()), |it| self.all(&it))?;
+            prefix.map_or(Ok(Vec::new()), |it| self.values_under(&it))?;
         Ok(declarations
             .into_iter()
             .filter(|it| it.before >= order.before)
@@ -63,7 +63,7 @@ impl LedgerState {
 
     /// Returns the time at which `holder` last ordered the erasure of its copies of `record`. If
     /// `record` is `None`, looks up the order that covers all records of `owner`.
-    pub(in crate::node) fn copies_ordered_ms(
+    pub(in crate::node) fn copy_erasure_ordered_ms(
         &self,
         holder: &str,
         owner: &str,
@@ -71,7 +71,7 @@ impl LedgerState {
     ) -> Result<Option<u64>, NodeError> {
         let Some(contract) = self.contract_id(agreements::CONTRACT)? else { return Ok(None) };
         if self.has_copy_orders.get().is_none() {
-            let first_order = read(self.state.scan(&key(contract, &[COPIES]), None, 1))?;
+            let first_order = or_internal(self.state.scan(&key(contract, &[COPIES]), None, 1))?;
             self.has_copy_orders.get_or_init(|| !first_order.is_empty());
         }
         if self.has_copy_orders.get() == Some(&false) {
@@ -90,7 +90,7 @@ impl LedgerState {
         record_type: RecordType,
         version: &Version<Facts>,
     ) -> Result<Version<Facts>, NodeError> {
-        let record = RecordKey::of(version).with(record_type);
+        let record = RecordKey::of(version).into_record_ref(record_type);
         let mut first = version.clone();
         while first.number > 1
             && let Some((previous, _)) = self.version_by_number(&record, first.number - 1)?
@@ -103,7 +103,7 @@ impl LedgerState {
 
     /// Returns the last version of a record with this commitment; `None` if the document was never
     /// notarized.
-    pub(in crate::node) fn version_with(
+    pub(in crate::node) fn version_with_commitment(
         &self,
         (record_type, newest): (RecordType, &Version<Facts>),
         commitment: &Hash,
@@ -111,7 +111,7 @@ impl LedgerState {
         if newest.commitment == *commitment {
             return Ok(Some(newest.clone()));
         }
-        let record = RecordKey::of(newest).with(record_type);
+        let record = RecordKey::of(newest).into_record_ref(record_type);
         for number in (1..newest.number).rev() {
             let version = self.version_by_number(&record, number)?.map(|(version, _)| version);
             if version.as_ref().is_some_and(|it| it.commitment == *commitment) {

@@ -19,7 +19,7 @@ use precinto_protocol::{
 };
 use precinto_records::{Facts, RecordType};
 
-use super::{LedgerState, key, read};
+use super::{LedgerState, key, or_internal};
 use crate::node::health::clock::wall_clock_ms;
 
 /// The authorization to which an operator's details belong.
@@ -191,12 +191,14 @@ impl LedgerState {
         }
         let member = latest.member.as_bytes();
         let number = latest.number.as_bytes();
-        let contract = self.contract(aeo::CONTRACT)?;
+        let contract = self.required_contract_id(aeo::CONTRACT)?;
         let log = key(contract, &[aeo::HISTORY, latest.operator.as_bytes(), member, number]);
         let mut history = Vec::new();
-        while let Some(bytes) = read(self.state.record_log_entry(&log, history.len() as u64))? {
-            let entry: RecordLogEntry = read(cbor::decode(&bytes))?;
-            let transition = read(cbor::decode(&entry.payload))?;
+        while let Some(bytes) =
+            or_internal(self.state.record_log_entry(&log, history.len() as u64))?
+        {
+            let entry: RecordLogEntry = or_internal(cbor::decode(&bytes))?;
+            let transition = or_internal(cbor::decode(&entry.payload))?;
             history.push(Recorded { recorded_ms: entry.time_ms, transition });
         }
         let times = history.iter().map(|it| it.transition.effective_ms);
@@ -213,7 +215,7 @@ impl LedgerState {
             return Ok(cached);
         }
         let Some(contract) = self.contract_id(aeo::CONTRACT)? else { return Ok(&[]) };
-        let arrangements = self.all(&key(contract, &[aeo::MRA]))?;
+        let arrangements = self.values_under(&key(contract, &[aeo::MRA]))?;
         Ok(self.arrangements.get_or_init(|| arrangements))
     }
 }

@@ -17,7 +17,7 @@ use precinto_protocol::{
 use precinto_records::{Facts, RecordType, Schema};
 
 /// The agreements that a member has signed. `Deref` gives the agreements for records that cannot
-/// have photos. For any other record, use [`SignedAgreements::of`].
+/// have photos. For any other record, use [`SignedAgreements::for_version`].
 #[derive(Default)]
 pub(in crate::node) struct SignedAgreements {
     all: Vec<Agreement>,
@@ -29,11 +29,11 @@ pub(in crate::node) struct SignedAgreements {
 
 /// Whether a version is a control result whose schema has photos.
 pub(in crate::node) fn can_have_photos(version: &Version<Facts>) -> bool {
-    matches!(version.facts, Facts::Control(_)) && Schema::has_photos(version.schema)
+    matches!(version.facts, Facts::Control(_)) && Schema::allows_photos(version.schema)
 }
 
 /// Whether a grant includes photos. The grant must come from the agreements that
-/// [`SignedAgreements::of`] returned.
+/// [`SignedAgreements::for_version`] returned.
 pub(in crate::node) fn shares_photos(grant: &Grant<'_>) -> bool {
     !grant.share.withholds(Share::PHOTOS)
 }
@@ -55,7 +55,7 @@ impl SignedAgreements {
     }
 
     /// Returns the agreements, each with the fields that it withholds from `version`.
-    pub(in crate::node) fn of(&self, version: &Version<Facts>) -> &[Agreement] {
+    pub(in crate::node) fn for_version(&self, version: &Version<Facts>) -> &[Agreement] {
         if can_have_photos(version) { self.with_unshared_photos_withheld() } else { &self.all }
     }
 

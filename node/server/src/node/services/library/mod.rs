@@ -88,17 +88,17 @@ pub(in crate::node) struct Library {
     exchange: Arc<Exchange>,
     /// The projection of the scans, built at the first request.
     scans: Live<Scans>,
-    renders: Arc<Semaphore>,
+    render_permits: Arc<Semaphore>,
 }
 
 impl Library {
     pub(in crate::node) fn start(exchange: Arc<Exchange>) -> Arc<Library> {
         let scans = Live::new(exchange.clone());
         let renders = Arc::new(Semaphore::new(MAX_RENDERS));
-        let library = Arc::new(Library { exchange, scans, renders });
+        let library = Arc::new(Library { exchange, scans, render_permits: renders });
         owner::spawn_task("library", library.clone().update_catalogue());
         owner::spawn_task("labels", tables::follow(library.exchange.clone()));
-        owner::spawn_task("thumbnails", library.clone().prepare());
+        owner::spawn_task("thumbnails", library.clone().prerender_thumbnails());
         library
     }
 
@@ -168,20 +168,25 @@ fn count_unshared_images(
     catalogue: &Catalogue,
 ) -> Result<Vec<UnsharedImages>, NodeError> {
     let mut counts: BTreeMap<(String, &'static str), u64> = BTreeMap::new();
-    LedgerState::newest(&exchange.ledger)?.each_after(Scans::TYPE, None, None, |version| {
-        if let Facts::Reference(facts) = &version.facts
-            && facts.modality == Modality::XRay
-            && version.withdrawn.is_none()
-            && version.member != exchange.member
-            && !catalogue.has(&version.member, version.id)
-        {
-            for threat in threats(facts.categories.iter().map(|it| it.name())) {
-                *counts.entry((version.member.clone(), threat)).or_default() +=
-                    u64::from(facts.images);
+    LedgerState::newest(&exchange.ledger)?.each_record_after(
+        Scans::TYPE,
+        None,
+        None,
+        |version| {
+            if let Facts::Reference(facts) = &version.facts
+                && facts.modality == Modality::XRay
+                && version.withdrawn.is_none()
+                && version.member != exchange.member
+                && !catalogue.has(&version.member, version.id)
+            {
+                for threat in threats(facts.categories.iter().map(|it| it.name())) {
+                    *counts.entry((version.member.clone(), threat)).or_default() +=
+                        u64::from(facts.images);
+                }
             }
-        }
-        Ok(true)
-    })?;
+            Ok(true)
+        },
+    )?;
     let row = |((member, threat), images)| UnsharedImages { member, threat, images };
     Ok(counts.into_iter().map(row).collect())
 }

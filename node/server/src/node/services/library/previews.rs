@@ -30,7 +30,7 @@ const MAX_THUMBNAILS: usize = 2_000;
 const MAX_CACHED_BYTES: usize = 32 * 1024 * 1024;
 
 /// The size that the explorer's gallery requests.
-const GALLERY_SIZE: PreviewSize = PreviewSize { width: 320, deep: false };
+const GALLERY_SIZE: PreviewSize = PreviewSize { width: 320, keeps_16_bits: false };
 
 /// Thumbnails are rendered in advance for this many of the newest scans: two pages of the gallery.
 const PRERENDERED_SCANS: usize = 100;
@@ -88,7 +88,7 @@ impl Library {
         }
         let key = ThumbnailKey { record, file, size };
         // Read the first chunk as an access check: it has the same access rules as the preview.
-        self.exchange.chunk(key.record.clone(), file, 0).await?;
+        self.exchange.read_or_fetch_chunk(key.record.clone(), file, 0).await?;
         let cached = self.scans.latest().await?.0.thumbnails.get(&key);
         if let Some(png) = cached.filter(|it| !it.is_empty()) {
             return Ok(png);
@@ -108,7 +108,7 @@ impl Library {
 
     /// Renders the thumbnails of the newest scans in advance, one at a time, once the library is in
     /// use.
-    pub(super) async fn prepare(self: Arc<Self>) {
+    pub(super) async fn prerender_thumbnails(self: Arc<Self>) {
         loop {
             sleep(PRERENDER_INTERVAL).await;
             if self.scans.is_in_use().await
@@ -145,7 +145,10 @@ impl Library {
                     })
                 });
             let is_stored = |file: &Hash| {
-                exchange.vault.file(file).is_ok_and(|state| state.is_some_and(|it| it.complete))
+                exchange
+                    .vault
+                    .file_state(file)
+                    .is_ok_and(|state| state.is_some_and(|it| it.complete))
             };
             Vec::from_iter(
                 keys.filter(|key| scans.thumbnails.get(key).is_none() && is_stored(&key.file)),
@@ -166,7 +169,8 @@ impl Library {
         size: PreviewSize,
     ) -> Result<Vec<u8>, NodeError> {
         let chunk_count = self.fetch_file(record, file).await?;
-        let Ok(Ok(_permit)) = timeout(RENDER_WAIT, self.renders.clone().acquire_owned()).await
+        let Ok(Ok(_permit)) =
+            timeout(RENDER_WAIT, self.render_permits.clone().acquire_owned()).await
         else {
             return Err(
                 NodeError::new(codes::OVERLOADED, "too many concurrent previews").retryable()
@@ -174,9 +178,9 @@ impl Library {
         };
         let mut content = Vec::new();
         for index in 0..chunk_count {
-            content.extend(self.exchange.chunk(record.clone(), file, index).await?);
+            content.extend(self.exchange.read_or_fetch_chunk(record.clone(), file, index).await?);
         }
-        crate::decoding::render(content, size, self.bit_depth(record, file).await?).await
+        crate::decoding::render_preview(content, size, self.bit_depth(record, file).await?).await
     }
 
     /// Returns the bit depth that a record states for a file; `None` if an agreement withholds the
@@ -185,7 +189,7 @@ impl Library {
         let exchange = self.exchange.clone();
         let record = record.clone();
         owner::blocking(move || {
-            let entry = exchange.entry_with(&record, file)?;
+            let entry = exchange.entry_with_file(&record, file)?;
             let document: Value = serde_json::from_str(&entry.text).unwrap_or_default();
             let mut images = document["images"].as_array().into_iter().flatten();
             let image = images.find(|it| it["sha256"] == file.to_hex());
@@ -197,10 +201,10 @@ impl Library {
     /// Fetches the rest of the file into the vault before a render starts, so that a slow partner
     /// does not hold up other renders. Returns the number of chunks.
     async fn fetch_file(&self, record: &RecordRef, file: Hash) -> Result<u32, NodeError> {
-        self.exchange.chunk(record.clone(), file, 0).await?;
+        self.exchange.read_or_fetch_chunk(record.clone(), file, 0).await?;
         let exchange = self.exchange.clone();
         let state =
-            owner::blocking(move || exchange.vault.file(&file)).await.map_err(vault_error)?;
+            owner::blocking(move || exchange.vault.file_state(&file)).await.map_err(vault_error)?;
         let state = state.ok_or_else(|| {
             NodeError::new(codes::UNKNOWN_FILE, format!("the file {file} was erased"))
         })?;
@@ -209,7 +213,7 @@ impl Library {
         }
         let chunk_count = state.bytes.div_ceil(CHUNK_BYTES as u64) as u32;
         for index in state.chunks..chunk_count {
-            self.exchange.chunk(record.clone(), file, index).await?;
+            self.exchange.read_or_fetch_chunk(record.clone(), file, index).await?;
         }
         Ok(chunk_count)
     }

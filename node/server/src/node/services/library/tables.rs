@@ -41,7 +41,7 @@ pub(super) async fn follow(exchange: Arc<Exchange>) {
 fn missing_files(exchange: &Exchange) -> Result<Vec<(RecordRef, Hash)>, NodeError> {
     let versions = taxonomies(&LedgerState::newest(&exchange.ledger)?, &exchange.member)?;
     let is_missing = |file: &Hash| {
-        let state = exchange.vault.file(file).ok().flatten();
+        let state = exchange.vault.file_state(file).ok().flatten();
         state.is_none_or(|it| !it.complete && it.bytes <= List::Labels.max_bytes())
     };
     let files = versions.iter().map(|it| it.edition.digest).filter(is_missing);
@@ -51,8 +51,8 @@ fn missing_files(exchange: &Exchange) -> Result<Vec<(RecordRef, Hash)>, NodeErro
 /// Fetches a file, unless its first chunk shows that it is too large for a table of labels.
 async fn fetch(exchange: &Arc<Exchange>, record: RecordRef, file: Hash) -> Result<(), NodeError> {
     for index in 0..=(List::Labels.max_bytes() / CHUNK_BYTES as u64) as u32 {
-        exchange.chunk(record.clone(), file, index).await?;
-        let state = exchange.vault.file(&file).ok().flatten();
+        exchange.read_or_fetch_chunk(record.clone(), file, index).await?;
+        let state = exchange.vault.file_state(&file).ok().flatten();
         if state.is_none_or(|it| it.complete || it.bytes > List::Labels.max_bytes()) {
             break;
         }

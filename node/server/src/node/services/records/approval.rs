@@ -22,7 +22,7 @@ use super::{
     Inner,
     comparing::check_follows,
     contract_of, erasing,
-    filing::{Draft, Step, check_not_withdrawn, proposal},
+    filing::{Draft, Step, check_not_withdrawn, new_proposal},
     internal,
 };
 use crate::node::{
@@ -42,7 +42,8 @@ impl Inner {
     ) -> Result<Draft, NodeError> {
         let &RecordRef { record_type, id, .. } = record;
         let ledger = self.ledger()?;
-        let (current, _) = ledger.record(record)?.ok_or_else(|| unknown_record(id))?;
+        let (current, _) =
+            ledger.newest_with_transaction(record)?.ok_or_else(|| unknown_record(id))?;
         // A record that was withdrawn for another reason can still be withdrawn for `Rights`, which
         // erases it.
         let rights = Some(WithdrawalReason::Rights);
@@ -50,9 +51,9 @@ impl Inner {
             check_not_withdrawn(&current)?;
         }
         check_follows(follows, current.number)?;
-        let step = if self.approval.contains(&record_type) {
+        let step = if self.types_needing_approval.contains(&record_type) {
             let _guard = self.proposal_lock.lock();
-            self.check_undecided(&ledger, record_type, &id)?;
+            self.check_no_approval_in_flight(&ledger, record_type, &id)?;
             let replacing_officer = Some(officer).filter(|_| follows.is_some());
             // A withdrawal for `Rights` without `follows` replaces any other proposal, because it
             // erases the whole record.
@@ -60,7 +61,7 @@ impl Inner {
                 self.check_replaceable(&ledger, record_type, &id, replacing_officer)?;
             }
             let withdrawn = VersionRef { record_type, id, commitment: current.commitment };
-            let proposal = proposal(withdrawn, Some(reason), officer, follows);
+            let proposal = new_proposal(withdrawn, Some(reason), officer, follows);
             self.propose(&[proposal])?;
             Step::Approval(current.commitment)
         } else {
@@ -100,7 +101,7 @@ impl Inner {
         proposal: &Proposal,
         current: Option<&Version<Facts>>,
     ) -> Result<(), NodeError> {
-        let Some((follows, current)) = proposal.follows.zip(current) else { return Ok(()) };
+        let Some((follows, current)) = proposal.base_version.zip(current) else { return Ok(()) };
         let record_ref = self.own_record_ref(proposal.record.record_type, current.id);
         let base_commitment = self
             .ledger()?
@@ -118,7 +119,7 @@ impl Inner {
 
     /// Fails if the record has an approved proposal whose transaction may still be pending.
     /// Changing that proposal would lose its document.
-    pub(super) fn check_undecided(
+    pub(super) fn check_no_approval_in_flight(
         &self,
         ledger: &LedgerState,
         record_type: RecordType,
@@ -151,7 +152,7 @@ impl Inner {
         };
         let is_protected = |proposal: &Proposal| {
             is_erasure(proposal)
-                || officer.is_some_and(|caller| proposal.by.pseudonym != caller.pseudonym)
+                || officer.is_some_and(|caller| proposal.proposer.pseudonym != caller.pseudonym)
         };
         match self.proposal(record_type, id)?.filter(is_protected) {
             Some(proposal) if !self.is_applied_or_obsolete(ledger, &proposal)? => {
@@ -176,7 +177,8 @@ impl Inner {
         let mut replaced_drafts = Vec::new();
         for Proposal { record, .. } in proposals {
             // Keep an approved document: it is notarized, or its transaction may be pending.
-            let is_draft = |proposal: &Proposal| proposal.files() && proposal.approved_ms.is_none();
+            let is_draft =
+                |proposal: &Proposal| proposal.is_filing() && proposal.approved_ms.is_none();
             replaced_drafts.extend(
                 self.proposal(record.record_type, &record.id)?
                     .filter(is_draft)
@@ -185,8 +187,8 @@ impl Inner {
         }
         let vault = &self.exchange.vault;
         vault
-            .propose(proposals)
-            .and_then(|()| vault.destroy_all(&replaced_drafts).map(drop))
+            .store_proposals(proposals)
+            .and_then(|()| vault.erase_all(&replaced_drafts).map(drop))
             .map_err(|error| internal(&error.into()))
     }
 
@@ -216,7 +218,8 @@ impl Inner {
         let next = last.map(|it| it.record.id);
         let mut pending = Vec::new();
         for proposal in proposals {
-            let Proposal { record, withdrawal, by, proposed_ms, erases_before, .. } = proposal;
+            let Proposal { record, withdrawal, proposer: by, proposed_ms, erases_before, .. } =
+                proposal;
             let record_ref = self.own_record_ref(record_type, record.id);
             // For an erasure of replaced versions, show the last version that would be erased.
             let last_replaced = erases_before
@@ -225,20 +228,20 @@ impl Inner {
                 .flatten();
             let shown_commitment =
                 last_replaced.map_or(record.commitment, |(version, _)| version.commitment);
-            let document = self.exchange.readable(&shown_commitment)?.map(|entry| entry.text);
-            let is_lost = proposal.files() && document.is_none();
+            let document = self.exchange.readable_entry(&shown_commitment)?.map(|entry| entry.text);
+            let is_lost = proposal.is_filing() && document.is_none();
             if is_lost || self.is_applied_or_obsolete(&ledger, &proposal)? {
-                let result = vault.forget_proposal(record_type, &record.id);
+                let result = vault.remove_proposal(record_type, &record.id);
                 result.map_err(|error| internal(&error.into()))?;
                 continue;
             }
             let proposed = ProposalRef { id: record.id, commitment: record.commitment };
             pending.push(PendingChange {
-                proposed,
+                proposal: proposed,
                 withdrawal,
                 erases_replaced: erases_before.is_some(),
-                newest: ledger.version(&record_ref)?.map(|it| it.number),
-                by,
+                newest_version: ledger.version(&record_ref)?.map(|it| it.number),
+                proposer: by,
                 proposed_ms,
                 document,
             });
@@ -254,7 +257,7 @@ impl Inner {
     ) -> Result<bool, NodeError> {
         let VersionRef { record_type, id, commitment } = record;
         let record = self.own_record_ref(record_type, id);
-        let Some((newest, _)) = ledger.record(&record)? else { return Ok(false) };
+        let Some((newest, _)) = ledger.newest_with_transaction(&record)? else { return Ok(false) };
         // A record that was withdrawn for `Rights` can never change again.
         if newest.withdrawn == Some(WithdrawalReason::Rights) {
             return Ok(true);
@@ -263,9 +266,9 @@ impl Inner {
             return Ok(newest.withdrawn == withdrawal);
         }
         if let Some(before) = erases_before {
-            return Ok(ledger.replaced_order(&record)?.is_some_and(|it| it.before >= before));
+            return Ok(ledger.erase_replaced_order(&record)?.is_some_and(|it| it.before >= before));
         }
-        Ok(ledger.version_with((record_type, &newest), &commitment)?.is_some())
+        Ok(ledger.version_with_commitment((record_type, &newest), &commitment)?.is_some())
     }
 
     /// Approves a proposal. Returns its author, on whose behalf the call is sent, and the draft.
@@ -277,34 +280,38 @@ impl Inner {
     ) -> Result<(OnBehalf, Draft), FilingError> {
         let _guard = self.proposal_lock.lock();
         let proposal = self.matching_proposal(record_type, proposed)?;
-        let Proposal { record, withdrawal, by: author, .. } = proposal.clone();
+        let Proposal { record, withdrawal, proposer: author, .. } = proposal.clone();
         if author.pseudonym == approver.pseudonym {
             let message = "the person who made a proposal cannot approve it; another person of the member must approve";
             return Err(NodeError::new("same-person", message).into());
         }
         let approved_by = Some(approver.pseudonym);
         let record_ref = self.own_record_ref(record_type, record.id);
-        let current = self.ledger()?.record(&record_ref)?.map(|(version, _)| version);
+        let current =
+            self.ledger()?.newest_with_transaction(&record_ref)?.map(|(version, _)| version);
         let number = current.as_ref().map(|current| current.number);
         self.check_unchanged(&proposal, current.as_ref())?;
         let call = if let Some(before) = proposal.erases_before {
-            erasing::order(record_ref, before, approved_by)
+            erasing::erase_replaced_call(record_ref, before, approved_by)
         } else if let Some(reason) = withdrawal {
             let withdrawal = Withdraw { id: record.id, reason, approved_by };
-            self.withdrawal_call(record_type, withdrawal, proposal.follows.and(number))?
+            self.withdrawal_call(record_type, withdrawal, proposal.base_version.and(number))?
         } else {
             current.as_ref().map_or(Ok(()), check_not_withdrawn)?;
             let entry = self
                 .exchange
-                .readable(&record.commitment)?
+                .readable_entry(&record.commitment)?
                 .ok_or_else(|| unknown_record(record.id))?;
             let schema =
-                Schema::with_hash(entry.schema).ok_or_else(|| unknown_record(record.id))?;
+                Schema::find_by_hash(entry.schema).ok_or_else(|| unknown_record(record.id))?;
             let document = self.checker().check(schema, entry.text.as_bytes(), wall_clock_ms());
-            self.call(&document.map_err(FilingError::Invalid)?, &record, number, approved_by)
+            self.filing_call(&document.map_err(FilingError::Invalid)?, &record, number, approved_by)
         };
         let approved = Proposal { approved_ms: Some(wall_clock_ms()), ..proposal };
-        self.exchange.vault.propose(&[approved]).map_err(|error| internal(&error.into()))?;
+        self.exchange
+            .vault
+            .store_proposals(&[approved])
+            .map_err(|error| internal(&error.into()))?;
         let version = number.unwrap_or(0) + u32::from(proposal.erases_before.is_none());
         Ok((author, Draft { id: record.id, version, step: Step::Call(call) }))
     }
@@ -317,9 +324,9 @@ impl Inner {
     ) -> Result<(), NodeError> {
         let _guard = self.proposal_lock.lock();
         let id = self.matching_proposal(record_type, proposed)?.record.id;
-        self.check_undecided(&self.ledger()?, record_type, &id)?;
-        self.destroy_drafts(&self.own_record_ref(record_type, id))?;
-        let result = self.exchange.vault.forget_proposal(record_type, &id);
+        self.check_no_approval_in_flight(&self.ledger()?, record_type, &id)?;
+        self.erase_drafts(&self.own_record_ref(record_type, id))?;
+        let result = self.exchange.vault.remove_proposal(record_type, &id);
         result.map_err(|error| internal(&error.into()))
     }
 

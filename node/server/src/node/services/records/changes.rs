@@ -8,7 +8,7 @@ use precinto_protocol::{
     hash::{Hash, sha256},
     records::Version,
 };
-use precinto_records::{Facts, NOTARIZED, RecordType};
+use precinto_records::{Facts, NOTARIZED_TYPES, RecordType};
 use precinto_register::{Fingerprint, Journal, fingerprint};
 
 use super::{Inner, RecordService};
@@ -86,7 +86,7 @@ impl Exchange {
 
 impl Tracker for Changes {
     const NAME: &str = "feed";
-    const TYPES: &[RecordType] = &NOTARIZED;
+    const TYPES: &[RecordType] = &NOTARIZED_TYPES;
     const FOLLOWS_DELIVERIES: bool = false;
 
     fn reconsider(
@@ -104,7 +104,7 @@ impl Tracker for Changes {
                     .then_some(Recheck::OnDelivery),
             };
             schedule.extend(recheck.map(|it| (index, it)));
-            let record = RecordKey::of(version).with(record_type);
+            let record = RecordKey::of(version).into_record_ref(record_type);
             self.journal.lock().set(record, visible.map(|it| it.content));
         }
         Ok(schedule)
@@ -112,23 +112,26 @@ impl Tracker for Changes {
 }
 
 impl RecordService {
-    pub(super) async fn changed(&self, query: ChangesQuery) -> Result<RecordChanges, NodeError> {
+    pub(super) async fn read_changes(
+        &self,
+        query: ChangesQuery,
+    ) -> Result<RecordChanges, NodeError> {
         self.0.exchange.check_caught_up().await?;
-        let (changes, is_current) = self.0.changes.within(query.within).await?;
-        self.blocking(move |inner| inner.changed(&changes, &query, is_current)).await
+        let (changes, is_current) = self.0.changes.latest_within(query.timeout).await?;
+        self.blocking(move |inner| inner.changes_page(&changes, &query, is_current)).await
     }
 }
 
 impl Inner {
-    fn changed(
+    fn changes_page(
         &self,
         changes: &Changes,
         query: &ChangesQuery,
         is_current: bool,
     ) -> Result<RecordChanges, NodeError> {
-        let mut page = RecordChanges { until: query.after, is_current, changes: Vec::new() };
+        let mut page = RecordChanges { next_after: query.after, is_current, changes: Vec::new() };
         let mut records = Vec::new();
-        for (number, record) in changes.journal.lock().after(query.after) {
+        for (number, record) in changes.journal.lock().changes_after(query.after) {
             if query.types.contains(&record.record_type) {
                 if records.len() == query.limit {
                     page.is_current = false;
@@ -136,12 +139,14 @@ impl Inner {
                 }
                 records.push(record.clone());
             }
-            page.until = number;
+            page.next_after = number;
         }
         let exchange = &self.exchange;
         let agreement_view = AgreementView::newest(&self.exchange.ledger, &self.exchange.member)?;
         for record in records {
-            let Some(recorded) = agreement_view.ledger.record(&record)? else { continue };
+            let Some(recorded) = agreement_view.ledger.newest_with_transaction(&record)? else {
+                continue;
+            };
             let (version, _) = &recorded;
             let visible = exchange.visible_state(&agreement_view, (record.record_type, version))?;
             // Write this state to the journal, because the tracker may not have seen it. If the
@@ -187,9 +192,9 @@ impl Inner {
         });
         let digest = visible_fields_digest(version, &access);
         Ok(ShownRecord {
-            kept: self.record_view(agreement_view, newest, recorded, Some(access))?,
+            stored: self.record_view(agreement_view, newest, recorded, Some(access))?,
             digest,
-            usable,
+            permitted_use: usable,
         })
     }
 
@@ -200,7 +205,9 @@ impl Inner {
         purpose: Purpose,
     ) -> Result<Option<StoredRecord>, NodeError> {
         let agreement_view = AgreementView::newest(&self.exchange.ledger, &self.exchange.member)?;
-        let Some(recorded) = agreement_view.ledger.record(record)? else { return Ok(None) };
+        let Some(recorded) = agreement_view.ledger.newest_with_transaction(record)? else {
+            return Ok(None);
+        };
         let newest = (record.record_type, &recorded.0.clone());
         let access = self.exchange.read_newest(&agreement_view, newest, Some(purpose))?;
         access.map(|it| self.record_view(&agreement_view, newest, recorded, Some(it))).transpose()

@@ -85,11 +85,12 @@ impl Inner {
             return check_follows(submitted.follows, 0).map(|()| Comparison::default());
         };
         let with_verdict =
-            |verdict| Comparison { verdict, newest: current.number, ..Default::default() };
+            |verdict| Comparison { verdict, newest_version: current.number, ..Default::default() };
         if current.withdrawn.is_some() {
             return Ok(with_verdict(RecordVerdict::Withdrawn));
         }
-        let changes = self.stored(&current.commitment)?.map(|it| submitted.changes_from(&it));
+        let changes =
+            self.stored_document(&current.commitment)?.map(|it| submitted.changes_from(&it));
         if changes.as_ref().is_some_and(Vec::is_empty) {
             return Ok(with_verdict(RecordVerdict::Unchanged));
         }
@@ -123,8 +124,8 @@ impl Inner {
         changes.retain(is_small);
         changes.truncate(MAX_CHANGES);
         Ok(Comparison {
-            repeats,
-            more_changes: count - changes.len(),
+            repeated_version: repeats,
+            omitted_change_count: count - changes.len(),
             changes,
             ..with_verdict(verdict)
         })
@@ -135,7 +136,7 @@ impl Inner {
     fn may_arrive(&self, record_type: RecordType, version: &Version<Facts>) -> bool {
         let since_ms =
             self.exchange.started_ms.max(wall_clock_ms().saturating_sub(ARRIVES_WITHIN_MS));
-        self.exchange.may_return(record_type, version)
+        self.exchange.may_be_recovered(record_type, version)
             || (version.recorded_ms >= since_ms && !self.exchange.is_lost(record_type, version))
     }
 
@@ -155,7 +156,7 @@ impl Inner {
             let stored = match ledger.version_by_number(record, number)? {
                 // A partner's endorsement adds a version without replacing the document.
                 Some((version, _)) if version.commitment == current.commitment => continue,
-                Some((version, _)) => self.stored(&version.commitment)?,
+                Some((version, _)) => self.stored_document(&version.commitment)?,
                 None => None,
             };
             if stored.as_ref().is_some_and(&matches) {
@@ -167,8 +168,11 @@ impl Inner {
     }
 
     /// Returns the document with a commitment, if the vault has it.
-    pub(super) fn stored(&self, commitment: &Hash) -> Result<Option<Value>, NodeError> {
-        Ok(self.exchange.readable(commitment)?.and_then(|it| serde_json::from_str(&it.text).ok()))
+    pub(super) fn stored_document(&self, commitment: &Hash) -> Result<Option<Value>, NodeError> {
+        Ok(self
+            .exchange
+            .readable_entry(commitment)?
+            .and_then(|it| serde_json::from_str(&it.text).ok()))
     }
 }
 
@@ -188,7 +192,9 @@ pub(super) fn check_follows(follows: Option<u32>, newest: u32) -> Result<(), Nod
 }
 
 /// Returns the error for a document whose verdict is [`RecordVerdict::Earlier`].
-pub(super) fn earlier_version(Comparison { newest, repeats, .. }: &Comparison) -> NodeError {
+pub(super) fn earlier_version_error(
+    Comparison { newest_version: newest, repeated_version: repeats, .. }: &Comparison,
+) -> NodeError {
     let message = match repeats {
         Some(number) => {
             format!("the document repeats version {number}, and would undo version {newest}")

@@ -14,12 +14,16 @@ use super::{
     Inner,
     approval::unknown_record,
     comparing::check_follows,
-    filing::{Draft, Step, check_not_withdrawn, proposal},
+    filing::{Draft, Step, check_not_withdrawn, new_proposal},
 };
 use crate::node::{health::clock::wall_clock_ms, services::exchange::AgreementView};
 
 /// Returns the call that orders the erasure of the versions before version `before`.
-pub(super) fn order(record: RecordRef, before: u32, approved_by: Option<[u8; 16]>) -> OfficerCall {
+pub(super) fn erase_replaced_call(
+    record: RecordRef,
+    before: u32,
+    approved_by: Option<[u8; 16]>,
+) -> OfficerCall {
     let args = cbor::encode(&EraseReplaced::new(record, before, approved_by));
     OfficerCall {
         contract: agreements::CONTRACT.into(),
@@ -51,18 +55,18 @@ impl Inner {
         check_follows(follows, newest.number)?;
         // The versions before the one that filed the current document are the replaced versions.
         let before = ledger.filing_of(record_type, &newest)?.number;
-        if before == 1 && self.exchange.erase_left_over(&record)? {
+        if before == 1 && self.exchange.erase_abandoned_drafts(&record)? {
             return Ok(Draft { id, version: newest.number, step: Step::Nothing });
         } else if before == 1 {
             let message = format!("record {id} was never corrected, so it has no replaced version");
             return Err(NodeError::new(codes::NOTHING_REPLACED, message));
         }
-        ledger.check_erasure(EraseReplaced::METHOD)?;
-        let step = if ledger.replaced_order(&record)?.is_some_and(|it| it.before >= before) {
+        ledger.check_erasure_method(EraseReplaced::METHOD)?;
+        let step = if ledger.erase_replaced_order(&record)?.is_some_and(|it| it.before >= before) {
             Step::Nothing
-        } else if self.approval.contains(&record_type) {
+        } else if self.types_needing_approval.contains(&record_type) {
             let _guard = self.proposal_lock.lock();
-            self.check_undecided(ledger, record_type, &id)?;
+            self.check_no_approval_in_flight(ledger, record_type, &id)?;
             // Derive a separate identifier for this proposal. The document's commitment was already
             // the identifier of the proposal with which the document was filed.
             let commitment = tagged("precinto/erase-replaced", &[newest.commitment.as_bytes()]);
@@ -70,12 +74,12 @@ impl Inner {
             {
                 self.check_replaceable(ledger, record_type, &id, Some(officer))?;
                 let base_proposal =
-                    proposal(VersionRef { record_type, id, commitment }, None, officer, None);
+                    new_proposal(VersionRef { record_type, id, commitment }, None, officer, None);
                 self.propose(&[Proposal { erases_before: Some(before), ..base_proposal }])?;
             }
             Step::Approval(commitment)
         } else {
-            Step::Call(order(record, before, None))
+            Step::Call(erase_replaced_call(record, before, None))
         };
         Ok(Draft { id, version: newest.number, step })
     }
@@ -102,7 +106,7 @@ impl Inner {
             );
             return Err(NodeError::new(codes::AGREEMENT_IN_FORCE, message));
         }
-        agreement_view.ledger.check_erasure(EraseCopies::METHOD)?;
+        agreement_view.ledger.check_erasure_method(EraseCopies::METHOD)?;
         let contract = agreements::CONTRACT.into();
         let method = EraseCopies::METHOD.into();
         Ok(OfficerCall { contract, method, args: cbor::encode(order) })

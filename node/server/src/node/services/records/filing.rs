@@ -7,7 +7,7 @@ use precinto_api::{
     AcceptedChange, FilingError, NodeError, OfficerCall, RecordVerdict, Submission,
 };
 use precinto_exchange::{Entry, IdKeys, Opening, Proposal, VersionRef};
-use precinto_import::records::rivals;
+use precinto_import::records::find_conflicts;
 use precinto_protocol::{
     aeo::lookup_tag,
     agreements::RecordRef,
@@ -22,7 +22,7 @@ use precinto_records::{
 };
 use serde_json::Value;
 
-use super::{Inner, comparing::earlier_version, contract_of, internal};
+use super::{Inner, comparing::earlier_version_error, contract_of, internal};
 use crate::{
     keyfile,
     node::{
@@ -33,7 +33,7 @@ use crate::{
 
 /// Validates a new document against the schema in force. If none is in force, the record gets the
 /// oldest schema that it fits, so that partners with an earlier release can read it.
-pub(super) fn check_new(
+pub(super) fn validate_new_document(
     checker: &Checker,
     (record_type, in_force): (RecordType, Option<&'static Schema>),
     document: &str,
@@ -60,9 +60,10 @@ fn refuse_conflicts(
     references.iter().flatten().for_each(|it| *counts.entry(it).or_default() += 1);
     let repeated =
         (0..documents.len()).filter(|index| references[*index].is_some_and(|it| counts[it] > 1));
-    for (index, other) in
-        rivals(record_type, repeated.map(|index| (index, documents[index].document.as_str())))
-    {
+    for (index, other) in find_conflicts(
+        record_type,
+        repeated.map(|index| (index, documents[index].document.as_str())),
+    ) {
         let hint = format!(
             "has the same reference as the different document {} of this request; keep only one",
             other + 1
@@ -152,7 +153,8 @@ impl Inner {
             };
             return validation_results.into_iter().map(refused).collect();
         }
-        let _guard = self.approval.contains(&record_type).then(|| self.proposal_lock.lock());
+        let _guard =
+            self.types_needing_approval.contains(&record_type).then(|| self.proposal_lock.lock());
         let mut writes = PendingWrites::default();
         let drafts = validation_results.into_iter().zip(documents).zip(pending).map(
             |((record, document), pending)| {
@@ -181,7 +183,7 @@ impl Inner {
         let checker = self.checker();
         let now_ms = wall_clock_ms();
         let check = |submission: &Submission| {
-            let record = check_new(&checker, schema, &submission.document, now_ms)
+            let record = validate_new_document(&checker, schema, &submission.document, now_ms)
                 .map_err(FilingError::Invalid)?;
             if record_type == RecordType::Aeo {
                 check_names(&submission.document)?;
@@ -252,19 +254,19 @@ impl Inner {
         let id = record_ref.id;
         current.as_ref().map_or(Ok(()), check_not_withdrawn)?;
         let comparison = self.compare(ledger, &record_ref, current.as_ref(), submitted)?;
-        let newest = comparison.newest;
-        let version = comparison.newest + 1;
+        let newest = comparison.newest_version;
+        let version = comparison.newest_version + 1;
         match comparison.verdict {
             RecordVerdict::Unchanged => {
                 return Ok(Draft { id, version: newest, step: Step::Nothing });
             }
             RecordVerdict::Earlier if submitted.follows.is_none() => {
-                return Err(earlier_version(&comparison));
+                return Err(earlier_version_error(&comparison));
             }
             _ => {}
         }
-        current.as_ref().map_or(Ok(()), |it| self.check_meanings(ledger, record, it))?;
-        let needs_approval = self.approval.contains(&record_type);
+        current.as_ref().map_or(Ok(()), |it| self.check_label_meanings(ledger, record, it))?;
+        let needs_approval = self.types_needing_approval.contains(&record_type);
         if needs_approval {
             if writes.proposals.iter().any(|it| it.record.id == id) {
                 let message = "another document of this request already changes the record";
@@ -273,26 +275,26 @@ impl Inner {
             if let Some(commitment) = self.pending_commitment(&record_ref, newest, submitted)? {
                 return Ok(Draft { id, version, step: Step::Approval(commitment) });
             }
-            self.check_undecided(ledger, record_type, &id)?;
+            self.check_no_approval_in_flight(ledger, record_type, &id)?;
             self.check_replaceable(ledger, record_type, &id, submitted.follows.map(|_| officer))?;
         }
         let entry = self.build_entry(record, id, &submitted.document)?;
         let version_ref = VersionRef { record_type, id, commitment: entry.commitment };
         if current.is_some() {
-            self.exchange.replaced.spare(version_ref.commitment, newest);
+            self.exchange.replaced_versions.protect_correction(version_ref.commitment, newest);
         }
         writes.entries.push(entry);
         let step = if needs_approval {
-            writes.proposals.push(proposal(version_ref, None, officer, Some(newest)));
+            writes.proposals.push(new_proposal(version_ref, None, officer, Some(newest)));
             Step::Approval(version_ref.commitment)
         } else {
-            Step::Call(self.call(record, &version_ref, current.map(|it| it.number), None))
+            Step::Call(self.filing_call(record, &version_ref, current.map(|it| it.number), None))
         };
         Ok(Draft { id, version, step })
     }
 
     /// Builds the call that makes a document the newest version of its record.
-    pub(super) fn call(
+    pub(super) fn filing_call(
         &self,
         record: &Record,
         &VersionRef { record_type, id, commitment }: &VersionRef,
@@ -303,7 +305,7 @@ impl Inner {
         let tags = self.lookup_tags(record);
         let header = VersionHeader { id, commitment, schema, tags, supersedes, approved_by };
         let facts = record.facts().expect("records of notarized types have facts");
-        let (method, args) = facts.call(header);
+        let (method, args) = facts.into_contract_call(header);
         OfficerCall { contract: contract_of(record_type).into(), method: method.into(), args }
     }
 
@@ -316,12 +318,12 @@ impl Inner {
         submitted: &Submission,
     ) -> Result<Option<Hash>, NodeError> {
         let is_current = |proposal: &Proposal| {
-            proposal.files() && proposal.follows.is_none_or(|it| it == newest)
+            proposal.is_filing() && proposal.base_version.is_none_or(|it| it == newest)
         };
         let stored_proposal =
             self.proposal(record_ref.record_type, &record_ref.id)?.filter(is_current);
         let Some(Proposal { record, .. }) = stored_proposal else { return Ok(None) };
-        let stored = self.stored(&record.commitment)?;
+        let stored = self.stored_document(&record.commitment)?;
         Ok(stored.filter(|it| submitted.changes_from(it).is_empty()).map(|_| record.commitment))
     }
 
@@ -338,7 +340,13 @@ impl Inner {
         let commitment = fields.map_err(|error| internal(&error.into()))?.commit(&secret);
         let version_ref = VersionRef { record_type: kind, id, commitment };
         let opening = Opening::Secret(*secret.as_bytes());
-        Ok(exchange::entry(&self.node.member(), &version_ref, record, opening, document.into()))
+        Ok(exchange::build_vault_entry(
+            &self.node.member(),
+            &version_ref,
+            record,
+            opening,
+            document.into(),
+        ))
     }
 
     fn lookup_tags(&self, record: &Record) -> Vec<Hash> {
@@ -348,7 +356,7 @@ impl Inner {
                 scheme.lookup_tag(&self.lookup_key, identifier)
             };
         let mut tags: Vec<Hash> = identifiers.iter().map(tag).collect();
-        let operator = record.operator();
+        let operator = record.operator_identifiers_for_tags();
         tags.extend(operator.iter().map(|(scheme, it)| lookup_tag(&self.lookup_key, *scheme, it)));
         tags.sort_unstable();
         tags.dedup();
@@ -357,7 +365,7 @@ impl Inner {
 
     /// Erases a record's documents that never reached the ledger, including those of replaced
     /// proposals.
-    pub(super) fn destroy_drafts(&self, record: &RecordRef) -> Result<(), NodeError> {
+    pub(super) fn erase_drafts(&self, record: &RecordRef) -> Result<(), NodeError> {
         let RecordRef { owner, record_type, id } = record;
         let ledger = self.ledger()?;
         let vault = &self.exchange.vault;
@@ -369,7 +377,7 @@ impl Inner {
                 ledger.version_by_number(record, number)?.map(|(version, _)| version.commitment);
             drafts.retain(|it| Some(*it) != notarized);
         }
-        vault.destroy_all(&drafts).map(|_| ()).map_err(|error| internal(&error.into()))
+        vault.erase_all(&drafts).map(|_| ()).map_err(|error| internal(&error.into()))
     }
 
     /// Stores the documents before the proposals, so that an approver always finds the document.
@@ -380,7 +388,7 @@ impl Inner {
 }
 
 /// Creates an unapproved proposal of the officer `by`, with the current time.
-pub(super) fn proposal(
+pub(super) fn new_proposal(
     record: VersionRef,
     withdrawal: Option<WithdrawalReason>,
     by: OnBehalf,
@@ -389,10 +397,10 @@ pub(super) fn proposal(
     Proposal {
         record,
         withdrawal,
-        by,
+        proposer: by,
         proposed_ms: wall_clock_ms(),
         approved_ms: None,
-        follows,
+        base_version: follows,
         erases_before: None,
     }
 }

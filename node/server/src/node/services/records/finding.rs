@@ -5,7 +5,7 @@ use std::{panic::resume_unwind, thread};
 use precinto_api::{
     ChangedSince, EarlierCopy, NodeError, RecordPage, RecordSearch, StoredRecord, codes,
 };
-use precinto_exchange::{Entry, IndexPosition, MAX_FOUND, Opening, Search};
+use precinto_exchange::{Entry, IndexPosition, MAX_PAGE_RECORDS, Opening, Search};
 use precinto_protocol::{
     agreements::{CopyState, Purpose, RecordRef},
     records::Version,
@@ -67,9 +67,9 @@ impl Inner {
             purpose,
             changed_since,
             oldest_first,
-            withdrawn,
+            includes_withdrawn: withdrawn,
         } = query;
-        if terms.index_format() > self.exchange.vault.indexed_format().map_err(vault_error)? {
+        if terms.min_index_format() > self.exchange.vault.indexed_format().map_err(vault_error)? {
             let message = "this node is still indexing the records that an earlier release stored, \
                 so a search by operator, code, route or text would be incomplete";
             return Err(NodeError::new(codes::INDEX_INCOMPLETE, message).retryable());
@@ -82,7 +82,7 @@ impl Inner {
         let query_terms = terms.clone();
         let kind = record_type.name().into();
         let terms = terms.into_sorted();
-        let limit = limit.min(MAX_FOUND);
+        let limit = limit.min(MAX_PAGE_RECORDS);
         let search = Search { kind, terms, from_ms, until_ms, after: None, limit, oldest_first };
         let records = Vec::new();
         let excluded = 0;
@@ -102,7 +102,7 @@ impl Inner {
             Some(since) => page.fill_with_changes(since, after.as_deref())?,
         };
         let resume = after.is_none().then_some(resume);
-        Ok(RecordPage { records: page.records, next, excluded: page.excluded, resume })
+        Ok(RecordPage { records: page.records, next, excluded_count: page.excluded, resume })
     }
 
     /// Combines a version with the readable part of its document.
@@ -132,7 +132,7 @@ impl Inner {
         Ok(StoredRecord {
             filed_ms: agreement_view.ledger.filing_of(record_type, &version)?.recorded_ms,
             state,
-            earlier,
+            earlier_copy: earlier,
             withheld: entry.as_ref().map(|it| it.withheld.clone()).unwrap_or_default(),
             sharing: sharing.flatten(),
             partial: entry.as_ref().is_some_and(is_partial),
@@ -149,7 +149,7 @@ impl Inner {
         agreement_view: &AgreementView,
         (record_type, newest): (RecordType, &Version<Facts>),
     ) -> Result<Option<EarlierCopy>, NodeError> {
-        for version in agreement_view.ledger.earlier(record_type, newest) {
+        for version in agreement_view.ledger.earlier_versions(record_type, newest) {
             let version = version?;
             let Some(copy) = self.exchange.copy_of(&version)? else { continue };
             let subject = Subject { record_type, version: &version, newest };
@@ -158,7 +158,7 @@ impl Inner {
             else {
                 continue;
             };
-            let record = Record::stored(entry.schema, &entry.text);
+            let record = Record::from_stored(entry.schema, &entry.text);
             let reference = record.as_ref().and_then(Record::reference).map(str::to_owned);
             return Ok(Some(EarlierCopy {
                 version: version.number,
@@ -210,7 +210,10 @@ impl PageBuilder<'_> {
             let entry = usable_entry(entry.map(Some))?;
             let Some(entry) = entry.filter(|it| self.is_match(it)) else { continue };
             let record = RecordKey { owner: entry.member.clone(), id: entry.id };
-            let newest = self.agreement_view.ledger.record(&record.with(self.record_type))?;
+            let newest = self
+                .agreement_view
+                .ledger
+                .newest_with_transaction(&record.into_record_ref(self.record_type))?;
             let may_be_replaced = self.includes_withdrawn && self.query_terms.is_by_reference();
             if let Some(recorded) = newest
                 .filter(|(version, _)| may_be_replaced || version.commitment == entry.commitment)
@@ -237,7 +240,7 @@ impl PageBuilder<'_> {
         // List the record only if its reference is still readable: an agreement may now withhold
         // it.
         if view
-            .earlier
+            .earlier_copy
             .as_ref()
             .is_some_and(|it| it.commitment == copy.commitment && it.reference.is_some())
         {
@@ -261,7 +264,7 @@ impl PageBuilder<'_> {
         let mut changed = Vec::new();
         let mut examined = 0;
         let mut next = None;
-        self.agreement_view.ledger.each_after(
+        self.agreement_view.ledger.each_record_after(
             self.record_type,
             None,
             after.as_ref(),
@@ -327,9 +330,11 @@ impl PageBuilder<'_> {
     /// record is added without its document, so that the client drops its copy.
     fn add_changed(&mut self, version: &Version<Facts>) -> Result<(), NodeError> {
         let exchange = &self.inner.exchange;
-        let record = RecordKey::of(version).with(self.record_type);
-        let Some(recorded) = self.agreement_view.ledger.record(&record)? else { return Ok(()) };
-        let entry = exchange.readable(&version.commitment)?;
+        let record = RecordKey::of(version).into_record_ref(self.record_type);
+        let Some(recorded) = self.agreement_view.ledger.newest_with_transaction(&record)? else {
+            return Ok(());
+        };
+        let entry = exchange.readable_entry(&version.commitment)?;
         let is_covered = exchange
             .basis(&self.agreement_view, (self.record_type, version), self.purpose)?
             .is_some();
@@ -368,7 +373,7 @@ impl PageBuilder<'_> {
             || self
                 .agreement_view
                 .ledger
-                .replaced_order(&RecordKey::of(version).with(self.record_type))?
+                .erase_replaced_order(&RecordKey::of(version).into_record_ref(self.record_type))?
                 .is_some()
         {
             // The owner is the only search term that is still known for an erased version.
@@ -377,7 +382,7 @@ impl PageBuilder<'_> {
         }
         let commitments = exchange.vault.versions(&self.search.kind, &version.member, &version.id);
         for commitment in commitments.map_err(vault_error)? {
-            if self.matching_part(version, exchange.readable(&commitment)?, None)?.is_some() {
+            if self.matching_part(version, exchange.readable_entry(&commitment)?, None)?.is_some() {
                 return Ok(true);
             }
         }
@@ -444,14 +449,14 @@ fn in_halves<T: Sync, R: Send>(items: &[T], work: impl Fn(&[T]) -> R + Sync) -> 
     })
 }
 
-fn format_cursor(IndexPosition { time_ms, head }: IndexPosition) -> String {
+fn format_cursor(IndexPosition { time_ms, commitment_prefix: head }: IndexPosition) -> String {
     format!("{time_ms}-{:016x}", u64::from_be_bytes(head))
 }
 
 fn parse_cursor(cursor: &str) -> Result<IndexPosition, NodeError> {
     let position = cursor.split_once('-').and_then(|(time_ms, head)| {
         let head = u64::from_str_radix(head, 16).ok()?.to_be_bytes();
-        Some(IndexPosition { time_ms: time_ms.parse().ok()?, head })
+        Some(IndexPosition { time_ms: time_ms.parse().ok()?, commitment_prefix: head })
     });
     position.ok_or_else(bad_cursor)
 }

@@ -26,7 +26,7 @@ const MAX_PAGE_BYTES: usize = 4 * 1024 * 1024;
 
 /// Returns the JSON pointers of the document's fields that contain the mention.
 fn matching_pointers(query: &Mention, entry: &Entry) -> Vec<String> {
-    serde_json::from_str(&entry.text).map(|it| query.places(&it)).unwrap_or_default()
+    serde_json::from_str(&entry.text).map(|it| query.matching_pointers(&it)).unwrap_or_default()
 }
 
 impl Inner {
@@ -41,7 +41,7 @@ impl Inner {
         let started = Instant::now();
         for (examined, commitment) in commitments.enumerate() {
             let commitment = commitment.map_err(vault_error)?;
-            if page.found.len() == MAX_FOUND
+            if page.documents.len() == MAX_FOUND
                 || bytes > MAX_PAGE_BYTES
                 || (examined > 0 && started.elapsed() > PAGE_TIME)
             {
@@ -51,10 +51,10 @@ impl Inner {
             match self.exchange.vault.get(&commitment) {
                 Ok(Some(entry)) if !matching_pointers(query, &entry).is_empty() => {
                     bytes += entry.text.len();
-                    page.found.extend(self.describe_match(&agreement_view, query, entry)?);
+                    page.documents.extend(self.describe_match(&agreement_view, query, entry)?);
                 }
                 Ok(_) => {}
-                Err(VaultError::Damaged(_)) => page.damaged += 1,
+                Err(VaultError::Damaged(_)) => page.damaged_count += 1,
                 Err(error) => return Err(vault_error(error)),
             }
         }
@@ -73,8 +73,9 @@ impl Inner {
         let newest = agreement_view.version(&record)?;
         let mut notarized = None;
         if let Some(newest) = &newest {
-            let version =
-                agreement_view.ledger.version_with((record_type, newest), &entry.commitment)?;
+            let version = agreement_view
+                .ledger
+                .version_with_commitment((record_type, newest), &entry.commitment)?;
             let subject =
                 Subject { record_type, version: version.as_ref().unwrap_or(newest), newest };
             let Some(access) = self.exchange.access(agreement_view, subject, entry, None)? else {
@@ -106,7 +107,7 @@ impl Inner {
             newest,
             notarized,
             document: entry.text,
-            places,
+            matching_fields: places,
             holders,
             onward,
         }))
@@ -122,7 +123,7 @@ impl Inner {
         places: &[String],
     ) -> Result<Vec<(Holder, bool)>, NodeError> {
         let version_with = |commitment| {
-            agreement_view.ledger.version_with((record.record_type, newest), commitment)
+            agreement_view.ledger.version_with_commitment((record.record_type, newest), commitment)
         };
         let version = version_with(&filing.commitment)?.map_or(filing.number, |it| it.number);
         let next_version = (version < newest.number)
@@ -131,17 +132,24 @@ impl Inner {
             .transpose()?
             .flatten()
             .map_or(u64::MAX, |(version, _)| version.recorded_ms);
-        let fields =
-            Fields { record, version, current_ms: filing.recorded_ms..replaced_ms, places };
-        let deliveries =
-            self.exchange.vault.holders(record.record_type, &record.id).map_err(vault_error)?;
+        let fields = Fields {
+            record,
+            version,
+            current_period_ms: filing.recorded_ms..replaced_ms,
+            pointers: places,
+        };
+        let deliveries = self
+            .exchange
+            .vault
+            .deliveries_of(record.record_type, &record.id)
+            .map_err(vault_error)?;
         let mut recipients = Vec::new();
         for holder in self.exchange.holders(record.record_type, record.id)? {
             let delivery = deliveries.iter().find(|it| it.node == holder.node);
             let delivered_version =
                 delivery.map(|it| version_with(&it.record.commitment)).transpose()?.flatten();
             match fields.received(
-                agreement_view.agreements.of(filing),
+                agreement_view.agreements.for_version(filing),
                 &holder,
                 delivered_version.map(|it| it.number),
             ) {

@@ -45,7 +45,7 @@ use precinto_api::{
     OfficerCall, PendingPage, PortFuture, ProposalRef, ReadContext, RecordChanges, RecordOpening,
     RecordPage, RecordSearch, RecordsPort, StoredRecord, Submission, TableReceivers, Upload, codes,
 };
-use precinto_exchange::{MAX_FOUND, VaultError};
+use precinto_exchange::{MAX_PAGE_RECORDS, VaultError};
 use precinto_import::tables::{Contents, Correlation};
 use precinto_library::LabelTables;
 use precinto_protocol::{
@@ -97,19 +97,19 @@ struct Inner {
     status: Arc<super::exchange::Status>,
     changes: Live<changes::Changes>,
     /// Arrival number of the newest record that this node has received.
-    received: watch::Receiver<u64>,
+    newest_arrival: watch::Receiver<u64>,
     /// The key under which the vault is encrypted.
     vault_key: VaultKey,
     /// The published code tables that validation uses.
-    codes: tables::PublishedTables,
+    code_tables: tables::PublishedTables,
     /// The channel's lookup key.
     lookup_key: Zeroizing<[u8; 32]>,
     /// Record types whose changes need four-eyes approval.
-    approval: BTreeSet<RecordType>,
+    types_needing_approval: BTreeSet<RecordType>,
     /// Held while a proposal is approved, declined or replaced.
     proposal_lock: Mutex<()>,
     /// Recognizes the repetition of a pending change.
-    recent: RecentChanges,
+    recent_changes: RecentChanges,
 }
 
 impl RecordService {
@@ -125,14 +125,14 @@ impl RecordService {
             node,
             status: super::exchange::Status::start(exchange.clone()),
             changes: Live::new(exchange.clone()),
-            codes: tables::PublishedTables::new(&exchange.member),
+            code_tables: tables::PublishedTables::new(&exchange.member),
             exchange,
-            received,
+            newest_arrival: received,
             vault_key: config.vault_key.clone(),
             lookup_key: config.key("lookup.key")?,
-            approval: config.approval.clone(),
+            types_needing_approval: config.approval.clone(),
             proposal_lock: Mutex::default(),
-            recent: RecentChanges::default(),
+            recent_changes: RecentChanges::default(),
         })))
     }
 
@@ -149,7 +149,7 @@ impl RecordService {
         &self,
         work: impl FnOnce(&Inner) -> Result<T, NodeError> + Send + 'static,
     ) -> Result<T, NodeError> {
-        self.0.exchange.check_own_records().await?;
+        self.0.exchange.check_can_show_own_records().await?;
         self.blocking(work).await
     }
 }
@@ -188,7 +188,7 @@ impl RecordsPort for RecordService {
                 )
             };
             let digests = documents.iter().map(identify).collect();
-            self.change(digests, move |inner, pending| {
+            self.submit_changes(digests, move |inner, pending| {
                 Ok((officer, inner.draft((options, &keys), record_type, &documents, pending)))
             })
             .await
@@ -198,7 +198,7 @@ impl RecordsPort for RecordService {
     fn label_tables(&self) -> BoxFuture<'_, Arc<LabelTables>> {
         Box::pin(self.blocking(|inner| {
             inner.update_tables();
-            inner.codes.labels()
+            inner.code_tables.labels()
         }))
     }
 
@@ -212,7 +212,7 @@ impl RecordsPort for RecordService {
     ) -> BoxFuture<'_, Result<AcceptedChange, FilingError>> {
         let digest =
             digest("withdraw", record_type, follows, &[&id.0, reason.to_string().as_bytes()]);
-        Box::pin(self.change_one((officer, digest), move |inner| {
+        Box::pin(self.submit_change((officer, digest), move |inner| {
             Ok((
                 officer,
                 inner.withdraw(officer, &inner.own_record_ref(record_type, id), reason, follows)?,
@@ -238,7 +238,7 @@ impl RecordsPort for RecordService {
         let approve = move |proposed: ProposalRef| {
             let content = [&officer.pseudonym[..], &proposed.id.0, proposed.commitment.as_bytes()];
             let digest = digest("approve", record_type, None, &content);
-            self.change_one((officer, digest), move |it| {
+            self.submit_change((officer, digest), move |it| {
                 it.approve(officer, record_type, &proposed)
             })
         };
@@ -280,7 +280,7 @@ impl RecordsPort for RecordService {
         version: Option<u32>,
     ) -> PortFuture<'_, Option<StoredRecord>> {
         Box::pin(self.read_private(move |inner| {
-            inner.exchange.check_owner(&record.owner)?;
+            inner.exchange.check_can_show_records_of(&record.owner)?;
             let agreement_view =
                 AgreementView::newest(&inner.exchange.ledger, &inner.exchange.member)?;
             let Some((newest, recorded, access)) =
@@ -294,7 +294,7 @@ impl RecordsPort for RecordService {
         }))
     }
 
-    fn show_for(
+    fn show_for_purpose(
         &self,
         record: RecordRef,
         purpose: Purpose,
@@ -303,7 +303,7 @@ impl RecordsPort for RecordService {
     }
 
     fn changes(&self, query: ChangesQuery) -> PortFuture<'_, RecordChanges> {
-        Box::pin(self.changed(query))
+        Box::pin(self.read_changes(query))
     }
 
     fn mentions(&self, query: Mention, from: Hash) -> PortFuture<'_, Mentions> {
@@ -318,7 +318,7 @@ impl RecordsPort for RecordService {
         follows: Option<u32>,
     ) -> BoxFuture<'_, Result<AcceptedChange, FilingError>> {
         let digest = digest("erase-replaced", record_type, follows, &[&id.0]);
-        Box::pin(self.change_one((officer, digest), move |inner| {
+        Box::pin(self.submit_change((officer, digest), move |inner| {
             Ok((
                 officer,
                 inner.erase_replaced(officer, inner.own_record_ref(record_type, id), follows)?,
@@ -330,7 +330,7 @@ impl RecordsPort for RecordService {
         Box::pin(self.blocking(move |inner| inner.exchange.count_copies(&owner)))
     }
 
-    fn copies_erasure(&self, order: EraseCopies) -> PortFuture<'_, OfficerCall> {
+    fn erase_copies_call(&self, order: EraseCopies) -> PortFuture<'_, OfficerCall> {
         Box::pin(self.blocking(move |inner| inner.copies_erasure(&order)))
     }
 
@@ -339,7 +339,7 @@ impl RecordsPort for RecordService {
             // Postpone the upload's expiry, because a client that finds its file here does not
             // upload it again.
             inner.exchange.vault.renew_upload(&digest);
-            let lookup = inner.exchange.vault.file(&digest);
+            let lookup = inner.exchange.vault.file_state(&digest);
             lookup.map(|it| it.map(api_file_state)).map_err(|error| internal(&error.into()))
         }))
     }
@@ -355,14 +355,14 @@ impl RecordsPort for RecordService {
             inner.exchange.check_space()?;
             inner.exchange.vault.renew_upload(&digest);
             let result = inner.exchange.vault.add_chunk(&digest, bytes, index, &content);
-            result.map(api_file_state).map_err(|error| inner.exchange.refused(error))
+            result.map(api_file_state).map_err(|error| inner.exchange.chunk_rejection_error(error))
         }))
     }
 
     fn chunk(&self, record: RecordRef, file: Hash, index: u32) -> PortFuture<'_, Vec<u8>> {
         Box::pin(async move {
-            self.0.exchange.check_own_records().await?;
-            self.0.exchange.chunk(record, file, index).await
+            self.0.exchange.check_can_show_own_records().await?;
+            self.0.exchange.read_or_fetch_chunk(record, file, index).await
         })
     }
 
@@ -393,17 +393,17 @@ impl RecordsPort for RecordService {
             }
             // Otherwise, read the file through a reference-table record that shares it.
             let mut terms = Terms::default();
-            terms.reference(&file.to_hex());
+            terms.add_reference(&file.to_hex());
             let query = RecordSearch {
                 terms,
                 from_ms: 0,
                 until_ms: u64::MAX,
                 after: None,
-                limit: MAX_FOUND,
+                limit: MAX_PAGE_RECORDS,
                 purpose: None,
                 changed_since: None,
                 oldest_first: false,
-                withdrawn: false,
+                includes_withdrawn: false,
             };
             let record_type = RecordType::ReferenceTable;
             for StoredRecord { version, .. } in self.find(record_type, query).await?.records {
@@ -488,7 +488,7 @@ impl RecordsPort for RecordService {
         Box::pin(self.read_private(move |inner| inner.exchange.coverage(record_type, purpose)))
     }
 
-    fn partners(&self) -> PortFuture<'_, ExchangeStatus> {
+    fn exchange_status(&self) -> PortFuture<'_, ExchangeStatus> {
         Box::pin(self.0.status.current())
     }
 
@@ -500,12 +500,12 @@ impl RecordsPort for RecordService {
         Box::pin(self.blocking(move |inner| inner.exchange.received_report(&transaction)))
     }
 
-    fn received(&self, from: Cursor, limit: usize) -> PortFuture<'_, Vec<EventView>> {
-        Box::pin(self.blocking(move |inner| inner.exchange.received(from, limit)))
+    fn arrival_events(&self, from: Cursor, limit: usize) -> PortFuture<'_, Vec<EventView>> {
+        Box::pin(self.blocking(move |inner| inner.exchange.received_events(from, limit)))
     }
 
-    fn received_heights(&self) -> watch::Receiver<u64> {
-        self.0.received.clone()
+    fn watch_arrival_height(&self) -> watch::Receiver<u64> {
+        self.0.newest_arrival.clone()
     }
 
     fn encrypt_note(&self, record: RecordId, text: String) -> PortFuture<'_, Vec<u8>> {
@@ -541,13 +541,14 @@ impl Inner {
                 _ => internal(&error),
             }
         })?;
-        self.exchange.ids.save(&self.exchange.vault);
+        self.exchange.id_key_store.save(&self.exchange.vault);
         Ok(())
     }
 
     /// Reloads the published tables. On failure, the previous tables stay in use.
     fn update_tables(&self) {
-        let result = self.ledger().and_then(|ledger| self.codes.update(&ledger, &self.exchange));
+        let result =
+            self.ledger().and_then(|ledger| self.code_tables.update(&ledger, &self.exchange));
         if let Err(error) = result {
             tracing::error!(%error, "failed to read the published code tables");
         }
@@ -556,7 +557,7 @@ impl Inner {
     /// Returns the checker with the tables that are in force.
     fn checker(&self) -> Arc<Checker> {
         self.update_tables();
-        self.codes.checker()
+        self.code_tables.checker()
     }
 
     fn ledger(&self) -> Result<LedgerState, NodeError> {
@@ -575,7 +576,9 @@ impl Inner {
         record: &RecordRef,
         number: Option<u32>,
     ) -> Result<Option<VersionLookup>, NodeError> {
-        let Some(newest) = agreement_view.ledger.record(record)? else { return Ok(None) };
+        let Some(newest) = agreement_view.ledger.newest_with_transaction(record)? else {
+            return Ok(None);
+        };
         let recorded = match number {
             None => Some(newest.clone()),
             Some(number) => agreement_view.ledger.version_by_number(record, number)?,
@@ -583,7 +586,7 @@ impl Inner {
         let Some(recorded) = recorded else { return Ok(None) };
         let subject =
             Subject { record_type: record.record_type, version: &recorded.0, newest: &newest.0 };
-        let entry = self.exchange.readable(&recorded.0.commitment)?;
+        let entry = self.exchange.readable_entry(&recorded.0.commitment)?;
         let access = entry.map(|it| self.exchange.access(agreement_view, subject, it, None));
         let access = access.transpose()?.flatten();
         Ok(Some((newest.0, recorded, access)))

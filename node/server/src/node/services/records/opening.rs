@@ -40,7 +40,7 @@ impl Inner {
         // commitment, even if an agreement now withholds more fields.
         let copy = self
             .exchange
-            .readable(&readable_entry.commitment)?
+            .readable_entry(&readable_entry.commitment)?
             .ok_or_else(|| not_held_error(record))?;
         let invalid_fields_error =
             |cause| NodeError::new(codes::INVALID_PARAMETER, format!("fields: {cause}"));

@@ -78,7 +78,8 @@ impl Inner {
         if bytes > MAX_READ_BYTES {
             return Ok(tables::describe(publish, bytes, None).to_string());
         }
-        let content = owner::blocking(move || super::tables::read(&exchange.vault, &file)).await;
-        decoding::describe(publish, content.map_err(|error| internal(&error))?).await
+        let content =
+            owner::blocking(move || super::tables::read_vault_file(&exchange.vault, &file)).await;
+        decoding::describe_table(publish, content.map_err(|error| internal(&error))?).await
     }
 }

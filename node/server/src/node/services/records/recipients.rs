@@ -13,9 +13,9 @@ pub(super) struct Fields<'a> {
     pub(super) record: &'a RecordRef,
     pub(super) version: u32,
     /// The period from the version's filing to its replacement, in ledger time.
-    pub(super) current_ms: Range<u64>,
+    pub(super) current_period_ms: Range<u64>,
     /// JSON pointers to the fields.
-    pub(super) places: &'a [String],
+    pub(super) pointers: &'a [String],
 }
 
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -40,7 +40,7 @@ impl Fields<'_> {
                 .shares
                 .iter()
                 .filter(|share| share.record_type == self.record.record_type);
-            shares.any(|share| self.places.iter().any(|pointer| !share.withholds(pointer)))
+            shares.any(|share| self.pointers.iter().any(|pointer| !share.withholds(pointer)))
         };
         let mut sharing_agreements = agreements.iter().filter(shares_any_field);
         if delivered_version == Some(self.version)
@@ -50,14 +50,14 @@ impl Fields<'_> {
         }
         // If the replaced versions were ordered erased, consider all earlier deliveries: those
         // versions may have had the same fields.
-        let has_erasure_order = holder.replaced.is_some();
+        let has_erasure_order = holder.replaced_erasure.is_some();
         if !has_erasure_order && delivered_version.is_some_and(|it| it < self.version) {
             return Received::No;
         }
-        let from_ms = if has_erasure_order { 0 } else { self.current_ms.start };
+        let from_ms = if has_erasure_order { 0 } else { self.current_period_ms.start };
         let pair = [&*self.record.owner, &holder.member];
         match sharing_agreements
-            .any(|it| overlaps_period(agreements, it, pair, from_ms..self.current_ms.end))
+            .any(|it| overlaps_period(agreements, it, pair, from_ms..self.current_period_ms.end))
         {
             true => Received::Possibly,
             false => Received::No,
@@ -147,13 +147,18 @@ mod tests {
                 member: "br".into(),
                 node: 2,
                 agreement: "part".into(),
-                given_ms: 30,
+                delivered_ms: 30,
                 verified: true,
                 destroyed_ms: None,
-                replaced,
+                replaced_erasure: replaced,
                 readers: vec![],
             };
-            let fields = Fields { record: &record, version, current_ms, places: &[place.into()] };
+            let fields = Fields {
+                record: &record,
+                version,
+                current_period_ms: current_ms,
+                pointers: &[place.into()],
+            };
             assert_eq!(
                 fields.received(&agreements, &holder, Some(2)),
                 expected,

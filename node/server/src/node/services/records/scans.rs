@@ -26,7 +26,7 @@ impl Inner {
     /// Refuses a correction that would silently change the meaning of its labels. That happens if
     /// the `taxonomy` field is unchanged, but now refers to a table that defines the labels
     /// differently.
-    pub(super) fn check_meanings(
+    pub(super) fn check_label_meanings(
         &self,
         ledger: &LedgerState,
         record: &Record,
@@ -34,7 +34,7 @@ impl Inner {
     ) -> Result<(), NodeError> {
         let document = record.value();
         let Some(annotations) = document["annotations"].as_array() else { return Ok(()) };
-        let stored_document = self.stored(&current.commitment)?;
+        let stored_document = self.stored_document(&current.commitment)?;
         let Some(stored_document) =
             stored_document.filter(|it| it["taxonomy"] == document["taxonomy"])
         else {
@@ -44,7 +44,7 @@ impl Inner {
         let old_labelling = Labelling::of(&current.member, &stored_document, filed_ms);
         let new_labelling = Labelling::of(&current.member, document, u64::MAX);
         let labels = annotations.iter().filter_map(|it| it["label"].as_str());
-        self.codes.labels().check_move(&old_labelling, &new_labelling, labels).map_err(|cause| {
+        self.code_tables.labels().check_meanings_preserved(&old_labelling, &new_labelling, labels).map_err(|cause| {
             let hint = "Another file was published under the name of the scan's table. Write the intended table as \
                         OWNER/NAME, such as common/cargo-labels, or publish its file as a new version and name that.";
             NodeError {

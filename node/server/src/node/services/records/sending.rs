@@ -89,7 +89,7 @@ type DraftBatch = (OnBehalf, Vec<Result<Draft, FilingError>>);
 impl RecordService {
     /// Drafts and sends changes, and returns one result for each of `digests`. For each change,
     /// `draft` gets the result of an equal change that is still pending, if there is one.
-    pub(super) async fn change(
+    pub(super) async fn submit_changes(
         &self,
         digests: Vec<Hash>,
         draft: impl FnOnce(&Inner, Vec<Option<AcceptedChange>>) -> Result<DraftBatch, FilingError>
@@ -98,13 +98,13 @@ impl RecordService {
     ) -> Vec<Result<AcceptedChange, FilingError>> {
         let service = self.clone();
         let count = digests.len();
-        let drafting_guard = self.0.recent.drafting.lock(digests.clone()).await;
+        let drafting_guard = self.0.recent_changes.drafting.lock(digests.clone()).await;
         let change = async move {
             let _guard = drafting_guard;
             let pending = service.still_pending(&digests).await?;
             let (officer, drafts) = service.blocking(move |inner| draft(inner, pending)).await?;
             let results = service.send(officer, drafts).await;
-            service.0.recent.remember(&digests, &results);
+            service.0.recent_changes.remember(&digests, &results);
             Ok::<_, FilingError>(results)
         };
         // Run in a separate task, so that the transactions are cached even if the client
@@ -114,9 +114,9 @@ impl RecordService {
         results.unwrap_or_else(|error| vec![Err(error); count])
     }
 
-    /// Like [`RecordService::change`], but for a single change. Does not call `draft` if an
+    /// Like [`RecordService::submit_changes`], but for a single change. Does not call `draft` if an
     /// identical change is pending.
-    pub(super) async fn change_one(
+    pub(super) async fn submit_change(
         &self,
         (caller, digest): (OnBehalf, Hash),
         draft: impl FnOnce(&Inner) -> Result<(OnBehalf, Draft), FilingError> + Send + 'static,
@@ -128,7 +128,7 @@ impl RecordService {
             };
             Ok((officer, vec![Ok(draft)]))
         };
-        self.change(vec![digest], draft).await.pop().expect("one result for each change")
+        self.submit_changes(vec![digest], draft).await.pop().expect("one result for each change")
     }
 
     /// Returns, for each digest, the cached change if its transaction is still pending.
@@ -136,11 +136,11 @@ impl RecordService {
         &self,
         digests: &[Hash],
     ) -> Result<Vec<Option<AcceptedChange>>, FilingError> {
-        let mut recent_changes = self.0.recent.find(digests);
+        let mut recent_changes = self.0.recent_changes.find(digests);
         let ids: Vec<_> = recent_changes.iter().flatten().filter_map(|it| it.transaction).collect();
         if !ids.is_empty() {
             let views =
-                self.0.node.wait(ids, Wait { attested: false, within: Duration::ZERO }).await?;
+                self.0.node.wait(ids, Wait { attested: false, timeout: Duration::ZERO }).await?;
             for (accepted, view) in recent_changes.iter_mut().filter(|it| it.is_some()).zip(views) {
                 accepted.take_if(|_| view.status != Status::Pending);
             }

@@ -41,8 +41,8 @@ impl RecordService {
             }
             if state.complete {
                 let content = self.blocking(move |inner| {
-                    let content =
-                        tables::read(&inner.exchange.vault, &file).map_err(|it| internal(&it))?;
+                    let content = tables::read_vault_file(&inner.exchange.vault, &file)
+                        .map_err(|it| internal(&it))?;
                     // Check the size: the file may have been erased while this call waited for a
                     // decoder.
                     if content.len() as u64 == state.bytes {
@@ -51,7 +51,7 @@ impl RecordService {
                         Err(incomplete_file_error())
                     }
                 });
-                return cache.get((file, job), content).await;
+                return cache.get_or_decode((file, job), content).await;
             }
             chunk_index = state.chunks;
         }

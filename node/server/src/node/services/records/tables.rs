@@ -215,7 +215,7 @@ impl Inner {
         let name = format!("schema-{record_type}");
         self.ledger()?.each_edition(COMMON, &name, |TableVersion { edition, .. }| {
             if edition.effective <= today {
-                let schema = Schema::with_hash(edition.digest);
+                let schema = Schema::find_by_hash(edition.digest);
                 known_schema = schema.filter(|it| it.record_type == record_type);
                 if known_schema.is_none() {
                     unknown_label.get_or_insert(edition.label);
@@ -223,9 +223,10 @@ impl Inner {
             }
             known_schema.is_none()
         })?;
-        if let Some(label) = unknown_label.filter(|it| self.codes.record_unknown_schema(&name, it))
+        if let Some(label) =
+            unknown_label.filter(|it| self.code_tables.record_unknown_schema(&name, it))
         {
-            self.exchange.metrics.alarm("record");
+            self.exchange.metrics.raise_alarm("record");
             tracing::error!(
                 code = "unknown-schema",
                 name,
@@ -300,9 +301,9 @@ impl Source {
             Content::Unknown(_) => return self.add_missing_to(tables),
         };
         match (&self.list, codes) {
-            (List::Codes(name, from), Some(codes)) => tables.with(name, *from, codes.iter()),
+            (List::Codes(name, from), Some(codes)) => tables.with_list(name, *from, codes.iter()),
             (List::Edition(_, from), Some(codes @ Codes { edition: Some(year), .. })) => {
-                tables.with(&format!("hs-{year}"), *from, codes.iter())
+                tables.with_list(&format!("hs-{year}"), *from, codes.iter())
             }
             _ => tables,
         }
@@ -312,9 +313,9 @@ impl Source {
     fn add_missing_to(&self, tables: Tables) -> Tables {
         match &self.list {
             List::Labels(_) => tables,
-            List::Codes(name, from) => tables.with_missing(name, *from),
+            List::Codes(name, from) => tables.with_missing_list(name, *from),
             List::Edition(label, from) => match tables::edition(label) {
-                Ok(year) => tables.with_missing(&format!("hs-{year}"), *from),
+                Ok(year) => tables.with_missing_list(&format!("hs-{year}"), *from),
                 Err(_) => tables,
             },
         }
@@ -337,7 +338,7 @@ impl Source {
                 return Content::Unknown(None);
             }
         };
-        let loaded = match read(vault, file) {
+        let loaded = match read_vault_file(vault, file) {
             Ok(bytes) => decoding::load_codes(bytes, *code_kind, label, layout),
             Err(error) => Err(std::io::Error::other(error).into()),
         };
@@ -364,7 +365,7 @@ impl Source {
 /// Adds each usable taxonomy to `tables`, under every name by which records can refer to it.
 /// `missing` lists the digests of the files whose codes are unknown.
 fn with_taxonomies(mut tables: Tables, labels: &LabelTables, missing: &[Hash]) -> Tables {
-    for (names, PublishedLabels { version, labels, .. }) in labels.usable() {
+    for (names, PublishedLabels { version, labels, .. }) in labels.usable_versions() {
         let edition = &version.edition;
         for name in names {
             tables = if missing.contains(&edition.digest) {
@@ -441,7 +442,7 @@ fn versions(ledger: &LedgerState, owner: &str, name: &str) -> Result<Vec<TableVe
 }
 
 /// Reads a whole file from the vault.
-pub(in crate::node) fn read(vault: &Vault, file: &Hash) -> anyhow::Result<Vec<u8>> {
+pub(in crate::node) fn read_vault_file(vault: &Vault, file: &Hash) -> anyhow::Result<Vec<u8>> {
     let mut content = Vec::new();
     for index in 0.. {
         let Some(chunk) = vault.chunk(file, index)? else { break };

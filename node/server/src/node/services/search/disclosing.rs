@@ -18,7 +18,7 @@ use crate::node::{
 /// Discloses the operator's legal name, and each identifier that matches one of `list_entries`.
 /// These are the entries of the checked list of operators that the proof covers. Omits the fields
 /// that the member may not use now.
-pub(super) fn holder(
+pub(super) fn disclose_holder(
     exchange: &Exchange,
     agreements: &AgreementView,
     record: &RecordRef,
@@ -28,7 +28,7 @@ pub(super) fn holder(
     let basis = exchange.basis(agreements, (record.record_type, &version), None)?;
     let Some((basis, copy)) = basis.zip(exchange.copy_of(&version)?) else { return Ok(None) };
     let document: Value = serde_json::from_str(&copy.text).map_err(|it| internal(&it.into()))?;
-    let visible = basis.visible(&document, &copy.withheld);
+    let visible = basis.visible_document(&document, &copy.withheld);
     let mut pointers = Vec::from_iter(visible.pointer(LEGAL_NAME).map(|_| LEGAL_NAME.to_owned()));
     for (index, identifier) in visible["identifiers"].as_array().into_iter().flatten().enumerate() {
         let Some((scheme, value)) = identifier["scheme"].as_str().zip(identifier["value"].as_str())

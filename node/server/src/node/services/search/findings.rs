@@ -8,7 +8,7 @@ use std::sync::Arc;
 use precinto_api::NodeError;
 use precinto_protocol::records::{RecordId, Version};
 use precinto_records::{Facts, RecordType};
-use precinto_register::{ANNOUNCED_MS, Finding, Findings, Revision};
+use precinto_register::{Finding, Findings, NOTIFICATION_PERIOD_MS, Revision};
 use serde_json::Value;
 
 use crate::node::{
@@ -40,7 +40,7 @@ impl Tracker for Alerts {
         for (index, newest) in versions.iter().enumerate() {
             if newest.number > 1 && newest.member != exchange.member {
                 let (revision, retention_end_ms) = revision(exchange, agreements, newest)?.unzip();
-                self.0.revise((newest.member.clone(), newest.id), revision);
+                self.0.set_revision((newest.member.clone(), newest.id), revision);
                 schedule.extend(retention_end_ms.flatten().map(|it| (index, Recheck::At(it))));
             }
         }
@@ -60,12 +60,12 @@ fn revision(
     agreements: &AgreementView,
     newest: &Version<Facts>,
 ) -> Result<Option<(Revision, Option<u64>)>, NodeError> {
-    let from_ms = wall_clock_ms().saturating_sub(ANNOUNCED_MS);
+    let from_ms = wall_clock_ms().saturating_sub(NOTIFICATION_PERIOD_MS);
     let mut earlier = Vec::new();
     let mut retention_ends = Vec::new();
     let mut was_shared = false;
     let mut replaced_ms = newest.recorded_ms;
-    let mut versions = agreements.ledger.earlier(Findings::TYPE, newest);
+    let mut versions = agreements.ledger.earlier_versions(Findings::TYPE, newest);
     while replaced_ms >= from_ms
         && let Some(version) = versions.next().transpose()?
     {
@@ -85,15 +85,16 @@ fn revision(
         return Ok(None);
     };
     earlier.reverse();
-    let first_version =
-        agreements.ledger.version_by_number(&RecordKey::of(newest).with(Findings::TYPE), 1)?;
+    let first_version = agreements
+        .ledger
+        .version_by_number(&RecordKey::of(newest).into_record_ref(Findings::TYPE), 1)?;
     let revision = Revision {
         newest: Arc::new(facts),
         withdrawn: newest.withdrawn,
         is_shared: Findings::basis(exchange, agreements, newest)?.is_some(),
         was_shared,
-        first_ms: first_version.map_or(0, |(version, _)| version.recorded_ms),
-        earlier,
+        first_recorded_ms: first_version.map_or(0, |(version, _)| version.recorded_ms),
+        replaced_findings: earlier,
     };
     Ok(Some((revision, retention_ends.into_iter().min())))
 }
@@ -106,7 +107,7 @@ pub(super) fn document(
     finding: &Finding,
 ) -> Result<Value, NodeError> {
     let (owner, id) = finding.key.clone();
-    let record = RecordKey { owner, id }.with(Findings::TYPE);
+    let record = RecordKey { owner, id }.into_record_ref(Findings::TYPE);
     let versions = agreements
         .ledger
         .version_by_number(&record, finding.version)?

@@ -32,7 +32,9 @@ use self::{
     findings::Alerts,
     register::{LiveRegister, REGISTER},
 };
-pub(in crate::node) use self::{seizures::Seizures, summary::Counters, transactions::last_height};
+pub(in crate::node) use self::{
+    seizures::Seizures, summary::Counters, transactions::last_height_until,
+};
 use super::{
     controls::Controls,
     cursor::RecordKey,
@@ -205,8 +207,8 @@ impl SearchPort for Indexes {
         }))
     }
 
-    fn without_alerts(&self) -> PortFuture<'_, Vec<MemberId>> {
-        Box::pin(self.read(|exchange, agreements| Ok(exchange.without_alerts(agreements))))
+    fn partners_without_alerts(&self) -> PortFuture<'_, Vec<MemberId>> {
+        Box::pin(self.read(|exchange, agreements| Ok(exchange.partners_without_alerts(agreements))))
     }
 
     fn find_names(&self, text: String, limit: usize) -> PortFuture<'_, NameMatches> {
@@ -218,7 +220,7 @@ impl SearchPort for Indexes {
                 let mut matches = NameMatches { indexing: !is_current, ..NameMatches::default() };
                 for (examined, (details, grade)) in index.find(&query).enumerate() {
                     if matches.authorizations.len() == limit || examined >= MAX_CANDIDATES {
-                        matches.more = true;
+                        matches.has_more = true;
                         break;
                     }
                     if grade == Grade::Similar && matches.similar.len() >= limit {
@@ -268,9 +270,10 @@ impl SearchPort for Indexes {
         Box::pin(self.read(move |exchange, agreements| {
             let mut disclosures = BTreeMap::new();
             for ((owner, id), entries) in entries_by_record {
-                let record = RecordKey { owner: owner.clone(), id }.with(RecordType::Aeo);
+                let record =
+                    RecordKey { owner: owner.clone(), id }.into_record_ref(RecordType::Aeo);
                 disclosures.extend(
-                    disclosing::holder(exchange, agreements, &record, &entries)?
+                    disclosing::disclose_holder(exchange, agreements, &record, &entries)?
                         .map(|it| ((owner, id), it)),
                 );
             }
@@ -298,7 +301,7 @@ fn usable_document(
     agreements: &AgreementView,
     key: &RecordKey,
 ) -> Result<Option<(String, Value)>, NodeError> {
-    let version = agreements.ledger.version(&key.clone().with(RecordType::Aeo))?;
+    let version = agreements.ledger.version(&key.clone().into_record_ref(RecordType::Aeo))?;
     let Some(version) = version else { return Ok(None) };
     let Some(basis) = NameIndex::basis(exchange, agreements, &version)? else { return Ok(None) };
     let (Some(mut entry), Facts::Details(facts)) = (exchange.copy_of(&version)?, version.facts)
@@ -320,8 +323,8 @@ fn details(
 ) -> Result<Option<OperatorDetails>, NodeError> {
     let mut rare_terms = Terms::default();
     let mut frequent_terms = Terms::default();
-    rare_terms.reference(number);
-    frequent_terms.member(member);
+    rare_terms.add_reference(number);
+    frequent_terms.add_member(member);
     let search = Search {
         kind: RecordType::Aeo.name().into(),
         terms: [rare_terms.into_sorted(), frequent_terms.into_sorted()].concat(),
@@ -333,7 +336,7 @@ fn details(
     };
     let mut previous_record_id = None;
     for commitment in exchange.vault.find(&search).map_err(vault_error)?.commitments {
-        let Some(entry) = exchange.readable(&commitment)? else { continue };
+        let Some(entry) = exchange.readable_entry(&commitment)? else { continue };
         if previous_record_id.replace(entry.id) == Some(entry.id) {
             continue;
         }

@@ -72,7 +72,7 @@ impl LiveRegister {
         let head = ledger.view().head().map_err(|error| internal(&error.into()))?;
         let end = Position { height: head.map_or(0, |it| it.block.height) + 1, index: 0 };
         let mut follower = self.0.clone().read_owned().await;
-        let present_ms = |it: &Follower| exchange.link.present_ms(it.register.state().time_ms);
+        let present_ms = |it: &Follower| exchange.link.query_time_ms(it.register.state().time_ms);
         while !follower.has_reached(end)
             || follower.register.needs_status_refresh(present_ms(&follower))
         {
@@ -84,7 +84,8 @@ impl LiveRegister {
             let (result, write_guard) = owner::blocking(move || {
                 let step = write_guard.step(&state);
                 if write_guard.has_reached(end) {
-                    let present_ms = exchange.link.present_ms(write_guard.register.state().time_ms);
+                    let present_ms =
+                        exchange.link.query_time_ms(write_guard.register.state().time_ms);
                     write_guard.register.refresh_statuses(present_ms);
                 }
                 (step.and_then(|()| write_guard.report_progress(&exchange, &state)), write_guard)

@@ -72,7 +72,7 @@ impl Projection for Seizures {
 
     fn read(version: &Version<Facts>, document: &Value, _: Basis<'_>) -> Self::Item {
         let Facts::Control(facts) = &version.facts else { return (Month::FIRST, Box::default()) };
-        let Some(seizures) = Seized::all(document) else {
+        let Some(seizures) = Seized::from_control_result(document) else {
             return (facts.month, [(Key::Unknown, 0)].into());
         };
         let code = |text: Option<&str>| text.filter(|it| it.len() <= MAX_CODE_BYTES).map(Box::from);
@@ -113,7 +113,7 @@ impl Seizures {
     /// Adds to `summary` the seized quantities of the members and months in `scope`.
     pub(super) fn add_to(&self, summary: &mut ControlSummary, scope: &SummaryScope) {
         let mut totals = BTreeMap::<&Key, Tally>::new();
-        let months = self.0.iter().filter(|((member, month), _)| scope.has(member, *month));
+        let months = self.0.iter().filter(|((member, month), _)| scope.includes(member, *month));
         for (key, Tally { amount, count }) in months.flat_map(|(_, month_totals)| month_totals) {
             let total = totals.entry(key).or_default();
             total.amount = total.amount.saturating_add(*amount);

@@ -156,7 +156,7 @@ impl Counters {
         for (member, counters) in &self.0 {
             let mut left_out = 0;
             for (&(_, key), &Tally { count, findings }) in
-                counters.iter().filter(|((month, _), _)| scope.has(member, *month))
+                counters.iter().filter(|((month, _), _)| scope.includes(member, *month))
             {
                 if let Key::Row(month, finding, random) = key {
                     let month = month.to_string();

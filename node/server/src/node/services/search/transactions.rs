@@ -20,9 +20,9 @@ pub(super) fn page(
 ) -> anyhow::Result<TransactionPage> {
     // Skip the oldest block summary: it belongs to the genesis or to a snapshot, and has no stored
     // block.
-    let first_height = view.base()? + 1;
+    let first_height = view.base_height()? + 1;
     let newest =
-        Cursor { height: last_height(view, first_height, filter.until_ms)?, index: u32::MAX };
+        Cursor { height: last_height_until(view, first_height, filter.until_ms)?, index: u32::MAX };
     let start = filter.start.map_or(newest, |start| start.min(newest));
     let mut page = TransactionPage::default();
     let mut examined = 0;
@@ -34,11 +34,11 @@ pub(super) fn page(
         if examined > MAX_EXAMINED {
             return Ok(TransactionPage { next: Some(Cursor { height, index: u32::MAX }), ..page });
         }
-        if summary.outcomes == 0 {
+        if summary.outcome_count == 0 {
             continue;
         }
         let block = view.block(height)?.context("a block with transactions is missing")?;
-        for stored in view.outcomes(height, 0, summary.outcomes as usize)?.into_iter().rev() {
+        for stored in view.outcomes(height, 0, summary.outcome_count as usize)?.into_iter().rev() {
             let record: OutcomeRecord = cbor::decode(&stored.bytes)?;
             let position = Cursor { height, index: record.index };
             if position > start {
@@ -85,7 +85,7 @@ fn events_of(
     };
     // Find the item's first event by binary search.
     let mut low = 0;
-    let mut high = block.events;
+    let mut high = block.event_count;
     while low < high {
         let middle = low + (high - low) / 2;
         match read(middle)?.index < item_index {
@@ -94,7 +94,7 @@ fn events_of(
         }
     }
     let mut events = Vec::new();
-    for index in low..block.events {
+    for index in low..block.event_count {
         let record = read(index)?;
         if record.index != item_index {
             break;
@@ -106,7 +106,7 @@ fn events_of(
 
 /// Returns the height of the last block whose ledger time is at most `until_ms`, or a height below
 /// `first_height` if there is none.
-pub(in crate::node) fn last_height(
+pub(in crate::node) fn last_height_until(
     view: &LedgerView,
     first_height: u64,
     until_ms: u64,

@@ -40,19 +40,19 @@ use super::super::{Attester, Dependencies, Gossip, Halt, Metrics, run};
 const TIMEOUT: Duration = Duration::from_secs(30);
 
 /// Number of leaves in every block except the genesis. With two, every odd size is within a block.
-pub(super) const LEAVES: u64 = 2;
+pub(super) const LEAVES_PER_BLOCK: u64 = 2;
 
 pub(super) const ORIGIN: Origin = Origin { channel: Hash([7; 32]), epoch: 0 };
 
 /// The node under test.
-pub(super) const SUBJECT: NodeId = 1;
+pub(super) const NODE_UNDER_TEST: NodeId = 1;
 
 pub(super) async fn with_timeout<T>(what: impl Future<Output = T>) -> T {
     timeout(TIMEOUT, what).await.expect("it happens within the bound")
 }
 
 /// Waits for a condition that no event announces.
-pub(super) async fn until(mut condition: impl FnMut() -> bool) {
+pub(super) async fn wait_until(mut condition: impl FnMut() -> bool) {
     let mut look = interval(Duration::from_millis(2));
     with_timeout(async {
         while !condition() {
@@ -87,7 +87,7 @@ pub(super) fn nodes() -> Vec<Node> {
 }
 
 pub(super) fn identity() -> StorageIdentity {
-    StorageIdentity { storage_id: [1; 16], node: SUBJECT, genesis: ORIGIN.channel }
+    StorageIdentity { storage_id: [1; 16], node: NODE_UNDER_TEST, genesis: ORIGIN.channel }
 }
 
 /// Returns `checkpoint` signed by `node`.
@@ -128,13 +128,13 @@ impl TestLedger {
     }
 
     /// Returns the correct checkpoint after the next block, without committing the block.
-    pub(super) fn ahead(&self) -> Checkpoint {
-        self.ahead_by(LEAVES)
+    pub(super) fn next_checkpoint(&self) -> Checkpoint {
+        self.checkpoint_after_leaves(LEAVES_PER_BLOCK)
     }
 
     /// Returns the correct checkpoint after `leaves` leaves of the next block, without committing
     /// the block.
-    pub(super) fn ahead_by(&self, leaves: u64) -> Checkpoint {
+    pub(super) fn checkpoint_after_leaves(&self, leaves: u64) -> Checkpoint {
         let mut frontier = self.frontier.clone();
         for leaf in self.leaves(leaves) {
             frontier.append(leaf_hash(&leaf));
@@ -143,8 +143,8 @@ impl TestLedger {
     }
 
     /// Commits the next block.
-    pub(super) fn grow(&mut self) -> Checkpoint {
-        self.commit(LEAVES);
+    pub(super) fn commit_block(&mut self) -> Checkpoint {
+        self.commit(LEAVES_PER_BLOCK);
         self.checkpoint(&self.frontier)
     }
 
@@ -172,13 +172,13 @@ impl TestLedger {
                 height,
                 raft_index: height,
                 raft_term: 1,
-                content: Hash([height as u8; 32]),
+                content_hash: Hash([height as u8; 32]),
                 time_ms: height / self.per_slot * SLOT_MS,
                 state_root: Hash::ZERO,
                 log_size: self.frontier.size(),
                 log_root: self.frontier.root(),
-                outcomes: 0,
-                events: 0,
+                outcome_count: 0,
+                event_count: 0,
             },
             commit_index: height,
             block: Vec::new(),
@@ -197,11 +197,11 @@ impl TestLedger {
 
     /// Returns the size of this node's last stored checkpoint.
     pub(super) fn last_signed(&self) -> Option<u64> {
-        self.ledger.view().last_checkpoint(SUBJECT).unwrap().map(|stored| stored.size)
+        self.ledger.view().last_checkpoint(NODE_UNDER_TEST).unwrap().map(|stored| stored.size)
     }
 
     /// Whether a checkpoint of `node` is stored.
-    pub(super) fn has(&self, node: NodeId, checkpoint: &Checkpoint) -> bool {
+    pub(super) fn has_checkpoint(&self, node: NodeId, checkpoint: &Checkpoint) -> bool {
         let stored = self.ledger.view().checkpoint(node, checkpoint.size).unwrap();
         stored.is_some_and(|stored| stored.root == checkpoint.root)
     }
@@ -211,7 +211,7 @@ impl TestLedger {
     }
 
     /// Returns the node and the misconduct code of all evidence that proves misconduct.
-    pub(super) fn convictions(&self) -> Vec<(NodeId, &'static str)> {
+    pub(super) fn proven_misconduct(&self) -> Vec<(NodeId, &'static str)> {
         let convicts = |it: &Evidence| {
             let accused = it.verify(&ORIGIN.channel, &nodes()).ok()?.map(|node| node.id)?;
             Some((accused, it.misconduct.code()))
@@ -254,14 +254,14 @@ impl ScriptedPeer {
 
     /// Sends bytes on the gossip lane.
     pub(super) fn send(&self, bytes: Vec<u8>) {
-        self.handle.send(SUBJECT, FrameLane::Gossip, bytes).unwrap();
+        self.handle.send(NODE_UNDER_TEST, FrameLane::Gossip, bytes).unwrap();
     }
 
     /// Waits for the node's own checkpoint of `size`. Smaller ones may come before it, never larger
     /// ones.
     pub(super) async fn receive(&mut self, size: u64) -> SignedCheckpoint {
         loop {
-            let received = self.receive_signed_by(SUBJECT).await;
+            let received = self.receive_signed_by(NODE_UNDER_TEST).await;
             if received.checkpoint.size == size {
                 return received;
             }
@@ -287,7 +287,7 @@ impl ScriptedPeer {
     pub(super) async fn next(&mut self) -> SignedCheckpoint {
         loop {
             let frame: Frame = with_timeout(self.inbox.gossip.recv()).await.unwrap();
-            assert_eq!(frame.from, SUBJECT);
+            assert_eq!(frame.from, NODE_UNDER_TEST);
             match cbor::decode(&frame.bytes).unwrap() {
                 Gossip::Checkpoint(received) => return received,
                 Gossip::Nodes(_) | Gossip::Dispute(_) => {}
@@ -316,7 +316,7 @@ impl Fixture {
     /// Connects all nodes, without starting attestation.
     pub(super) async fn connected(storage: TestLedger, peers: &[NodeId]) -> Fixture {
         let mut all = BTreeMap::new();
-        for node in [SUBJECT].iter().chain(peers) {
+        for node in [NODE_UNDER_TEST].iter().chain(peers) {
             all.insert(*node, ScriptedPeer::start(*node).await);
         }
         let addresses: Vec<Peer> = all.iter().map(|(node, peer)| address(*node, peer)).collect();
@@ -329,7 +329,7 @@ impl Fixture {
         for (node, peering) in &mut all {
             peering.meet(&addresses, ids.iter().copied().filter(|id| id != node)).await;
         }
-        let subject = all.remove(&SUBJECT).unwrap();
+        let subject = all.remove(&NODE_UNDER_TEST).unwrap();
         Fixture {
             cell: LedgerCell::new(storage.ledger.clone()),
             halt: Halt::open(storage.data.path()).unwrap(),
@@ -354,10 +354,10 @@ impl Fixture {
 
     pub(super) fn run(&mut self) {
         let attester = Attester {
-            node: SUBJECT,
+            node: NODE_UNDER_TEST,
             member: "uy".into(),
             origin: ORIGIN,
-            key: attestation_key(SUBJECT),
+            key: attestation_key(NODE_UNDER_TEST),
             ledger: self.cell.clone(),
             provable: self.provable.clone(),
         };
@@ -365,7 +365,7 @@ impl Fixture {
             nodes: self.nodes.subscribe(),
             contact_reports: mpsc::channel(1).0,
             network: self.network.clone(),
-            signed: watch::Sender::default(),
+            signature_progress: watch::Sender::default(),
             halt: self.halt.clone(),
             metrics: self.metrics.clone(),
         };
@@ -382,11 +382,11 @@ impl Fixture {
     }
 
     /// Commits the next block, and notifies the attestation task.
-    pub(super) fn grow(&mut self) -> Checkpoint {
-        let checkpoint = self.storage.grow();
+    pub(super) fn commit_block(&mut self) -> Checkpoint {
+        let checkpoint = self.storage.commit_block();
         let block = self.storage.ledger.head().unwrap().block;
         let view = self.storage.ledger.view();
-        self.provable.executed(Version { block, trie: Trie::new(), view }, 0);
+        self.provable.add_version(Version { block, trie: Trie::new(), view }, 0);
         self.announce();
         checkpoint
     }
@@ -400,12 +400,12 @@ impl Fixture {
     /// Commits the next block, and waits until the attestation task has handled it. `node` sends
     /// its checkpoint of the block in advance, and this node stores that checkpoint only after its
     /// own signing step.
-    pub(super) async fn grow_and_wait(&mut self, node: NodeId) -> Checkpoint {
-        let ahead = self.storage.ahead();
+    pub(super) async fn commit_block_and_wait(&mut self, node: NodeId) -> Checkpoint {
+        let ahead = self.storage.next_checkpoint();
         self.send(node, ahead);
         self.wait_processed(node).await;
-        assert_eq!(self.grow(), ahead);
-        until(|| self.storage.has(node, &ahead)).await;
+        assert_eq!(self.commit_block(), ahead);
+        wait_until(|| self.storage.has_checkpoint(node, &ahead)).await;
         ahead
     }
 
@@ -414,7 +414,7 @@ impl Fixture {
     pub(super) async fn wait_processed(&self, node: NodeId) {
         let dropped = self.alarms("malformed-gossip");
         self.peers[&node].send(b"?".to_vec());
-        until(|| self.alarms("malformed-gossip") > dropped).await;
+        wait_until(|| self.alarms("malformed-gossip") > dropped).await;
     }
 
     /// Makes `node` sign `checkpoint` and send it to the node under test.
@@ -424,7 +424,7 @@ impl Fixture {
 
     /// Makes `node` send the newest block's header, to show that it executed that block.
     pub(super) fn show_block(&self, node: NodeId) {
-        let BlockSummary { raft_index, raft_term: term, content, .. } =
+        let BlockSummary { raft_index, raft_term: term, content_hash: content, .. } =
             self.storage.ledger.head().unwrap().block;
         let previous = Hash::ZERO;
         let leader = network_key(node).key_id();
@@ -454,7 +454,7 @@ impl Fixture {
         Some((proven.version.block.log_size, signers))
     }
 
-    pub(super) fn signed(&self) -> u64 {
+    pub(super) fn signed_count(&self) -> u64 {
         self.metrics.checkpoints.get()
     }
 }
