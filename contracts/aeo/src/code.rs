@@ -38,9 +38,9 @@ pub const PENDING_EXPIRED: &str = "pending-expired";
 pub const SAME_PERSON: &str = "same-person";
 /// The alias equals the operator's own identifier.
 pub const ALIAS_OF_ITSELF: &str = "alias-of-itself";
-/// The declaration is in force already.
+/// The alias declaration is in force already.
 pub const ALIAS_EXISTS: &str = "alias-exists";
-/// The member has no such declaration in force.
+/// The member has no such alias declaration in force.
 pub const UNKNOWN_ALIAS: &str = "unknown-alias";
 /// The member has reached the limit of declarations for this operator or this alias.
 pub const TOO_MANY_ALIASES: &str = "too-many-aliases";

@@ -1,4 +1,4 @@
-/** The source of each field, as the column step shows it. */
+/** The source of each field's value, as shown in the import step that maps columns to fields. */
 import { columnNames, columnsOf, fieldKey, type Mapping, type Rule, ruleOf, sameColumn } from "./mapping";
 import { draftField, isProposed } from "./proposals";
 import type { Draft, DraftField, FilePreview } from "./reading";
@@ -23,6 +23,7 @@ export interface Source {
   /** The columns that the rule reads, except any that are missing from the file. */
   columns: FileColumn[];
   isRequired: boolean;
+  /** Whether the rule comes from the node's suggestion rather than from the user. */
   isProposed: boolean;
   /** The field's entry in the draft, which is the mapping that the node proposes. */
   drafted?: DraftField;
@@ -35,7 +36,7 @@ export interface MappingState {
   draft?: Draft;
   /** The user's own mapping. */
   mapping: Mapping;
-  /** The mapping with the proposals; by default, `mapping`. */
+  /** The user's mapping plus the rules that the node suggests; by default, `mapping`. */
   shown?: Mapping;
 }
 

@@ -91,6 +91,7 @@ impl<L: LogStore> Replica<L> {
 
     fn propose_block(&mut self, transactions: Vec<Vec<u8>>) {
         let previous = self.chain.last_block();
+        // `mutated` injects a deliberate bug for mutation tests (docs/internals/MUTATIONS.md).
         let previous_time_ms = if mutated("time-goes-back") { 0 } else { previous.time_ms };
         let time_ms = self.now_ms.max(previous_time_ms + 1);
         let place = BlockPlace {

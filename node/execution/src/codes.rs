@@ -1,4 +1,7 @@
 //! Human-readable explanations and remedies for rejected and void transactions.
+//!
+//! A *void* item of a block is skipped: it adds no leaf to the ledger's log, and does not use up
+//! its transaction id.
 
 use precinto_protocol::{
     governance,

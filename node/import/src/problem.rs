@@ -198,6 +198,7 @@ pub(crate) fn shortened(value: &str) -> String {
     if start.len() < value.len() { start + "..." } else { start }
 }
 
+/// Creates the reason why a value was refused, with advice on fixing the value.
 pub(crate) fn misread(reason: impl Into<String>, hint: impl Into<String>) -> Misread {
     Misread::new(reason, hint)
 }

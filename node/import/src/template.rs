@@ -83,8 +83,8 @@ impl Template {
         Template::new(declarations::fields(), &DECLARATION)
     }
 
-    /// Selects the importer's fields that are required or have an example, in the order of the
-    /// examples.
+    /// Selects the fields that are required or have an example, in the order of the examples.
+    /// `fields` pairs each field name with `true` if the field is required.
     fn new(mut fields: Vec<(String, bool)>, examples: &[(&str, &str)]) -> Template {
         let index = |name: &str| examples.iter().position(|(heading, _)| *heading == name);
         fields.retain(|(name, is_required)| *is_required || index(name).is_some());

@@ -401,7 +401,7 @@ fn timing(mut fields: Fields<'_>) -> Option<Timing> {
     timing
 }
 
-/// Reads the record types that need four-eyes approval. Each type must be listed in `FILEABLE_TYPES`.
+/// Reads the record types that need four-eyes approval. Each must be in `FILEABLE_TYPES`.
 fn approval(mut fields: Fields<'_>) -> BTreeSet<RecordType> {
     let types: Vec<RecordType> = fields.parsed_list("approval");
     for unsupported_type in types.iter().filter(|it| !FILEABLE_TYPES.contains(it)) {
@@ -418,10 +418,10 @@ fn approval(mut fields: Fields<'_>) -> BTreeSet<RecordType> {
 fn vault_key(mut fields: Fields<'_>) -> Option<VaultKey> {
     let source = fields.parsed("key");
     // An empty string means that there is no previous key.
-    let before = match fields.text("key_before").as_deref() {
+    let previous_source = match fields.text("key_before").as_deref() {
         None | Some("") => None,
         Some(text) => match text.parse::<KeySource>() {
-            Ok(before) => Some(before),
+            Ok(previous) => Some(previous),
             Err(error) => {
                 fields.add_problem("key_before", format_args!("{text:?}: {error}"));
                 None
@@ -431,7 +431,7 @@ fn vault_key(mut fields: Fields<'_>) -> Option<VaultKey> {
     fields.finish();
     Some(VaultKey {
         source: source?,
-        previous_source: before,
+        previous_source,
         keys: PathBuf::new(),
         secrets: Secrets::default(),
     })

@@ -30,8 +30,9 @@ export interface ProvenListing {
   kind: "listing";
   /** The prefix, encoded as a state key. */
   prefix: Uint8Array;
+  /** The state entries under the prefix. They are public, unlike the records in a vault. */
   records: StateRecord[];
-  /** The records as authorizations; null if the listing is of something else. */
+  /** The state entries as authorizations; null if the listing is of something else. */
   authorizations: Authorizations | null;
   /** One arrangement, or its absence; null if the listing is of something else. */
   arrangement: ListedArrangement | null;
@@ -144,7 +145,7 @@ export function checkListing(
   return listingOf(prefix, records, contracts);
 }
 
-/** Interprets the records under a prefix. */
+/** Interprets the state entries under a prefix. */
 export function listingOf(
   prefix: Uint8Array,
   records: StateRecord[],

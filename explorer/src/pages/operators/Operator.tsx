@@ -229,6 +229,7 @@ function OperatorVerdict({
     issuer: members.name(authorization.member),
     day: format.day(standing === "not-yet-valid" ? valid_from : since_ms),
   };
+  // `due` means that the operator is eligible for the arrangement's benefits.
   const isEligible = arrangements.some((it) => it.due);
   // A valid authorization without benefits is not shown in green, which would suggest eligibility.
   const isRefused = standing === "valid" && authorization.member !== member && !isEligible;

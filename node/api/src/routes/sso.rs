@@ -143,6 +143,7 @@ pub(crate) async fn finish(
     let source = client_address(&state, &parts.extensions, &parts.headers);
     let attempt_start = state.accounts.begin_sso_attempt(source)?;
     let audit_params = json!({ "source": source });
+    // An `Act` is an entry of the audit trail, and `asked` holds the request's parameters.
     let mut audit_entry =
         Act { asked: audit_params, ..new_anonymous_action(&parts, Kind::Account) };
     let attempt = cookie::sso_attempt(&parts.headers);

@@ -215,7 +215,8 @@ pub struct Vault {
     /// Held while records with files are added and while records are erased, so that a file is
     /// never removed while a record refers to it.
     references: Mutex<()>,
-    /// Number of writes that deleted or replaced secrets, and so require a wipe.
+    /// Number of writes that deleted or replaced secrets. Each requires a *wipe*, which removes the
+    /// old secrets from the database's files.
     erasure_count: AtomicU64,
     /// Held during a wipe.
     wipe_lock: Mutex<()>,
@@ -256,7 +257,7 @@ impl Vault {
         exists.then(|| Vault::from_database(Database::open_read_only(directory)?, key)).transpose()
     }
 
-    /// Discards the write-ahead log from its first damaged record on, so that a vault that has lost
+    /// Discards the write-ahead log from its first damaged write on, so that a vault that has lost
     /// writes opens again. Returns false, and changes nothing, if the vault has not lost any.
     ///
     /// # Errors
@@ -308,6 +309,7 @@ impl Vault {
         self.db.write_opt(batch, Synced)?;
         for entry in entries {
             self.damaged.lock().remove(&entry.commitment);
+            // If this version was marked as lost, clear the mark.
             self.unmark_arrived(entry)?;
         }
         Ok(())

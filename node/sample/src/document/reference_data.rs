@@ -70,6 +70,7 @@ struct Contents {
     weight: String,
     irregularities: Vec<&'static str>,
     concealment: Option<&'static str>,
+    /// The way in which the content is known, such as `opened` or `arranged` (placed for the scan).
     confirmed: &'static str,
 }
 
@@ -101,13 +102,13 @@ struct Licence {
 
 /// Returns the JSON text of a reference data record.
 pub(crate) fn reference_data(sample: &Sample, input: &ScanInput<'_>, rng: &mut Rng) -> String {
-    let ScanInput { number, views, consignment, irregularity: hidden, plan, .. } = input;
+    let ScanInput { number, views, consignment, irregularity, plan, .. } = input;
     let captured = input.captured_at;
     let entered = sample.calendar.draw_entry_time(captured, rng);
     let author = sample.draw_officer(rng);
     // A quarter of the scans still wait for a review.
     let review = if rng.chance_per_mille(250) { "proposed" } else { "accepted" };
-    let goods = contents(consignment, *hidden, rng);
+    let goods = contents(consignment, *irregularity, rng);
     let annotations = match plan {
         Some(plan) => Annotations::from_plan(sample, *plan, views, &author, entered, rng),
         None => Annotations::by_single_author(views, &author, review),

@@ -178,20 +178,20 @@ impl Host {
         let sso = sso.transpose()?;
         let code =
             Box::new(CancellableCode { code: CodeDirectory(config.code.clone()), cancelled });
-        let (tools, fingerprint) =
+        let (tools, engine_fingerprint) =
             boot::create_execution_tools(precinto_execution::Runtime::new, code, &config.data)?;
         let accounts = Accounts::open(&config.users, config.sessions)?;
-        let (trail, writer) =
-            Trail::open(&config.audit, config.data.join(CONFIGURATION_FILE).exists())?;
+        let has_run_before = config.data.join(CONFIGURATION_FILE).exists();
+        let (audit_trail, writer) = Trail::open(&config.audit, has_run_before)?;
         owner::spawn("audit", move || writer.run());
         let siblings = ChannelRegistry::default();
         Ok(Host {
             accounts,
             sso,
             outbound,
-            audit_trail: trail,
+            audit_trail,
             tools,
-            engine_fingerprint: fingerprint,
+            engine_fingerprint,
             channels,
             siblings,
             tls: None,

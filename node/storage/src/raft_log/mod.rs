@@ -158,7 +158,7 @@ impl RaftLog {
         Ok(RaftLog { shared: Arc::new(shared) })
     }
 
-    /// Returns the identity of the log's owner.
+    /// Returns the identity of the node to which the log belongs.
     pub fn identity(&self) -> &StorageIdentity {
         &self.shared.identity
     }

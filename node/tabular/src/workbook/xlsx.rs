@@ -196,12 +196,15 @@ struct Sheet {
     cell: OpenCell,
 }
 
+/// The cell that is being parsed.
 #[derive(Default)]
 struct OpenCell {
     style: Style,
     runs: Runs,
+    /// Whether the value is an index into the workbook's shared strings.
     is_shared: bool,
     has_value: bool,
+    /// Whether the parser is inside the element that holds the value.
     in_value: bool,
     /// Whether the value is neither 0 nor empty.
     has_result: bool,

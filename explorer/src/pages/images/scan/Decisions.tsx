@@ -49,6 +49,7 @@ export function Decisions({ scan, viewer, draft }: Props): ReactElement {
   const t = useText("scan", "common");
   const authorOf = useAnnotationAuthor(scan);
   const classes = useClasses(scan);
+  // The draft's `marks` are the adjudicator's shapes. An object's `marks` are its saved annotations.
   const { marks, decided } = draft;
   const objects = objectsOf(scan).filter((it) => it.marks.length > 0 && (!it.unanimous || !chosenShapeOf(it, draft)));
   function choose(object: MatchedObject, mark?: Annotation): void {

@@ -115,6 +115,8 @@ impl Export {
         let holders = self.read_holders(client, &member, member == node.member).await?;
         let source = Source { client, member: &member, holders };
         let has_left = former_members(client).await?.iter().any(|it| it.id == member);
+        // If the issuer has left the network, extra columns show the status that each authorization
+        // would otherwise have: its "own status".
         let own_status_cells = |exported: &ExportRow| {
             has_left
                 .then(|| own_status(&exported.with_status, &exported.newer_fields.own))
@@ -222,30 +224,26 @@ impl Export {
         let mut written_count = 0_u64;
         let mut without_consent = 0_u64;
         let mut without_identifier = Vec::new();
-        self.for_each_row(
-            source,
-            |ExportRow { with_status: standing, identifier, holder, .. }| {
-                let number = &standing.authorization.number;
-                match identifier {
-                    _ if !standing.authorization.terms.consent => without_consent += 1,
-                    None => without_identifier.push(number.clone()),
-                    Some((scheme, value)) => {
-                        let parsed = to_recorded(standing).zip(scheme.parse::<Scheme>().ok());
-                        let (recorded, scheme) =
-                            parsed.ok_or_else(|| unknown_value_error(number))?;
-                        let parties = writer.parties(
-                            number,
-                            &recorded,
-                            &(scheme, value.clone()),
-                            holder.as_ref(),
-                        );
-                        out.write_all(parties.map_err(|it| failure(number, it))?.as_bytes())?;
-                        written_count += 1;
-                    }
+        self.for_each_row(source, |ExportRow { with_status, identifier, holder, .. }| {
+            let number = &with_status.authorization.number;
+            match identifier {
+                _ if !with_status.authorization.terms.consent => without_consent += 1,
+                None => without_identifier.push(number.clone()),
+                Some((scheme, value)) => {
+                    let parsed = to_recorded(with_status).zip(scheme.parse::<Scheme>().ok());
+                    let (recorded, scheme) = parsed.ok_or_else(|| unknown_value_error(number))?;
+                    let parties = writer.parties(
+                        number,
+                        &recorded,
+                        &(scheme, value.clone()),
+                        holder.as_ref(),
+                    );
+                    out.write_all(parties.map_err(|it| failure(number, it))?.as_bytes())?;
+                    written_count += 1;
                 }
-                Ok(())
-            },
-        )
+            }
+            Ok(())
+        })
         .await?;
         out.write_all(wco::Writer::END.as_bytes()).context("cannot write the export")?;
         let notices = writer.notices();
@@ -349,10 +347,8 @@ fn time(time_ms: u64) -> String {
 }
 
 /// Returns an authorization's row as an object, for JSON Lines.
-fn row_as_json(
-    ExportRow { with_status: standing, identifier, holder, .. }: &ExportRow,
-) -> serde_json::Value {
-    let authorization = &standing.authorization;
+fn row_as_json(ExportRow { with_status, identifier, holder, .. }: &ExportRow) -> serde_json::Value {
+    let authorization = &with_status.authorization;
     let terms = &authorization.terms;
     let identifier = identifier.as_ref();
     let holder = holder.as_ref();
@@ -368,8 +364,8 @@ fn row_as_json(
         "consent": terms.consent,
         "publish": terms.identifier.is_some(),
         "operator": authorization.operator,
-        "status": standing.standing,
-        "status_since": time(standing.since_ms),
+        "status": with_status.standing,
+        "status_since": time(with_status.since_ms),
         "name": holder.map(|it| &it.name),
         "city": holder_with_address.map(|it| &it.city),
         "country": holder_with_address.map(|it| &it.country),

@@ -65,7 +65,10 @@ pub(super) async fn evaluate(
         .await?;
         candidates.push(description.load(&file)?);
     }
+    // Results from an agreement that shares only findings would inflate every rate.
     inputs.retain(|it| !it.findings_only);
+    // These references are published tables, such as exchange rates. They are unrelated to the
+    // file's column `reference`.
     let references = data::fetch_references(client, &inputs, &[]).await?;
     let results: Vec<_> = inputs.into_iter().map(|it| it.result).collect();
     let mut review =

@@ -51,7 +51,7 @@ pub enum RecordCommand {
     /// no node
     Example {
         /// Type of the record
-        #[arg(value_parser = EnumParser(&FILED, RecordType::name))]
+        #[arg(value_parser = EnumParser(&FILEABLE_TYPES, RecordType::name))]
         record_type: RecordType,
         /// Print the JSON Schema instead
         #[arg(long)]
@@ -66,7 +66,7 @@ pub enum RecordCommand {
     /// Validate documents, except for codes from published tables; needs no node
     Check {
         /// Type of the records
-        #[arg(value_parser = EnumParser(&FILED, RecordType::name))]
+        #[arg(value_parser = EnumParser(&FILEABLE_TYPES, RecordType::name))]
         record_type: RecordType,
         /// File with one JSON document, or with one document per line; - for standard input
         file: PathBuf,
@@ -84,7 +84,7 @@ pub enum RecordCommand {
     #[command(disable_version_flag = true)]
     Show {
         /// Type of the record
-        #[arg(value_parser = EnumParser(&FILED, RecordType::name))]
+        #[arg(value_parser = EnumParser(&FILEABLE_TYPES, RecordType::name))]
         record_type: RecordType,
         /// Id of the record
         id: String,
@@ -113,7 +113,7 @@ pub enum RecordCommand {
     /// version
     History {
         /// Type of the record
-        #[arg(value_parser = EnumParser(&FILED, RecordType::name))]
+        #[arg(value_parser = EnumParser(&FILEABLE_TYPES, RecordType::name))]
         record_type: RecordType,
         /// Id of the record
         id: String,
@@ -128,7 +128,7 @@ pub enum RecordCommand {
     /// requires it (`records.approval`)
     Pending {
         /// Type of the records
-        #[arg(value_parser = EnumParser(&FILED, RecordType::name))]
+        #[arg(value_parser = EnumParser(&FILEABLE_TYPES, RecordType::name))]
         record_type: RecordType,
         /// Print the document of this proposal; a unique prefix is enough
         proposal: Option<String>,
@@ -155,7 +155,7 @@ pub enum RecordCommand {
     /// Download a record's files into a directory, from your node or from the owner's node
     Fetch {
         /// Type of the record
-        #[arg(value_parser = EnumParser(&FILED, RecordType::name))]
+        #[arg(value_parser = EnumParser(&FILEABLE_TYPES, RecordType::name))]
         record_type: RecordType,
         /// Id of the record
         id: String,
@@ -179,7 +179,7 @@ pub enum RecordCommand {
     /// erased it
     Holders {
         /// Type of the record
-        #[arg(value_parser = EnumParser(&FILED, RecordType::name))]
+        #[arg(value_parser = EnumParser(&FILEABLE_TYPES, RecordType::name))]
         record_type: RecordType,
         /// Id of the record
         id: String,
@@ -195,7 +195,7 @@ pub enum RecordCommand {
     /// reason `rights`, every holder also erases the document. Needs the role `supervisor`
     Withdraw {
         /// Type of the record
-        #[arg(value_parser = EnumParser(&NOTARIZED, RecordType::name))]
+        #[arg(value_parser = EnumParser(&NOTARIZED_TYPES, RecordType::name))]
         record_type: RecordType,
         /// Id of the record
         id: String,

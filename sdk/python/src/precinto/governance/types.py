@@ -203,7 +203,9 @@ class Proposal:
     not_before: datetime | None
     not_before_height: int | None
     closed: datetime | None
+    """The time at which the status became final."""
     failure: str | None
+    """The reason why an accepted proposal failed or expired, or the proposal that cancelled this one."""
     changes: tuple[Difference, ...]
     modules: tuple[ProposedModule, ...]
     new_keys: tuple[NewKey, ...]

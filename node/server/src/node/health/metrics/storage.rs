@@ -6,6 +6,7 @@ use prometheus::{Histogram, IntGauge, IntGaugeVec, Result};
 use super::register::Registrar;
 use crate::node::health::disk::FreeSpace;
 
+/// Histogram buckets for the duration of a Raft log write.
 const LOG_WRITE_SECONDS: &[f64] =
     &[0.0005, 0.001, 0.002, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 1.0, 5.0];
 
