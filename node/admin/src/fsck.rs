@@ -46,9 +46,9 @@ pub struct CheckResult {
     pub rows: u64,
     /// Time taken.
     pub duration: Duration,
-    /// Total number of findings.
+    /// Total number of findings, which are the problems that the check detected.
     pub finding_count: u64,
-    /// The findings that are reported in detail, which may be fewer than `count`.
+    /// The findings that are reported in detail, which may be fewer than `finding_count`.
     pub findings: Vec<Finding>,
     /// The reason why the check was skipped or is incomplete.
     pub skip_reason: Option<String>,
@@ -56,9 +56,9 @@ pub struct CheckResult {
 
 impl CheckResult {
     fn new(name: &'static str) -> CheckResult {
-        let took = Duration::ZERO;
+        let duration = Duration::ZERO;
         let findings = Vec::new();
-        CheckResult { name, rows: 0, duration: took, finding_count: 0, findings, skip_reason: None }
+        CheckResult { name, rows: 0, duration, finding_count: 0, findings, skip_reason: None }
     }
 }
 
@@ -107,22 +107,23 @@ impl StoppedNode {
         let mut examination = self.open()?;
         let mut checks: Vec<CheckResult> =
             Check::ALL.map(|check| run_check(&mut examination, check)).into_iter().collect();
-        let (vault_checks, vault_unchecked) = vault::check(&self.config, examination.ledger());
+        let (vault_checks, vault_skip_reason) = vault::check(&self.config, examination.ledger());
         checks.extend(vault_checks);
         if replay {
             checks.push(self.replay(&examination)?);
         }
         let first_height = examination.first_height();
         let last_height = examination.height();
-        let halted = std::fs::read(self.config.data.join(boot::HALTED_FILE)).ok();
-        let halted = halted.map(|reason| String::from_utf8_lossy(&reason).trim().to_owned());
+        let halt_reason = std::fs::read(self.config.data.join(boot::HALTED_FILE)).ok();
+        let halt_reason =
+            halt_reason.map(|reason| String::from_utf8_lossy(&reason).trim().to_owned());
         Ok(Report {
             node: self.config.node,
             first_height,
             last_height,
-            halt_reason: halted,
+            halt_reason,
             checks,
-            vault_skip_reason: vault_unchecked,
+            vault_skip_reason,
         })
     }
 

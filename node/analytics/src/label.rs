@@ -1,5 +1,5 @@
-//! The label policy: derives each line's label from a control result, and the time from which the
-//! label was known.
+//! The label policy: derives each declaration line's label from a control result, and the time from
+//! which the label was known.
 
 use std::{collections::HashMap, sync::Arc};
 
@@ -16,7 +16,7 @@ use crate::{
     threat::{Heads, OVERALL},
 };
 
-/// Result codes of a finding.
+/// Result codes of a control that found an irregularity (a *finding* in this module).
 const FINDING_CODES: [&str; 4] = ["A4", "A5", "B1", "B3"];
 /// Result code of goods that were examined and were as declared.
 const SATISFACTORY: &str = "A1";
@@ -24,7 +24,7 @@ const SATISFACTORY: &str = "A1";
 const CONSIDERED_SATISFACTORY: &str = "A2";
 
 /// A result that is entered more than this many days after its control is late, and may belong to
-/// an imported history.
+/// a bulk import of past results.
 pub(crate) const LATE_DAYS: u64 = 30;
 
 /// The late results that a member entered on one day count as an import if there are at least this
@@ -51,8 +51,8 @@ pub struct ControlResult {
     /// The time from which the result was known, Unix time in milliseconds.
     #[n(4)]
     pub(crate) known_ms: u64,
-    /// Whether `known_ms` is the time of the control, because the result is part of an imported
-    /// history.
+    /// Whether `known_ms` is the time of the control, because the result is part of a bulk import
+    /// of past results.
     #[n(5)]
     pub(crate) is_backdated: bool,
     #[n(6)]
@@ -248,8 +248,8 @@ impl ControlResult {
     }
 }
 
-/// Backdates the results of an imported history, so that each counts as known from the time of its
-/// control. Other results keep their time of entry.
+/// Backdates past results that were imported in bulk, so that each counts as known from the time of
+/// its control. Other results keep their time of entry.
 ///
 /// A single result does not show whether it was imported or came late from a laboratory, so
 /// `results` must include every result that the member may use.

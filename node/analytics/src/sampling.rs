@@ -9,13 +9,15 @@ use crate::{
     threat::{HEAD_COUNT, OVERALL},
 };
 
-/// Maximum number of rows used to train or to test a model. A row is one line of a case.
+/// Maximum number of rows used to train or to test a model. A row is one declaration line of a
+/// *case*: a member's results about one consignment, merged into one control.
 pub const MAX_ROWS: usize = 200_000;
 
 /// A class of cases that are sampled with the same probability. Separate strata keep rare threats,
 /// the member's own cases and its random controls in the sample.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 struct Stratum {
+    /// For each head of the model, whether the case has a finding that the head scores.
     findings: [bool; HEAD_COUNT],
     is_own: bool,
     is_own_random: bool,

@@ -31,7 +31,7 @@ pub enum Threat {
 }
 
 impl Threat {
-    /// All threats, in the order in which responses and cards list them.
+    /// All threats, in the order in which responses and model cards list them.
     pub const ALL: [Threat; 5] =
         [Threat::Revenue, Threat::Restricted, Threat::Narcotics, Threat::Weapons, Threat::Serious];
 

@@ -1,8 +1,8 @@
 //! The model file: XGBoost's JSON format (`gbtree`, `binary:logistic`, numeric splits).
 //!
 //! The top-level model gives the overall score. Further models in the same format are nested under
-//! two keys that XGBoost ignores: `threats` contains the head of each threat, and `holdout`
-//! contains the model whose evaluation is on the card.
+//! two keys that XGBoost ignores: `threats` contains the head (set of trees) of each threat, and
+//! `holdout` contains the model whose evaluation is on the model card.
 
 use std::collections::BTreeMap;
 
@@ -20,7 +20,7 @@ use crate::{
 };
 
 /// Attribute with the file's SHA-256, computed with the digest itself set to zeros. It detects
-/// damage to a file that is used without the registry.
+/// damage to a file that is used without the model's notarized record.
 const CHECKSUM: &str = "precinto_sha256";
 
 /// Attribute with the currency of the amounts.

@@ -1,4 +1,5 @@
-//! [`Fitness`]: the work that a node can currently do, as reported by the replica's owner.
+//! [`Fitness`]: the work that a node can currently do, as reported by the thread that drives the
+//! replica.
 //!
 //! A node with a wrong clock, or one that has halted execution, must not lead. A node with a full
 //! disk must neither lead nor accept entries.

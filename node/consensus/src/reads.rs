@@ -201,10 +201,10 @@ impl<L: LogStore> Replica<L> {
         self.complete_reads(reads, false);
     }
 
-    fn complete_reads(&mut self, reads: Vec<u64>, ready: bool) {
+    fn complete_reads(&mut self, reads: Vec<u64>, is_ready: bool) {
         self.output
             .reads
-            .extend(reads.into_iter().map(|read| ReadOutcome { read_id: read, is_ready: ready }));
+            .extend(reads.into_iter().map(|read_id| ReadOutcome { read_id, is_ready }));
     }
 }
 

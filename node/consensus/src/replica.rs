@@ -49,6 +49,7 @@ pub struct Replica<L: LogStore> {
     pub(crate) origin: Origin,
     pub(crate) protocol_version: u32,
     seed: u64,
+    /// Limits on the applied entries that the Raft log retains for slow followers.
     pub(crate) margin: Margin,
 
     // The raft-rs node, and the state that mirrors its log.
@@ -90,13 +91,13 @@ pub(crate) fn node_id(id: u64) -> Option<NodeId> {
 
 impl<L: LogStore> Replica<L> {
     /// Starts a replica from the stored log and the ledger's applied position. The first output may
-    /// already contain work for the owner.
+    /// already contain work for the caller.
     ///
     /// # Errors
     /// See [`StartError`]. Most errors mean that this node must not vote under its old identity.
     pub fn new(config: Config, store: L, applied: Applied) -> Result<Replica<L>, StartError> {
         config.check()?;
-        let written = store.hard_state()?;
+        let written_hard_state = store.hard_state()?;
         let mut group = conf_state(&config.membership);
         if mutated("count-learner") {
             group.voters.append(&mut group.learners);
@@ -105,7 +106,7 @@ impl<L: LogStore> Replica<L> {
         check_log(&log, &applied)?;
         let chain = read_chain(&log, &applied)?;
         let logger = slog::Logger::root(slog::Discard, slog::o!());
-        let raw = RawNode::new(&config.raft_config(applied.index), log, &logger)?;
+        let raw_node = RawNode::new(&config.raft_config(applied.index), log, &logger)?;
         let mut replica = Replica {
             node: config.node,
             keys: keys_of(&config.nodes),
@@ -119,13 +120,13 @@ impl<L: LogStore> Replica<L> {
             margin: config.margin,
             leadership: Leadership {
                 role: crate::RaftRole::Follower,
-                term: raw.raft.term,
+                term: raw_node.raft.term,
                 leader: None,
             },
-            raw_node: raw,
+            raw_node,
             chain,
             pending_writes: VecDeque::new(),
-            written_hard_state: written,
+            written_hard_state,
             applied,
             delivery: Delivery::new(applied.index),
             snapshots: Snapshots::default(),

@@ -109,10 +109,10 @@ impl<'a> Simulation<'a> {
     pub fn run(&mut self, bytes: &[u8]) -> Result<SimulatedTransaction, SimulationError> {
         let item = precheck(bytes, self.keys);
         let verdict = self.validator.validate_without_policy(&item, self.state)?;
-        let AdmittedItem { item, signers, contract, policy, root_statement: root } =
+        let AdmittedItem { item, signers, contract, policy, root_statement } =
             require_admitted(verdict, &item)?;
         let policy = (*policy).clone();
-        if root.is_some() {
+        if root_statement.is_some() {
             return Ok(SimulatedTransaction {
                 transaction: item.transaction.clone(),
                 signers,

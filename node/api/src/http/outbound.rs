@@ -124,7 +124,7 @@ fn explain_no_ca(error: BoxError) -> BoxError {
     )
 }
 
-/// Replaces rustls's `UnknownIssuer` and `UnsupportedSignatureAlgorithm` with a cause that an
+/// Replaces rustls's `UnknownIssuer` and `UnsupportedSignatureAlgorithm` with a cause that a node
 /// operator can act on.
 fn explain(error: BoxError, cause: &str) -> BoxError {
     if error.to_string().contains("UnsupportedSignatureAlgorithm") {

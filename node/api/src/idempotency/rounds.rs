@@ -108,10 +108,14 @@ impl Rounds<'_> {
         for (unsent, call) in calls {
             if let Some(id) = executed.calls.get(&unsent.position) {
                 results.insert(unsent.position, Ok(*id));
-            } else if let Some((change, unseen)) =
+            } else if let Some((change, unsearched_period)) =
                 unsent.change_needing_version().zip(executed.unsearched_period.as_ref())
                 && let Err(error) = change
-                    .check_not_in_missing_blocks(self.node, (self.officer, &call.method), unseen)
+                    .check_not_in_missing_blocks(
+                        self.node,
+                        (self.officer, &call.method),
+                        unsearched_period,
+                    )
                     .await
             {
                 results.insert(unsent.position, Err(error));
@@ -137,9 +141,8 @@ impl Rounds<'_> {
         results: &mut Results,
     ) -> (Vec<UnsentCall>, bool) {
         let ids = round.iter().filter_map(|call| results[&call.position].as_ref().ok().copied());
-        let within = self.deadline.saturating_duration_since(Instant::now());
-        let Ok(views) =
-            self.node.wait(ids.collect(), Wait { attested: false, timeout: within }).await
+        let timeout = self.deadline.saturating_duration_since(Instant::now());
+        let Ok(views) = self.node.wait(ids.collect(), Wait { attested: false, timeout }).await
         else {
             return (Vec::new(), false);
         };

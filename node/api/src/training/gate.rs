@@ -69,7 +69,7 @@ impl Gate {
         Ok(Gate { listener, router, url, token })
     }
 
-    /// Returns the line that the child reads: the address and the token.
+    /// Returns the line that the job's child process reads: the address and the token.
     pub(super) fn access_line(&self) -> Zeroizing<String> {
         Zeroizing::new([&self.url, " ", &self.token, "\n"].concat())
     }

@@ -21,7 +21,8 @@ pub(crate) enum ErrorFile {
 
 impl ErrorFile {
     /// Creates the file as JSON Lines if `is_json`, and otherwise as XLSX or CSV according to its
-    /// extension.
+    /// extension. `has_positions` adds the column `position`, for an input with several rows on one
+    /// line.
     pub(crate) fn create(
         path: &Path,
         is_json: bool,

@@ -133,28 +133,26 @@ impl<'a, L: Ledger, S: Store> ExchangeRules<'a, L, S> {
         Ok(delivery)
     }
 
-    /// Builds log entries for acknowledged records that this node did not deliver. Either another
-    /// node of the owner delivered them, or the receiver inherited them with the vault of a node
-    /// that it replaced. Skips records that the receiver is not currently entitled to, so that it
-    /// cannot fill this node's disk.
+    /// Builds delivery log entries for acknowledged records that this node did not deliver. Either
+    /// another node of the owner delivered them, or the receiver inherited them with the vault of a
+    /// node that it replaced. Skips records that the receiver is not currently entitled to, so that
+    /// it cannot fill this node's disk.
     fn entries_for_acks(
         &self,
         (member, node): (&MemberId, NodeId),
         acks: Vec<DeliveryAck>,
     ) -> Result<Vec<DeliveryEntry>, L::Error> {
         let mut log_entries = Vec::new();
-        for DeliveryAck { record, error_code: fault } in acks {
+        for DeliveryAck { record, error_code } in acks {
             let Ok(grant) = self.grant_for(member, &record)? else { continue };
-            let answer = Some(ReceivedAck { error_code: fault, received_ms: self.now_ms });
-            log_entries.push(DeliveryEntry {
-                ack: answer,
-                ..self.delivery_entry(record, (member, node), grant)
-            });
+            let ack = Some(ReceivedAck { error_code, received_ms: self.now_ms });
+            log_entries
+                .push(DeliveryEntry { ack, ..self.delivery_entry(record, (member, node), grant) });
         }
         Ok(log_entries)
     }
 
-    /// Builds the log entry for the delivery of a record.
+    /// Builds a record's entry in the vault's delivery log.
     pub fn delivery_entry(
         &self,
         record: VersionRef,

@@ -39,10 +39,10 @@ pub struct IndexPosition {
 
 impl IndexPosition {
     pub(super) fn new(time_ms: u64, commitment: &Hash) -> IndexPosition {
-        let head = commitment.as_bytes().first_chunk();
+        let prefix = commitment.as_bytes().first_chunk();
         IndexPosition {
             time_ms,
-            commitment_prefix: *head.expect("a commitment has more than 8 bytes"),
+            commitment_prefix: *prefix.expect("a commitment has more than 8 bytes"),
         }
     }
 }
@@ -112,9 +112,9 @@ pub(super) fn key_after(token: &[u8; TOKEN_BYTES], position: &IndexPosition) -> 
 /// Decodes the position at the end of an index key.
 pub(super) fn position(key: &[u8]) -> Result<IndexPosition, VaultError> {
     let parts = key.split_last_chunk().filter(|(rest, _)| rest.len() == TOKEN_BYTES + TIME_BYTES);
-    let (rest, head) = parts.ok_or(VaultError::Undecodable(TERMS))?;
+    let (rest, prefix) = parts.ok_or(VaultError::Undecodable(TERMS))?;
     let inverted_time = rest[TOKEN_BYTES..]
         .iter()
         .fold(0, |inverted_time, byte| inverted_time << 8 | u64::from(*byte));
-    Ok(IndexPosition { time_ms: MAX_TIME_MS - inverted_time, commitment_prefix: *head })
+    Ok(IndexPosition { time_ms: MAX_TIME_MS - inverted_time, commitment_prefix: *prefix })
 }

@@ -115,8 +115,8 @@ impl List {
             });
             match cells.and_then(|cells| checker.check(place, &cells)) {
                 Ok(valid_row) => {
-                    // Look for hidden statuses only in rows that count as valid. If a row states
-                    // another status, its remarks probably just explain that status.
+                    // Look for statuses in unread columns only in rows that count as valid. If a
+                    // row states another status, its remarks probably just explain that status.
                     if valid_row.status.as_ref().is_none_or(|it| it.listed == StatedStatus::Valid) {
                         checker.columns.check_unread(&row)?;
                     } else {
@@ -160,8 +160,8 @@ impl List {
         notices.extend(remove_repeated(&mut rows, &mut errors)?);
         errors.sort_by_key(RowError::place);
         let Checker {
-            columns: Columns { binding, unread_headings: mut unread, scanned_columns: watched, .. },
-            incomplete_address_lines: unaddressed,
+            columns: Columns { binding, unread_headings: mut unread, scanned_columns, .. },
+            incomplete_address_lines,
             ..
         } = checker;
         let mut columns: Vec<(String, String)> =
@@ -173,18 +173,19 @@ impl List {
                 columns.extract_if(.., |(field, _)| field == "city" || field == "country");
             unread.extend(address.map(|(_, heading)| heading));
         }
-        let watched = watched.into_iter().filter(|it| !it.column.samples.is_empty());
-        let mut unknown = Vec::new();
-        for unread_column in watched {
+        let scanned_columns =
+            scanned_columns.into_iter().filter(|it| !it.column.samples.is_empty());
+        let mut unknown_columns = Vec::new();
+        for unread_column in scanned_columns {
             unread.extend(
                 head.headings[unread_column.index]
                     .is_empty()
                     .then(|| unread_column.column.heading.clone()),
             );
-            unknown.push(unread_column.column);
+            unknown_columns.push(unread_column.column);
         }
         let mut lines = Examples::default();
-        unaddressed.iter().for_each(|line| lines.add(format_args!("line {line}")));
+        incomplete_address_lines.iter().for_each(|line| lines.add(format_args!("line {line}")));
         let notice_text = "ignored addresses, because an address needs a city and a two-letter country code, such as UY";
         notices.extend(lines.notice("ignored-address", notice_text));
         let (sender, is_partial) =
@@ -195,9 +196,9 @@ impl List {
             rows,
             errors,
             unread,
-            unknown_columns: unknown,
+            unknown_columns,
             notices,
-            incomplete_address_lines: unaddressed,
+            incomplete_address_lines,
             sender,
             is_partial,
         })

@@ -78,8 +78,8 @@ impl Layout {
         Ok(source)
     }
 
-    /// Returns the positions of the code columns. If `count` is given, the layout must have exactly
-    /// that many.
+    /// Returns the indexes of the code columns, counted from 0. If `count` is given, the layout
+    /// must have exactly that many.
     pub(super) fn positions(&self, head: &Head, count: Option<usize>) -> Result<Vec<usize>, Error> {
         let columns_exist = self.columns.iter().all(|it| (1..=head.headings.len()).contains(it));
         if !columns_exist || count.is_some_and(|it| it != self.columns.len()) {

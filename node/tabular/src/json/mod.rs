@@ -139,10 +139,10 @@ fn collect_headings(source: &mut Source<'_>, layout: Layout) -> Result<Head, Err
 fn for_each_value<E: From<Error>>(
     source: &mut Source<'_>,
     layout: Layout,
-    limit: usize,
+    max_value_bytes: usize,
     mut visit: impl FnMut(Value) -> Result<(), E>,
 ) -> Result<(), E> {
-    let mut scanner = Scanner { text: source.read_from_start()?, max_value_bytes: limit };
+    let mut scanner = Scanner { text: source.read_from_start()?, max_value_bytes };
     match layout {
         Layout::Lines => {
             while let Some(line) = scanner.read_line()? {
@@ -212,14 +212,14 @@ fn is_wrapper(source: &mut Source<'_>, is_known: &dyn Fn(&str) -> bool) -> Resul
     let mut scanner = Scanner { text: source.read_from_start()?, max_value_bytes: MAX_ROW_BYTES };
     let mut array_key = None;
     let mut first_element = None;
-    let mut member_count = 0_u64;
-    let mut has_known_member = false;
+    let mut key_count = 0_u64;
+    let mut has_known_key = false;
     scanner.expect(b'{')?;
-    while scanner.advance_to_entry(member_count == 0, b'}')? {
-        member_count += 1;
+    while scanner.advance_to_entry(key_count == 0, b'}')? {
+        key_count += 1;
         let key = scanner.read_key()?;
         if scanner.text.peek()? != Some(b'[') {
-            has_known_member |= is_known(&key);
+            has_known_key |= is_known(&key);
             scanner.read_value()?;
         } else if array_key.replace(key).is_some() {
             return Ok(false);
@@ -233,10 +233,10 @@ fn is_wrapper(source: &mut Source<'_>, is_known: &dyn Fn(&str) -> bool) -> Resul
     let (Some(array_key), None) = (array_key, scanner.text.peek_after_whitespace()?) else {
         return Ok(false);
     };
-    let Some(element) = first_element else { return Ok(!has_known_member) };
+    let Some(element) = first_element else { return Ok(!has_known_key) };
     let cells = flatten(&element).unwrap_or_default();
     let is_list_field =
         cells.iter().any(|(heading, _)| is_known(&format!("{array_key}/0/{heading}")));
-    let holds_rows = !has_known_member || cells.iter().any(|(heading, _)| is_known(heading));
-    Ok(element.starts_with('{') && (member_count == 1 || (holds_rows && !is_list_field)))
+    let holds_rows = !has_known_key || cells.iter().any(|(heading, _)| is_known(heading));
+    Ok(element.starts_with('{') && (key_count == 1 || (holds_rows && !is_list_field)))
 }

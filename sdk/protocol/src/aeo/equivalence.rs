@@ -97,7 +97,8 @@ impl Alias {
     }
 
     /// Whether this alias, if declared in `mode`, lets `viewer` find the authorizations that
-    /// `issuer` granted.
+    /// `issuer` granted. Unlike in [`Alias::reaches`], a `viewer` of `None` matches no alias of the
+    /// mode `receiver`.
     pub fn leads(&self, mode: AliasMode, viewer: Option<&str>, issuer: &str) -> bool {
         match mode {
             AliasMode::Receiver => viewer == Some(self.member.as_str()),

@@ -119,7 +119,7 @@ pub(crate) async fn list(
         json!({ "member": member, "nature": nature, "threat": threat, "review": review });
     let nature = nature.map(|it| parse_parameter("nature", &it)).transpose()?;
     let after = cursor.map(|it| parse_parameter("cursor", &it)).transpose()?;
-    let answered =
+    let annotated_by =
         answered.map(|has_answered| (caller.pseudonym(&state.node.channel()), has_answered));
     let control_result =
         control_result.map(|it| parse_parameter("control_result", &it)).transpose()?;
@@ -131,7 +131,7 @@ pub(crate) async fn list(
         scanner,
         review,
         reference,
-        annotated_by: answered,
+        annotated_by,
         control_result,
     };
     let page = state.library.scans(tables, filter, after, read_limit(limit)? as usize).await?;

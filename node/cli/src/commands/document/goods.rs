@@ -27,7 +27,7 @@ pub struct Move {
     #[arg(value_parser = EnumParser(Movement::ALL, Movement::name))]
     movement: Movement,
     /// Date on the voucher, YYYY-MM-DD
-    #[arg(long, value_name = "DATE", value_parser = day)]
+    #[arg(long, value_name = "DATE", value_parser = parse_date)]
     day: Date,
     /// Goods that crossed, as ITEM:PIECES; 1:3,2:1 means three pieces of item 1 and one piece of
     /// item 2

@@ -217,8 +217,8 @@ impl Verify {
         let subject_check = subject.map_or(Ok(()), |subject| subject.check(&shown, has_files));
         let mut warnings = Vec::new();
         if let Some(id) = trust::first_unlisted_contract(trusted, bundle) {
-            // Fail instead of answering "no": the real answer may be in the records that cannot be
-            // interpreted.
+            // Fail instead of answering "no": the real answer may be in the state entries that
+            // cannot be interpreted.
             let is_undecided = stored_answer
                 .as_ref()
                 .map_or(self.check && !shown.iter().any(ShownClaim::has_status), |answer| {
@@ -342,10 +342,8 @@ impl Verify {
             contract.zip(query.tag).and_then(|(id, tag)| operator_state_key(*id, aeo::ALIAS, tag));
         let prefixes =
             || bundle.listings().map(|it| it.prefix.clone()).chain(aliases.clone()).collect();
-        let queries = kinds
-            .into_iter()
-            .map(|about| Query { kind: about, as_of, prefixes: prefixes() })
-            .collect();
+        let queries =
+            kinds.into_iter().map(|kind| Query { kind, as_of, prefixes: prefixes() }).collect();
         description.parts =
             vec![VerifiedPart { bundle: bundle.clone(), proven: proven.clone(), queries }];
         let names = Names::new(&shown, subject);

@@ -19,7 +19,7 @@ use crate::{
     output::{self, Table},
 };
 
-/// The statement that a trace proves.
+/// The facts that a trace proves.
 #[derive(Serialize)]
 pub(super) struct TraceResult {
     kind: &'static str,

@@ -1,6 +1,8 @@
 """The manifest in a table's proofs directory: the exported results, with disclosures of their fields.
 
-The file is JSON Lines: a header with the format, then one line per result. Proofs of format 1 have no
+A table is a file of exported control results, not a reference table.
+
+The manifest is JSON Lines: a header with the format, then one line per result. Proofs of format 1 have no
 manifest. The manifest needs no signature, because each disclosure is checked against a commitment on the
 ledger.
 """

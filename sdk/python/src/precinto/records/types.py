@@ -325,6 +325,7 @@ class Comparison:
     changes: tuple[Change, ...] = ()
     """Up to 20 differences from the newest version."""
     more_changes: int | None = None
+    """Number of differences that `changes` omits."""
     warnings: tuple[Fault, ...] = ()
     """Values that are valid, but probably mistaken."""
 
@@ -374,6 +375,7 @@ class Pending:
 
     id: str
     proposal: str
+    """Id of the proposal. `id` is the id of the record."""
     withdrawal: WithdrawalReason | ProposedErasure | None
     """The reason for a withdrawal, or the kind of erasure; `None` if the document is to be filed."""
     proposed_by: str

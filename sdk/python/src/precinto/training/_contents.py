@@ -39,7 +39,8 @@ def stored_features(
 ) -> Floats:
     """Returns the features of `images`, which are pairs of a content digest and an image.
 
-    `file` is a cache. Afterwards, it holds the features of exactly these images.
+    `file` is a cache. Afterwards, it holds the features of exactly these images. A larger image is first
+    shrunk to about `pixels` pixels in total.
     """
     from precinto.training.backbone import ENGINE  # noqa: PLC0415 - slow to import
 

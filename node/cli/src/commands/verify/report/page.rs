@@ -47,6 +47,7 @@ pub(super) fn page(report: &Report) -> Markup {
     }
 }
 
+/// Renders the table rows of one file. An answer is *overtaken* if newer data changes it.
 fn file_rows(report: &Report, row: &Row) -> Markup {
     let conclusion = &row.conclusion;
     html! {

@@ -4,8 +4,8 @@
 //! After each period of ledger time, a node builds one list per partner, with the reads of that
 //! partner's records. It notarizes the root hash of all lists
 //! ([`precinto_protocol::agreements::reading`]). The partners' nodes see the root and request their
-//! lists. A node thus commits to its report before any request, and an owner notices a withheld
-//! report.
+//! lists. A node thus commits to its report before any request, and the records' owner notices a
+//! withheld report.
 
 use std::{collections::BTreeSet, sync::Arc, time::Duration};
 
@@ -35,6 +35,7 @@ const REPORT_TIMEOUT: Duration = Duration::from_secs(20);
 /// An access report that a node has notarized but not yet delivered.
 struct PendingReport {
     member: MemberId,
+    /// The notarized part: the reporting node, the end of the period and the root hash.
     reading: Reading,
     transaction: TransactionId,
     progress: ReportProgress,

@@ -46,7 +46,7 @@ impl AgreementView {
         }
     }
 
-    /// Returns the agreements that apply to the delivery of a version, and to a read without a
+    /// Returns the agreements that apply to the delivery of a version, and to a read that states no
     /// purpose. If any covering agreement shares the version's photos, none of the returned
     /// agreements withholds them.
     pub(super) fn combined_agreements(

@@ -86,14 +86,14 @@ impl Inner {
                 version.map(|it| agreement_view.ledger.filing_of(record_type, &it)).transpose()?;
             notarized = filing.map(|it| (it, access.state, access.sharing));
         }
-        let places = matching_pointers(query, &entry);
+        let matching_fields = matching_pointers(query, &entry);
         let is_own = record.owner == self.exchange.member;
-        if places.is_empty() || (notarized.is_none() && !is_own) {
+        if matching_fields.is_empty() || (notarized.is_none() && !is_own) {
             return Ok(None);
         }
         let holders = match (&notarized, &newest) {
             (Some((filing, ..)), Some(newest)) if is_own => {
-                self.recipients(agreement_view, &record, (filing, newest), &places)?
+                self.recipients(agreement_view, &record, (filing, newest), &matching_fields)?
             }
             _ => Vec::new(),
         };
@@ -101,26 +101,27 @@ impl Inner {
             notarized.iter().flat_map(|(_, _, sharing)| sharing).flat_map(|it| &it.agreements);
         let covering_agreements =
             agreement_ids.flat_map(|id| agreement_view.agreements.iter().find(|it| it.id == *id));
+        // Collect each agreement's terms for onward transfer.
         let onward = covering_agreements.map(|it| it.terms.onward).collect();
         Ok(Some(MentioningDocument {
             record,
             newest,
             notarized,
             document: entry.text,
-            matching_fields: places,
+            matching_fields,
             holders,
             onward,
         }))
     }
 
-    /// Returns the holders that may have received any of the fields that `places` points to. Each
-    /// holder is paired with `true` if it certainly received one.
+    /// Returns the holders that may have received any of the `matching_fields`, which are JSON
+    /// pointers. Each holder is paired with `true` if it certainly received one.
     fn recipients(
         &self,
         agreement_view: &AgreementView,
         record: &RecordRef,
         (filing, newest): (&Version<Facts>, &Version<Facts>),
-        places: &[String],
+        matching_fields: &[String],
     ) -> Result<Vec<(Holder, bool)>, NodeError> {
         let version_with = |commitment| {
             agreement_view.ledger.version_with_commitment((record.record_type, newest), commitment)
@@ -136,7 +137,7 @@ impl Inner {
             record,
             version,
             current_period_ms: filing.recorded_ms..replaced_ms,
-            pointers: places,
+            pointers: matching_fields,
         };
         let deliveries = self
             .exchange

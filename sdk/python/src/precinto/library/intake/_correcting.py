@@ -51,7 +51,7 @@ class Merge:
     def correction(self) -> Document:
         """Returns the version to submit. Unchanged fields keep their authors and times."""
         # Always replace `annotations` and `answers`. Annotation ids depend on the irregularities, and
-        # answers depend on the authors.
+        # `answers` (the list of everyone who examined the scan) depends on the authors.
         replaced = (*self.changed_fields(), "annotations", "answers")
         new = {name: it if name in replaced else self._old[name] for name, it in self._new.items()}
         has_table = "taxonomy" in new and "taxonomy" in self._old
