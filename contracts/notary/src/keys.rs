@@ -17,12 +17,12 @@ pub(crate) fn record(member: &str, id: &RecordId) -> Key {
     Key::new(RECORD).with(member).with(id.0)
 }
 
-/// The log of all versions of a record.
+/// The record log of all versions of a record.
 pub(crate) fn history(member: &str, id: &RecordId) -> Key {
     Key::new(HISTORY).with(member).with(id.0)
 }
 
-/// Prefix of the index entries for a tag, optionally only those of one member.
+/// Prefix of the index entries for a lookup tag, optionally only those of one member.
 pub(crate) fn tagged(tag: &Hash, member: Option<&MemberId>) -> Key {
     with_member(Key::new(TAG).with(tag.as_bytes()), member)
 }

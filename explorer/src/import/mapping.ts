@@ -9,33 +9,46 @@ export interface Rule {
   /** The columns from which the node derives a record's reference. Only the reference field uses this. */
   digest?: string[];
   value?: string | number | boolean;
+  /** Translations of the column's values. */
   codes?: Record<string, string>;
+  /** The length to which the value is padded with leading zeros. */
   pad?: number;
+  /** The number of leading letters and digits to keep. */
   take?: number;
+  /** The power of ten by which a number is multiplied. */
   scale?: number;
+  /** The number of decimals to round to. */
   round?: number;
   prefix?: string;
+  /** The name of another field. Whenever that field is empty, this field is left empty too. */
   when?: string;
 }
 
 export interface Mapping {
-  /** Whether the mapping has unconfirmed proposals. An import refuses such a mapping. */
+  /** Whether the mapping has suggestions that no user has confirmed. An import refuses such a mapping. */
   draft?: boolean;
   encoding?: string;
   separator?: string;
   sheet?: string;
   heading_row?: number;
+  /** The order of day, month and year in dates. */
   days?: string;
   date_format?: string;
   zone?: string;
   decimal?: string;
+  /** The handling of date cells in which a spreadsheet may have swapped day and month. */
   typed_dates?: string;
+  /** The handling of number cells in which a spreadsheet may have read a thousands separator as the decimal sign. */
   typed_numbers?: string;
   hidden_rows?: string;
   struck_rows?: string;
+  /** The handling of a row that repeats an amount from an earlier row of the same record. */
   equal_rows?: string;
+  /** Texts that stand for an empty cell, such as `NULL`. */
   empty?: string[];
+  /** Columns that are not read. */
   ignore?: string[];
+  /** Titles, notes, subheadings and comments that say nothing about the rows. */
   harmless?: string[];
   /** The rule for each field. A plain string is short for the column with that heading. */
   fields?: Record<string, Rule | string>;

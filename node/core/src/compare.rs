@@ -56,8 +56,8 @@ pub(crate) enum Verdict {
     },
 }
 
-/// The agreements and contradictions of each peer. Memory is bounded by the number of nodes,
-/// [`MAX_CONTRADICTIONS`] and [`MAX_WAITING`].
+/// The log sizes at which each peer agrees with this node or contradicts it. Memory is bounded by
+/// the number of nodes, [`MAX_CONTRADICTIONS`] and [`MAX_WAITING`].
 pub(crate) struct PeerComparison {
     local_member: MemberId,
     member_by_node: BTreeMap<NodeId, MemberId>,
@@ -147,7 +147,7 @@ impl PeerComparison {
     }
 
     /// Records that the log of `node` differs from this node's from `size` on. Returns whether this
-    /// is the first such record for the node.
+    /// is the first known divergence of `node`.
     pub(crate) fn record_divergence(&mut self, node: NodeId, size: u64) -> bool {
         let from = self.diverged_at.get(&node).map_or(size, |from| size.min(*from));
         self.diverged_at.insert(node, from).is_none()
@@ -222,7 +222,7 @@ impl PeerComparison {
         self.size_signed_by(signers.attesting(), signers, local_signature)
     }
 
-    /// Like `attested`, but requires the signatures of `count` members.
+    /// Like `attested_size`, but requires the signatures of `count` members.
     pub(crate) fn size_signed_by(
         &self,
         count: usize,

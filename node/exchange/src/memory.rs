@@ -13,7 +13,9 @@ use precinto_protocol::{
 
 use crate::{DeliveryAck, DeliveryEntry, Entry, ReceivedAck, Store, VaultError};
 
+/// A record, and the member and the node to which it was delivered.
 type DeliveryKey = (RecordType, RecordId, MemberId, NodeId);
+/// A received record's owner, type and id.
 type AckKey = (MemberId, RecordType, RecordId);
 
 #[derive(Default)]
@@ -107,15 +109,15 @@ impl Store for MemoryStore {
     ) -> Result<Vec<DeliveryAck>, VaultError> {
         let Disk { contents, unsynced } = &mut *self.0.lock();
         let mut unmatched_acks = Vec::new();
-        for DeliveryAck { record, error_code: fault } in acks {
+        for DeliveryAck { record, error_code } in acks {
             let key = (record.record_type, record.id, member.clone(), node);
             let stored = contents.deliveries.get_mut(&key).filter(|it| it.record == record);
             let Some(delivery) = stored else {
-                unmatched_acks.push(DeliveryAck { record, error_code: fault });
+                unmatched_acks.push(DeliveryAck { record, error_code });
                 continue;
             };
             unsynced.push(Undo::Delivery(key, delivery.clone()));
-            delivery.ack = Some(ReceivedAck { error_code: fault, received_ms });
+            delivery.ack = Some(ReceivedAck { error_code, received_ms });
         }
         Ok(unmatched_acks)
     }

@@ -30,7 +30,8 @@ pub struct VerifiedStatement {
     writes: Vec<(StateKey, Option<Vec<u8>>)>,
 }
 
-/// Whether the call submits a root statement.
+/// Whether the call submits a root statement. This is not the governance contract's method
+/// `root-call`, which carries a request of a single member's root key.
 pub(crate) fn is_root_call(call: &Call) -> bool {
     call.contract == CONTRACT && call.method == ROOT_STATEMENT
 }

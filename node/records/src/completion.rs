@@ -12,8 +12,8 @@ use serde_json::{Value, value::RawValue};
 
 use crate::{rules::HS_EDITIONS, time};
 
-/// A control result that has all the fields that [`complete_control_result`] would add. Deserializing into this
-/// type detects that case in a single pass.
+/// A control result that has all the fields that [`complete_control_result`] would add.
+/// Deserializing into this type detects that case in a single pass.
 #[derive(Deserialize)]
 struct CompleteControlResult {
     #[serde(rename = "entered")]
@@ -84,7 +84,7 @@ fn with_replaced_field(
     replace: impl FnOnce(&str) -> Option<String>,
 ) -> String {
     let mut replaced = object.to_owned();
-    if let Some(old) = fields(object).and_then(|members| members.get(name).map(|it| it.get()))
+    if let Some(old) = fields(object).and_then(|by_name| by_name.get(name).map(|it| it.get()))
         && let Some(new) = replace(old)
     {
         // `old` is a slice of `object`.

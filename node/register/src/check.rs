@@ -70,7 +70,8 @@ impl Hit {
 struct Parts<'a> {
     /// One list of hits for each identifier or authorization number that matched.
     codes: Vec<Vec<Hit>>,
-    /// The first cell that matches no known identifier or number.
+    /// The first cell that matches no known identifier or number, with its possible
+    /// interpretations.
     unmatched_cell: Option<(&'a str, Readings)>,
     /// The part that `unmatched_cell` belongs to; `None` if that cell may be a name.
     unmatched_part: Option<Part>,
@@ -186,14 +187,14 @@ impl Checker<'_> {
                 parts.name.as_ref().filter(|_| is_matched_by_name),
                 inquiry,
             ),
-            Err(differs) => {
+            Err(conflicting_part) => {
                 let all_hits = original_hits
                     .into_iter()
                     .chain(parts.codes.into_iter().flatten())
                     .chain(parts.name_hits);
                 let candidates = all_hits.flat_map(|it| it.authorizations).collect();
                 CheckedEntry {
-                    conflicting_part: differs,
+                    conflicting_part,
                     ..CheckedEntry::without_verdict(Match::Similar, candidates)
                 }
             }
@@ -363,8 +364,9 @@ impl Checker<'_> {
         inquiry: &Inquiry,
     ) -> CheckedEntry {
         let (text, readings) = parts.unmatched_cell.unwrap_or_default();
-        let root = readings.head_office_cnpj.iter().map(|it| (self.tag)(Scheme::BrCnpj, it));
-        let mut candidates: Vec<_> = root
+        let head_office_tags =
+            readings.head_office_cnpj.iter().map(|it| (self.tag)(Scheme::BrCnpj, it));
+        let mut candidates: Vec<_> = head_office_tags
             .flat_map(|it| self.register.resolve_authorizations(it, &inquiry.party, inquiry.as_of))
             .collect();
         // Skip the name search for a single word that contains a digit, because it is a code.
@@ -412,7 +414,8 @@ impl Checker<'_> {
     }
 
     /// Returns the verdict for the first hit, or an ambiguous result if another hit has a different
-    /// operator. `name` is given if the hits were found by name.
+    /// operator. `evidence` lists the entry's other parts that fit the hits. `name` is given if the
+    /// hits were found by name.
     pub(crate) fn decide(
         &self,
         mut hits: Vec<Hit>,

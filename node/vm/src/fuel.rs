@@ -41,8 +41,8 @@ pub const HASH_PER_BYTE: u64 = 8;
 /// Cost of verifying an Ed25519 signature: about 60 microseconds, including parsing the key.
 pub const VERIFY: u64 = 120_000;
 
-/// Returns the cost of each operator. Operators that are not listed here have the engine's default
-/// cost.
+/// Returns the cost of each WASM operator. Operators that are not listed here have the engine's
+/// default cost.
 pub(crate) fn operator_costs() -> OperatorCost {
     OperatorCost {
         Call: 4,

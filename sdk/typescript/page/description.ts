@@ -67,7 +67,8 @@ export function description(
     element("p", content.signed),
     ...content.notices.map((text) => element("p.notice", text)),
     ...(content.problem ? [problem(words, content.problem)] : []),
-    // Offer the form only if another time, type or role can change the sections.
+    // Offer the form only if the reader can change the sections by choosing another time (`asks` holds the default
+    // times), or another AEO type or role (`asksScope`).
     ...(content.asks.effectiveMs !== undefined || content.asksScope
       ? [queryForm(words, content, onQuery)]
       : []),

@@ -1,6 +1,6 @@
 /**
  * The page that verifies a proof, an exported record or the text of scanned QR codes. The user can also choose a trust
- * file.
+ * file, in place of the pinned one that this browser has stored.
  */
 import { useQuery } from "@tanstack/react-query";
 import { checkFile, newestSigners, readTrust, Refused, toHex, type Trust } from "precinto";

@@ -20,6 +20,7 @@ interface Network {
 }
 
 const POLL_MS = 5_000;
+/** The tone for each health state. A `convicted` node is one whose misconduct is proven. */
 const TONES = { connected: "valid", offline: "suspended", convicted: "ended", retired: "neutral" } as const;
 
 async function load(): Promise<Network> {

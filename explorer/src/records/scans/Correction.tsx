@@ -107,6 +107,7 @@ function Fields(props: Props & { scan: StoredRecord; document: JsonObject; resul
           {...draft.bind("identifier")}
         />
       </Row>
+      {/* Warns if the new version discards an adjudication or the partners' endorsements. */}
       <Losses record={scan} />
     </Form>
   );

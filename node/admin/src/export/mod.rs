@@ -26,7 +26,7 @@ use crate::setup::{
 /// Options of an export.
 #[derive(Default)]
 pub struct Options<'a> {
-    /// File with the age key of an encrypted backup.
+    /// File with the private key (an `age` identity) that decrypts a backup.
     pub identity: Option<PathBuf>,
     /// Vault keys to try before the key of the node or backup itself.
     pub keys: &'a VaultKeys,
@@ -73,7 +73,7 @@ pub struct ChannelReport {
     pub problem_count: u64,
     /// The first few lines of `problems.txt`.
     pub problems: Vec<String>,
-    /// Warnings for the operator about the limitations of this export.
+    /// Warnings for the user about the limitations of this export.
     pub warnings: Vec<String>,
 }
 

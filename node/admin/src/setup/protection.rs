@@ -99,8 +99,8 @@ pub(super) fn reencrypt(
         .collect()
 }
 
-/// Replaces a file, and keeps its owner: the command may run as root, and the node must read the
-/// file.
+/// Replaces a file, and keeps the Unix user that owns it: the command may run as root, and the node
+/// must read the file.
 fn replace_keeping_owner(file: &Path, text: &str) -> anyhow::Result<()> {
     let canonical_path = file.canonicalize()?;
     let owner = fs::metadata(&canonical_path)?.uid();

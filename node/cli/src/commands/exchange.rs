@@ -8,7 +8,7 @@ use crate::{
     target::Target,
 };
 
-/// The notice that is shown while the node recovers its member's records.
+/// The notice that is shown while the node fetches its member's records back from other nodes.
 pub(crate) const RECOVERING: &str = "This node is still looking for copies of its own records, so holders and erasures may be incomplete";
 
 /// The subcommands of `precinto exchange`.

@@ -10,6 +10,7 @@ use crate::Place;
 /// The cell from which a value comes.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Origin {
+    /// The position of the value's row in the file.
     pub place: Place,
     /// Index of the value's field among the fields that are bound to columns.
     pub field_index: usize,

@@ -28,11 +28,10 @@ impl BackupName {
 
     pub(super) fn parse(file: &str) -> Option<BackupName> {
         let (node, rest) = file.strip_prefix("node-")?.strip_suffix(".backup")?.split_once('-')?;
-        let (stamp, lacking) = rest
+        let (stamp, missing_digest) = rest
             .split_once(".lacking-")
             .map_or((rest, None), |(stamp, digest)| (stamp, Some(digest.into())));
-        let name =
-            BackupName { stamp: stamp.into(), node: node.parse().ok()?, missing_digest: lacking };
+        let name = BackupName { stamp: stamp.into(), node: node.parse().ok()?, missing_digest };
         let has_valid_stamp =
             stamp.replace(|it: char| it.is_ascii_digit(), "0") == "00000000T000000Z";
         (has_valid_stamp && name.file_name() == file).then_some(name)
@@ -65,11 +64,12 @@ impl BackupName {
                 && (self.missing_digest.is_none() || backup.missing_digest == self.missing_digest)
         });
         candidates.sort_by(|a, b| b.cmp(a));
+        // Remove the backups to keep from `candidates`, so that only the obsolete ones remain.
         let mut retained_days = BTreeSet::from([self.day().to_owned()]);
         candidates.retain(|backup| {
-            let is_retained =
+            let keeps_file =
                 retained_days.len() < days && retained_days.insert(backup.day().to_owned());
-            !is_retained
+            !keeps_file
         });
         candidates
     }

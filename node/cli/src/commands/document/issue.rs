@@ -30,10 +30,10 @@ pub struct Issue {
     #[arg(long, value_parser = EnumParser(DocumentKind::ALL, DocumentKind::name))]
     kind: DocumentKind,
     /// First day (UTC) of validity, YYYY-MM-DD
-    #[arg(long, value_name = "DATE", value_parser = day)]
+    #[arg(long, value_name = "DATE", value_parser = parse_date)]
     from: Date,
     /// Last day (UTC) of validity, YYYY-MM-DD; default: no end date
-    #[arg(long, value_name = "DATE", value_parser = day)]
+    #[arg(long, value_name = "DATE", value_parser = parse_date)]
     until: Option<Date>,
     /// For an ATA carnet: number of pieces of item 1, item 2 and so on, such as 3,1,20
     #[arg(long, value_name = "PIECES", value_delimiter = ',')]

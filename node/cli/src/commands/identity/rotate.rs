@@ -22,7 +22,9 @@ use crate::{
 pub(super) struct Rotation {
     pub(super) old: KeyId,
     pub(super) new: NewKeySource,
+    /// Days for which the old key stays valid, unless it expires earlier.
     pub(super) overlap_days: u32,
+    /// Days for which the new key is valid. Ignored if the old key has no expiry date.
     pub(super) valid_days: u32,
     pub(super) admin: MemberKey,
 }

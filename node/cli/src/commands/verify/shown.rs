@@ -70,7 +70,7 @@ pub(super) enum ShownClaim {
     FormerMember { member: String, removed_ms: u64 },
     /// An issuer or a party whose membership the proof neither confirms nor denies.
     UnprovenMember { member: String },
-    /// State records that this binary cannot interpret.
+    /// State entries that this binary cannot interpret: their key prefix in hex, and their number.
     Records { prefix: String, records: usize },
 }
 
@@ -85,6 +85,7 @@ pub(super) struct ShownTransaction {
     pub(super) about: Option<CallSubject>,
     roles: Vec<String>,
     status: &'static str,
+    /// The error code, if the transaction was rejected.
     pub(super) code: Option<String>,
     height: u64,
     time_ms: u64,
@@ -298,12 +299,12 @@ fn uninterpreted_records(listing: &Listing) -> ShownClaim {
     ShownClaim::Records { prefix, records: listing.records().len() }
 }
 
-/// Interprets a listing of the contract `aeo`. Returns `None` for an unknown kind of record.
+/// Interprets a listing of the contract `aeo`. Returns `None` for an unknown kind of entry.
 fn interpret_aeo(listing: &Listing, removals: &Removals, as_of: AsOf) -> Option<ShownClaim> {
     let parts: Vec<Vec<u8>> = listing.prefix.components().collect();
     let text =
         |index: usize| parts.get(index).map(|part| String::from_utf8_lossy(part).into_owned());
-    // Limit the prefix's length: a longer prefix matches only some of the records, or none, and so
+    // Limit the prefix's length: a longer prefix matches only some of the entries, or none, and so
     // cannot prove absence.
     let is_prefix_of_kind =
         |kind: &[u8], max_parts: usize| (2..=max_parts).contains(&parts.len()) && parts[0] == kind;

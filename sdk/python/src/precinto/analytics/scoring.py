@@ -99,7 +99,7 @@ class Analytics:
         `faults`; then `score_revenue`, `score_restricted`, `score_narcotics`, `score_weapons` and
         `score_serious` (NaN for an unscored threat), `at_stake`, `at_stake_currency`, `at_stake_basis`,
         `found_codes`, `absent`, `unchecked`, `later_results` and `warnings` (the codes). Spaces separate
-        the items of a list. The row of an invalid declaration has only `faults`.
+        the items of a list. The row of an invalid declaration has only `faults`, its validation errors.
         """
         import pandas as pd  # noqa: PLC0415, pandas is optional
 

@@ -283,6 +283,7 @@ def _warn_of_orientations(sets: list[AnnotationSet], folder: Path, names: list[s
 def _adjudicate(args: Namespace) -> str:
     decided = datetime.now().astimezone()
     adjudicator = Adjudicator(pseudonym=args.by, role=args.role, decided=decided, reason=args.reason)
+    # `holds` lists the annotations to accept, and `nothing` those that mark a position with no object.
     record = read_file(args.record, lambda text: adjudicate(text, adjudicator, args.holds, args.nothing))
     args.record.write_text(record, encoding="utf-8")
     return _summary(from_json(record), args.record)

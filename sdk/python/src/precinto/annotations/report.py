@@ -1,4 +1,8 @@
-"""Formats a comparison of annotators as text."""
+"""Formats a comparison of annotators as text.
+
+A `Finding` is one object in an image, not the outcome of a control. Its field `said` holds each annotator's
+annotation of the object, or `None` for an annotator who drew nothing there.
+"""
 
 from __future__ import annotations
 

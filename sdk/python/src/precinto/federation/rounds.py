@@ -163,7 +163,8 @@ class Contributor:
             raise TrainingError("the coordinator has changed the counts")
         self.before_sending()
         say(f"Sending the sums of {self.counts.scans} scans")
-        addend = Addend(self.plan, self.sums.share())
+        encoded_sums = self.sums.share()
+        addend = Addend(self.plan, encoded_sums)
         message = reply_and_receive(b"")
         while message.metadata.message_type == MessageType.TRAIN:
             connection.send(addend.reply(message))

@@ -35,9 +35,13 @@ struct Delivery {
 
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum State {
+    /// This member's record, whose newest version has not been sent to the partner.
     Unsent,
+    /// Sent, but not yet acknowledged.
     Sent,
+    /// The partner acknowledged the delivery with an error code.
     Refused,
+    /// The partner has received and verified the record.
     Verified,
     /// A partner's record that this node holds.
     Held,
@@ -215,7 +219,7 @@ fn receiver_grants<'a>(
 
 fn delivery_state(delivery: Option<&DeliveryEntry>) -> State {
     match delivery.map(|delivery| &delivery.ack) {
-        Some(Some(answer)) if answer.error_code.is_none() => State::Verified,
+        Some(Some(ack)) if ack.error_code.is_none() => State::Verified,
         Some(Some(_)) => State::Refused,
         Some(None) => State::Sent,
         None => State::Unsent,
