@@ -100,6 +100,7 @@ pub(crate) fn apply(
     }
     record::check_before_end(&current, effective_ms)?;
     let scheduled = statuses_after(&moments, effective_ms.max(now_ms));
+    // `deciding_at(..).status` is an index: that of the moment whose status applies at that time.
     let deciding_moment = moments[deciding_at(&moments, effective_ms.max(now_ms)).status];
     let surviving = surviving_changes(&moments, &scheduled, deciding_moment, status, now_ms)?;
     let start_day = Date::of_ms(deciding_moment.effective_ms);

@@ -1,5 +1,8 @@
 //! Detects changes since a model's training: training data that is no longer available, and members
 //! that have joined.
+//!
+//! The parameter `history` holds the control results that may be used now, not the history of the
+//! ledger.
 
 use std::collections::BTreeMap;
 

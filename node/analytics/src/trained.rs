@@ -1,4 +1,8 @@
-//! Runs a complete training: fits the model, evaluates it, and summarizes the data for the card.
+//! Runs a complete training: fits the model, evaluates it, and summarizes the data for the model
+//! card.
+//!
+//! A *head* is a set of trees that computes one score: the overall score, or the score for one
+//! threat. A *finding* is a control that found an irregularity.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -18,7 +22,7 @@ use crate::{
     xgboost,
 };
 
-/// Threshold for two warnings: the share of results that come from an imported history, and the
+/// Threshold for two warnings: the share of results whose time of entry had to be assumed, and the
 /// share of values that have no exchange rate.
 const WARNING_SHARE: f64 = 0.01;
 
@@ -37,7 +41,7 @@ pub struct TrainingOutput {
     pub calibration: Option<Calibration>,
     /// The evaluation; `None` if the model could not be evaluated.
     pub evaluation: Option<Evaluation>,
-    /// The heads for threats.
+    /// The model card's entry for each threat that has its own head.
     pub threats: Vec<ThreatCard>,
     /// Warnings about the run, besides those of [`Evaluation::warnings`] and
     /// [`TrainingSet::warnings`].
@@ -169,7 +173,7 @@ impl TrainingSet {
         (0..FEATURES.len()).filter(varies).map(|index| &FEATURES[index]).collect()
     }
 
-    /// Summarizes the data for the card.
+    /// Summarizes the data for the model card.
     pub fn data_summary(&self) -> Data {
         let mut sources: BTreeMap<_, Source> = BTreeMap::new();
         let mut days = BTreeSet::new();

@@ -93,7 +93,8 @@ fn rfc_3339(time_ms: u64) -> String {
 }
 
 /// Returns the result of a command that has the option `--check`. A stale response fails the check,
-/// unless `--max-age` accepts it.
+/// unless `--max-age` accepts it. A response is stale once the outage has lasted for the node's
+/// `cut_off.max_age_seconds`.
 pub(crate) fn check_outcome(has_check_option: bool, is_condition_met: bool) -> anyhow::Result<()> {
     match notice() {
         _ if !has_check_option => Ok(()),

@@ -136,11 +136,11 @@ pub fn restore(view: &LedgerView, genesis: &Genesis, tools: &Tools) -> Result<Ex
         plain,
         record_logs,
     };
-    let Tools { runtime, keys, build_parts: build } = tools.clone();
-    Ok(Executor::restore(persisted, &state, runtime, keys, build)?)
+    let Tools { runtime, keys, build_parts } = tools.clone();
+    Ok(Executor::restore(persisted, &state, runtime, keys, build_parts)?)
 }
 
-/// Verifies a loaded snapshot, and builds its executor. Takes seconds if there are many records.
+/// Verifies a loaded snapshot, and builds its executor. Takes seconds if the state is large.
 ///
 /// Call this before reporting the snapshot to the replica as staged: after that report, the node
 /// cannot return to the old ledger.
@@ -155,8 +155,8 @@ pub fn verify_snapshot(
     fetch_modules_and_verify_snapshot(install, genesis, tools, &|_| {})
 }
 
-/// Like [`verify_snapshot`], but first calls `fetch` with the code hash of each contract in the snapshot,
-/// because members may have installed modules that this node lacks.
+/// Like [`verify_snapshot`], but first calls `fetch` with the code hash of each contract in the
+/// snapshot, because members may have installed modules that this node lacks.
 ///
 /// # Errors
 /// As [`verify_snapshot`].

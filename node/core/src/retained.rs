@@ -1,4 +1,5 @@
-//! A version of the ledger, with a cache of the values that every proof of that version needs.
+//! A version of the ledger (its state at the end of a block), with a cache of the values that every
+//! proof of that version needs.
 
 use std::{
     collections::BTreeMap,
@@ -34,10 +35,10 @@ pub struct RetainedVersion {
 }
 
 impl RetainedVersion {
-    pub(crate) fn new(version: Version, writes: u64) -> Arc<RetainedVersion> {
+    pub(crate) fn new(version: Version, total_writes: u64) -> Arc<RetainedVersion> {
         Arc::new(RetainedVersion {
             version,
-            total_writes: writes,
+            total_writes,
             signers: OnceLock::new(),
             contracts: Mutex::default(),
             seals: OnceLock::new(),

@@ -39,8 +39,8 @@ pub const FILEABLE_TYPES: [RecordType; 5] = [
     RecordType::Document,
 ];
 
-/// All types of notarized records: the types in [`FILEABLE_TYPES`], plus models, which stay with the member
-/// that owns them.
+/// All types of notarized records: the types in [`FILEABLE_TYPES`], plus models, which stay with
+/// the member that owns them.
 pub const NOTARIZED_TYPES: [RecordType; 6] = [
     RecordType::Aeo,
     RecordType::ControlResult,
@@ -67,7 +67,7 @@ pub struct VersionHeader {
     pub approved_by: Option<[u8; 16]>,
 }
 
-/// Returns the contract that tracks records of this type, or `None` if the type is not
+/// Returns the contract that tracks records of this type, or `None` if the type is not in
 /// [`NOTARIZED_TYPES`].
 pub fn contract(record_type: RecordType) -> Option<&'static str> {
     match record_type {

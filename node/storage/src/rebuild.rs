@@ -67,6 +67,7 @@ impl Rebuild {
         let volume = directory.volume();
         let raft_log = directory.raft_log(&identity)?;
         let applied_index = ledger.head().map_or(0, |head| head.applied.index);
+        // The mark is the Raft entry just before the first one that is still stored.
         if applied_index < raft_log.mark().index {
             return Err(StorageError::Compacted { first: raft_log.first_index() });
         }

@@ -1,5 +1,6 @@
-//! Leaves of the log. For each executed transaction in order, a block appends a statement leaf
-//! (only if the transaction committed) and then an outcome leaf. The block leaf comes last.
+//! Leaves of the ledger's Merkle log. For each executed transaction in order, a block appends a
+//! statement leaf (only if the transaction committed) and then an outcome leaf. The block leaf
+//! comes last.
 //!
 //! A statement leaf is the statement itself (a COSE_Sign1, first byte 0xd2); outcome and block
 //! leaves are CBOR arrays whose first element is their version and whose second is their kind.

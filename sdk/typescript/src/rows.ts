@@ -1,5 +1,5 @@
 /**
- * Decides the result of each row of a list proof. The proof consists of parts, each with some rows and the
+ * Decides the result of each row in the proof of a list check. The proof consists of parts, each with some rows and the
  * bundle that proves them.
  */
 import {

@@ -2,6 +2,8 @@
 //!
 //! The signed form is a C2SP signed note whose text is JSON, so people, `jq` and signed-note tools
 //! can read it.
+//!
+//! Here, a *finding* is a problem that the audit detected, not the outcome of a customs control.
 
 use std::path::Path;
 

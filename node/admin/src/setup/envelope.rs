@@ -142,13 +142,13 @@ impl EncryptedLookupKey {
         let envelopes: Option<Vec<Envelope>> =
             recipients.map(|recipient| Envelope::encrypt(lookup_key, &recipient.key)).collect();
         let envelopes = envelopes.context("a recipient's encryption key is invalid")?;
-        let mut sealed = EncryptedLookupKey {
+        let mut encrypted = EncryptedLookupKey {
             fingerprint: fingerprint(lookup_key),
             envelopes,
             signature: [0; 64],
         };
-        sealed.signature = sender.sign(sealed.digest(context).as_bytes());
-        Ok(sealed)
+        encrypted.signature = sender.sign(encrypted.digest(context).as_bytes());
+        Ok(encrypted)
     }
 
     /// Decrypts the lookup key with the private key of `owner`. First checks that the signature is
@@ -189,12 +189,12 @@ mod tests {
         let context = Hash([4; 32]);
         let sender_key = sender.public().to_bytes();
         let recipient = Recipient::new(&owner, &context);
-        let sealed =
+        let encrypted =
             EncryptedLookupKey::new(&[9; 32], once(&recipient), &sender, &context).unwrap();
-        assert_eq!(*sealed.decrypt(&owner, once(sender_key), &context).unwrap(), [9; 32]);
-        assert!(sealed.decrypt(&outsider, once(sender_key), &context).is_err());
-        assert!(sealed.decrypt(&owner, once(outsider.public().to_bytes()), &context).is_err());
-        assert!(sealed.decrypt(&owner, once(sender_key), &Hash::ZERO).is_err());
+        assert_eq!(*encrypted.decrypt(&owner, once(sender_key), &context).unwrap(), [9; 32]);
+        assert!(encrypted.decrypt(&outsider, once(sender_key), &context).is_err());
+        assert!(encrypted.decrypt(&owner, once(outsider.public().to_bytes()), &context).is_err());
+        assert!(encrypted.decrypt(&owner, once(sender_key), &Hash::ZERO).is_err());
         let low_order_recipient = Recipient { key: [0; 32], ..recipient };
         assert!(
             EncryptedLookupKey::new(&[9; 32], once(&low_order_recipient), &sender, &context)

@@ -145,19 +145,19 @@ impl FindingLinker {
     ) -> Result<Vec<Option<usize>>, ApiError> {
         check_reader(caller, RecordType::ControlResult)?;
         let mut counted_findings = Vec::new();
-        let counts = self.with_links(INDEX_WAIT, |linking| {
+        let counts = self.with_links(INDEX_WAIT, |snapshot| {
             let count = |entry: &CheckedEntry| {
                 let mut tags = BTreeSet::new();
                 for (tag, identifier) in &entry.subjects {
                     tags.extend(match identifier {
                         Some((scheme, identifier)) => {
-                            linking.checker.firm(*scheme, identifier, linking.party).tags
+                            snapshot.checker.firm(*scheme, identifier, snapshot.party).tags
                         }
-                        None => linking.checker.firm_of(*tag, linking.party).tags,
+                        None => snapshot.checker.firm_of(*tag, snapshot.party).tags,
                     });
                 }
                 let firm_findings =
-                    linking.links.recent_serious_findings(&tags, linking.now.effective_ms);
+                    snapshot.links.recent_serious_findings(&tags, snapshot.now.effective_ms);
                 counted_findings.extend(firm_findings.iter().copied().cloned());
                 (!tags.is_empty()).then_some(firm_findings.len())
             };

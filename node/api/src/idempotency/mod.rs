@@ -427,16 +427,15 @@ impl Attempt {
             let mut entry = entry.clone();
             sent.iter()
                 .for_each(|(position, id)| *entry.slot(*position) = id.as_ref().ok().copied());
-            // Ignore a failure, which `Keys::store` has logged: the transactions are already
-            // submitted.
+            // Ignore a failure, which `IdempotencyKeys::store` has logged: the transactions are
+            // already submitted.
             async move { drop(self.state.idempotency_keys.store(entry).await) }
         };
         let node = &*self.state.node;
         let nonces = self.nonces;
         let started_at = Instant::now();
-        let until = started_at + self.wait.unwrap_or(DEFAULT_WAIT);
-        let rounds =
-            Rounds { node, officer, nonces, deadline: until, client_waits: self.wait.is_some() };
+        let deadline = started_at + self.wait.unwrap_or(DEFAULT_WAIT);
+        let rounds = Rounds { node, officer, nonces, deadline, client_waits: self.wait.is_some() };
         results.extend(rounds.run(unsent, store).await);
         self.time_spent.get_or_init(|| started_at.elapsed());
         Ok(results.into_values().collect())

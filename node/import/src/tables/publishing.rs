@@ -1,5 +1,8 @@
 //! Prepares a file for publication: finds its layout, and decides whether the ledger must record
-//! it.
+//! that layout.
+//!
+//! A [`Layout`] says how to read the file, such as the sheet, the code columns and the rows to
+//! skip.
 
 use std::{collections::BTreeSet, io::Cursor};
 
@@ -43,8 +46,8 @@ pub struct Publication {
 }
 
 impl Publication {
-    /// Returns the version's `source`. A layout that was copied into `text` from another version is
-    /// replaced.
+    /// Returns the version's `source`: `text`, followed by the layout if there is one. A layout
+    /// that was copied into `text` from another version is replaced.
     ///
     /// # Errors
     /// If the text and the layout together are too long.

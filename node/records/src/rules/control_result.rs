@@ -94,7 +94,7 @@ fn check_no_irregularity(record: &JsonNode<'_>, problems: &mut Problems) {
 }
 
 /// Checks a result that says the goods match the declaration: it needs a physical control, and no
-/// seal may be broken or missing.
+/// customs seal may be broken or missing.
 fn check_conforming(record: &JsonNode<'_>, problems: &mut Problems) {
     if !has_control(record, PHYSICAL_CONTROLS) {
         let hint = "result A1 requires a physical control (40 to 45); if the goods were not inspected, use A2";

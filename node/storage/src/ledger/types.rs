@@ -97,7 +97,7 @@ pub struct RecordLogAppend {
     pub commitment: Vec<u8>,
 }
 
-/// A record log's length and commitment, stored so that startup need not read every entry.
+/// A record log's length and Merkle frontier, stored so that startup need not read every entry.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct RecordLogHead {
     /// Number of entries.

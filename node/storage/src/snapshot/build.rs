@@ -128,8 +128,8 @@ impl SnapshotFiles {
         Self::build_with_space_check(parent, view, |_| true)
     }
 
-    /// Like `build`, but calls `has_disk_space` before writing each chunk, with the chunk's size in
-    /// bytes. After a failure, removes the unfinished snapshot.
+    /// Like [`SnapshotFiles::build`], but calls `has_disk_space` before writing each chunk, with
+    /// the chunk's size in bytes. After a failure, removes the unfinished snapshot.
     ///
     /// # Errors
     /// As [`SnapshotFiles::build`]; [`StorageError::DiskFull`] if `has_disk_space` returns `false`.

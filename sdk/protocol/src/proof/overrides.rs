@@ -1,5 +1,5 @@
-//! Removals of members and withholdings of benefits, which override an issuer's own records. Nodes
-//! and verifiers apply the same rules (docs/assurance/FORMATS.md).
+//! Removals of members and withholdings of benefits, which override the statuses that an issuer
+//! recorded. Nodes and verifiers apply the same rules (docs/assurance/FORMATS.md).
 
 use alloc::{collections::BTreeSet, string::String, sync::Arc, vec::Vec};
 
@@ -24,8 +24,8 @@ pub const ISSUER_LEFT: &str = "issuer-left";
 /// still a member.
 pub const ISSUER_UNPROVEN: &str = "issuer-unproven";
 
-/// The facts that override an issuer's records: removals of members, and withholdings of benefits.
-/// They come from a node's state or from a proof.
+/// The facts that override the statuses that an issuer recorded: removals of members, and
+/// withholdings of benefits. They come from a node's state or from a proof.
 #[derive(Clone, Debug, Default)]
 #[non_exhaustive]
 pub struct Removals {
@@ -134,8 +134,8 @@ impl Removals {
         }
     }
 
-    /// Returns the status that overrides the issuer's records, with the time of the issuer's
-    /// removal if it is known. Returns `None` if the issuer is still a member at `as_of`.
+    /// Returns the status that overrides the one that the issuer recorded, with the time of the
+    /// issuer's removal if it is known. Returns `None` if the issuer is still a member at `as_of`.
     fn issuer_status(&self, issuer: &str, as_of: AsOf) -> Option<(&'static str, Option<u64>)> {
         match self.removed_ms(issuer, as_of.effective_ms.min(as_of.recorded_ms)) {
             Some(removed_ms) => Some((ISSUER_LEFT, Some(removed_ms))),

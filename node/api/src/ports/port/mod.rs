@@ -257,7 +257,7 @@ pub struct Wait {
 pub enum ProofOf {
     /// The outcome of a transaction.
     Transaction(TransactionId),
-    /// All records of a contract whose keys begin with these components.
+    /// All state entries of a contract whose keys begin with these components.
     Records {
         /// The contract's name.
         contract: String,

@@ -44,7 +44,7 @@ pub(in crate::routes) struct History {
 }
 
 impl History {
-    /// Reads the history from the node's state. The contract limits its length to two pages.
+    /// Reads the history from the node's state. The contract limits a history to two pages.
     pub(in crate::routes) async fn read(
         node: &dyn NodePort,
         operator: Hash,
@@ -53,23 +53,23 @@ impl History {
     ) -> Result<History, ApiError> {
         let mut query =
             HistoryQuery { operator, member: member.into(), number: number.into(), from: 0 };
-        let mut all = Vec::new();
+        let mut entries = Vec::new();
         loop {
-            let (page, at): (Vec<RecordLogEntry>, _) =
+            let (page, read_at): (Vec<RecordLogEntry>, _) =
                 query_aeo(node, "history", &query, ConsistencyParam::Local).await?;
             for entry in &page {
                 let transition = cbor::decode(&entry.payload)
                     .map_err(|error| ApiError::undecodable("a transition", error))?;
-                all.push(Recorded { recorded_ms: entry.time_ms, transition });
+                entries.push(Recorded { recorded_ms: entry.time_ms, transition });
             }
             if page.len() < MAX_PAGE as usize {
                 return Ok(History {
-                    moments: all.iter().map(Moment::of).collect(),
-                    entries: all,
-                    read_at: at,
+                    moments: entries.iter().map(Moment::of).collect(),
+                    entries,
+                    read_at,
                 });
             }
-            query.from = all.len() as u64;
+            query.from = entries.len() as u64;
         }
     }
 

@@ -1,5 +1,5 @@
-//! The part of a preview that runs in a decoder process: everything that reads the file or applies
-//! the mapping.
+//! The part of an import preview that runs in a decoder process: everything that reads the file or
+//! applies the mapping.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -26,10 +26,13 @@ pub struct ImportJob {
     pub(super) mapping: Mapping,
     pub(super) accept_irregular_rfc: bool,
     pub(super) column: Option<String>,
+    /// For a list check: maps each part of an entry, such as `name`, to its column.
     pub(super) parts: BTreeMap<String, String>,
+    /// For a list check: the supply chain role to check.
     pub(super) role: Option<String>,
     pub(super) table: Option<ImportTableForm>,
     pub(super) defaults: Defaults,
+    /// Whether to also return the draft of a mapping that completes `mapping`.
     pub(super) draft: bool,
     /// The node's member.
     pub(super) member: String,
@@ -57,7 +60,8 @@ pub(super) enum Message {
 }
 
 impl Job for ImportJob {
-    // `seconds` limits processor time, not elapsed time, so a busy node does not cause a timeout.
+    // `cpu_seconds` limits processor time, not elapsed time, so a busy node does not cause a
+    // timeout.
     const LIMITS: Limits = Limits { memory_mib: 512, cpu_seconds: 120, message_mib: 16 };
 
     fn run(self, file: &[u8], output: &mut Output) {

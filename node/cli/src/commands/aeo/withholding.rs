@@ -62,7 +62,7 @@ pub struct Decision {
 }
 
 impl Decision {
-    /// Withholds the benefits, or lifts the withholding.
+    /// Withholds the benefits if `withholds` is set, and otherwise lifts the withholding.
     pub async fn run(self, client: &Client, withholds: bool, json: bool) -> anyhow::Result<()> {
         let Decision { number, issuer, reason, reference, result, effective } = self;
         let class = reason.to_string();

@@ -103,6 +103,8 @@ fn describe_cases(review: &Review) -> String {
     }
 }
 
+/// Returns a note if the holdout model, which was trained without the model card's test period, was
+/// evaluated in place of the model itself.
 fn holdout_note(model: &ReviewedModel) -> Option<String> {
     let name = &model.model;
     model.holdout.then(|| {

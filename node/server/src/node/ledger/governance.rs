@@ -36,7 +36,8 @@ use crate::node::{owner, port::internal};
 /// Maximum number of proposals that are scanned for one page. If a filter matches few of them, the
 /// client gets a short page and a cursor to continue from.
 const MAX_EXAMINED: usize = 1000;
-/// Uploads are refused once the code directory has this many files. That limits it to about 1 GiB.
+/// Uploads are refused once the code directory has this many files. That limits the directory to
+/// about 1 GiB.
 const MAX_STORED_MODULES: usize = 1024;
 /// Maximum time that an upload waits while another module is being compiled.
 const COMPILER_WAIT: Duration = Duration::from_secs(10);

@@ -35,6 +35,7 @@ const SST: u16 = 0x00fc;
 const RECALC_ID: u16 = 0x01c1;
 const FORMAT: u16 = 0x041e;
 
+/// Maximum number of shared strings.
 const MAX_TEXTS: usize = 2_000_000;
 const SAVE_HINT: &str = "save the table as CSV or XLSX, without a password";
 
@@ -57,6 +58,7 @@ pub(super) struct Xls {
     format_codes: BTreeMap<u32, String>,
     /// Font and format of each style.
     styles: Vec<[u32; 2]>,
+    /// Whether dates count from 1904 instead of 1900.
     is_1904: bool,
     /// Whether the workbook records which engine calculated its formulas. If not, Excel
     /// recalculates them when it opens the file.

@@ -37,7 +37,8 @@ pub struct ProvenAnswer {
     pub reason: Option<&'static str>,
     /// The authorization on which the answer is based.
     pub authorization: Option<StandingAuthorization>,
-    /// The evidence that the question refers to that authorization, if there is any.
+    /// The way in which the question is shown to refer to that authorization; `None` if nothing
+    /// shows it.
     pub tie: Option<Tie>,
 }
 

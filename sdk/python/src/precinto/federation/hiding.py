@@ -1,5 +1,7 @@
 """Divides a member's scans into fixed groups, so that no single scan can be isolated from the sums.
 
+In federated training, a member contributes sums of its image features instead of the images.
+
 A receiver can add and subtract the sums of all labels and of all runs. An image therefore belongs to one
 group permanently, and a group is contributed completely or not at all. The scans of a group have the same
 labels, so every combination of sums weighs them equally. Withdrawing a scan removes its group, and affects

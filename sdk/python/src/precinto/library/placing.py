@@ -69,7 +69,11 @@ def place(
 
 
 def _move_to_split(path: Path, root: Path, split: str, view: View, *, convert: bool) -> None:
-    """Moves a file to its split, or writes an 8-bit copy without an orientation tag there."""
+    """Moves a file to its split, or writes an 8-bit copy without an orientation tag there.
+
+    The copy is written only with `convert`, for a file that has an ambiguous orientation or is "deep",
+    which means more than 8 bits in a sample.
+    """
     folder = root / "images" / split
     is_ambiguous = view.orientation not in _UNAMBIGUOUS_ORIENTATIONS[view.format]
     if not (convert and (view.is_deep or is_ambiguous)):

@@ -1,5 +1,8 @@
 //! Prints the results of a list check, or writes them to a file together with the manifest's
 //! columns.
+//!
+//! The *manifest* is the input: the list of operators to check, such as the rows of a cargo
+//! manifest.
 
 use std::{collections::BTreeMap, path::Path};
 
@@ -135,9 +138,9 @@ pub(super) fn print_rows(manifest: &Manifest, checked: &CheckAnswer, with_findin
     }
 }
 
-/// Returns the remarks on a row. If no operator was identified, they come from [`unidentified_note`]. Otherwise
-/// they list the withholdings, explain an indirect match, and say whether the name or the country
-/// could not be compared.
+/// Returns the remarks on a row. If no operator was identified, they come from
+/// [`unidentified_note`]. Otherwise they list the withholdings, explain an indirect match, and say
+/// whether the name or the country could not be compared.
 fn row_note(entry: &Entry, row: &CheckRow) -> String {
     let result = &row.result;
     let unreadable = result.unreadable_country.then(|| "the country is unreadable".to_owned());

@@ -1,4 +1,6 @@
 //! COSE receipts.
+//!
+//! Here, [`Evidence`] is a receipt's Merkle proof, not evidence of misconduct.
 
 use std::time::Duration;
 

@@ -213,7 +213,7 @@ impl Exchange {
     /// Whether a file must not be served as a table. That is the case if it belongs to a record
     /// that is not a reference table.
     ///
-    /// With `is_common_table`, the file of a partner's table is private too, with two exceptions: this
+    /// With `is_common`, the file of a partner's table is private too, with two exceptions: this
     /// member has the same table, or the file was published before the partner's record was filed.
     pub(in crate::node) fn is_private(
         &self,
