@@ -23,8 +23,8 @@ use crate::{code, fields, keys};
 /// versions to be skipped.
 pub const MAX_SCANNED_VERSIONS: usize = 1_000;
 
-/// Number of versions per scan. Small, because each requested entry costs fuel and the first nearly
-/// always matches.
+/// Number of versions per call of `Host::scan`. Small, because each requested entry costs fuel and
+/// the first nearly always matches.
 const SCAN_PAGE_SIZE: u32 = 4;
 
 /// `in-force`: the version that is in force on a day.
@@ -42,7 +42,8 @@ pub(crate) fn in_force(host: &dyn Host, args: &[u8]) -> Result<Vec<u8>> {
         after = last.clone();
         for (_, version) in &page {
             let version: TableVersion = decode_stored(version)?;
-            if version.counted_at(known_ms) {
+            let was_published_and_not_withdrawn = version.counted_at(known_ms);
+            if was_published_and_not_withdrawn {
                 return encode_result(&Some(version));
             }
         }

@@ -1,5 +1,8 @@
 //! The optional fields of a consignment, and whether a member fills them in regardless of the
 //! outcome.
+//!
+//! Here, a *finding* is a control result that found an irregularity, as opposed to a *clean*
+//! result.
 
 use crate::{Consignment, ControlResult, metrics::split_mix, threat::OVERALL};
 

@@ -108,12 +108,14 @@ fn with_shapes(
     let matching = group_into_objects(&draft)?;
     let mut contested = Vec::new();
     for object in &matching.objects {
-        let members = matching.annotations_of(object);
-        let accepted = members.iter().copied().find(|it| it.is_final);
-        let is_disputed =
-            !object.unanimous || members.iter().any(|it| !has_accepted_label(it, accepted));
-        contested.extend(members.iter().filter(|it| is_disputed && !it.is_final).map(|it| it.id));
-        set_reviews(&mut document, &object.annotation_indexes, &members, accepted);
+        let object_annotations = matching.annotations_of(object);
+        let accepted = object_annotations.iter().copied().find(|it| it.is_final);
+        let is_disputed = !object.unanimous
+            || object_annotations.iter().any(|it| !has_accepted_label(it, accepted));
+        contested.extend(
+            object_annotations.iter().filter(|it| is_disputed && !it.is_final).map(|it| it.id),
+        );
+        set_reviews(&mut document, &object.annotation_indexes, &object_annotations, accepted);
     }
     let final_annotations = matching.annotations.iter().filter(|it| it.is_final);
     document["consensus"] = final_annotations.map(|it| it.id).collect();
@@ -150,18 +152,20 @@ fn with_choice(
     let mut document = with_taxonomy(source, decision.taxonomy, &[])?;
     let mut consensus = Vec::new();
     for object in &matching.objects {
-        let members = matching.annotations_of(object);
-        let chosen: Vec<_> = members.iter().copied().filter(|it| accept.contains(it.id)).collect();
-        let accepted = match (&chosen[..], members.iter().any(|it| reject.contains(it.id))) {
-            _ if object.unanimous => object.majority.map(|index| &matching.annotations[index]),
-            ([one], false) => Some(*one),
-            ([], true) => None,
-            _ => {
-                let ids = Vec::from_iter(members.iter().map(|it| it.id));
-                return Err(EditError::Undecided(ids.join(", ")));
-            }
-        };
-        set_reviews(&mut document, &object.annotation_indexes, &members, accepted);
+        let object_annotations = matching.annotations_of(object);
+        let chosen: Vec<_> =
+            object_annotations.iter().copied().filter(|it| accept.contains(it.id)).collect();
+        let accepted =
+            match (&chosen[..], object_annotations.iter().any(|it| reject.contains(it.id))) {
+                _ if object.unanimous => object.majority.map(|index| &matching.annotations[index]),
+                ([one], false) => Some(*one),
+                ([], true) => None,
+                _ => {
+                    let ids = Vec::from_iter(object_annotations.iter().map(|it| it.id));
+                    return Err(EditError::Undecided(ids.join(", ")));
+                }
+            };
+        set_reviews(&mut document, &object.annotation_indexes, &object_annotations, accepted);
         consensus.extend(accepted.map(|it| it.id));
     }
     document["consensus"] = consensus.into();
@@ -179,10 +183,10 @@ fn has_accepted_label(annotation: &Annotation<'_>, accepted: Option<&Annotation<
 fn set_reviews(
     document: &mut Value,
     positions: &[usize],
-    members: &[&Annotation<'_>],
+    object_annotations: &[&Annotation<'_>],
     accepted: Option<&Annotation<'_>>,
 ) {
-    for (position, annotation) in positions.iter().zip(members) {
+    for (position, annotation) in positions.iter().zip(object_annotations) {
         let review = if has_accepted_label(annotation, accepted) { "accepted" } else { "rejected" };
         document["annotations"][position]["review"] = review.into();
     }

@@ -271,7 +271,7 @@ impl<'a> Parser<'a> {
             }
             None => (word, None),
         };
-        let (scope, distinct) = match name {
+        let (scope, needs_distinct_members) = match name {
             "owner" => (MemberScope::Owner, false),
             "others" => (MemberScope::Other, true),
             "members" => (MemberScope::Member, true),
@@ -279,7 +279,7 @@ impl<'a> Parser<'a> {
             _ => return Err(self.error("expected owner, others, members or anyone")),
         };
         self.position += 1;
-        Ok(Expression::Term(Term { count, scope, role, needs_distinct_members: distinct }))
+        Ok(Expression::Term(Term { count, scope, role, needs_distinct_members }))
     }
 
     fn parse_count(&mut self) -> Result<usize, PolicyError> {
@@ -432,7 +432,7 @@ mod tests {
             return signature_count(terms) == signers.len();
         };
         (0..terms.len()).any(|term| {
-            let Term { count, scope, role, needs_distinct_members: distinct } = terms[term];
+            let Term { count, scope, role, needs_distinct_members } = terms[term];
             let term_signers: Vec<usize> = assignments
                 .iter()
                 .filter(|(assigned_term, _)| *assigned_term == term)
@@ -441,7 +441,7 @@ mod tests {
             let can_assign = (scope == MemberScope::Member || signer.member == signers[0].member)
                 && role.is_none_or(|role| signer.roles.contains(&role))
                 && term_signers.len() < count
-                && !(distinct
+                && !(needs_distinct_members
                     && term_signers
                         .iter()
                         .any(|assigned_signer| signers[*assigned_signer].member == signer.member));

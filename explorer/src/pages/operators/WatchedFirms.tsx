@@ -21,6 +21,7 @@ export function WatchedFirms(): ReactElement {
     mutationFn: (operator: string) => changeWatchList({ remove: [operator] }),
     onSuccess: () => announce(t("removed")),
   });
+  // Shows the identifier, or else the start of `operator`, which is the firm's lookup tag.
   function firmLabel({ operator, identifier }: Schemas["WatchedFirm"]): string {
     const [scheme, value] = identifier?.split(" ") ?? [];
     return value ? format.identifier({ scheme, value }) : `${operator.slice(0, 8)}…`;

@@ -1,5 +1,5 @@
-//! The findings of an audit. Each is stored in a file with its evidence, so it survives an
-//! interruption.
+//! The findings of an audit: the discrepancies that it detected in the ledger. Each is stored in a
+//! file with its evidence, so it survives an interruption.
 
 use std::{
     fs, io,

@@ -74,6 +74,7 @@ impl Plan {
                 name == parameter::PROTOCOL_VERSION && *value == u64::from(*version)
             })
         };
+        // `PROTOCOL_VERSION` is the first version, not the current one.
         let version = (PROTOCOL_VERSION..newest).find(is_configured).unwrap_or(newest);
         let mut count = 0u64;
         let mut next_placeholder_key = || {

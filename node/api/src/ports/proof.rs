@@ -69,8 +69,8 @@ pub struct StateValue {
     pub height: u64,
 }
 
-/// Looks up a normalized authorization number in the contract's index. Returns the operator's tag,
-/// and the height of the state that was read.
+/// Looks up a normalized authorization number in the contract's index. Returns the operator's
+/// lookup tag, and the height of the state that was read.
 pub(crate) fn operator_tag_by_number(
     node: &dyn NodePort,
     member: &str,

@@ -44,7 +44,8 @@ impl Facts {
         Cow::Owned(Row { number: self.number.clone(), ..row.clone() })
     }
 
-    /// Returns the lookup tag of the operator in the row.
+    /// Returns the lookup tag of the row's operator. It can differ from `self.operator`, the tag
+    /// that the ledger has for the row's authorization number.
     pub fn row_operator_tag(&self, row: &Row) -> Option<Hash> {
         self.tag.or(row.operator)
     }

@@ -1,4 +1,6 @@
 //! Scans a table in key order, and detects missing and surplus rows.
+//!
+//! [`Findings`] collects the storage problems that the scans detect.
 
 use std::{collections::VecDeque, iter::Peekable};
 

@@ -4,6 +4,9 @@
 //! all previously recorded transitions of the same kind, even those scheduled for a later time. The
 //! functions here find what a new transition would override. The *version* of an authorization is
 //! the count of its transitions.
+//!
+//! A [`Moment`] summarizes one transition: its recorded time, its effective time and its new
+//! status, which is `None` for a change of the terms (an *amendment*).
 
 use alloc::{format, string::String, vec::Vec};
 

@@ -256,14 +256,15 @@ impl RootStatement {
             }
             RootAction::ReplaceRoot { member, lost, key, expires_ms } => {
                 let mut after = prepare_repair(configuration, time_ms, *expires_ms)?;
-                let is_owner = |candidate: &&mut Member| {
+                let has_lost_key = |candidate: &&mut Member| {
                     candidate.id == *member && candidate.root_key == *lost
                 };
-                let owner = after.members.iter_mut().find(is_owner).filter(|_| key != lost);
+                let key_holder =
+                    after.members.iter_mut().find(has_lost_key).filter(|_| key != lost);
                 let key_changed_error = || {
                     bad_statement(format!("the root key of {member} has changed since the draft"))
                 };
-                owner.ok_or_else(key_changed_error)?.root_key = *key;
+                key_holder.ok_or_else(key_changed_error)?.root_key = *key;
                 configuration.check_change(&after)?;
                 Ok(after)
             }
@@ -287,9 +288,9 @@ impl RootStatement {
     }
 }
 
-/// Checks the expiry of a repair, and returns the configuration with at least
-/// [`REPAIRABLE_VERSION`] active. The version is activated here because a broken governance module
-/// could not do so.
+/// Checks the expiry of a repair or of a root key's replacement, and returns the configuration with
+/// at least [`REPAIRABLE_VERSION`] active. The version is activated here because a broken
+/// governance module could not do so.
 fn prepare_repair(
     before: &Configuration,
     time_ms: u64,

@@ -15,6 +15,8 @@
 //! to the signer set of the genesis. A [`Disclosure`] adds fields of a private record whose
 //! commitment is listed. A [`Verifier`] that knows the seals also accepts bundles without them.
 //!
+//! In a listing, a [`Record`] is an entry of the public state, not a private record.
+//!
 //! # Invariants
 //! * Nothing is stated twice: roots and checkpoints are computed from the bundle's contents, never
 //!   read from the file. Every byte therefore matters, and any change is refused.

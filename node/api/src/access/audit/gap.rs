@@ -46,8 +46,8 @@ pub struct Succession {
     pub old_node: u64,
     /// The node that replaces `old_node`.
     pub node: u64,
-    /// Time of the backup from which the trail was restored; `None` if the operator must copy the
-    /// trail manually.
+    /// Time of the backup from which the trail was restored; `None` if the node operator must copy
+    /// the trail manually.
     pub backup_ms: Option<u64>,
 }
 
@@ -69,8 +69,8 @@ impl Succession {
         json_file::read(&marker_file(directory))
     }
 
-    /// Returns the action that records the gap as line `seq`; `None` if the operator has copied the
-    /// trail, so that there is no gap.
+    /// Returns the action that records the gap as line `seq`; `None` if the node operator has
+    /// copied the trail, so that there is no gap.
     pub(super) fn gap_action(&self, seq: u64, time_ms: u64) -> Option<Act> {
         // Without a backup, there is a gap only if the trail is empty. That gap covers all of the
         // old node's entries.

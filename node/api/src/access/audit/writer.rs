@@ -38,13 +38,14 @@ const SYNC_EVERY: Duration = Duration::from_millis(500);
 /// writer thread, which costs more than writing a line.
 const BATCH_PAUSE: Duration = Duration::from_millis(2);
 
-/// Pause before a failed write is retried. A full disk lasts until the operator frees space.
+/// Pause before a failed write is retried. A full disk lasts until a node operator frees space.
 const RETRY_AFTER: Duration = Duration::from_secs(1);
 
 /// Appends audited actions to the trail's files.
 pub struct TrailWriter {
     inbox: Receiver<Act>,
     shared: Arc<Shared>,
+    /// The end of the trail's hash chain: the number and the hash of the last written line.
     head: Head,
     file: File,
     path: PathBuf,
@@ -240,7 +241,7 @@ impl TrailWriter {
 }
 
 /// Returns the path of the file that stores the chain's head. The file is outside the trail's
-/// directory, because an operator may move that whole directory away.
+/// directory, because a node operator may move that whole directory away.
 fn head_file(directory: &Path) -> PathBuf {
     directory.with_extension("head")
 }
@@ -407,7 +408,7 @@ mod tests {
     #[test]
     fn a_replacement_node_records_the_trail_gap_once_in_a_new_file() {
         // Three cases: a restore from a backup, a new node without a trail, and a new node to which
-        // the operator has copied the trail.
+        // the node operator has copied the trail.
         for (backup_ms, earlier_lines, expected) in
             [(Some(7), 2, Some(7)), (None, 0, Some(0)), (None, 2, None)]
         {

@@ -38,6 +38,7 @@ pub(in crate::routes) struct IdentifierLookup {
     pub(in crate::routes) head_office: Option<String>,
     /// All arrangements.
     pub(in crate::routes) mras: Vec<Mra>,
+    /// The former members and the withholdings, which affect statuses and eligibility.
     pub(in crate::routes) removals: Removals,
     pub(in crate::routes) height: u64,
     pub(in crate::routes) as_of: AsKnown,
@@ -67,6 +68,8 @@ impl IdentifierLookup {
             {
                 naming = NameRequirement::Required;
             } else if !reader.learn_links(state, vec![&checked]).await {
+                // The result is final. If the lookup had revealed a link between operators along
+                // which a withholding may extend, the loop would repeat the lookup.
                 let head_office = head_office(operator.scheme, &operator.identifier);
                 return Ok(IdentifierLookup {
                     matched: checked.matched,

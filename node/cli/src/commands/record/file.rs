@@ -50,7 +50,7 @@ const MAX_PRINTED_REFUSALS: usize = 20;
 #[derive(Debug, Args)]
 pub struct File {
     /// Type of the records
-    #[arg(value_parser = EnumParser(&FILED, RecordType::name))]
+    #[arg(value_parser = EnumParser(&FILEABLE_TYPES, RecordType::name))]
     record_type: RecordType,
     /// File with one JSON document, or with one document per line; - for standard input
     file: PathBuf,

@@ -103,16 +103,16 @@ impl Modules {
         }
     }
 
-    /// Like [`Modules::install`], for a thread outside `runtime`. Returns `None` if the channel
-    /// stops meanwhile.
+    /// Like [`Modules::install`], for a thread outside the Tokio runtime. Returns `None` if the
+    /// channel stops meanwhile.
     pub(in crate::node) fn install_blocking(
         &self,
         hash: Hash,
-        runtime: &Handle,
+        tokio_runtime: &Handle,
     ) -> Option<Result<(), ModuleError>> {
         let this = self.clone();
         let (sender, installed) = mpsc::channel();
-        runtime.spawn(async move { sender.send(this.install(hash).await) });
+        tokio_runtime.spawn(async move { sender.send(this.install(hash).await) });
         installed.recv().ok()
     }
 

@@ -74,8 +74,8 @@ impl RaftHandle {
     }
 
     /// Waits until this node's ledger reflects everything that was committed before the call.
-    /// Returns `false` if no leader confirms this in time. [`Self::with_replication_timeout`] describes how `limit`
-    /// applies.
+    /// Returns `false` if no leader confirms this in time. [`Self::with_replication_timeout`]
+    /// describes how `limit` applies.
     pub(in crate::node) async fn read_barrier(&self, limit: Duration) -> bool {
         let confirmed = async {
             loop {
@@ -151,7 +151,7 @@ pub(in crate::node) trait Outlet: Send + 'static {
     fn send(&mut self, to: NodeId, bytes: Vec<u8>) -> bool;
     /// Returns the peers with which bulk data was exchanged within the last `period`.
     fn traffic(&self, period: Duration) -> Traffic;
-    /// Hands a task to the log writer.
+    /// Hands a task to the writer of the Raft log.
     fn write(&mut self, task: WriteTask);
     /// Hands an entry to the apply thread.
     fn apply(&mut self, entry: Committed);

@@ -25,6 +25,7 @@ struct NamedStyle {
     parent: String,
     /// The name of the number style that this style uses.
     number: Option<String>,
+    /// Whether the text is struck through; `None` if the parent style decides.
     struck: Option<bool>,
 }
 
@@ -51,9 +52,13 @@ struct NumberStyle {
 pub(super) struct Styles {
     named: BTreeMap<String, NamedStyle>,
     number_styles: BTreeMap<String, NumberStyle>,
+    /// The cached results of [`Styles::get`].
     resolved: BTreeMap<String, Style>,
+    /// The cell or text style whose XML element is being read, with its name.
     open_named: Option<(String, NamedStyle)>,
+    /// The number style whose XML element is being read, with its name.
     open_number: Option<(String, NumberStyle)>,
+    /// The running total that [`MAX_STYLE_BYTES`] limits.
     bytes: usize,
 }
 
@@ -143,8 +148,8 @@ impl Styles {
             }
             code += &number.code;
         }
-        let struck = inheritance_chain().find_map(|it| it.struck).unwrap_or(false);
-        let style = Style { format: formats.add(&code)?, is_struck: struck, is_formula: false };
+        let is_struck = inheritance_chain().find_map(|it| it.struck).unwrap_or(false);
+        let style = Style { format: formats.add(&code)?, is_struck, is_formula: false };
         self.resolved.insert(name.into(), style);
         Ok(style)
     }

@@ -1,4 +1,4 @@
-"""One member's part in a run, from its training set to its model directory."""
+"""One member's part in a federated training run, from its training set to its model directory."""
 
 from __future__ import annotations
 
@@ -31,7 +31,7 @@ if TYPE_CHECKING:
 def join(
     client: Client, plan: Plan, key: Key, *, root: Path, out: Path, source: str | None, wait: float
 ) -> dict[str, Any]:
-    """Contributes the member's scans from the set at `root`, writes the model, and returns its card."""
+    """Contributes the member's scans from the set at `root`, writes the model, returns the model card."""
     training_set = _without_partner_scans(read_set(root), plan, key.public.member)
 
     def check_preconditions() -> None:
@@ -43,6 +43,8 @@ def join(
     images = check_images(training_set.cases, plan.pixels)
     # The keys of `histograms` are the images (cases) that could be decoded.
     pixel_digests = {it.sha256: content_of(it) for it in images.histograms}
+    # Scans are contributed in fixed groups, so that the sums reveal no single scan (see `hiding`).
+    # `history` lists the groups of earlier runs.
     history = History.read(key.directory)
     cases = images.histograms
     contributed_files, new_groups, ungrouped_scans = grouped(

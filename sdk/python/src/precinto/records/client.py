@@ -72,7 +72,7 @@ class Records(Generic[R]):
     def __init__(self, transport: Transport, record_type: str, shape: type[R]) -> None:
         self._transport = transport
         self._path = ("v1", "records", record_type)
-        self._shape = shape
+        self._record_class = shape
 
     def find(
         self, *, outline: bool = False, withdrawn: bool | None = None, **question: Unpack[RecordQuestion]
@@ -351,11 +351,11 @@ class Records(Generic[R]):
             query["cursor"] = page["next"]
 
     def _read(self, response: Any) -> R:
-        return read_record(self._shape, response)
+        return read_record(self._record_class, response)
 
 
 def read_record(shape: type[R], answer: Any) -> R:
-    """Reads a record of the API, with its public part and its facts, as one data class."""
+    """Reads a record of the API, with its public part and its facts, into the data class `shape`."""
     try:
         public = answer["public"]
         flat = {**answer, **public, **public["facts"]}

@@ -33,6 +33,7 @@ pub(super) struct Planner<'a> {
     /// `mapping` instead.
     pub input: &'a File,
     pub mapping: &'a Mapping,
+    /// Whether to accept a Mexican tax number (RFC) whose check digit is wrong.
     pub accept_irregular_rfc: bool,
 }
 

@@ -3,8 +3,8 @@
 //!
 //! If an agreement in force withholds a field, the field is removed, even if the copy was delivered
 //! under a wider agreement. A copy that no agreement covers stays readable, unless the reader
-//! specifies a purpose. Projections and training use the same [`Basis`], and include only covered
-//! records.
+//! specifies a purpose. Projections and training use the same [`Basis`] (ownership, or the
+//! agreement that permits the use), and include only covered records.
 
 use std::collections::BTreeSet;
 

@@ -1,4 +1,7 @@
 //! Searches records in the vault's index, and lists the records that changed since a point in time.
+//!
+//! An *arrival* is the vault's entry for the delivery of a partner's document. The vault numbers
+//! its arrivals in sequence.
 
 use std::{panic::resume_unwind, thread};
 
@@ -67,7 +70,7 @@ impl Inner {
             purpose,
             changed_since,
             oldest_first,
-            includes_withdrawn: withdrawn,
+            includes_withdrawn,
         } = query;
         if terms.min_index_format() > self.exchange.vault.indexed_format().map_err(vault_error)? {
             let message = "this node is still indexing the records that an earlier release stored, \
@@ -93,7 +96,7 @@ impl Inner {
             query_terms,
             record_type,
             purpose,
-            includes_withdrawn: withdrawn,
+            includes_withdrawn,
             records,
             excluded,
         };
@@ -124,7 +127,7 @@ impl Inner {
         let is_unshared = entry.is_none()
             && version.number == newest.number
             && version.member != self.exchange.member;
-        let earlier = if is_unshared {
+        let earlier_copy = if is_unshared {
             self.earlier_copy(agreement_view, (record_type, newest))?
         } else {
             None
@@ -132,7 +135,7 @@ impl Inner {
         Ok(StoredRecord {
             filed_ms: agreement_view.ledger.filing_of(record_type, &version)?.recorded_ms,
             state,
-            earlier_copy: earlier,
+            earlier_copy,
             withheld: entry.as_ref().map(|it| it.withheld.clone()).unwrap_or_default(),
             sharing: sharing.flatten(),
             partial: entry.as_ref().is_some_and(is_partial),
@@ -449,14 +452,14 @@ fn in_halves<T: Sync, R: Send>(items: &[T], work: impl Fn(&[T]) -> R + Sync) -> 
     })
 }
 
-fn format_cursor(IndexPosition { time_ms, commitment_prefix: head }: IndexPosition) -> String {
-    format!("{time_ms}-{:016x}", u64::from_be_bytes(head))
+fn format_cursor(IndexPosition { time_ms, commitment_prefix }: IndexPosition) -> String {
+    format!("{time_ms}-{:016x}", u64::from_be_bytes(commitment_prefix))
 }
 
 fn parse_cursor(cursor: &str) -> Result<IndexPosition, NodeError> {
-    let position = cursor.split_once('-').and_then(|(time_ms, head)| {
-        let head = u64::from_str_radix(head, 16).ok()?.to_be_bytes();
-        Some(IndexPosition { time_ms: time_ms.parse().ok()?, commitment_prefix: head })
+    let position = cursor.split_once('-').and_then(|(time_ms, prefix_hex)| {
+        let commitment_prefix = u64::from_str_radix(prefix_hex, 16).ok()?.to_be_bytes();
+        Some(IndexPosition { time_ms: time_ms.parse().ok()?, commitment_prefix })
     });
     position.ok_or_else(bad_cursor)
 }
