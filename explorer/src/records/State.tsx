@@ -60,8 +60,8 @@ export function HolderState({ holder: { destroyed_ms, verified, replaced } }: Ho
 }
 
 /**
- * The number of reads that a partner has reported for its copy, grouped by the readers' roles. `none` is the text to
- * show if there are no reads.
+ * The number of reads that a partner has reported for its copy, grouped by the readers' roles. `emptyText` is
+ * shown if there are no reads.
  */
 export function HolderReads({ holder: { readers }, emptyText }: HolderProps & { emptyText: string }): ReactElement {
   const t = useText("records");

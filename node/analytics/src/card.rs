@@ -123,8 +123,8 @@ pub struct Data {
     pub unbiased_controls: u64,
     /// Random and campaign controls with a finding.
     pub unbiased_findings: u64,
-    /// Results from an imported history. Each is assumed to have been known on the day after its
-    /// control.
+    /// Past results that were imported later. Each is assumed to have been known on the day after
+    /// its control.
     #[serde(default, skip_serializing_if = "is_zero")]
     pub assumed_known: u64,
     /// Fields that are ignored because their presence depends on the outcome, sorted by member.

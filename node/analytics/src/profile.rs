@@ -196,15 +196,15 @@ pub struct Comparison {
 impl DriftMonitor {
     /// Counts a score of the model.
     pub fn add(&mut self, model: &Model, score: &Score) {
+        let input = &score.known;
         self.declarations += 1;
-        for (index, known) in score.known.is_value_known.into_iter().enumerate() {
+        for (index, known) in input.is_value_known.into_iter().enumerate() {
             self.with_value[index] += u64::from(known.is_some());
             self.known[index] += u64::from(known == Some(true));
         }
         for (index, band) in BANDS.iter().enumerate() {
             let threshold = model.profile.as_ref().and_then(|it| it.bands.get(band.name));
-            if let Some((measure, (threshold, _))) =
-                band.measure(&score.known, score.score).zip(threshold)
+            if let Some((measure, (threshold, _))) = band.measure(input, score.score).zip(threshold)
             {
                 self.with_measurement[index] += 1;
                 self.in_band[index] += u64::from(band.contains(measure, *threshold));

@@ -2,7 +2,7 @@
 //!
 //! All models of a review are tested on the same cases, which are newer than every model's training
 //! data. For a model that was just trained, no such cases exist. The review then uses its holdout
-//! model, whose evaluation is on the card.
+//! model, which was trained without the newest results and whose evaluation is on the model card.
 
 use std::{collections::BTreeMap, sync::Arc};
 
@@ -77,7 +77,7 @@ pub struct ReviewedModel {
     /// The same metrics as on a model card; `None` unless the cases have both outcomes.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub evaluation: Option<Evaluation>,
-    /// The metrics of each threat's head.
+    /// The metrics of each threat's head: the set of trees that scores the threat.
     pub threats: BTreeMap<Threat, ThreatEvaluation>,
     /// The random controls.
     pub random: Controls,
@@ -111,8 +111,10 @@ pub struct SubsetStats {
 /// The attributes of a case that decide whether it is tested.
 struct CaseSummary<'a> {
     day: Date,
+    /// The result's sampling seed, which orders the cases of one day.
     seed: u64,
     has_finding: bool,
+    /// Number of the consignment's lines.
     rows: usize,
     case: &'a PackedResult,
 }
@@ -212,8 +214,8 @@ pub fn review(
             selected: Controls::new(scored.iter().filter(|(case, _)| !case.is_random())),
         }
     };
-    let assumed_count = results.iter().filter(|it| it.unpack().is_backdated).count() as u64;
-    warnings.extend(backdated_results_warning(assumed_count, results.len() as u64));
+    let backdated_count = results.iter().filter(|it| it.unpack().is_backdated).count() as u64;
+    warnings.extend(backdated_results_warning(backdated_count, results.len() as u64));
     Review {
         from: test.from.to_string(),
         until: own_cases.last().map(|it| it.consignment.day.to_string()),

@@ -59,8 +59,8 @@ pub enum PreviewError {
 /// Returns a PNG preview. Any orientation tag is ignored, because annotations refer to the stored
 /// pixels.
 ///
-/// The highest value of the record's `bit_depth` becomes white. With `size.deep`, a 16-bit grey
-/// image keeps its values instead.
+/// The highest value of the record's `bit_depth` becomes white. With `size.keeps_16_bits`, a
+/// 16-bit grey image keeps its values instead.
 ///
 /// # Errors
 /// If the file has another format, is damaged, or exceeds a limit.

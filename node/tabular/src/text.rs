@@ -81,9 +81,11 @@ pub(crate) struct Text<'a> {
     decoder: Option<Decoder>,
     raw: Vec<u8>,
     decoded: String,
+    /// Index of the next unconsumed byte in `decoded`.
     position: usize,
     remaining_input: RemainingInput,
     lines: Lines,
+    /// Number of decoded bytes consumed since the start of the file.
     offset: u64,
 }
 

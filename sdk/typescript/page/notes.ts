@@ -117,21 +117,23 @@ function answerLine(
 }
 
 /** The results that need the reader's attention, the most urgent first. */
-const FINDINGS = ["refused", "other-network", "not-checked", "overtaken"] as const;
+const FLAGGED_RESULTS = ["refused", "other-network", "not-checked", "overtaken"] as const;
 
 /**
- * Groups the files that need attention by result, and returns the other files separately. Each group is
- * sorted by path.
+ * Groups the files that need attention by result (`findings`), and returns the other files separately.
+ * Each group is sorted by path.
  */
 export function groupByResult(
   items: Item[],
   notes: Notes,
-): { findings: [(typeof FINDINGS)[number], Item[]][]; others: Item[] } {
+): { findings: [(typeof FLAGGED_RESULTS)[number], Item[]][]; others: Item[] } {
   const sorted = [...items].sort((a, b) => (a.path < b.path ? -1 : 1));
-  const itemsWithResult = (finding: string): Item[] =>
-    sorted.filter((it) => (notes.get(it)?.some(Boolean) ? "overtaken" : it.checked.result) === finding);
+  const itemsWithResult = (wanted: string): Item[] =>
+    sorted.filter((it) => (notes.get(it)?.some(Boolean) ? "overtaken" : it.checked.result) === wanted);
   return {
-    findings: FINDINGS.flatMap((it) => (itemsWithResult(it).length > 0 ? [[it, itemsWithResult(it)]] : [])),
+    findings: FLAGGED_RESULTS.flatMap((it) =>
+      itemsWithResult(it).length > 0 ? [[it, itemsWithResult(it)]] : [],
+    ),
     others: itemsWithResult("verified"),
   };
 }

@@ -49,12 +49,12 @@ export function report(
   open: (item: Item) => void,
 ): HTMLElement {
   const notes = notesOf(items, trust, words);
-  const { findings, others: unflagged } = groupByResult(items, notes);
-  const flagged = findings.flatMap(([, files]) => files);
+  const { findings: groups, others: unflagged } = groupByResult(items, notes);
+  const flagged = groups.flatMap(([, files]) => files);
   const verifiedCount = items.filter((it) => it.checked.result === "verified").length;
   const headlineParts = [
     words.t("report.verified", { count: words.count(verifiedCount), total: words.count(items.length) }),
-    ...findings.map(([it, files]) => words.t(`report.${it}`, { count: words.count(files.length) })),
+    ...groups.map(([it, files]) => words.t(`report.${it}`, { count: words.count(files.length) })),
   ];
   const flaggedItems = flagged.map((entry) => {
     const { result } = entry.checked;
@@ -67,7 +67,7 @@ export function report(
   return element(
     "section.report",
     element(
-      `div.verdict.${findings[0] ? TONES[findings[0][0]] : "neutral"}`,
+      `div.verdict.${groups[0] ? TONES[groups[0][0]] : "neutral"}`,
       element("h2", headlineParts.join("; ")),
       element(
         "ul",

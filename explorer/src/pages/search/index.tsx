@@ -54,6 +54,7 @@ function Results({ results, q }: { results: SearchResults; q: string }): ReactEl
   const session = useSession();
   const controlsText = useText("controls");
   const flawText = useFlawText();
+  // `replaces_held` marks a correction that this node lacks, while it holds an earlier version.
   const otherResults: { kind: string; text: string; href?: string; member?: string; mark?: ReactElement }[] = [
     ...results.records.map(({ type, member, id, reference, state, withdrawn, replaces_held }) => ({
       kind: type,

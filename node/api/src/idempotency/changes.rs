@@ -72,7 +72,8 @@ impl Change {
         [HISTORY, operator.as_bytes(), member.as_bytes(), last_component].map(<[u8]>::to_vec).into()
     }
 
-    /// Returns the encoded arguments, with `follows` set to the newest version at this node.
+    /// Returns the encoded arguments, with the expected version (`follows`) set to the newest
+    /// version at this node.
     pub(super) async fn encode_with_newest_version(
         &self,
         node: &dyn NodePort,

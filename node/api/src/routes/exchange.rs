@@ -96,10 +96,10 @@ impl From<Holder> for HolderAnswer {
             member,
             node,
             agreement,
-            delivered_ms: given_ms,
+            delivered_ms,
             verified,
             destroyed_ms,
-            replaced_erasure: replaced,
+            replaced_erasure,
             readers,
         } = holder;
         let to_answer = |read_by: ReportedReads| {
@@ -115,10 +115,10 @@ impl From<Holder> for HolderAnswer {
             member,
             node,
             agreement,
-            given_ms,
+            given_ms: delivered_ms,
             verified,
             destroyed_ms,
-            replaced,
+            replaced: replaced_erasure,
             readers,
         }
     }

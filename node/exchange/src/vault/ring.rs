@@ -3,9 +3,9 @@
 //! ```text
 //! the node's key --encrypts--> ring --wraps--> key of a record or file --encrypts--> its content
 //! ```
-//! Replacing the node's key takes one write ([`Vault::rotate_key`]), which also adds a new wrapping key
-//! to the ring. [`Vault::rewrap`] then re-wraps all keys with it. The old key and an old copy of
-//! the disk therefore cannot decrypt anything that is stored later.
+//! Replacing the node's key takes one write ([`Vault::rotate_key`]), which also adds a new wrapping
+//! key to the ring. [`Vault::rewrap`] then re-wraps all keys with it. The old key and an old copy
+//! of the disk therefore cannot decrypt anything that is stored later.
 
 use precinto_protocol::hash::Hash;
 use rocksdb::{Direction, IteratorMode, WriteBatch};
@@ -56,19 +56,22 @@ impl Ring {
         let cipher = ring_cipher(key);
         let keys = cipher.decrypt(RING, encrypted)?;
         let copy_key = |key: &[u8; 32]| Zeroizing::new(*key);
-        let (wrapping_key, search_term_key, ids, previous_wrapping_key) = match keys.as_chunks().0 {
-            [wrapping_key, search_term_key, ids] => (wrapping_key, search_term_key, ids, None),
-            [wrapping_key, search_term_key, ids, previous_wrapping_key] => {
-                (wrapping_key, search_term_key, ids, Some(copy_key(previous_wrapping_key)))
-            }
-            _ => return None,
-        };
+        let (wrapping_key, search_term_key, id_key, previous_wrapping_key) =
+            match keys.as_chunks().0 {
+                [wrapping_key, search_term_key, id_key] => {
+                    (wrapping_key, search_term_key, id_key, None)
+                }
+                [wrapping_key, search_term_key, id_key, previous_wrapping_key] => {
+                    (wrapping_key, search_term_key, id_key, Some(copy_key(previous_wrapping_key)))
+                }
+                _ => return None,
+            };
         Some(Ring {
             cipher,
             wrapping_key: copy_key(wrapping_key),
             previous_wrapping_key,
             search_term_key: copy_key(search_term_key),
-            id_key: copy_key(ids),
+            id_key: copy_key(id_key),
         })
     }
 
@@ -94,7 +97,7 @@ impl Ring {
         Some(Zeroizing::new(key.as_slice().try_into().ok()?))
     }
 
-    /// Returns the key that hashes search terms into tokens.
+    /// Returns the key that hashes search terms for the vault's index.
     pub(super) fn search_term_key(&self) -> Key {
         self.search_term_key.clone()
     }
@@ -120,8 +123,8 @@ pub(super) fn open(db: &Database, key: &[u8; 32]) -> Result<Ring, VaultError> {
 }
 
 impl Vault {
-    /// Replaces the vault's key. From now on, the vault opens only with the new key. Call
-    /// [`Vault::rewrap`] afterwards.
+    /// Replaces the node's key, which encrypts the ring. From now on, the vault opens only with the
+    /// new key. Call [`Vault::rewrap`] afterwards.
     ///
     /// # Errors
     /// [`VaultError::SameKey`], [`VaultError::Rewrapping`], [`VaultError::Storage`].

@@ -78,6 +78,7 @@ impl Vault {
             batch.delete_cf(self.table(table), file.as_bytes());
         }
         {
+            // Hold the lock, so that a concurrent key rotation cannot restore the erased key.
             let _ring = self.ring.read();
             self.write_erasure(batch)?;
         }

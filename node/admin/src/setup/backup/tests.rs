@@ -317,7 +317,7 @@ fn only_a_verified_backup_is_recorded_and_replaces_older_backups() {
             target,
             recipients: vec![recipient],
             with_ledger: true,
-            check_in: Some(fixture.root.path()),
+            verification_dir: Some(fixture.root.path()),
         }
         .run(&fixture.old_dir);
         (result, old.map(|it| backup_dir.join(it).exists()))
@@ -436,9 +436,9 @@ fn an_unverified_backup_does_not_replace_the_last_verified_backup() {
 #[test]
 fn a_backup_respects_the_disk_reserve_and_is_recorded_only_if_full_and_verified() {
     let fixture = Fixture::new();
-    for (with_ledger, check_in) in [(true, None), (false, Some(fixture.root.path()))] {
+    for (with_ledger, verification_dir) in [(true, None), (false, Some(fixture.root.path()))] {
         let target = Target::File(&fixture.file);
-        BackupJob { target, recipients: Vec::new(), with_ledger, verification_dir: check_in }
+        BackupJob { target, recipients: Vec::new(), with_ledger, verification_dir }
             .run(&fixture.old_dir)
             .unwrap();
         assert_eq!(precinto_server::last_backup::read(&fixture.old_dir.join("data")), None);

@@ -110,7 +110,7 @@ pub(crate) async fn list(
     let view = View { register, removals: &reader.removals, party: &member, now };
     // Copy the open notices out of the register. A notice is open until the account dismisses it.
     let undismissed = open_changes(&view, &watch);
-    let changes_ms = register.next_status_change_ms();
+    let next_status_change_ms = register.next_status_change_ms();
     let arrangements =
         open_arrangements(&view, &watch).into_iter().map(arrangement_notice).collect();
     let agreements = open_agreements(&signed_agreements, &view, &watch);
@@ -140,17 +140,17 @@ pub(crate) async fn list(
     let to_open_change = |change| {
         let backdated_ms = register.backdated_ms(&change);
         let losses = open_losses(&view, &watch, &change);
-        let Change { authorization, is_loss: lost, changed_ms, cause } = change;
+        let Change { authorization, is_loss, changed_ms, cause } = change;
         let operator_authorizations =
             register.resolve_authorizations(authorization.authorization.operator, &member, now);
         let is_valid = |it: &_| view.removals.authorization(it, now).0 == Standing::Valid.name();
-        let valid_alternative = operator_authorizations
+        let valid_instead = operator_authorizations
             .into_iter()
-            .find(|it| lost && cause == Cause::Status && is_valid(it));
+            .find(|it| is_loss && cause == Cause::Status && is_valid(it));
         Some(OpenChange {
             verdict: verdict_on(authorization)?,
-            valid_instead: valid_alternative,
-            lost,
+            valid_instead,
+            is_loss,
             cause,
             changed_ms,
             backdated_ms,
@@ -219,29 +219,37 @@ pub(crate) async fn list(
         as_of: now,
     };
     // Convert the notices to the types of the response.
-    let changes = undismissed.into_iter().map(|change| {
-        let OpenChange { verdict, valid_instead, lost, cause, changed_ms, backdated_ms, losses } =
-            change;
-        let watched = is_watched(&verdict.authorization);
-        let (authorization, decision) = rows.verdict(verdict);
-        let cause_name = cause.name();
-        let CauseDetails { benefits, reason, scheduled } = cause_details(cause);
-        let valid_instead = valid_instead.map(|it| rows.authorization(it));
-        StatusChange {
-            authorization,
-            lost,
-            cause: cause_name.into(),
-            benefits,
-            reason,
-            scheduled,
-            decision,
-            changed_ms,
-            backdated_ms,
-            past_losses: losses.into_iter().map(past_loss_answer).collect(),
-            watched,
-            valid_instead,
-        }
-    });
+    let changes =
+        undismissed.into_iter().map(|change| {
+            let OpenChange {
+                verdict,
+                valid_instead,
+                is_loss,
+                cause,
+                changed_ms,
+                backdated_ms,
+                losses,
+            } = change;
+            let watched = is_watched(&verdict.authorization);
+            let (authorization, decision) = rows.verdict(verdict);
+            let cause_name = cause.name();
+            let CauseDetails { benefits, reason, scheduled } = cause_details(cause);
+            let valid_instead = valid_instead.map(|it| rows.authorization(it));
+            StatusChange {
+                authorization,
+                lost: is_loss,
+                cause: cause_name.into(),
+                benefits,
+                reason,
+                scheduled,
+                decision,
+                changed_ms,
+                backdated_ms,
+                past_losses: losses.into_iter().map(past_loss_answer).collect(),
+                watched,
+                valid_instead,
+            }
+        });
     let holder_answer = |(verdict, holder): (Verdict, Holder)| {
         let watched = is_watched(&verdict.authorization);
         named_holder(&rows, verdict, holder, watched)
@@ -278,7 +286,7 @@ pub(crate) async fn list(
         unpermitted,
         indexing,
         loading: progress(&state, indexing),
-        changes_ms,
+        changes_ms: next_status_change_ms,
         as_of: AsOf::new(&*state.node, height, time_ms),
     }))
 }
@@ -287,8 +295,9 @@ pub(crate) async fn list(
 /// released.
 struct OpenChange {
     verdict: Verdict,
+    /// After a loss of status, a valid authorization of the same operator.
     valid_instead: Option<StandingAuthorization>,
-    lost: bool,
+    is_loss: bool,
     cause: Cause,
     changed_ms: u64,
     backdated_ms: Option<u64>,
@@ -334,12 +343,12 @@ fn past_loss_answer(loss: PastLoss) -> PastLossAnswer {
 }
 
 fn arrangement_notice(change: ArrangementChange) -> ArrangementNotice {
-    let ArrangementChange {
+    let ArrangementChange { mra, partner, has_ended, changed_ms, authorization_count } = change;
+    ArrangementNotice {
         mra,
         partner,
-        has_ended: lost,
+        lost: has_ended,
         changed_ms,
-        authorization_count: authorizations,
-    } = change;
-    ArrangementNotice { mra, partner, lost, changed_ms, authorizations }
+        authorizations: authorization_count,
+    }
 }

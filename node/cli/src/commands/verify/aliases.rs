@@ -33,7 +33,7 @@ struct ShownDeclaration {
 }
 
 /// Decodes the alias declarations for the identifier with the lookup tag `tag`. Returns `None` if a
-/// record is not a declaration.
+/// `Record` (an entry of the ledger's state) is not a declaration.
 pub(super) fn interpret(tag: String, records: &[Record], as_of: AsOf) -> Option<ShownAliases> {
     let mut declarations = Vec::new();
     for record in records {

@@ -26,9 +26,11 @@ class HeldTable:
     """The name by which this member's records refer to the table in their field `taxonomy`."""
     version: str
     owner: str
+    """The owner of the table, as in `OWNER/NAME`."""
     sha256: str
     descriptions: dict[str, str]
     meanings: dict[str, str]
+    """The meaning of each label, by code."""
 
     @property
     def name(self) -> str:

@@ -63,7 +63,7 @@ class View:
     labels: tuple[str, ...]
     has_polygon: bool
     offset: int
-    """Position of the image's annotations in the spool file."""
+    """Position of the image's annotations in the spool file, a temporary file of the build."""
     orientation: int = 1
     is_unlocated: bool = False
     """Whether a label has the whole image as its box."""
@@ -92,7 +92,7 @@ class View:
 
 @dataclass(slots=True, kw_only=True)
 class Entry:
-    """A record with its qualified images. Shapes are not held in memory."""
+    """A record with its qualified images. Their annotations are in the spool file, not in memory."""
 
     member: str
     id: str
@@ -102,6 +102,7 @@ class Entry:
     reference: str | None
     agreement: str | None
     nature: str
+    """The origin of the images: `real`, `synthetic` or `staged`."""
     licence: str
     unreviewed: bool
     split: str
@@ -128,6 +129,7 @@ class Omission:
     detail: str
     position: int | None
     images: int
+    """Number of images that are left out."""
 
 
 def split_of(member: str, id: str, validation: Decimal) -> str:

@@ -69,11 +69,11 @@ impl<'a> WritePlan<'a> {
             Some("unchanged") => report.unchanged += 1,
             _ => {}
         }
-        let mut status = None;
+        let mut status_request = None;
         let mut is_granted = true;
         if let Some(status_change) = planned.status_change.take() {
             let status_rows = report.statuses.get_or_insert_default();
-            status = status_change.request.map(|request| (status_rows.len(), request));
+            status_request = status_change.request.map(|request| (status_rows.len(), request));
             is_granted = status_change.code != "not-granted";
             status_rows.push(StatusRow {
                 place: row.place,
@@ -81,15 +81,15 @@ impl<'a> WritePlan<'a> {
                 code: status_change.code,
                 detail: status_change.detail,
                 undoes: status_change.undoes,
-                is_due: status.is_some(),
+                is_due: status_request.is_some(),
                 has_terms: false,
                 done: false,
             });
         }
         let request = planned.request.take();
         let should_write = !self.options.dry_run;
-        if should_write && (request.is_some() || status.is_some()) {
-            self.pending.push(PendingRow { index, request, status_request: status, conflict });
+        if should_write && (request.is_some() || status_request.is_some()) {
+            self.pending.push(PendingRow { index, request, status_request, conflict });
         }
         if row.name.is_some() && is_granted && !is_refused {
             let name_to_file =
