@@ -89,9 +89,9 @@ export function Form({
     mutate,
     isPending,
     error,
-    variables: isOtherSubmitted,
+    variables: isSecondSubmitted,
   } = useMutation({
-    mutationFn: (isOther: boolean) => (secondAction && isOther ? secondAction.onSubmit() : onSubmit()),
+    mutationFn: (isSecond: boolean) => (secondAction && isSecond ? secondAction.onSubmit() : onSubmit()),
   });
   const form = useRef<HTMLFormElement>(null);
   const fieldErrorText = useFieldErrorText(error);
@@ -109,11 +109,11 @@ export function Form({
         kind={danger ? "danger" : secondary || secondAction ? undefined : "primary"}
         aria-disabled={isPending}
       >
-        {isPending && !isOtherSubmitted ? c("working") : submit}
+        {isPending && !isSecondSubmitted ? c("working") : submit}
       </Button>
       {secondAction && (
         <Button ref={secondAction.ref} type="submit" name="other" kind="primary" aria-disabled={isPending}>
-          {isPending && isOtherSubmitted ? c("working") : secondAction.submit}
+          {isPending && isSecondSubmitted ? c("working") : secondAction.submit}
         </Button>
       )}
       {onCancel && <Button onClick={discardDraftThen(draft, onCancel)}>{cancel ?? c("cancel")}</Button>}

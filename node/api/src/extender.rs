@@ -47,7 +47,7 @@ use crate::{
 const POLL_INTERVAL: Duration = Duration::from_millis(500);
 
 /// Maximum time that a request waits for extensions to be recorded.
-const RECORD_WAIT: Duration = Duration::from_secs(2);
+const RECORDING_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// Pause before an `extend` call is repeated, so that rejected calls cannot fill the ledger.
 const RETRY_PAUSE: Duration = Duration::from_secs(5);
@@ -85,6 +85,7 @@ pub(crate) struct Extender {
     grounds: Arc<Grounds>,
     /// Whether the member has ever withheld benefits. If not, there is nothing to extend.
     has_withheld: AtomicBool,
+    /// The known links between operators, and the cached extensions that follow from them.
     extensions: Arc<Mutex<Extensions>>,
     /// The calls submitted within the last [`RETRY_PAUSE`], with their times. The lock is held
     /// while extensions are being recorded.
@@ -177,7 +178,7 @@ impl Extender {
     /// Tries for a short time to record the missing extensions. After a failure, the background
     /// task retries and logs the error.
     pub(crate) async fn try_record_extensions(&self) {
-        timeout(RECORD_WAIT, self.record_missing()).await.ok();
+        timeout(RECORDING_TIMEOUT, self.record_missing()).await.ok();
     }
 
     /// Runs `learn`, which passes the operator links found by a query to [`Extensions::learn`].

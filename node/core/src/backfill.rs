@@ -49,7 +49,7 @@ pub type PeerHistories = BTreeMap<NodeId, u64>;
 /// A supplier of blocks.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub enum Source {
-    /// The channel's archive directory.
+    /// The channel's archive directory, which holds a ledger from a backup.
     Archive,
     /// Another node.
     Peer(NodeId),
@@ -114,6 +114,7 @@ pub enum BackfillError {
 /// The state of one attempt to supply the blocks up to the ledger's base.
 struct Attempt {
     segment: Segment,
+    /// The opened database of `segment`, not the ledger in use.
     ledger: Ledger,
     /// The height that the segment must reach: the base of the ledger in use. A new snapshot
     /// changes that base.
@@ -293,8 +294,8 @@ impl Backfill {
         Ok(())
     }
 
-    /// Returns the archive, which an operator may add at any time. Reports an unusable archive only
-    /// once.
+    /// Returns the archive, which the node's operator may add at any time. Reports an unusable
+    /// archive only once.
     fn archive(&mut self) -> Result<Option<LedgerView>, BackfillError> {
         if !self.directory.has_archive() {
             self.archive = None;

@@ -1,4 +1,4 @@
-//! The peer messages about private records, and the owner's record of a delivery
+//! The peer messages about private records, and the owner's entry for each delivery
 //! ([`DeliveryEntry`]).
 
 use minicbor::{Decode, Encode};

@@ -69,6 +69,7 @@ pub struct Ledger {
     keys: Arc<KeyCache>,
     tip: Tip,
     trie: Trie,
+    /// The right edge of the ledger's Merkle log, which is unrelated to the Raft log.
     log: Frontier,
     /// The current Raft membership. If it has changed since the newest block, the next block writes
     /// it to the state.

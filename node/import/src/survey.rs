@@ -17,7 +17,7 @@ use crate::{
 /// Maximum number of values shown to the user as samples of a guessed encoding.
 const MAX_ENCODING_SAMPLES: usize = 8;
 
-/// A file and its mapping. `field` maps a column heading to a field name.
+/// A file and its mapping. `field_for_heading` maps a column heading to a field name.
 pub(crate) struct Table<'a, R> {
     pub input: R,
     pub mapping: &'a Mapping,
@@ -96,9 +96,9 @@ impl<R: Read + Seek> Table<'_, R> {
         start: impl FnOnce(Head) -> Result<S, E>,
         mut on_row: impl FnMut(&mut S, Row) -> Result<(), E>,
     ) -> Result<S, E> {
-        let Table { input, mapping, field_for_heading: field, parsed } = self;
+        let Table { input, mapping, field_for_heading, parsed } = self;
         let empty_markers: BTreeSet<&str> = mapping.empty.iter().map(String::as_str).collect();
-        let is_known = |heading: &str| mapping.is_known(heading, *field);
+        let is_known = |heading: &str| mapping.is_known(heading, *field_for_heading);
         let mut visit = |state: &mut S, mut row: Row| {
             if !empty_markers.is_empty() {
                 row.cells

@@ -19,6 +19,7 @@ use crate::{
 
 /// The state shared by the handle, the driver and every reader and writer.
 pub(crate) struct Shared {
+    /// This node's handshake message.
     pub(crate) hello: Hello,
     pub(crate) stats: NetworkStats,
     pub(crate) inbox: InboxSenders,
@@ -68,9 +69,11 @@ pub(crate) struct LaneState {
 
 struct ConnectionState {
     connected: bool,
+    /// Number of times that the peer has connected.
     connects: u64,
     refusal: Option<Refusal>,
     storage_id: Option<StorageId>,
+    /// Whether the peer runs a different contract engine.
     engine_differs: bool,
 }
 

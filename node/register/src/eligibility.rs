@@ -25,7 +25,7 @@ pub type Benefits = BTreeSet<(AeoType, SupplyChainRole)>;
 pub struct View<'a> {
     /// The authorizations and arrangements.
     pub register: &'a Register,
-    /// The former members.
+    /// The former members and the withholdings.
     pub removals: &'a Removals,
     /// The member that grants the benefits.
     pub party: &'a str,
@@ -53,7 +53,8 @@ pub struct ArrangementChange {
 #[derive(Default)]
 pub struct Rows {
     journal: Journal<usize>,
-    /// The stamp of each entry when its row was last computed.
+    /// The stamp of each entry when its row was last computed. A different stamp means that the
+    /// entry has changed since then.
     stamps: Vec<Stamp>,
     /// A fingerprint of the inputs that all rows share, such as arrangements and withholdings. When
     /// it changes, every row is recomputed.
@@ -233,20 +234,15 @@ impl<'a> View<'a> {
                 }
             }
             unreversed.retain(|benefit, (lost, _)| *lost != present.contains(benefit));
-            for lost in [true, false] {
-                let matching = unreversed.iter().filter(|(_, (is_loss, _))| *is_loss == lost);
+            for is_loss in [true, false] {
+                let matching = unreversed.iter().filter(|(_, (lost, _))| *lost == is_loss);
                 let Some(changed_ms) = matching.clone().map(|(_, (_, time_ms))| *time_ms).max()
                 else {
                     continue;
                 };
                 let benefits = matching.map(|(benefit, _)| *benefit).collect();
                 let cause = Cause::Eligibility(benefits, self.refusal_reason(entry, changed_ms));
-                changes.push(Change {
-                    authorization: &entry.current,
-                    is_loss: lost,
-                    changed_ms,
-                    cause,
-                });
+                changes.push(Change { authorization: &entry.current, is_loss, changed_ms, cause });
             }
         }
         changes
@@ -273,16 +269,16 @@ impl<'a> View<'a> {
                     && entry.first_recorded_ms() <= changed_ms
                     && mra.terms.covers(&entry.current.authorization)
             };
-            let authorizations = self.register.entries.iter().filter(is_covered).count();
+            let authorization_count = self.register.entries.iter().filter(is_covered).count();
             let mra = mra.id.clone();
             let partner = partner.clone();
-            let lost = !applies(changed_ms);
-            (authorizations > 0).then_some(ArrangementChange {
+            let has_ended = !applies(changed_ms);
+            (authorization_count > 0).then_some(ArrangementChange {
                 mra,
                 partner,
-                has_ended: lost,
+                has_ended,
                 changed_ms,
-                authorization_count: authorizations,
+                authorization_count,
             })
         };
         let pairs = self.register.mras().iter().flat_map(|mra| {

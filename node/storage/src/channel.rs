@@ -331,10 +331,10 @@ impl StagedLedger {
     /// node's local data and renames a few files. After a crash at any point, either the old or the
     /// new ledger is in use.
     ///
-    /// The caller must then reset the Raft log with a [`LogBatch`] that has the same mark. If the
-    /// process stops before that, [`ChannelDirectory::open`] resets the log. `old` accepts no more
-    /// writes. It stays as a [segment](crate::Segment) if it has blocks, and is otherwise a
-    /// leftover.
+    /// The caller must then reset the Raft log with a [`LogBatch`] that has the snapshot's
+    /// [`SnapshotMark`] (Raft index and term). If the process stops before that,
+    /// [`ChannelDirectory::open`] resets the log. `old` accepts no more writes. It stays as a
+    /// [segment](crate::Segment) if it has blocks, and is otherwise a leftover.
     ///
     /// # Errors
     /// [`StorageError::BadSnapshot`] if the node is past the snapshot; I/O errors, after which the

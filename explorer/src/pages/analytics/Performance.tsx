@@ -60,6 +60,7 @@ function Methods({ evaluation, card }: { evaluation: Evaluation; card?: RiskCard
   const format = useFormat();
   const { percent, decimal } = useMetricFormat();
   const { budget } = useBudget();
+  // The basis `truth` means the known labels of sample data, instead of the outcomes of controls.
   const usesSelectedControls = evaluation.basis !== "truth";
   return (
     <Section title={t(usesSelectedControls ? "onSelected" : "performance")}>

@@ -29,6 +29,7 @@ export interface Money {
 
 export interface Evaluation {
   from: string;
+  /** The source of the labels: `controls`, or `truth` for the known labels of sample data. */
   basis: string;
   cases: number;
   findings: number;
@@ -81,6 +82,7 @@ export interface RiskCard extends CommonCard {
   external?: undefined;
   feature_version: number;
   parameters: { trees: number; depth: number; learning_rate?: string };
+  /** The SHA-256 of the feature table of an imported model. */
   table?: string;
   data: {
     from: string;
@@ -91,9 +93,11 @@ export interface RiskCard extends CommonCard {
      */
     sources: { member: string; agreement?: string; results: number; rows: number; findings: number }[];
     unlabelled: number;
+    /** The number of results left out because their agreement shares findings only. */
     findings_only: number;
     unbiased_controls: number;
     unbiased_findings: number;
+    /** The number of imported past results, each assumed to be known on the day after its control. */
     assumed_known?: number;
     ignored_fields?: { member: string; field: string }[];
   };
@@ -126,6 +130,7 @@ export interface Classifier {
   /** A result without a label is the mean over the labels. */
   results: {
     method: string;
+    /** The validation images that count: `all`, or only this member's `own`. */
     owner: string;
     nature: string;
     label?: string;

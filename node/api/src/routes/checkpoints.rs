@@ -1,4 +1,4 @@
-//! Checkpoints: nodes' signatures over the log.
+//! Checkpoints: nodes' signatures over the ledger's Merkle log.
 
 use std::sync::Arc;
 

@@ -28,7 +28,8 @@ pub(super) async fn check_member(
     check_known(parameter_name, member, "a member of this channel", &all_member_ids(node).await?)
 }
 
-/// Refuses a proposal with a party that is not a present member, and so could never accept.
+/// Refuses a proposed agreement or arrangement with a party that is not a present member, and so
+/// could never accept.
 pub(super) async fn check_parties(
     node: &dyn NodePort,
     parties: &[MemberId],

@@ -1,4 +1,4 @@
-/** The user's shapes as a list, in which they can be edited without a mouse. */
+/** The user's marks (labelled boxes and polygons) as a list, in which they can be edited without a mouse. */
 import { type ComponentProps, type ReactElement, useRef, useState } from "react";
 import { useLanguage, useText } from "../../../text";
 import { readNumber, writeNumber } from "../../../text/numbers";

@@ -79,6 +79,7 @@ export type CheckResult = Omit<CheckResponse, "rows"> &
   CachedResult & {
     rows: Row[];
     criteria: Criteria;
+    /** The next time at which a status may change without a transaction, which would outdate the results. */
     changes_ms?: number | null;
   };
 

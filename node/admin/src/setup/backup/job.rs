@@ -44,7 +44,8 @@ impl BackupJob<'_> {
     /// # Errors
     /// If the backup cannot be written, or fails its check. Earlier backups are then retained, and
     /// no success is recorded. Missing records are not an error here:
-    /// [`SavedChannel::missing_records_warning`](super::SavedChannel::missing_records_warning) reports them.
+    /// [`SavedChannel::missing_records_warning`](super::SavedChannel::missing_records_warning)
+    /// reports them.
     pub fn run(mut self, dir: &Path) -> anyhow::Result<(PathBuf, Description, Vec<String>)> {
         let node = ChannelFiles::read(dir)?;
         let config = &node.config;
@@ -62,6 +63,7 @@ impl BackupJob<'_> {
             })
         });
         let scratch = scratch.transpose()?;
+        // In the encryption tool age, an identity is the secret key that decrypts a file.
         let identity = scratch.as_ref().map(|it| it.path().join("identity"));
         if let Some(identity) = identity.as_ref().filter(|_| !self.recipients.is_empty()) {
             add_one_time_key(&mut self.recipients, identity)?;

@@ -8,8 +8,8 @@
 //! entries, normally those of the last few milliseconds.
 //!
 //! A file is named after its first entry, and closed when it is full or its day has ended. The node
-//! never removes a file: the operator manages retention. The end of the chain is also stored beside
-//! the trail's directory, so the chain continues after files are moved away.
+//! never removes a file: the node's operator manages retention. The end of the chain is also stored
+//! beside the trail's directory, so the chain continues after files are moved away.
 
 mod entry;
 mod gap;
@@ -130,6 +130,7 @@ impl Trail {
         if self.shared.is_failing.load(Ordering::Relaxed) {
             return Err(Unavailable);
         }
+        // `asked` holds the request's parameters.
         let act = Act { asked: truncated(act.asked), ..act };
         self.queue.try_send(act).map_err(|_| Unavailable)
     }

@@ -97,12 +97,13 @@ impl ScoreResults {
     /// with the same code.
     fn extend(
         &mut self,
-        ScoreResults { outcomes, warnings, performance_since_training: standing, .. }: ScoreResults,
+        ScoreResults { outcomes, warnings, performance_since_training, .. }: ScoreResults,
     ) {
         self.outcomes.extend(outcomes);
         self.warnings.retain(|existing| warnings.iter().all(|it| it.code != existing.code));
         self.warnings.extend(warnings);
-        self.performance_since_training = standing.or(self.performance_since_training.take());
+        self.performance_since_training =
+            performance_since_training.or(self.performance_since_training.take());
     }
 }
 
@@ -147,11 +148,11 @@ impl ScoreArgs {
         let ScoreResults {
             mut outcomes,
             warnings,
-            performance_since_training: standing,
+            performance_since_training,
             notices,
-            omitted_hindsight_count: more_hindsight,
+            omitted_hindsight_count,
         } = results;
-        let hindsight_count = more_hindsight + count_with_hindsight(&outcomes);
+        let hindsight_count = omitted_hindsight_count + count_with_hindsight(&outcomes);
         outcomes.extend(bad_rows);
         outcomes.sort_by_key(Outcome::place);
         if let Some(top) = self.top {
@@ -165,7 +166,7 @@ impl ScoreArgs {
         }
         notices.iter().for_each(|it| output::notice(format_args!("{it}")));
         health::warn(&warnings);
-        health::warn_if_inconclusive(standing.as_ref());
+        health::warn_if_inconclusive(performance_since_training.as_ref());
         self.report_hindsight(hindsight_count);
         fail_if_any_refused(outcomes.iter().filter(|it| it.is_refused()).count())
     }
@@ -199,14 +200,14 @@ impl ScoreArgs {
             self.score_at_node(client, &documents, 0, json).await?;
         let hindsight_count = count_with_hindsight(&outcomes);
         outcome::keep_top(&mut outcomes, top, self.by.as_deref())?;
-        let more_hindsight = hindsight_count - count_with_hindsight(&outcomes);
+        let omitted_hindsight_count = hindsight_count - count_with_hindsight(&outcomes);
         outcomes.sort_by_key(Outcome::place);
         documents.retain(|it| outcomes.binary_search_by_key(&it.place, Outcome::place).is_ok());
         // Keep the warnings about the whole file. The top declarations are outliers by definition,
         // so warnings about them alone would mislead.
         Ok(ScoreResults {
             warnings,
-            omitted_hindsight_count: more_hindsight,
+            omitted_hindsight_count,
             ..self.score_at_node(client, &documents, self.reasons, json).await?
         })
     }
