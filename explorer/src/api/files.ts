@@ -28,7 +28,7 @@ export async function digestOf(
 export async function upload(
   file: Blob,
   digest: string,
-  onProgress: (sent: number) => void,
+  onProgress: (sentBytes: number) => void,
   signal?: AbortSignal,
 ): Promise<void> {
   for (let chunk = 0; chunk * CHUNK_BYTES < file.size;) {

@@ -69,7 +69,7 @@ export function FileField(props: {
   );
 }
 
-/** Says how the node read the file. */
+/** Shows how the node read the file. `reading` is the node's preview, and `zone` is the file's time zone. */
 export function FileFormatSummary({
   file,
   reading,

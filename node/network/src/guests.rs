@@ -34,7 +34,7 @@ pub struct Introductions {
     /// This node's introduction. It is sent to peers that are on this node's allow-list but do not
     /// know this node yet.
     pub own_introduction: Bytes,
-    /// The channel that receives the unverified introductions of unknown peers. With `None`,
+    /// The queue that receives the unverified introductions of unknown peers. With `None`,
     /// unknown peers get no connection.
     pub incoming: Option<mpsc::Sender<Bytes>>,
 }

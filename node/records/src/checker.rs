@@ -11,8 +11,8 @@ use crate::{
     problem::Problems, rules, tables::TablesInForce, terms::EVENT_TIME_FIELDS, time, violation,
 };
 
-/// A record that satisfies its schema and the rules, or the [disclosed](Record::from_disclosure) part of such
-/// a record.
+/// A record that satisfies its schema and the rules, or the [disclosed](Record::from_disclosure)
+/// part of such a record.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Record {
     schema: &'static Schema,

@@ -23,21 +23,21 @@ impl Record {
         for disclosed in &disclosure.fields {
             let field = &disclosed.field;
             let names = field.pointer.split('/').skip(1);
-            *names.fold(&mut root, |node, name| get_or_insert_member(node, name)) =
+            *names.fold(&mut root, |node, name| get_or_insert_field(node, name)) =
                 to_json(&field.value);
         }
         Some(Record::unchecked(schema, restore_arrays(root)))
     }
 }
 
-/// Returns the object member with this escaped name, and creates it if necessary. A disclosed field
-/// is never nested in another one, so no value is overwritten.
-fn get_or_insert_member<'v>(node: &'v mut Value, name: &str) -> &'v mut Value {
+/// Returns the object's field with this escaped name, and creates it if necessary. A disclosed
+/// field is never nested in another one, so no value is overwritten.
+fn get_or_insert_field<'v>(node: &'v mut Value, name: &str) -> &'v mut Value {
     if !node.is_object() {
         *node = Value::Object(Map::new());
     }
-    let members = node.as_object_mut().expect("any other value was just replaced with an object");
-    members.entry(name.replace("~1", "/").replace("~0", "~")).or_insert(Value::Null)
+    let fields = node.as_object_mut().expect("any other value was just replaced with an object");
+    fields.entry(name.replace("~1", "/").replace("~0", "~")).or_insert(Value::Null)
 }
 
 fn to_json(value: &commitment::Value) -> Value {
@@ -53,13 +53,13 @@ fn to_json(value: &commitment::Value) -> Value {
 
 /// Converts objects whose keys are all numbers into arrays. No schema has numeric field names.
 fn restore_arrays(value: Value) -> Value {
-    let Value::Object(members) = value else { return value };
-    let indexes: Option<Vec<u64>> = members.keys().map(|name| name.parse().ok()).collect();
-    let members = members.into_iter().map(|(name, value)| (name, restore_arrays(value)));
+    let Value::Object(fields) = value else { return value };
+    let indexes: Option<Vec<u64>> = fields.keys().map(|name| name.parse().ok()).collect();
+    let fields = fields.into_iter().map(|(name, value)| (name, restore_arrays(value)));
     match indexes.filter(|it| !it.is_empty()) {
-        None => Value::Object(members.collect()),
+        None => Value::Object(fields.collect()),
         Some(indexes) => {
-            let mut entries: Vec<_> = indexes.into_iter().zip(members).collect();
+            let mut entries: Vec<_> = indexes.into_iter().zip(fields).collect();
             entries.sort_unstable_by_key(|(index, _)| *index);
             Value::Array(entries.into_iter().map(|(_, (_, value))| value).collect())
         }

@@ -39,6 +39,7 @@ pub struct Shipment {
     /// Each operator's role and normalized identifier.
     operators: Vec<(String, Scheme, String)>,
     containers: Vec<String>,
+    /// The first six digits of the HS code of each line.
     subheadings: BTreeSet<String>,
 }
 
@@ -149,8 +150,8 @@ pub struct Revision {
     pub was_shared: bool,
     /// Ledger time of the result's first version.
     pub first_recorded_ms: u64,
-    /// The findings that were replaced in the last [`NOTIFICATION_PERIOD_MS`], the oldest first, each with
-    /// the time of its replacement.
+    /// The findings that were replaced in the last [`NOTIFICATION_PERIOD_MS`], the oldest first,
+    /// each with the time of its replacement.
     pub replaced_findings: Vec<(Arc<Finding>, u64)>,
 }
 

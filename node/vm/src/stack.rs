@@ -51,7 +51,7 @@ pub(crate) fn add_stack_metering(
     let mut metered = wasm[range.start..start].to_vec();
     emit_prologue(&mut metered, frame);
     let mut copied_until = start;
-    // Number of open blocks around the current operator, not counting the function's own.
+    // Number of open blocks around the current instruction, not counting the function's own.
     let mut depth = 0;
     while !operators.eof() {
         let (operator, offset) = operators.read_with_offset()?;

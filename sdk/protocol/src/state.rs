@@ -40,7 +40,7 @@
 //!   directions, it must give the root; then it is that subtree, and a key left out, added or
 //!   changed would have given another hash.
 //!
-//! Bit indices must rise strictly along a path, which also bounds its length. Each true statement
+//! Bit indices must rise strictly along a path, which also bounds its length. Each true claim
 //! has exactly one accepted proof.
 
 mod key;
@@ -74,7 +74,7 @@ pub enum EntryKind {
     RecordLog,
 }
 
-/// The state tree's commitment to the value under a key. CBOR `[kind, digest]`.
+/// The state tree's digest of the value under a key. CBOR `[kind, digest]`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
 pub struct Entry {
     /// Plain value or record log.

@@ -50,9 +50,9 @@ export default function Controls(): ReactElement {
         {({ id = "" }) => (isAuthor ? <Correction member={member} id={id} /> : accessDenied)}
       </Route>
       <Route path="/controls/:member/:id/answer">
-        {(id) => (isAuthor ? <FollowUp member={id.member} id={id.id} /> : accessDenied)}
+        {(params) => (isAuthor ? <FollowUp member={params.member} id={params.id} /> : accessDenied)}
       </Route>
-      <Route path="/controls/:member/:id">{(id) => <ResultPage member={id.member} id={id.id} />}</Route>
+      <Route path="/controls/:member/:id">{(params) => <ResultPage member={params.member} id={params.id} />}</Route>
       <Route component={NotFound} />
     </Switch>
   );

@@ -199,11 +199,11 @@ impl FeedItem {
     }
 
     pub(super) fn record(record_ref: &RecordRef, shown: ShownRecord) -> Result<FeedItem, ApiError> {
-        let ShownRecord { stored: stored_record, digest, permitted_use: usable } = shown;
+        let ShownRecord { stored, digest, permitted_use } = shown;
         Ok(FeedItem {
-            record: Some(RecordAnswer::outline(stored_record)?),
+            record: Some(RecordAnswer::outline(stored)?),
             digest: Some(digest.to_hex()),
-            usable: usable
+            usable: permitted_use
                 .map(|(digest, keep_until_ms)| FeedUse { digest: digest.to_hex(), keep_until_ms }),
             ..FeedItem::with_key(
                 "record",

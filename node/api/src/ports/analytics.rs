@@ -70,7 +70,7 @@ pub struct TrainingResult {
     pub version: Version<Facts>,
     /// The agreement that allows training; `None` if the node's member owns the result.
     pub agreement: Option<String>,
-    /// Whether the agreement shares findings only.
+    /// Whether the agreement shares only the results that found an irregularity.
     pub findings_only: bool,
     /// The document without the fields that the agreement withholds; `None` if the query leaves
     /// documents out.
@@ -160,7 +160,7 @@ pub struct ScoreDetails {
     pub at_stake: Option<MoneyAtStake>,
     /// Fields that the model relies on, but that are missing from at least one line.
     pub absent_fields: Vec<&'static str>,
-    /// Fields that are stated, but cannot be compared.
+    /// Fields that are stated, but cannot be compared with earlier control results.
     pub unchecked_fields: Vec<&'static str>,
     /// Whether the hit rates include controls dated after the declaration.
     pub uses_later_results: bool,

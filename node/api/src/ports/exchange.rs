@@ -47,7 +47,7 @@ pub struct ExchangeStatus {
     pub lost: Vec<LostRecords>,
     /// This member's records that have a file that is lost or was never attached.
     pub lost_files: Option<LostRecords>,
-    /// The progress of an unfinished recovery.
+    /// The progress of an unfinished recovery of this member's records from other nodes.
     pub recovery: Option<Recovery>,
 }
 
@@ -142,7 +142,7 @@ pub struct Holder {
     pub member: MemberId,
     /// The node. Each node of a member has its own copy.
     pub node: NodeId,
-    /// The agreement.
+    /// Id of the agreement under which the record was delivered.
     pub agreement: String,
     /// Time of the delivery, Unix time in milliseconds.
     pub delivered_ms: u64,

@@ -1,4 +1,6 @@
 //! Links findings to the firms and containers that they mention.
+//!
+//! In this module, `party` is the id of this node's member.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -113,7 +115,8 @@ pub struct FindingMatch {
 pub struct FindingLinks {
     pub(super) all: BTreeMap<FindingKey, LinkedFinding>,
     pub(super) revised: BTreeMap<FindingKey, LinkedRevision>,
-    /// The partners' findings that satisfy [`LinkedFinding::is_of_general_interest`], ordered by recorded time.
+    /// The partners' findings that satisfy [`LinkedFinding::is_of_general_interest`], ordered by
+    /// recorded time.
     pub(super) of_general_interest: BTreeSet<(u64, FindingKey)>,
     /// The member's own serious findings about operators that a partner has authorized, ordered by
     /// recorded time.
@@ -124,7 +127,8 @@ pub struct FindingLinks {
     journal: Journal<FindingKey>,
     /// The sequence number of the last change in [`Findings`] that this index includes.
     applied_sequence: u64,
-    /// The revisions of the register and of the name index from which the links were computed.
+    /// The change counters of the register and of the name index from which the links were
+    /// computed.
     identities: ((u64, u64), u64),
 }
 
@@ -144,12 +148,12 @@ impl FindingLinks {
             self.remove(key);
             let linked = findings.all.get(key).map(|it| link_finding(it, checker, party));
             let revised = findings.revisions.get(key).map(|revision| {
-                let earlier = revision
+                let replaced_findings = revision
                     .replaced_findings
                     .iter()
                     .map(|(finding, _)| link_finding(finding, checker, party))
                     .collect();
-                LinkedRevision { revision: revision.clone(), replaced_findings: earlier }
+                LinkedRevision { revision: revision.clone(), replaced_findings }
             });
             let is_partner_result = key.0 != party && (linked.is_some() || revised.is_some());
             self.journal
@@ -242,9 +246,10 @@ impl FindingLinks {
         let recent =
             self.own_serious.iter().rev().take_while(|(recorded_ms, _)| *recorded_ms >= from_ms);
         let pending = recent.filter_map(|(_, key)| {
-            let LinkedFinding { finding, authorizations: named, .. } = &self.all[key];
-            let named =
-                Vec::from_iter(named.iter().filter(|it| awaits_decision(it, finding)).cloned());
+            let LinkedFinding { finding, authorizations, .. } = &self.all[key];
+            let named = Vec::from_iter(
+                authorizations.iter().filter(|it| awaits_decision(it, finding)).cloned(),
+            );
             (!named.is_empty()).then(|| (finding.clone(), named))
         });
         pending.collect()
@@ -339,19 +344,21 @@ pub(super) fn indexed_keys<'a, T: Ord + Clone>(
 }
 
 fn link_finding(finding: &Arc<Finding>, checker: &Checker<'_>, party: &str) -> LinkedFinding {
-    let mut named = BTreeSet::new();
+    let mut authorizations = BTreeSet::new();
     let mut firms = Vec::new();
     for (role, scheme, identifier) in &finding.shipment.operators {
         let tags = checker.firm(*scheme, identifier, party).tags;
-        named.extend(tags.iter().flat_map(|tag| checker.register.authorizations_of(tag)).map(
-            |authorization| NamedAuthorization {
-                member: authorization.member.clone(),
-                number: authorization.number.clone(),
-                operator: authorization.operator,
-                role: role.clone(),
-            },
-        ));
+        authorizations.extend(
+            tags.iter().flat_map(|tag| checker.register.authorizations_of(tag)).map(
+                |authorization| NamedAuthorization {
+                    member: authorization.member.clone(),
+                    number: authorization.number.clone(),
+                    operator: authorization.operator,
+                    role: role.clone(),
+                },
+            ),
+        );
         firms.push(Vec::from_iter(tags));
     }
-    LinkedFinding { finding: finding.clone(), authorizations: named, firms }
+    LinkedFinding { finding: finding.clone(), authorizations, firms }
 }

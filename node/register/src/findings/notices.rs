@@ -29,9 +29,10 @@ use crate::{View, register::Entry};
 pub struct Audience {
     /// The country of the account's member.
     pub country: String,
-    /// The tags of the watched firms.
+    /// The lookup tags of the watched firms.
     pub watched: BTreeSet<Hash>,
-    /// The results that the account has dismissed, each with the [`Notice::dismissal_stamp`] that it saw.
+    /// The results that the account has dismissed, each with the [`Notice::dismissal_stamp`] that
+    /// it saw.
     pub dismissed: BTreeMap<FindingKey, u64>,
     /// The results whose findings the account was shown.
     pub notified: BTreeSet<FindingKey>,
@@ -113,8 +114,8 @@ pub struct Holder {
 }
 
 impl From<NamedAuthorization> for Holder {
-    fn from(named: NamedAuthorization) -> Holder {
-        Holder { authorization: named, is_former: false, suspended_ms: None, withheld_ms: None }
+    fn from(authorization: NamedAuthorization) -> Holder {
+        Holder { authorization, is_former: false, suspended_ms: None, withheld_ms: None }
     }
 }
 
@@ -140,7 +141,7 @@ pub struct Notice<'a> {
     /// The findings that were replaced since the account last dismissed the result, the oldest
     /// first.
     pub replaced_findings: &'a [LinkedFinding],
-    /// The revision, if there is one.
+    /// The result's recent correction or withdrawal, if there is one.
     pub revision: Option<&'a Revision>,
 }
 
@@ -360,7 +361,7 @@ impl FindingLinks {
         let was_notified = dismissal_stamp.is_some()
             || audience.notified.contains(key)
             || (self.is_erased(key) && revision.is_some_and(may_have_measure));
-        let earlier = revised.map_or(&[][..], |linked| {
+        let replaced_findings = revised.map_or(&[][..], |linked| {
             let dismissed_count = linked
                 .revision
                 .replaced_findings
@@ -369,14 +370,14 @@ impl FindingLinks {
         });
         // Ignore replaced findings that the member could never read, because they were never
         // announced.
-        let is_known = was_notified || earlier.iter().any(|it| it.finding.has_document);
-        let earlier = if is_known { earlier } else { &[] };
-        let notice = Notice { newest, usable_finding, replaced_findings: earlier, revision };
+        let is_known = was_notified || replaced_findings.iter().any(|it| it.finding.has_document);
+        let replaced_findings = if is_known { replaced_findings } else { &[] };
+        let notice = Notice { newest, usable_finding, replaced_findings, revision };
         let is_pending = newest.recorded_ms + NOTIFICATION_PERIOD_MS >= view.now.recorded_ms
             && dismissal_stamp
                 < Some(Notice::dismissal_stamp(newest.recorded_ms, notice.awaits_document()));
         let is_announced = || {
-            (was_notified && !earlier.is_empty())
+            (was_notified && !replaced_findings.is_empty())
                 || notice.findings().any(|it| it.finding.is_serious)
                 || notice.concerns(view, audience).any(|it| it != Concern::Route)
         };

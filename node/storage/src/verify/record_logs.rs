@@ -1,5 +1,5 @@
 //! Checks each record log against its stored head: the entries must match both the count and the
-//! commitment.
+//! Merkle frontier, which the head stores in its field `commitment`.
 
 use precinto_protocol::{
     cbor,
@@ -14,7 +14,7 @@ struct RecordLogScan {
     key: Vec<u8>,
     next_index: u64,
     frontier: Frontier,
-    /// Whether all entries so far were readable. If not, the commitment cannot be checked.
+    /// Whether all entries so far were readable. If not, the frontier cannot be checked.
     is_intact: bool,
 }
 

@@ -27,7 +27,7 @@ pub struct Title {
     pub since_ms: u64,
 }
 
-/// The statement that both sides of a transfer sign.
+/// The message that both sides of a transfer sign.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct HandOver {
     /// Genesis hash of the channel.

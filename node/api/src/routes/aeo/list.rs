@@ -210,7 +210,7 @@ struct ListCursor {
     /// Only authorizations whose last day of validity is on or after this date.
     #[n(4)]
     ends_from: Option<Date>,
-    /// The contract's cursor.
+    /// The contract's cursor. It is empty before the first page and after the last.
     #[cbor(n(5), with = "minicbor::bytes")]
     after: Vec<u8>,
     /// Set if the wanted status is `issuer-left`, which the contract does not know.

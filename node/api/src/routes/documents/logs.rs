@@ -48,8 +48,8 @@ pub(crate) struct MovementView {
     cancelled_ms: Option<u64>,
 }
 
-/// Returns all entries of one of a document's logs. `method` is the contract query that returns a
-/// page of that log.
+/// Returns all entries of one of a document's record logs. `method` is the contract query that
+/// returns a page of that log.
 pub(super) async fn read(
     node: &dyn NodePort,
     method: &str,

@@ -46,7 +46,7 @@ pub struct Import {
     #[arg(long, value_name = "HEX")]
     sha256: Option<Hash>,
     /// Name of the model; the registry appends a number, as in risk/1
-    #[arg(long, default_value = "risk", value_parser = registry::family)]
+    #[arg(long, default_value = "risk", value_parser = registry::parse_family)]
     name: String,
     /// Software that trained the model, for the model card
     #[arg(long, default_value = "XGBoost", value_name = "TEXT")]
@@ -67,6 +67,7 @@ impl Import {
             )
         );
         let holdout = self.holdout_model.as_deref().map(read_model).transpose()?;
+        // The lineage (`table.json`) describes the table's data. The manifest lists its records.
         let (lineage, manifest) = table::read(&self.table)?;
         let version = lineage.feature_version;
         let model = model.with_default_currency(lineage.currency).with_default_version(version);

@@ -2,7 +2,7 @@
 
 A `Finding` groups the shapes that several annotators drew for one object. A label is proposed if more than
 half of all annotators chose it. A finding that is not unanimous is contested, even if it has a proposed
-label, and a person must decide it.
+label, and a person must decide it. These findings are unrelated to those of customs controls.
 """
 
 from __future__ import annotations

@@ -110,7 +110,10 @@ def pull(
     wait: float | None,
     allow_incomplete: bool,
 ) -> Pull:
-    """Returns the changes that bring the consumer's copy from the state `before` up to date."""
+    """Returns the changes that bring the consumer's copy from the state `before` up to date.
+
+    `question` has the search filters. `withdrawn` includes withdrawn results in the first pull.
+    """
     results = client.control_results
     member = question.get("member")
     purpose = question.get("purpose")

@@ -1,4 +1,4 @@
-//! The holder's side of a recovery: copies and their files are returned to the nodes of their
+//! The holder's side of record recovery: copies and their files are returned to the nodes of their
 //! owner.
 
 use std::sync::Arc;

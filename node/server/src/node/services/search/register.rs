@@ -36,7 +36,8 @@ const KEY_PREFIXES: [&[u8]; 3] = [AUTHORIZATION, ALIAS, MRA];
 #[derive(Default)]
 pub(super) struct LiveRegister(Arc<RwLock<Follower>>);
 
-/// The register, and the position up to which it includes the ledger's events.
+/// The register, and the position up to which it includes the ledger's events. The name is
+/// unrelated to Raft followers.
 #[derive(Default)]
 pub(super) struct Follower {
     register: Register,
