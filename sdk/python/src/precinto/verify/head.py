@@ -150,8 +150,8 @@ def _check_cosignatures(
         signer = signers_by_node.get(cosignature.node)
         message = f"cosignature/v1\ntime {cosignature.time_s}\n{note}".encode()
         if signer is None or not is_signed(signer.key, message, cosignature.signature):
-            affiliation = signer.member if signer else "not in the signer set"
-            raise ProofError(f"the signature of {signer_name(cosignature.node)} is not valid ({affiliation})")
+            detail = signer.member if signer else "not in the signer set"
+            raise ProofError(f"the signature of {signer_name(cosignature.node)} is not valid ({detail})")
         signed_by.append(
             SignedBy(node=cosignature.node, member=signer.member, time=moment(cosignature.time_s * 1000))
         )
