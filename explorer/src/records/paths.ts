@@ -1,6 +1,7 @@
 /** The pages of records, and the roles that may open them. */
 import type { Role, Session } from "../api/session";
 
+/** The roles that may open control results and models. */
 export const READERS: Role[] = ["inspector", "officer", "supervisor", "analyst", "auditor"];
 export const IMAGE_READERS: Role[] = ["annotator", "officer", "supervisor", "analyst", "auditor"];
 

@@ -163,7 +163,8 @@ impl History {
         cases: &[&Consignment],
         mut visit_day: impl FnMut(&History, &[usize]) -> Vec<T>,
     ) -> Vec<T> {
-        // Sorting by the seed makes the order of the floating-point sums independent of record ids.
+        // A result's seed depends only on its member and content. Sorting by the seed makes the
+        // order of the floating-point sums independent of record ids.
         let sort_key =
             |result: ControlResult| (result.known_ms, result.consignment.day_ms, result.seed);
         let mut results = Vec::from_iter(

@@ -77,7 +77,7 @@ pub trait LogStore {
     fn entries(&self, low: u64, high: u64, max_bytes: u64) -> Result<Vec<LogEntry>, LogError>;
 }
 
-/// One atomic, synced write to the Raft log. The owner confirms it with
+/// One atomic, synced write to the Raft log. The replica's caller confirms it with
 /// [`crate::Input::Persisted`].
 ///
 /// A writer may merge consecutive tasks into one write and report only the last number.

@@ -29,10 +29,10 @@ pub enum Refusal {
         "the proof is of epoch {0}, which differs from this node's: the channel has had a recovery"
     )]
     Epoch(u32),
-    /// The proof is about other records.
+    /// The proof is about other state entries.
     #[error("the proof does not list the channel's nodes")]
     NoNodes,
-    /// A proven record is not a node.
+    /// A proven state entry is not a node.
     #[error("failed to decode a node: {0}")]
     Unreadable(#[from] CborError),
     /// The ledger cannot be read.

@@ -30,7 +30,7 @@
 //! * Sender and receiver both check a delivery against the agreements, each in its own copy of the
 //!   ledger.
 //! * After [`Vault::erase_all`] and [`Vault::wipe`], no vault file contains the record's key or
-//!   search tokens.
+//!   its entries in the search index.
 //!
 //! # What this crate must never depend on
 //! Any other crate of ours but `precinto-protocol` and `precinto-durability`.

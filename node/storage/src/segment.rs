@@ -25,9 +25,9 @@ pub struct Segment {
 }
 
 impl Segment {
-    /// Returns the segment for the replay of the blocks after `base`.
-    pub fn for_replay(base: u64) -> Segment {
-        Segment { name: format!("{REPLAY_PREFIX}{base}"), base_height: base, end_height: None }
+    /// Returns the segment for the replay of the blocks after `base_height`.
+    pub fn for_replay(base_height: u64) -> Segment {
+        Segment { name: format!("{REPLAY_PREFIX}{base_height}"), base_height, end_height: None }
     }
 }
 
@@ -42,8 +42,8 @@ impl ChannelDirectory {
         self.volume().exists(&keep_marker_name(name))
     }
 
-    /// Marks the ledger in use, so that it is retained after its replacement. It may hold the only
-    /// copy of its blocks.
+    /// Writes a keep marker for the current ledger, so that the ledger is retained after a snapshot
+    /// replaces it. That ledger may hold the only copy of its blocks.
     pub(crate) fn retain_current(&self, ledger: &Ledger) -> Result<(), StorageError> {
         let base = ledger.view().base_height()?;
         let end = ledger.head().map_or(0, |head| head.block.height);
@@ -71,8 +71,8 @@ impl ChannelDirectory {
                     .and_then(|(base, end)| base.parse().ok().zip(end.parse().ok()));
                 // Treat a damaged marker as an empty range. The segment is then not used, but stays
                 // on disk until the history is complete.
-                let (base, end) = range.unwrap_or((0, 0));
-                segments.push(Segment { name, base_height: base, end_height: Some(end) });
+                let (base_height, end) = range.unwrap_or((0, 0));
+                segments.push(Segment { name, base_height, end_height: Some(end) });
             }
         }
         Ok(segments)

@@ -24,6 +24,7 @@ export interface Settings {
 /** The node's preview, with the file and the settings that produced it. */
 export interface PreviewState extends Settings {
   file: Upload;
+  /** The file as the node parsed it. */
   reading: FilePreview;
 }
 

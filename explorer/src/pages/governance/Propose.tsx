@@ -21,6 +21,7 @@ import { Command, Notices, Override, Warnings } from "./parts";
 
 const MAX_ACTIONS = 16;
 const MAX_REASON_BYTES = 1000;
+/** The maximum number of days until a proposal expires. */
 const MAX_DAYS = 365;
 
 const loadPreview = (body: ProposalRequest) => ok(api.POST("/v1/proposals/preview", { body }));

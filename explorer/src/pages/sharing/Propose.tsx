@@ -78,6 +78,7 @@ function Proposal({ predecessor }: { predecessor?: Agreement }): ReactElement {
     until: oldTerms?.valid_until && oldTerms.valid_until >= isoDay() ? oldTerms.valid_until : "",
     keep: String(oldTerms?.keep_days ?? ""),
     onward: oldTerms?.onward ?? "none",
+    // The name and digest of the file with the agreement's legal text.
     text: (predecessor && oldTerms?.text
       ? { name: t("textOf", { id: predecessor.id }), digest: oldTerms.text }
       : null) as HashedFile | null,

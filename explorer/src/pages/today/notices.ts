@@ -3,7 +3,7 @@ import { keepPreviousData, useMutation, useQuery, type UseQueryResult } from "@t
 import { useEffect } from "react";
 import { api, ok, type Schemas } from "../../api/client";
 import { refresh } from "../../api/live";
-import { NOTICE_COUNTS, type Notices, REREAD_MS, statusChanges } from "../../shared/watching";
+import { NOTICE_COUNTS, type Notices, RETRY_POLL_MS, statusChanges } from "../../shared/watching";
 
 /**
  * Loads the notices.
@@ -17,7 +17,7 @@ export function useNotices(limit: number): UseQueryResult<Notices> {
     placeholderData: keepPreviousData,
     // Poll while the node updates its index. Its responses contain no names during that time, so they are not reported
     // as reads.
-    refetchInterval: ({ state }) => !!state.data?.indexing && REREAD_MS,
+    refetchInterval: ({ state }) => !!state.data?.indexing && RETRY_POLL_MS,
   });
   const { data, dataUpdatedAt, errorUpdatedAt, isFetching, refetch } = query;
   const differsFromList = (counts?: Notices): boolean =>
@@ -25,7 +25,7 @@ export function useNotices(limit: number): UseQueryResult<Notices> {
   const counts = useQuery({
     ...NOTICE_COUNTS,
     // The counts may differ only because they are older than the list, so refetch them before refetching the list.
-    refetchInterval: ({ state }) => !query.isError && differsFromList(state.data) && REREAD_MS,
+    refetchInterval: ({ state }) => !query.isError && differsFromList(state.data) && RETRY_POLL_MS,
   });
   const isStale =
     differsFromList(counts.data) && !isFetching && counts.dataUpdatedAt > Math.max(dataUpdatedAt, errorUpdatedAt);

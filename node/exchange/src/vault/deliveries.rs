@@ -36,9 +36,9 @@ impl Vault {
         for delivery in deliveries {
             let DeliveryEntry { record, member, node, .. } = delivery;
             let key = delivery_key(record.record_type, &record.id, (member, *node));
-            let answer = self.find_delivery(&key, record)?.and_then(|previous| previous.ack);
-            let answer = answer.or_else(|| delivery.ack.clone());
-            let delivery = DeliveryEntry { ack: answer, ..delivery.clone() };
+            let previous_ack = self.find_delivery(&key, record)?.and_then(|previous| previous.ack);
+            let ack = previous_ack.or_else(|| delivery.ack.clone());
+            let delivery = DeliveryEntry { ack, ..delivery.clone() };
             batch.put_cf(self.table(DELIVERIES), key, cbor::encode(&delivery));
         }
         Ok(self.db.write_opt(batch, Synced)?)
@@ -57,16 +57,14 @@ impl Vault {
     ) -> Result<Vec<DeliveryAck>, VaultError> {
         let mut batch = WriteBatch::default();
         let mut unmatched_acks = Vec::new();
-        for DeliveryAck { record, error_code: fault } in acks {
+        for DeliveryAck { record, error_code } in acks {
             let key = delivery_key(record.record_type, &record.id, node);
             let Some(delivery) = self.find_delivery(&key, &record)? else {
-                unmatched_acks.push(DeliveryAck { record, error_code: fault });
+                unmatched_acks.push(DeliveryAck { record, error_code });
                 continue;
             };
-            let delivery = DeliveryEntry {
-                ack: Some(ReceivedAck { error_code: fault, received_ms }),
-                ..delivery
-            };
+            let delivery =
+                DeliveryEntry { ack: Some(ReceivedAck { error_code, received_ms }), ..delivery };
             batch.put_cf(self.table(DELIVERIES), key, cbor::encode(&delivery));
         }
         self.db.write(batch)?;

@@ -244,6 +244,7 @@ fn read_rows<E: From<Error>>(
 struct RecordAssembler {
     layout: Layout,
     columns: Arc<[String]>,
+    /// The rows of the record that is being assembled.
     group: Option<Group>,
     /// The first row of each reference. The key is the reference's digest, so that memory use does
     /// not depend on its length.

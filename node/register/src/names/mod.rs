@@ -94,7 +94,8 @@ fn current_names(document: &Value) -> impl Iterator<Item = (&str, bool)> {
 struct Name {
     spelling: Spelling,
     is_legal: bool,
-    /// Whether this is the record's first name, under which its number and identifiers are indexed.
+    /// Whether this is the record's first (primary) name. The record's number and identifiers are
+    /// indexed under that name.
     is_first: bool,
     record: Arc<OperatorDetails>,
 }

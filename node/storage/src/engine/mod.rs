@@ -30,7 +30,7 @@ pub(crate) enum Table {
     Meta = 2,
     /// State key -> value of a plain entry.
     State = 3,
-    /// State key -> count and commitment of a record log (the append-only history of one key).
+    /// State key -> entry count and Merkle frontier of a record log (an append-only list).
     RecordLogs = 4,
     /// State key, index -> entry of a record log.
     RecordEntries = 5,

@@ -143,7 +143,7 @@ enum Kind {
     /// State key -> value.
     #[n(0)]
     State,
-    /// State key -> count and commitment.
+    /// State key -> entry count and Merkle frontier of a record log.
     #[n(1)]
     RecordLog,
     /// Length-prefixed state key, entry index -> entry.

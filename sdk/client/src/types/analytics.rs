@@ -46,7 +46,7 @@ pub struct TrainingResult {
     /// Whether the agreement shares only control results that have a finding. If so, do not use
     /// this result to compute rates of findings.
     pub findings_only: bool,
-    /// The document without withheld fields; absent if [`ResultsQuery::omits_documents`] was set.
+    /// The document without withheld fields; absent if [`ResultsQuery::outline`] was set.
     pub record: Option<Box<RawValue>>,
 }
 

@@ -54,7 +54,7 @@ struct Planner<'a> {
     options: PlanOptions,
     /// Whether the active `aeo` contract supports renewals. See [`Facts::supports_renewals`].
     supports_renewals: bool,
-    /// The authorization numbers that have an unexpired proposal.
+    /// The authorization numbers with an unexpired proposal that awaits four-eyes approval.
     proposed_numbers: BTreeSet<String>,
 }
 
@@ -128,13 +128,13 @@ fn row_answer(row: &Row, facts: &Facts, plan_result: PlanResult) -> ImportRowAns
             verdict,
             changes,
             amendment,
-            unchanged_periods: kept,
+            unchanged_periods,
             partner,
             request,
             status,
             standing,
         }) => {
-            answer.kept = kept.into_iter().map(Into::into).collect();
+            answer.kept = unchanged_periods.into_iter().map(Into::into).collect();
             answer.amendment = amendment.and_then(|it| it.name());
             answer.partner = partner;
             changes.into_iter().for_each(|it| answer.add_difference(it));
@@ -255,7 +255,7 @@ impl Planner<'_> {
         Ok(())
     }
 
-    /// Returns the facts of the authorization to which a row applies.
+    /// Reads the ledger state ([`Facts`]) of the authorization to which a row applies.
     async fn facts(&self, row: &Row, consistency: ConsistencyParam) -> Result<Facts, ApiError> {
         let mut facts = self.facts_by_number(row, row.number.clone(), consistency).await?;
         for _ in 0..MAX_SUCCESSORS {

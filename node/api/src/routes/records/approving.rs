@@ -78,21 +78,21 @@ struct WaitingProposal {
 impl From<PendingChange> for WaitingProposal {
     fn from(pending: PendingChange) -> WaitingProposal {
         let PendingChange {
-            proposal: proposed,
+            proposal,
             withdrawal,
             erases_replaced,
-            newest_version: newest,
+            newest_version,
             proposer,
             proposed_ms,
             document,
         } = pending;
         WaitingProposal {
-            id: proposed.id.to_string(),
-            proposal: proposed.commitment.to_hex(),
+            id: proposal.id.to_string(),
+            proposal: proposal.commitment.to_hex(),
             withdrawal: withdrawal
                 .map(|reason| reason.name())
                 .or(erases_replaced.then_some("replaced-versions")),
-            changes_version: newest,
+            changes_version: newest_version,
             proposed_by: hex::encode(proposer.pseudonym),
             role: proposer.role.to_string(),
             proposed_ms,

@@ -26,7 +26,8 @@ use crate::{exit::Failure, input::parse_date, output};
 /// The sample's file of operators, for `precinto aeo import`.
 const OPERATORS_FILE: &str = "operators.jsonl";
 
-/// The value of `--shape` that selects every shape.
+/// The value of `--shape` that selects every [`Shape`]: a pattern of real data that a sample can
+/// imitate.
 const ALL_SHAPES: &str = "all";
 
 /// Generate synthetic operators, declarations, control results and X-ray images for an
@@ -52,10 +53,10 @@ pub struct SampleArgs {
     #[arg(long, default_value_t = 20)]
     images: u64,
     /// First day, YYYY-MM-DD; default: one year before the last day
-    #[arg(long, value_parser = day)]
+    #[arg(long, value_parser = parse_date)]
     from: Option<Date>,
     /// Day after the last day; default: today
-    #[arg(long, value_parser = day)]
+    #[arg(long, value_parser = parse_date)]
     until: Option<Date>,
     /// Imitate a pattern that occurs in real data; may be repeated. Specify the same shapes for all
     /// members: unequal-hit-rates affects each member differently, and details-with-findings

@@ -160,6 +160,7 @@ struct Pass {
 }
 
 /// A value, and the positions up to which it includes the ledger's events and the vault's arrivals.
+/// It is unrelated to a Raft follower.
 pub(in crate::node) struct Follower<T> {
     tracker: T,
     /// Records to reconsider, each with its due time. A time of 0 means now.

@@ -42,7 +42,8 @@ pub(in crate::node) trait Projection: Default + Send + Sync + 'static {
     /// The data that is needed to remove a record again.
     type Item: Send + Sync;
 
-    /// Returns the basis for including the newest version of a record, if there is one now.
+    /// Returns the basis (ownership or an agreement) for including the newest version of a record;
+    /// `None` if the record may not be used now.
     fn basis<'a>(
         exchange: &Exchange,
         agreement_view: &'a AgreementView,
@@ -77,6 +78,7 @@ struct IncludedRecord<T> {
 /// A document that was read for a projection.
 pub(in crate::node) struct ParsedDocument<P: Projection> {
     record: IncludedRecord<P::Read>,
+    /// The time at which the record may no longer be used; see [`IncludedRecord::ends_ms`].
     ends_ms: Option<u64>,
 }
 

@@ -101,6 +101,7 @@ struct Sheet {
     span_is_struck: Vec<bool>,
 }
 
+/// The cell that is being parsed.
 struct OpenCell {
     style: Option<Style>,
     is_formula: bool,

@@ -24,12 +24,12 @@ T = TypeVar("T")
 
 
 def read_arrangement(record: Record) -> Mra:
-    """Decodes the record of an arrangement."""
+    """Decodes the state entry of an arrangement."""
     return _read_plain_value(record, "arrangement", _array_of(5, _read_arrangement))
 
 
 def read_alias(record: Record) -> Alias:
-    """Decodes the record of an alias."""
+    """Decodes the state entry of an alias."""
     return _read_plain_value(record, "alias", _array_of(6, _read_alias))
 
 

@@ -29,7 +29,7 @@ const MAX_TAGS_PER_REQUEST: usize = 1000;
 pub(super) struct ExportRow {
     /// The authorization and its status.
     pub(super) with_status: StandingAuthorization,
-    /// The response fields that newer releases add to those in `standing`.
+    /// The response fields that newer releases add to those in `with_status`.
     pub(super) newer_fields: additions::Authorization,
     /// The scheme and the identifier from which the operator's lookup tag derives.
     pub(super) identifier: Option<(String, String)>,
@@ -80,10 +80,10 @@ impl Holders {
     ) -> Result<Vec<ExportRow>, ClientError> {
         let mut rows = Vec::with_capacity(authorizations.len());
         let mut candidates: Vec<(usize, WrittenIdentifier)> = Vec::new();
-        for (standing, added) in authorizations {
-            let terms = &standing.authorization.terms;
+        for (with_status, newer_fields) in authorizations {
+            let terms = &with_status.authorization.terms;
             let holder =
-                self.by_number.remove(&standing.authorization.number).filter(|_| terms.consent);
+                self.by_number.remove(&with_status.authorization.number).filter(|_| terms.consent);
             let identifier =
                 terms.identifier.as_ref().map(|it| (it.scheme.clone(), it.value.clone()));
             if let (Some(holder), None) = (&holder, &identifier) {
@@ -91,7 +91,7 @@ impl Holders {
                     holder.identifiers.iter().map(|it| (rows.len(), to_written_identifier(it))),
                 );
             }
-            rows.push(ExportRow { with_status: standing, newer_fields: added, identifier, holder });
+            rows.push(ExportRow { with_status, newer_fields, identifier, holder });
         }
         for chunk in candidates.chunks(MAX_TAGS_PER_REQUEST) {
             let identifiers: Vec<WrittenIdentifier> =

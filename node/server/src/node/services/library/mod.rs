@@ -58,7 +58,8 @@ impl Projection for Scans {
         if version.endorsed_by.is_empty() {
             return Ok(basis);
         }
-        // A partner's endorsement is a later version of the same document, so use the filing time.
+        // A partner that agrees with the annotations adds a version with the same document. Use the
+        // time at which the document was filed, not the time of that version.
         let filed_ms = agreement_view.ledger.filing_of(Self::TYPE, version)?.recorded_ms;
         Ok(basis.map(|it| it.filed_at(filed_ms)))
     }
@@ -94,8 +95,8 @@ pub(in crate::node) struct Library {
 impl Library {
     pub(in crate::node) fn start(exchange: Arc<Exchange>) -> Arc<Library> {
         let scans = Live::new(exchange.clone());
-        let renders = Arc::new(Semaphore::new(MAX_RENDERS));
-        let library = Arc::new(Library { exchange, scans, render_permits: renders });
+        let render_permits = Arc::new(Semaphore::new(MAX_RENDERS));
+        let library = Arc::new(Library { exchange, scans, render_permits });
         owner::spawn_task("library", library.clone().update_catalogue());
         owner::spawn_task("labels", tables::follow(library.exchange.clone()));
         owner::spawn_task("thumbnails", library.clone().prerender_thumbnails());

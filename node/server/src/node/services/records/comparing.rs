@@ -115,7 +115,7 @@ impl Inner {
             (RecordType::Aeo, [only]) if only.pointer == LEGAL_NAME => only.after.as_ref(),
             _ => None,
         };
-        let (verdict, repeats) =
+        let (verdict, repeated_version) =
             self.search_history(ledger, record, current, |stored| match name {
                 Some(name) => stored.pointer(LEGAL_NAME) == Some(name),
                 None => submitted.changes_from(stored).is_empty(),
@@ -124,7 +124,7 @@ impl Inner {
         changes.retain(is_small);
         changes.truncate(MAX_CHANGES);
         Ok(Comparison {
-            repeated_version: repeats,
+            repeated_version,
             omitted_change_count: count - changes.len(),
             changes,
             ..with_verdict(verdict)
@@ -154,7 +154,7 @@ impl Inner {
         let mut has_gaps = first > 1;
         for number in (first..current.number).rev() {
             let stored = match ledger.version_by_number(record, number)? {
-                // A partner's endorsement adds a version without replacing the document.
+                // A partner that agrees with the annotations adds a version with the same document.
                 Some((version, _)) if version.commitment == current.commitment => continue,
                 Some((version, _)) => self.stored_document(&version.commitment)?,
                 None => None,
@@ -193,19 +193,21 @@ pub(super) fn check_follows(follows: Option<u32>, newest: u32) -> Result<(), Nod
 
 /// Returns the error for a document whose verdict is [`RecordVerdict::Earlier`].
 pub(super) fn earlier_version_error(
-    Comparison { newest_version: newest, repeated_version: repeats, .. }: &Comparison,
+    Comparison { newest_version, repeated_version, .. }: &Comparison,
 ) -> NodeError {
-    let message = match repeats {
+    let message = match repeated_version {
         Some(number) => {
-            format!("the document repeats version {number}, and would undo version {newest}")
+            format!(
+                "the document repeats version {number}, and would undo version {newest_version}"
+            )
         }
         None => format!(
-            "this node cannot compare the document with all earlier versions, so the document may undo version {newest}"
+            "this node cannot compare the document with all earlier versions, so the document may undo version {newest_version}"
         ),
     };
     let hint = "An earlier version is erased or missing. If the document is right, name the newest version in `follows`, or pass --restore.";
     NodeError {
-        hint: repeats.is_none().then(|| hint.into()),
+        hint: repeated_version.is_none().then(|| hint.into()),
         ..NodeError::new("earlier-version", message)
     }
 }
