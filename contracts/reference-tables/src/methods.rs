@@ -40,7 +40,7 @@ pub(crate) fn publish(host: &mut dyn Host, owner: MemberId, args: &[u8]) -> Resu
     host.write(&index_key, &(edition.effective, number));
     let version =
         TableVersion { owner, name, number, edition, published_ms: now_ms, withdrawn: None };
-    record(host, kind, "reference-tables.published", version);
+    store_version(host, kind, "reference-tables.published", version);
     encode_result(&number)
 }
 
@@ -58,7 +58,7 @@ pub(crate) fn withdraw(host: &mut dyn Host, owner: MemberId, args: &[u8]) -> Res
         return Err(Rejection::new(code::ALREADY_WITHDRAWN, "the version is already withdrawn"));
     }
     version.withdrawn = Some(Withdrawal { recorded_ms: host.context().time_ms, reason });
-    record(host, table.kind, "reference-tables.withdrawn", version);
+    store_version(host, table.kind, "reference-tables.withdrawn", version);
     encode_result(&())
 }
 
@@ -77,7 +77,7 @@ fn load_version(
 }
 
 /// Stores the version and its table, appends the version to the history and emits the event.
-fn record(host: &mut dyn Host, kind: TableKind, topic: &str, version: TableVersion) {
+fn store_version(host: &mut dyn Host, kind: TableKind, topic: &str, version: TableVersion) {
     let TableVersion { owner, name, number, edition, .. } = &version;
     let changed_ms = host.context().time_ms;
     let table = Table { owner: owner.clone(), name: name.clone(), kind, changed_ms };

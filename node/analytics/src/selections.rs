@@ -31,11 +31,11 @@ pub struct Selections {
     pub days: u32,
     /// Cases that the model selected.
     pub selected: u64,
-    /// Selected cases with a finding.
+    /// Selected cases in which an irregularity was found.
     pub hits: u64,
     /// Random controls.
     pub controls: u64,
-    /// Random controls with a finding.
+    /// Random controls in which an irregularity was found.
     pub findings: u64,
 }
 
@@ -56,9 +56,9 @@ impl Selections {
                 (total + 1, findings + u64::from(case.labels[OVERALL]))
             })
         };
-        let card = model.card().and_then(|it| it.evaluation.as_ref());
+        let card_evaluation = model.card().and_then(|it| it.evaluation.as_ref());
         // Prefer the card's metrics on random controls to its metrics on all controls.
-        let at_budget = card.and_then(|evaluation| {
+        let at_budget = card_evaluation.and_then(|evaluation| {
             evaluation.metrics(true).or(evaluation.metrics(false))?.at_percent(BUDGET_PERCENT)
         });
         let expected_lift =
@@ -79,7 +79,7 @@ impl Selections {
         // Fall back to the random controls on the card, but only for a negative verdict. They are
         // too old to show that the model works.
         let compare_with_card = || {
-            let card_controls = card?.random.as_ref()?;
+            let card_controls = card_evaluation?.random.as_ref()?;
             compare(RECENT_DAYS, (card_controls.cases, card_controls.findings))
                 .filter(|(verdict, _)| *verdict != Verdict::Works)
         };

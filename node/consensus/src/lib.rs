@@ -15,7 +15,7 @@
 //!
 //! A Raft entry holds one block ([`precinto_protocol::block`]), one membership change
 //! ([`precinto_protocol::membership`]), or nothing (a new leader appends an empty entry). While few
-//! proposals are in flight, the leader batches queued transactions into a block and signs it. Every
+//! blocks are in flight, the leader batches queued transactions into a block and signs it. Every
 //! replica, voter or learner, verifies a block before appending it: canonical form, position, link
 //! to the previous block, time, and the signature of a registered node.
 //!

@@ -76,6 +76,7 @@ struct Versions {
     writes: u64,
     /// Versions that wait for signatures, oldest first.
     waiting: VecDeque<SignedVersion>,
+    /// The newest version that more than half of the members signed.
     proven: Option<SignedVersion>,
     /// Signatures that arrived after a block was committed, but before its version was added here.
     early_signatures: BTreeMap<NodeId, SignedCheckpoint>,
@@ -166,6 +167,7 @@ impl Versions {
         self.writes += writes as u64;
         let version = RetainedVersion::new(version, self.writes);
         let previous = self.newest.replace(version.clone());
+        // Nodes sign the first block of each slot (a fixed interval of ledger time).
         if previous.as_ref().is_none_or(|previous| opens_slot(&previous.block, &version.block)) {
             self.add_waiting(&version);
         }

@@ -17,7 +17,7 @@ pub struct RecordLogAppend {
     pub first: u64,
     /// The new entries, encoded [`precinto_protocol::state::RecordLogEntry`]s.
     pub entries: Vec<Vec<u8>>,
-    /// The record log's frontier after the new entries.
+    /// The record log's Merkle frontier (the roots of its complete subtrees) after the new entries.
     pub frontier: Frontier,
 }
 
@@ -51,8 +51,8 @@ impl Change {
 /// Changes by key.
 pub(crate) type Changes = BTreeMap<StateKey, Change>;
 
-/// Returns the state tree's entry for each change. A run of equal values, such as a block's replay
-/// entries, is hashed once.
+/// Returns the state tree's entry for each change. A run of equal values, such as the entries that
+/// protect a block's transactions against replay, is hashed once.
 pub(crate) fn tree_entries(changes: &Changes) -> impl Iterator<Item = (&StateKey, Option<Entry>)> {
     let mut last: Option<(&Change, Option<Entry>)> = None;
     changes.iter().map(move |(key, change)| {

@@ -14,9 +14,11 @@ import type { Trust } from "./trust.js";
 const MAX_TIME_S = (1n << 63n) - 1n;
 
 export interface Head {
+  /** The number of leaves in the ledger's Merkle log. */
   size: bigint;
   cosignatures: { node: bigint; timeS: bigint; signature: Uint8Array }[];
   block: BlockLeaf;
+  /** The Merkle path from the block's leaf, which is the last one, to the log's root. */
   path: Uint8Array[];
 }
 

@@ -30,6 +30,8 @@ export function LedgerMentions(props: { rows: Schemas["LedgerMention"][]; onEras
           },
           { title: t("administration"), cell: (it) => <Member id={it.member} /> },
           { title: t("lastEntry"), cell: (it) => <Day at={it.recorded_ms} /> },
+          // Grounds are the reasons for withholding benefits. They are erasable if this node stores them outside the
+          // ledger, and permanent if they are on the ledger.
           props.rows.some((it) => it.erasable_grounds || it.permanent_grounds) && {
             title: t("ownGrounds"),
             cell: (mention) => (

@@ -26,6 +26,7 @@ export function Holder({ authorization, watched }: { authorization: Authorizatio
  */
 export function HolderStatus(props: {
   authorization: Authorization;
+  /** Whether the operator gets no benefits. Even a valid authorization is then not shown in green. */
   isRefused: boolean;
   hidesSuspendLink?: boolean;
 }): ReactElement {

@@ -38,7 +38,8 @@ const QUERY_ATTRIBUTES: [&str; 3] = ["module-path", "pin-source", "pin-value"];
 /// The DER encoding of the object identifier of Ed25519 (RFC 8410).
 const ED25519: [u8; 5] = [0x06, 0x03, 0x2b, 0x65, 0x70];
 
-/// The modules that are loaded. A process may initialize a module only once.
+/// The loaded PKCS#11 modules (the tokens' driver libraries), by path. A process may initialize a
+/// module only once.
 static MODULES: Mutex<BTreeMap<String, Pkcs11>> = Mutex::new(BTreeMap::new());
 
 /// A key in a token, with the session that is logged in.

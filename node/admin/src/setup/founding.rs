@@ -108,7 +108,7 @@ struct Entry {
     /// The member's encryption key, signed by its admin key.
     #[n(1)]
     recipient: Recipient,
-    /// The root key's signature over [`Entry::digest`].
+    /// The root key's signature over [`Entry::digest`]; all zeros while the entry is unsigned.
     #[cbor(n(2), with = "minicbor::bytes")]
     signature: [u8; 64],
 }
@@ -311,12 +311,12 @@ impl Draft {
                     Some(self.encrypt_lookup_key(&own_entry, &genesis.hash(), dir)?);
                 is_changed = true;
             }
-            let sealed = self.encrypted_key.as_ref().with_context(|| {
+            let encrypted_key = self.encrypted_key.as_ref().with_context(|| {
                 format!("the draft has no lookup key: {last_signer}, which signed last, must run `precinto network join` again")
             })?;
             let roots = genesis.members.iter().map(|it| it.root_key);
             let senders = roots.chain(genesis.nodes.iter().map(|it| it.identity_key));
-            lookup_key = Some(sealed.decrypt(
+            lookup_key = Some(encrypted_key.decrypt(
                 &own_entry.local_key("admin", dir)?,
                 senders,
                 &genesis.hash(),

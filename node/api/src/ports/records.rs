@@ -404,8 +404,8 @@ pub struct RecordSearch {
 pub struct ChangedSince {
     /// Earliest ledger time of a version, Unix time in milliseconds.
     pub time_ms: u64,
-    /// Sequence number of the first arrival to list, where an arrival is the receipt of a partner's
-    /// record. If `None`, arrivals are selected by `time_ms` too.
+    /// Sequence number of the first arrival to list. Each partner's record that reaches this node
+    /// is an arrival. If `None`, arrivals are selected by `time_ms` too.
     pub arrival: Option<u64>,
 }
 
@@ -456,7 +456,8 @@ pub struct StoredRecord {
     /// The version as the ledger records it.
     pub version: Version<Facts>,
     /// The time at which the document was filed. It can be earlier than the time of `version`,
-    /// because a partner's agreement or a withdrawal adds a version without changing the document.
+    /// because a withdrawal, or a partner's call of `agree`, adds a version without changing the
+    /// document.
     pub filed_ms: u64,
     /// The state of this member's copy.
     pub state: CopyState,
@@ -526,8 +527,8 @@ pub struct MentioningDocument {
     pub document: String,
     /// JSON pointers of the fields that match.
     pub matching_fields: Vec<String>,
-    /// If this member owns the document: the nodes that may have received a field in `places`. The
-    /// flag is `true` if the node certainly received one.
+    /// If this member owns the document: the nodes that may have received one of the
+    /// `matching_fields`. The flag is `true` if the node certainly received one.
     pub holders: Vec<(Holder, bool)>,
     /// For a partner's record: the rule for onward transfer of each agreement that covers it.
     pub onward: Vec<Option<precinto_protocol::agreements::Onward>>,

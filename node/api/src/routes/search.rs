@@ -178,11 +178,11 @@ pub(crate) async fn search(
     let members = filters::all_member_ids(&*state.node).await?;
     let read_ms = AsOf::newest(&*state.node).await?.now_ms();
     let countries: Vec<_> = state.node.members().await?.into_iter().map(|it| it.country).collect();
-    let Readings { identifiers, number, flaw, head_office_cnpj: cnpj_root, .. } =
+    let Readings { identifiers, number, flaw, head_office_cnpj, .. } =
         Readings::of(text, &countries);
     let mut search = Search {
         identifiers: identifiers.concat(),
-        cnpj_root,
+        head_office_cnpj,
         number,
         similar: Vec::new(),
         state: &state,
@@ -310,7 +310,7 @@ struct Search<'a> {
     identifiers: Vec<(Scheme, String)>,
     number: Option<String>,
     /// The head office's CNPJ (Brazilian tax number), if the text can be the root of a CNPJ.
-    cnpj_root: Option<String>,
+    head_office_cnpj: Option<String>,
     /// The authorizations with a similar name.
     similar: Vec<(MemberId, String)>,
     limit: usize,
@@ -330,8 +330,8 @@ impl Search<'_> {
                 authorizations.extend(self.authorization(member.clone(), number.clone()).await?);
             }
         }
-        let cnpj_root = self.cnpj_root.clone().map(|it| (Scheme::BrCnpj, it));
-        let identifiers = self.identifiers.iter().cloned().chain(cnpj_root).collect();
+        let head_office_cnpj = self.head_office_cnpj.clone().map(|it| (Scheme::BrCnpj, it));
+        let identifiers = self.identifiers.iter().cloned().chain(head_office_cnpj).collect();
         let (mut keys, has_names) =
             firms::find_authorization_keys(self.state, self.caller, identifiers).await?;
         if may_read(self.state, self.caller, RecordType::Aeo).await {

@@ -9,8 +9,8 @@ use super::{
 };
 use crate::IdKeys;
 
-/// Key in the default table for the encrypted id keys. The row is empty in a new vault, and absent
-/// in a vault of an earlier release.
+/// Name of the row that holds the encrypted id keys, in the database's default table. The row is
+/// empty in a new vault, and absent in a vault of an earlier release.
 pub(super) const ID_KEYS: &[u8] = b"id-keys";
 
 impl Vault {

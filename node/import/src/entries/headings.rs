@@ -47,6 +47,7 @@ const PARTIES: [(Option<SupplyChainRole>, &str); 6] = [
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Content {
     Identifier,
+    /// An authorization number.
     Number,
     Name,
     /// A heading such as `ID` or `No.`, which could also mean a consignment number or a row number.

@@ -34,6 +34,7 @@ struct ControlResult {
     hs_edition: &'static str,
     selection: Selection,
     controls: &'static [&'static str],
+    /// The state of the physical seals on the cargo.
     seals: &'static str,
     result: &'static str,
     lines: Option<Vec<Line>>,
@@ -112,8 +113,7 @@ struct Author {
 
 /// Returns the JSON text of a control result.
 pub(crate) fn control_result(sample: &Sample, control: &Control<'_>) -> String {
-    let Control { declaration, check, detected_irregularity: found, is_settled: settled, .. } =
-        control;
+    let Control { declaration, check, detected_irregularity, is_settled, .. } = control;
     let consignment = &declaration.consignment;
     let mut rng = control.details_rng.clone();
     let office = consignment.office;
@@ -136,12 +136,14 @@ pub(crate) fn control_result(sample: &Sample, control: &Control<'_>) -> String {
         // Draw the author first. A correction may skip the random draws below, and all versions
         // must have the same officer.
         author: author(sample, control, &mut rng),
-        lines: (found.is_some() || sample.includes_lines_without_finding()).then(|| {
-            let items = (1..).zip(&declaration.items);
-            items.map(|(number, item)| line(sample, control, number, item, &mut rng)).collect()
-        }),
-        irregularities: found.map(|irregularity| {
-            [finding(irregularity, declaration.irregular_line(), *settled, &mut rng)]
+        lines: (detected_irregularity.is_some() || sample.includes_lines_without_finding()).then(
+            || {
+                let items = (1..).zip(&declaration.items);
+                items.map(|(number, item)| line(sample, control, number, item, &mut rng)).collect()
+            },
+        ),
+        irregularities: detected_irregularity.map(|irregularity| {
+            [finding(irregularity, declaration.irregular_line(), *is_settled, &mut rng)]
         }),
         measures: control.measures(),
         recovered: recovered_amount(sample, control),
@@ -163,12 +165,12 @@ fn recovered_amount(sample: &Sample, control: &Control<'_>) -> Option<Money> {
 }
 
 fn selection(control: &Control<'_>) -> Selection {
-    let Control { reason, check, detected_irregularity: found, .. } = control;
+    let Control { reason, check, detected_irregularity, .. } = control;
     let consignment = &control.declaration.consignment;
     let suspected = consignment.suspected_irregularity;
     let suspicion = || Suspicion {
         r#type: suspected.code,
-        verdict: match found {
+        verdict: match detected_irregularity {
             Some(found) if found.code == suspected.code => "right",
             // An officer who dismisses a suspicion marks it as wrong, and may be mistaken.
             _ if *check == Check::Dismissal || check.detects(suspected) => "wrong",
@@ -230,7 +232,7 @@ fn correct_value(
 fn finding(
     irregularity: &Irregularity,
     line: Option<u32>,
-    settled: bool,
+    is_settled: bool,
     rng: &mut Rng,
 ) -> Finding {
     let hidden = irregularity.hidden_goods();
@@ -239,7 +241,7 @@ fn finding(
         r#type: drug,
         form,
         // The laboratory result is available only in the correction.
-        purity: settled.then(|| purity.to_string()),
+        purity: is_settled.then(|| purity.to_string()),
         packaging,
     };
     Finding {
@@ -258,13 +260,13 @@ fn finding(
 }
 
 fn author(sample: &Sample, control: &Control<'_>, rng: &mut Rng) -> Author {
-    let Control { check, detected_irregularity: found, is_settled: settled, .. } = control;
+    let Control { check, detected_irregularity, is_settled, .. } = control;
     let (method, confidence) = check.method_and_confidence();
     Author {
         pseudonym: sample.draw_officer(rng),
         method,
-        confidence: if *settled { "high" } else { confidence },
-        remarks: settled.then_some(match found {
+        confidence: if *is_settled { "high" } else { confidence },
+        remarks: is_settled.then_some(match detected_irregularity {
             Some(_) => "Confirmed.",
             None => "The finding did not hold.",
         }),

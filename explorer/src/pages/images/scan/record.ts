@@ -9,6 +9,7 @@ import type { Shape, Size } from "./geometry";
 export type Id = { member: string; id: string };
 export type Review = Schemas["ScanReview"];
 export type ScanObject = Schemas["ScanObject"];
+/** The published table, and its version, from which the labels come. */
 export type Taxonomy = { table: string; version: string };
 
 /** The id prefix of an adjudicator's shapes. */
@@ -50,6 +51,7 @@ export interface Content {
   identifiers?: { scheme?: string; value?: string }[];
   goods?: { declared?: Goods; found?: Goods; irregularities?: string[]; concealment?: string; confirmed?: string };
   taxonomy?: Taxonomy;
+  /** The annotators who have examined the scan, even if they saw nothing. */
   answers?: { author?: string }[];
   control_result?: string;
   file_name?: string;

@@ -1,4 +1,4 @@
-/** The state of the light table: the chosen view, its pixels, zoom, position and levels. All panes share this state. */
+/** The state of the scan viewer: the chosen view, its pixels, zoom, position and levels. All panes share this state. */
 import { useQuery, type UseQueryResult } from "@tanstack/react-query";
 import { useState } from "react";
 import type { StoredRecord } from "../../../records/scans/scans";
@@ -18,6 +18,7 @@ const FIT_CAMERA = { x: 0.5, y: 0.5, zoom: 1 };
 
 export interface Viewer {
   id: Id;
+  /** The scan's image files. */
   views: View[];
   index: number;
   view: View;
@@ -29,7 +30,9 @@ export interface Viewer {
   /** The size of a pane on the screen. */
   pane: Size;
   setPane: (size: Size) => void;
+  /** The magnification. At 1, the image just fits the pane. */
   zoom: number;
+  /** Screen pixels per image pixel. */
   scale: number;
   toPane: (point: Point) => Point;
   toImage: (point: Point) => Point;
@@ -40,6 +43,7 @@ export interface Viewer {
   fit: () => void;
   /** Zooms to a part of a view. */
   show: (index: number, area: Bounds) => void;
+  /** The display settings, such as brightness and contrast. */
   levels: Levels;
   adjust: (changes: Partial<Levels>) => void;
   /** Sets the levels for the visible part of the image. */
@@ -56,7 +60,7 @@ export function useViewer(record: StoredRecord, views: [View, ...View[]]): Viewe
   const [pane, setPane] = useState<Size>({ width: 1, height: 1 });
   const [camera, setCamera] = useState(FIT_CAMERA);
   const [levels, setLevels] = useState(NEUTRAL);
-  const [overlay, setOverlay] = useState(true);
+  const [showsOverlay, setOverlay] = useState(true);
   const enabled = hasPreview(view.format);
   // Never refetch automatically, because each request is reported to the owner as a read of the file.
   const pixels = useQuery({
@@ -109,7 +113,7 @@ export function useViewer(record: StoredRecord, views: [View, ...View[]]): Viewe
   }
   return {
     id: record,
-    ...{ views, view, choose, pane, setPane, zoom, scale, toImage, levels, adjust, showsOverlay: overlay, setOverlay },
+    ...{ views, view, choose, pane, setPane, zoom, scale, toImage, levels, adjust, showsOverlay, setOverlay },
     index: views.indexOf(view),
     unseenViewIndexes: views.flatMap((it, index) => (seenDigests.includes(it.sha256) ? [] : index)),
     pixels: enabled ? pixels : undefined,

@@ -28,6 +28,7 @@ import { ScannerBitDepthField } from "./Views";
 const MAX_FILES = 1_000;
 const WAITING: State = { kind: "waiting" };
 
+/** Whether the file has a scan or a proposed scan. Only those states have a link. */
 const isDone = ({ state }: Item): boolean => "href" in state;
 
 export default function Batch(): ReactElement {
@@ -39,6 +40,7 @@ export default function Batch(): ReactElement {
     ...BLANK_FIELDS,
     threats: [NOT_EXAMINED],
     fileTimes: false,
+    // The number of bits that the scanner really uses in 16-bit files.
     used: "",
   });
   const faults = useFaults();

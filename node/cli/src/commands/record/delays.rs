@@ -59,6 +59,7 @@ impl Delays {
         drop(progress);
         let steps = if delays.is_empty() { Vec::new() } else { step_statistics(&delays) };
         if json {
+            // In the JSON, `told` is the number of records that have delay data.
             let with_delay = delays.len();
             output::json(
                 &serde_json::json!({ "records": record_count, "told": with_delay, "steps": steps }),

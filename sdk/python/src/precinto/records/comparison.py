@@ -195,7 +195,7 @@ class _ExpectedRows:
 
 
 class _Check:
-    """The findings of a comparison, collected record by record."""
+    """The problems and the unchecked cells of a comparison, collected record by record."""
 
     def __init__(self, names: Sequence[str], manifest: Manifest | None) -> None:
         self.manifest = manifest

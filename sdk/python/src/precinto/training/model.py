@@ -32,7 +32,7 @@ class Model:
     head: Head
     labels: list[str]
     pixels: int
-    """Size to which larger images are shrunk."""
+    """Number of pixels to which larger images are shrunk."""
     backbone: str | None
     """Name on the Hugging Face Hub; `None` if the backbone came from a directory."""
     backbone_sha256: str

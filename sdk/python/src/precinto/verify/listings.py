@@ -1,4 +1,7 @@
-"""Listings: claims of all state entries under a prefix, with proof that there are no others."""
+"""Listings: claims of all state entries under a prefix, with proof that there are no others.
+
+A `Record` is one such state entry, not a private record.
+"""
 
 from __future__ import annotations
 
@@ -33,7 +36,7 @@ _FORMER_MEMBER_PREFIX = state_key(GOVERNANCE, b"former-member").hex()
 
 @dataclass(frozen=True, kw_only=True)
 class Listing:
-    """All records of a contract whose keys begin with certain components."""
+    """All state entries of a contract whose keys begin with certain components."""
 
     prefix: str
     """The state key prefix that encodes the contract and the components, in hex."""
@@ -41,7 +44,7 @@ class Listing:
     """The contract's name, if the trust file lists it."""
     components: tuple[bytes, ...]
     records: tuple[Record, ...]
-    """The records in key order. An empty tuple proves that there are none."""
+    """The state entries in key order. An empty tuple proves that there are none."""
     membership: Membership | None = field(default=None, repr=False)
     """The members that the proof shows to be present or removed. A removal ends the member's
     authorizations.
@@ -97,7 +100,7 @@ class Listing:
 
     @property
     def versions(self) -> tuple[RecordVersion, ...] | None:
-        """All versions of notarized records under this prefix; `None` if it is not about records."""
+        """All versions of notarized records under this prefix; `None` for any other listing."""
         if self.contract not in FACTS or self.components[:1] not in ((_HISTORIES,), (_NEWEST_VERSIONS,)):
             return None
         return tuple(version for record in self.records for version in versions(record, self.contract))

@@ -1,5 +1,6 @@
 //! Checks whether the control results on which a model was trained may still be used. A training
-//! record that may no longer be used is *uncovered*.
+//! record that may no longer be used is *uncovered*. A model's *manifest* is the file that lists
+//! its training records.
 
 use std::{
     collections::VecDeque,
