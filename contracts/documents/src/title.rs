@@ -1,5 +1,8 @@
 //! Transfer and surrender of titles. Any member may submit these calls, because the traders'
 //! signatures authorize them.
+//!
+//! A *title* is the ownership of a transferable document, such as a bill of lading. The placeholder
+//! key [`ISSUER`] holds it before the first holder and after the surrender.
 
 use alloc::{format, vec::Vec};
 

@@ -33,7 +33,7 @@ impl Contract for Probe {
                 host.remove(&Key::new(&*key));
                 encode_result(&())
             }
-            // (key, payload) -> number of log entries
+            // (key, payload) -> number of entries in the record log
             "append" => {
                 let (key, payload): (ByteVec, ByteVec) = decode_args(args)?;
                 encode_result(&host.log_append(&Key::new(&*key), &payload))
@@ -97,7 +97,7 @@ impl Contract for Probe {
                 let (key, index): (ByteVec, u64) = decode_args(args)?;
                 encode_result(&host.log_read(&Key::new(&*key), index))
             }
-            // (key) -> number of log entries
+            // (key) -> number of entries in the record log
             "len" => {
                 let (key,): (ByteVec,) = decode_args(args)?;
                 encode_result(&host.log_len(&Key::new(&*key)))

@@ -24,6 +24,7 @@ declare module "@tanstack/react-query" {
 
 /** Refetches are batched at this interval, so that a burst of events causes only one. */
 const BATCH_MS = 500;
+/** The interval between attempts to reopen the stream. A stream that is down for longer counts as interrupted. */
 const REOPEN_MS = 3_000;
 /**
  * The age at which a list counts as outdated. A row can enter a list without an event: a partner's record arrives late,

@@ -25,6 +25,7 @@ import { repeatsEarlierVersion, isPending, planTasks } from "./writing";
 
 interface Props {
   kind: RowKind;
+  /** The node's preview of the file. */
   reading: FilePreview;
   /** The reason class that is recorded with the status changes of this import. */
   statusReason?: string;
@@ -33,6 +34,7 @@ interface Props {
   /** Requests the preview again, with changed options. */
   onUpdatePreview: (changes: Answers) => void;
   onBack: () => void;
+  /** Starts the import. With `restore`, the rows that repeat an earlier version are written too. */
   onImport: (restore: boolean) => void;
 }
 

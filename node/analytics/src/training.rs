@@ -120,13 +120,16 @@ pub struct TrainingSet {
     pub(crate) findings: [u64; HEAD_COUNT],
     pub(crate) references: Arc<References>,
     pub(crate) currency: Option<Currency>,
+    /// For each member, how often each field is filled in.
     pub(crate) presence: BTreeMap<Arc<str>, FieldPresence>,
     /// The threats that have enough findings to get a head.
     pub(crate) threats: Vec<Threat>,
     /// The start of the test period, as Unix time in milliseconds and as a date. The period covers
     /// the newest 25 % of the member's own cases, but at most `max_rows` rows.
     pub(crate) test_start: Option<(u64, Date)>,
+    /// Number of results that were left out because they have no label.
     pub(crate) unlabelled: u64,
+    /// Number of results that were left out because their agreement shares findings only.
     pub(crate) findings_only: u64,
 }
 
@@ -251,17 +254,10 @@ impl TrainingSet {
                 lines.iter().zip(result.finding_shares(head)).zip(features)
             {
                 let label = share > 0.0;
-                let holdout = self.is_holdout(result);
+                let is_holdout = self.is_holdout(result);
                 let weight = weight * if label { share } else { 1.0 / lines.len() as f64 };
-                let row = Row {
-                    record,
-                    line: line.number,
-                    day,
-                    is_holdout: holdout,
-                    label,
-                    weight,
-                    features,
-                };
+                let row =
+                    Row { record, line: line.number, day, is_holdout, label, weight, features };
                 rows.push(((&*result.member, result.check), row));
             }
         }

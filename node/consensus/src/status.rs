@@ -98,7 +98,8 @@ impl<L: LogStore> Replica<L> {
     ///
     /// A learner cannot campaign, so raft-rs never makes it forget a silent leader. This method
     /// returns `None` for a learner after two election timeouts of silence. For a voter that must
-    /// not campaign, it returns `None` once the election clock has stopped.
+    /// not campaign, it returns `None` once the election clock has stopped, one tick before the
+    /// voter would otherwise campaign.
     pub(crate) fn leader(&self) -> Option<NodeId> {
         let is_leader_silent =
             self.raw_node.raft.election_elapsed >= 2 * self.timing.election_ticks();

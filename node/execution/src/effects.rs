@@ -1,4 +1,6 @@
 //! The effects of executing a block, which storage persists and the node announces.
+//!
+//! Here, *the log* is the ledger's Merkle log. A *record log* is an append-only list in the state.
 
 use std::collections::BTreeMap;
 

@@ -80,7 +80,8 @@ impl<'a> Registry<'a> {
         self.entries_under(&RegistryKey::former_members())
     }
 
-    /// Returns the active protocol version.
+    /// Returns the active protocol version. If the registry names none, that is the first version,
+    /// [`PROTOCOL_VERSION`].
     pub fn protocol(&self) -> Result<u32, ViewError> {
         Ok(self.entry(&RegistryKey::protocol())?.unwrap_or(PROTOCOL_VERSION))
     }

@@ -1,4 +1,7 @@
 //! The network's counters, and the status view that is built from them.
+//!
+//! A *lane* is one class of traffic with a peer, with its own stream and queue. A *hello* is the
+//! message with which a node identifies itself at the start of every stream.
 
 use std::sync::atomic::{AtomicU64, Ordering};
 

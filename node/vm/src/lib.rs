@@ -15,8 +15,8 @@
 //!   results.** Anything that could differ between machines is either disabled (floats, threads,
 //!   copy-on-write initialisation) or causes [`Fatal`] (an exhausted native stack, a lack of memory
 //!   on the machine, an unknown trap). [`Fatal`] stops the node and is never an outcome.
-//! * **Fuel is charged before the work is done**: by the engine for every operator, and according
-//!   to the table in [`fuel`] for every host call.
+//! * **Fuel is charged before the work is done**: by the engine for every WASM instruction, and
+//!   according to the table in [`fuel`] for every host call.
 //! * **The native stack cannot be exhausted.** The metered stack (at most [`limits::STACK_BYTES`])
 //!   is charged more than the native frames use, and the native limit
 //!   ([`limits::NATIVE_STACK_BYTES`]) is twice as large. Threads that call contracts need a stack

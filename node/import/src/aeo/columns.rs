@@ -234,18 +234,13 @@ impl Columns {
             is_skipped && !heading.is_empty()
         };
         let unread = head.headings.iter().enumerate().filter(is_unread);
-        let unread = unread.map(|(_, heading)| heading.clone()).collect();
+        let unread_headings = unread.map(|(_, heading)| heading.clone()).collect();
         let is_json = matches!(head.format, Format::Json | Format::JsonLines);
-        let watched =
+        let scanned_columns =
             binding.unread.iter().map(|(index, _)| UnreadColumn::new(head, *index)).collect();
-        let is_message = head.format == Format::Xml;
-        let columns = Columns {
-            binding,
-            unread_headings: unread,
-            is_json,
-            is_xml_message: is_message,
-            scanned_columns: watched,
-        };
+        let is_xml_message = head.format == Format::Xml;
+        let columns =
+            Columns { binding, unread_headings, is_json, is_xml_message, scanned_columns };
         columns.check().map_err(|error| error.at_line(head.line))?;
 
         Ok(columns)

@@ -43,6 +43,7 @@ pub(crate) struct View {
     pub(crate) bit_depth: u8,
     pub(crate) sha256: String,
     pub(crate) file: Vec<u8>,
+    /// The labelled areas of the image.
     pub(crate) marks: Vec<Mark>,
 }
 
@@ -59,8 +60,8 @@ impl View {
     }
 }
 
-/// Generates a scan. Without a plan, half of the images show hidden goods. That is far more than at
-/// a real border, because the images are training data.
+/// Generates a scan. A `plan` sets the content of a demo scan. Without a plan, half of the images
+/// show hidden goods. That is far more than at a real border, because the images are training data.
 pub(crate) fn scan(sample: &Sample, number: u64, plan: Option<Plan>) -> Scan {
     let mut rng = sample.rng("scan", number);
     let consignment = Consignment::draw(&sample.world, sample.country, false, &mut rng);
@@ -82,19 +83,12 @@ pub(crate) fn scan(sample: &Sample, number: u64, plan: Option<Plan>) -> Scan {
         let top = cargo::draw_from_above(class, &views[0].marks, &mut rng);
         views.push(View::new("top", bit_depth, top, &mut rng));
     }
-    let hidden = object.map(|it| it.irregularity);
-    let captured = sample.calendar.draw_event_time(number, sample.options.images, &mut rng);
+    let irregularity = object.map(|it| it.irregularity);
+    let captured_at = sample.calendar.draw_event_time(number, sample.options.images, &mut rng);
     let control = inspected_consignment
-        .map(|consignment| Control::after_scan(sample, number, captured, consignment));
+        .map(|consignment| Control::after_scan(sample, number, captured_at, consignment));
     let confirmation = control.map(|it| document::control_result(sample, &it));
-    let input = ScanInput {
-        number,
-        captured_at: captured,
-        views: &views,
-        consignment,
-        irregularity: hidden,
-        plan,
-    };
+    let input = ScanInput { number, captured_at, views: &views, consignment, irregularity, plan };
     let record = document::reference_data(sample, &input, &mut rng);
     let View { sha256, file: image, .. } = views.remove(0);
     let other_views = views.into_iter().map(|it| (it.sha256, it.file)).collect();

@@ -1,5 +1,7 @@
 //! Checks the ledger's Merkle log: its leaves, the tree nodes and roots computed from them, and the
 //! contents of block leaves.
+//!
+//! Here, a *finding* is a problem that a check has detected in the stored data.
 
 use precinto_protocol::{
     cbor,
@@ -72,7 +74,7 @@ struct TreeScan<'a> {
     leaves: PageScan<'a>,
     /// The stored nodes, with one scan for each level.
     nodes: Vec<PageScan<'a>>,
-    rows: u64,
+    checked_nodes: u64,
 }
 
 impl<'a> TreeScan<'a> {
@@ -108,7 +110,12 @@ impl<'a> TreeScan<'a> {
         let frontier = Frontier::of(size, subtrees).ok_or_else(|| {
             corrupt_summary(first_summary.height, "failed to read the ledger's initial log nodes")
         })?;
-        Ok(TreeScan { frontier, leaves: PageScan::new(ledger, Table::Leaves, &[]), nodes, rows: 0 })
+        Ok(TreeScan {
+            frontier,
+            leaves: PageScan::new(ledger, Table::Leaves, &[]),
+            nodes,
+            checked_nodes: 0,
+        })
     }
 
     /// Appends a block's leaves, and checks the resulting root and the block leaf.
@@ -158,7 +165,7 @@ impl<'a> TreeScan<'a> {
         let mut completed = Vec::new();
         self.frontier.append_with(leaf, |level, index, hash| completed.push((level, index, *hash)));
         for (level, index, hash) in completed {
-            self.rows += 1;
+            self.checked_nodes += 1;
             let key = keys::page(&[level], index);
             match self.nodes[usize::from(level)].advance_to(&[level], index, context.findings)? {
                 Lookup::Present(stored) if stored == hash.as_bytes() => {}
@@ -217,7 +224,7 @@ impl<'a> TreeScan<'a> {
         for level_scan in self.nodes {
             level_scan.finish(context.findings)?;
         }
-        Ok(self.rows + leaves)
+        Ok(self.checked_nodes + leaves)
     }
 }
 

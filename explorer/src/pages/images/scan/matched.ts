@@ -3,6 +3,7 @@ import type { Annotation, ScanData, ScanObject } from "./record";
 
 export interface MatchedObject extends ScanObject {
   number: number;
+  /** All annotations of the object. The inherited field `annotations` has only their ids. */
   marks: Annotation[];
   /** The accepted annotations. A record may accept several, with different labels. */
   accepted: Annotation[];

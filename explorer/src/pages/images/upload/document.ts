@@ -42,6 +42,7 @@ export interface View extends Header {
   fractionDone: number;
   /** Whether the user must enter the image's dimensions, because the browser cannot read them from the file. */
   needsManualSize: boolean;
+  /** The viewing direction, such as `side` or `top`; empty if it is not stated. */
   view: string;
   /** For a 16-bit file, the scanner's real bit depth, if the user has entered it. */
   scannerBitDepth?: string;

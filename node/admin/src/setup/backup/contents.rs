@@ -31,7 +31,7 @@ use zeroize::Zeroizing;
 use super::{Kind, SavedChannel, create_below, is_safe_relative_path};
 use crate::setup::successor::REQUEST_FILE;
 
-/// Directory of the plaintext tokens.
+/// Directory of the plaintext API tokens.
 pub(in crate::setup) const TOKENS_DIRECTORY: &str = "tokens";
 
 /// Directory of the journal of idempotency keys. Backups omit it: a restored journal would look
@@ -183,8 +183,8 @@ impl Contents {
         Ok(names)
     }
 
-    /// Adds a channel's genesis, its lookup key and its id keys. Also adds the other files in the
-    /// channel's directory, except those listed in [`SKIPPED_ENTRIES`].
+    /// Adds a channel's genesis, its lookup key and the member's record id keys. Also adds the
+    /// other files in the channel's directory, except those listed in [`SKIPPED_ENTRIES`].
     pub(in crate::setup) fn add_configuration(
         &mut self,
         dir: &Path,

@@ -14,8 +14,8 @@ pub(super) const COLUMNS: [&str; 8] =
 const SELECTION: &str = "selection";
 
 /// The data that the answer includes. The records of `member` are always included. The supervisor
-/// can add the records of partners (`owners`) and the reasons why consignments were selected for
-/// control (`selection`).
+/// can add the records of partners (`included_partners`) and the reasons why consignments were
+/// selected for control (`includes_selection`).
 pub(super) struct Scope<'a> {
     pub(super) member: &'a str,
     pub(super) included_partners: Vec<&'a str>,
@@ -94,13 +94,13 @@ fn delivery_items((holder, is_certain): &(Holder, bool)) -> Vec<(String, String)
         member,
         node,
         agreement,
-        delivered_ms: given_ms,
+        delivered_ms,
         destroyed_ms,
-        replaced_erasure: replaced,
+        replaced_erasure,
         readers,
         ..
     } = holder;
-    let old_versions_erasure = replaced.map(|old_versions| {
+    let old_versions_erasure = replaced_erasure.map(|old_versions| {
         format!(
             "versions before {}: {}",
             old_versions.before,
@@ -110,7 +110,7 @@ fn delivery_items((holder, is_certain): &(Holder, bool)) -> Vec<(String, String)
     let erased =
         destroyed_ms.map(format_time).or(old_versions_erasure).map(|it| format!("; erased: {it}"));
     let last_delivery =
-        format!("{member}, node {node}, under {agreement}, {}", format_time(*given_ms));
+        format!("{member}, node {node}, under {agreement}, {}", format_time(*delivered_ms));
     let (item, value) = match is_certain {
         true => ("last delivered to", last_delivery),
         false => ("possibly delivered earlier to", format!("{member}, node {node}")),

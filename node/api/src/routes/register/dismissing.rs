@@ -240,6 +240,7 @@ pub(crate) async fn dismiss(
             *seen_ms =
                 require_past("changed_ms", *changed_ms, ledger_state.now_ms())?.max(*seen_ms);
         }
+        // `watch.findings` also stores the dismissals of notices about agreements.
         for (key, recorded_ms) in dismissals {
             let seen_ms = watch.findings.entry(key).or_default();
             *seen_ms = recorded_ms.max(*seen_ms);

@@ -126,7 +126,7 @@ pub(crate) async fn missing(
             reader,
         ))
     };
-    let (MissingAuthorizations { authorizations, in_force_count: in_force, refusal }, reader) =
+    let (MissingAuthorizations { authorizations, in_force_count, refusal }, reader) =
         slot.run(compare).await?;
     let as_of = reader.as_of(None).times();
     let height = reader.register.state().height;
@@ -143,5 +143,9 @@ pub(crate) async fn missing(
     let row =
         |(standing, request)| MissingRow { authorization: rows.authorization(standing), request };
     let authorizations = authorizations.into_iter().map(row).collect();
-    Ok(Json(MissingAnswer { authorizations, in_force, problem: refusal.map(Into::into) }))
+    Ok(Json(MissingAnswer {
+        authorizations,
+        in_force: in_force_count,
+        problem: refusal.map(Into::into),
+    }))
 }

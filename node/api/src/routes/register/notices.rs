@@ -180,6 +180,7 @@ pub(super) fn open_agreements(
             .chain(successors.map(began_ms))
             .flatten()
             .any(|it| it <= changed_ms);
+        // `watch.findings` also stores the dismissals of notices about agreements.
         let is_open = changed_ms + NOTIFICATION_PERIOD_MS >= view.now.recorded_ms
             && watch
                 .findings

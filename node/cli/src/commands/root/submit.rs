@@ -1,5 +1,7 @@
 //! `precinto root submit`: submits a change, and reports the channels in which it is not yet in
 //! effect.
+//!
+//! A *root call* is a request with which one member enrols an admin key or changes its root key.
 
 use std::{collections::BTreeMap, path::Path};
 

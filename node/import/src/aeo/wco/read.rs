@@ -1,4 +1,4 @@
-//! Converts a WCO XML message into import rows.
+//! Converts an XML message in the format of the World Customs Organization (WCO) into import rows.
 
 use std::{
     collections::{BTreeSet, HashMap},
@@ -43,7 +43,7 @@ const FUNCTIONS: [&str; 4] = ["2", "4", "5", "9"];
 /// authorizations.
 const PARTIAL_FUNCTIONS: [&str; 2] = ["2", "4"];
 
-/// The known child elements of the header. The next three constants do the same for a party, an
+/// The known child elements of the header. The next three constants list those of a party, an
 /// address and a document.
 const HEADER_ELEMENTS: [&str; 4] =
     ["FunctionalReferenceID", "TypeCode", "PackageTypeCode", "MasterDataRecipient"];

@@ -201,7 +201,7 @@ impl Evaluations {
         LatestOutcome { outcome, is_current }
     }
 
-    /// Like [`latest`](Self::latest), but waits for a current outcome for at most `max_wait`.
+    /// Like [`Self::latest_or_enqueue`], but waits for a current outcome for at most `max_wait`.
     pub(super) async fn wait_for_current(
         &self,
         job: &EvaluationJob,

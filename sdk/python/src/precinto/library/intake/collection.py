@@ -62,10 +62,13 @@ class Result(StrEnum):
     CORRECTED = "corrected"
     PROPOSED = "proposed"
     PRESENT = "present"
+    """The scan is already stored."""
     WITHDRAWN = "withdrawn"
     COPY = "copy"
+    """The file is identical to another file of this import."""
     SKIPPED = "skipped"
     DIFFERS = "differs"
+    """The scan is already stored with other labels or facts, and was not changed."""
     INVALID = "invalid"
     FAILED = "failed"
 
