@@ -1,4 +1,4 @@
-/** The margin of a record's page: its seal, its entry on the ledger, and the terms under which it is shared. */
+/** The margin of a record's page: its seal (the emblem of its proof), its ledger entry, and its sharing terms. */
 import { type Disclosed, type Proven, toHex } from "precinto";
 import type { ReactElement, ReactNode } from "react";
 import { Link } from "wouter";
@@ -29,7 +29,9 @@ interface Disclosure {
   fields: string;
   /** Whether the disclosed values are those that the page shows. */
   supports: (disclosed: Disclosed) => boolean;
+  /** A text that says what the proof does not cover, when it discloses these fields. */
   limits: string;
+  /** Instructions for using the proof. */
   usage: ReactNode;
 }
 

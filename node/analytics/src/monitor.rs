@@ -1,5 +1,8 @@
 //! Hit rates of controls selected by models and of random controls. A finding is credited to the
 //! method that selected the consignment for its first control.
+//!
+//! A *case* combines all control results of one member about one consignment. Its *label* says
+//! whether an irregularity was found (a *finding*).
 
 use std::{collections::BTreeMap, sync::Arc};
 

@@ -111,8 +111,8 @@ pub enum ApplyError {
     Registry(#[from] ViewError),
 }
 
-/// The result of a job whose effects are now in the ledger. Call `settle` first, then pass `inputs`
-/// to the replica, and only then publish `nodes` and `height`.
+/// The result of a job whose effects are now in the ledger. Call `remove_finished_from` first, then
+/// pass `inputs` to the replica, and only then publish `nodes` and `height`.
 pub struct JobResult {
     /// The registry's nodes, if the job may have changed them. The replica receives them first.
     pub nodes: Option<Vec<Node>>,
@@ -155,8 +155,8 @@ impl JobResult {
 
     /// Returns the inputs for the replica, in the order in which it must receive them.
     pub fn inputs(&self) -> impl Iterator<Item = Input> + use<> {
-        let members = self.nodes.clone().map(Input::RegisteredNodes);
-        members.into_iter().chain(self.protocol.map(Input::Protocol)).chain(self.applied.clone())
+        let nodes = self.nodes.clone().map(Input::RegisteredNodes);
+        nodes.into_iter().chain(self.protocol.map(Input::Protocol)).chain(self.applied.clone())
     }
 
     /// Returns the transactions that the job finished.
@@ -188,11 +188,11 @@ impl Applier {
     /// If the ledger has no genesis.
     pub fn new(executor: Executor, ledger: LedgerCell, provable: Provable) -> Applier {
         let head = ledger.get().head().expect("an opened ledger has a genesis");
-        let last = applied_position(&head);
+        let last_applied = applied_position(&head);
         let height = head.block.height;
         let trie = executor.trie().clone();
         provable.reset_to(Version { block: head.block, trie, view: ledger.view() });
-        Applier { executor, ledger, provable, last_applied: last, height }
+        Applier { executor, ledger, provable, last_applied, height }
     }
 
     /// Returns the last executed entry.
@@ -369,8 +369,8 @@ pub(crate) fn block_batch(
     }
 }
 
-/// Builds a write batch with the block's state changes, but without its history. The writes move
-/// out of `effects`.
+/// Builds a write batch with the block's state changes, but without the block's bytes, log leaves,
+/// outcomes and events. The writes move out of `effects`.
 pub(crate) fn state_batch(
     EntryId { index, term }: EntryId,
     effects: &mut BlockEffects,

@@ -2,6 +2,9 @@
 //! annotator drew, which may be none.
 //!
 //! The functions check only what they need. The caller validates the result as a record.
+//!
+//! Here, *agreement* measures how closely the annotators' shapes overlap, and the *consensus* lists
+//! the annotations on which the majority or an adjudicator has settled.
 
 use std::collections::BTreeSet;
 

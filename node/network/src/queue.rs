@@ -1,4 +1,4 @@
-//! Frames waiting to be sent on one lane of one peer.
+//! Frames waiting to be sent on one lane (class of traffic) of one peer.
 
 use std::collections::VecDeque;
 

@@ -1,4 +1,6 @@
 //! Requests and replies on the request lanes.
+//!
+//! A [`Lane`] is one class of traffic between two nodes, with its own stream, queue and limits.
 
 use std::{collections::BTreeMap, sync::Arc};
 
@@ -212,9 +214,9 @@ fn accept_request(inbox: &InboxSenders, peer: &Arc<PeerState>, lane: Lane, frame
         refuse(peer, lane, frame.id);
         return;
     };
-    let respond =
+    let responder =
         Responder { peer: Arc::clone(peer), lane, id: frame.id, replied: false, _budget: budget };
-    let request = Request { from: peer.node, body: frame.body, responder: respond };
+    let request = Request { from: peer.node, body: frame.body, responder };
     let queue = if lane == Lane::Snapshot { &inbox.snapshots } else { &inbox.requests };
     if let Err(mpsc::error::TrySendError::Full(_) | mpsc::error::TrySendError::Closed(_)) =
         queue.try_send(request)

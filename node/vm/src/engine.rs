@@ -184,9 +184,10 @@ impl Engine {
         store.set_fuel(fuel::INSTANTIATION).map_err(fatal)?;
         // Admission has checked the segments, so an error here is caused by the machine.
         let instance = module.instance_pre.instantiate(&mut store).map_err(fatal)?;
-        // The engine checks fuel at function entries and loops, not at every operator, so a call
-        // can use more fuel than it has. The engine then reports zero remaining fuel. Grant one
-        // unit more than the limit, so that zero remaining fuel means that the limit was exceeded.
+        // The engine checks fuel at function entries and loops, not at every instruction, so a
+        // call can use more fuel than it has. The engine then reports zero remaining fuel. Grant
+        // one unit more than the limit, so that zero remaining fuel means that the limit was
+        // exceeded.
         let granted_fuel = fuel.saturating_add(1);
         store.set_fuel(granted_fuel).map_err(fatal)?;
         let mut call = RunningCall { store, instance, exports: &module.exports };

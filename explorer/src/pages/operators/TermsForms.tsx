@@ -66,7 +66,7 @@ export function Certify({ renewal, onClose }: { renewal?: Renewal; onClose: () =
     ...renewal?.values,
   });
   const { name, street, city, granted, irregular, ...form } = draft.value;
-  // The RFC is the Mexican tax identifier.
+  // The RFC is the Mexican tax identifier. `irregular` means that the user accepts its wrong check digit.
   const isRfc = form.scheme === "mx-rfc";
   // An imported record may have no address. Its renewal needs a city only if the user starts to enter an address.
   const needsCity = Boolean(!renewal || renewal.details?.addresses?.length || street.trim() || city.trim());

@@ -26,7 +26,9 @@ pub(super) struct Storage {
     pub(super) genesis: Genesis,
     pub(super) raft_log: RaftLog,
     pub(super) ledger: Ledger,
+    /// The directory of the Raft log and the ledger.
     data: PathBuf,
+    /// The directory of the contract modules.
     pub(super) code: PathBuf,
 }
 

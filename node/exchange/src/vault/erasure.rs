@@ -5,6 +5,9 @@
 //! the marker `wiped`. [`Vault::wipe`] rewrites the files and then restores the marker. A vault
 //! without the marker needs a wipe: either an erasure was interrupted, or an earlier release wrote
 //! the vault.
+//!
+//! A *token* is the keyed hash of a search term, under which the index lists a record. A *manifest*
+//! is RocksDB's list of its table files.
 
 use std::{
     collections::BTreeSet,
@@ -132,7 +135,7 @@ impl Vault {
         Ok(files)
     }
 
-    /// Writes a batch that deletes or replaces secrets. The caller holds the ring's lock.
+    /// Writes a batch that deletes or replaces secrets. The caller holds the key ring's lock.
     pub(super) fn write_erasure(&self, mut batch: WriteBatch) -> Result<(), VaultError> {
         batch.delete(WIPED);
         self.erasure_count.fetch_add(1, Ordering::SeqCst);

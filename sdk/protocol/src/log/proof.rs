@@ -1,4 +1,6 @@
 //! Inclusion and consistency proofs (RFC 9162 sections 2.1.3 and 2.1.4).
+//!
+//! Here, a *node* is a node of the log's Merkle tree.
 
 use alloc::vec::Vec;
 

@@ -1,4 +1,6 @@
-//! Nodes of the tree in memory, and a view of subtrees that hides how they are stored.
+//! Nodes of the state tree in memory, and a view of subtrees that hides how they are stored.
+//!
+//! A [`Bucket`] packs a small subtree into one allocation. A [`Span`] is a subtree within a bucket.
 
 use alloc::sync::Arc;
 

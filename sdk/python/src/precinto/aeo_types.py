@@ -123,8 +123,11 @@ class AliasMode(StrEnum):
     RECEIVER = "receiver"
     """The receiving member maps the identifier. The alias applies only to that member's lookups."""
     SENDER = "sender"
+    """The granting member translates its identifier into the partner's."""
     ADOPTED = "adopted"
+    """The granting member adopted an identifier that a partner assigned."""
     COMMON = "common"
+    """Both members use a common identifier (DUNS, TIN)."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

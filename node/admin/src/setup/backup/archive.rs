@@ -1,4 +1,5 @@
-//! Format 2: a streamed tar archive, optionally encrypted with age. See docs/assurance/FORMATS.md.
+//! Backup format 2: a streamed tar archive, optionally encrypted with the tool `age`. See
+//! docs/assurance/FORMATS.md.
 
 use std::{
     fs::File,

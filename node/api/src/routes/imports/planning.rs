@@ -159,9 +159,9 @@ pub(super) fn parse_options(
         Some("correct") => Some(FirstDayChoice::Correct),
         Some(_) => return Err(ApiError::field("first_day", "must be renew or correct")),
     };
-    let statuses = parse_reason("statuses", statuses)?;
+    let status_reason = parse_reason("statuses", statuses)?;
     let suspend_missing = parse_reason("suspend_missing", suspend_missing)?;
-    Ok(PlanOptions { status_reason: statuses, restore, no_amend, first_day, suspend_missing })
+    Ok(PlanOptions { status_reason, restore, no_amend, first_day, suspend_missing })
 }
 
 /// Refuses an XML message that another administration sent. Importing the message would grant that

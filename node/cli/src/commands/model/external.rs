@@ -1,5 +1,5 @@
-//! Registers and prints external models. The node checks that the member may use each listed record
-//! for training.
+//! Registers and prints external models, which the member's own system runs. The node checks that
+//! the member may use each listed record for training.
 
 use std::{fs::File, io::Cursor, path::PathBuf};
 
@@ -146,7 +146,7 @@ impl Options {
     }
 }
 
-/// Prints a card.
+/// Prints the model card of an external model.
 pub(super) fn print(card: &ExternalCard, status: &str) {
     let Origin { record_type, sources, metrics } = &card.external;
     output::line(format_args!(

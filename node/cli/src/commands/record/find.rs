@@ -36,7 +36,7 @@ pub(super) const PAGE_SIZE: u32 = 100;
 #[derive(Debug, Args)]
 pub(super) struct Filter {
     /// Type of the records
-    #[arg(value_parser = EnumParser(&FILED, RecordType::name))]
+    #[arg(value_parser = EnumParser(&FILEABLE_TYPES, RecordType::name))]
     record_type: RecordType,
     /// Words to search for in descriptions and remarks. In control results, the words also match
     /// the names of countries, drugs, irregularities, methods of concealment and modes of

@@ -41,11 +41,11 @@ enum Owner {
 /// Verifies evidence, and describes the accused node or key and its misconduct.
 pub(super) fn verify_evidence(
     evidence: Result<Evidence, ProofError>,
-    VerifyContext { trust_file: trusted, verifier, genesis, .. }: &VerifyContext<'_>,
+    VerifyContext { trust_file, verifier, genesis, .. }: &VerifyContext<'_>,
 ) -> anyhow::Result<Description> {
     let mut evidence = evidence.map_err(|error| refusal_failure(&error))?;
-    let (channel, owner) = if trusted.seals.is_some() {
-        (trusted.channel.clone(), verify_with_chain(&evidence, verifier)?)
+    let (channel, owner) = if trust_file.seals.is_some() {
+        (trust_file.channel.clone(), verify_with_chain(&evidence, verifier)?)
     } else {
         let genesis = read_genesis(genesis)?;
         (genesis.hash().to_hex(), verify_with_genesis(&mut evidence, &genesis)?)

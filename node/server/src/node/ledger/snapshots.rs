@@ -212,7 +212,7 @@ impl Snapshots {
     }
 
     /// Records a failed download. An invalid snapshot means a malicious peer or a damaged disk, so
-    /// it raises an alarm and logs the peer for the operator. Any other failure is temporary.
+    /// it raises an alarm and logs the peer for the node operator. Any other failure is temporary.
     fn record_failure(&self, offer: &SnapshotOffer, error: &anyhow::Error) {
         self.state.staging.mark_failed();
         let index = offer.mark.index;
@@ -275,7 +275,7 @@ impl Snapshots {
     }
 
     /// Replaces the ledger with the staged snapshot, and returns once the snapshot is in use.
-    /// Called by the log writer.
+    /// Called by the writer of the Raft log.
     ///
     /// # Errors
     /// [`NotInstalled`] if the node has halted. The caller must then not reset the Raft log.

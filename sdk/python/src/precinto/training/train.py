@@ -1,4 +1,7 @@
-"""Trains and evaluates a classifier, and writes the model's directory."""
+"""Trains and evaluates a classifier, and writes the model's directory.
+
+A `Case` is one image of a scan. "The card" is the model card, and its results are test metrics.
+"""
 
 from __future__ import annotations
 

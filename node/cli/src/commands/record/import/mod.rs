@@ -56,7 +56,7 @@ file again therefore changes nothing, even after a correction.
 #[derive(Debug, clap::Args)]
 pub struct Import {
     /// Type of the records
-    #[arg(value_parser = EnumParser(&FILED, RecordType::name))]
+    #[arg(value_parser = EnumParser(&FILEABLE_TYPES, RecordType::name))]
     record_type: RecordType,
     /// The table; - for standard input
     file: PathBuf,

@@ -150,6 +150,7 @@ impl Verify {
         };
         let mut rows: Vec<Row> = paths.iter().map(verify_path).collect();
         drop(progress);
+        // A file is overtaken if newer data in any of the verified files changes its answer.
         rows.iter_mut().for_each(|it| it.mark_overtaken(&newest, ctx));
         rows.sort_by_key(|it| (it.result, !it.is_overtaken));
         let report = self.build_report(rows, ctx, fingerprint)?;

@@ -79,7 +79,7 @@ impl<E> Staging<E> {
         self.0.lock().leftovers_since.get_or_insert_with(Instant::now);
     }
 
-    /// Drops the staged snapshot of this index, if there is one.
+    /// Drops the staged snapshot of this Raft index, if there is one.
     pub(super) fn discard(&self, index: u64) {
         let mut state = self.0.lock();
         if state.staged.take_if(|(mark, _)| mark.index == index).is_some() {
@@ -87,7 +87,7 @@ impl<E> Staging<E> {
         }
     }
 
-    /// Removes and returns the staged snapshot, if it has this mark.
+    /// Removes and returns the staged snapshot, if it has the Raft index and term of `mark`.
     pub(super) fn take(&self, mark: SnapshotMark) -> Option<Staged<E>> {
         self.0
             .lock()

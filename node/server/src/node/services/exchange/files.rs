@@ -206,7 +206,8 @@ impl Exchange {
         // this member's file (a reclaim), and `false` for an ordinary fetch.
         let mut requests: Vec<_> =
             self.other_nodes_of(&owner).into_iter().map(|it| (it, false)).collect();
-        // Decide this before reading the holders, because a running recovery may still add some.
+        // Decide this before reading the holders, because a running recovery of this member's
+        // lost records may still add holders.
         let mut is_lost = is_own && self.may_be_lost(&wanted.record)?;
         if is_own {
             requests.extend(self.active_holders(&wanted.record)?.into_iter().map(|it| (it, true)));
@@ -344,8 +345,8 @@ impl Exchange {
     }
 }
 
-/// Whether a share reveals the digest of a record's file. A receiver that may not see the digest
-/// does not get the file.
+/// Whether `share`, an agreement's terms for one record type, reveals the digest of a record's
+/// file. A receiver that may not see the digest does not get the file.
 fn reveals_file(share: &Share, entry: &Entry, file: &Hash) -> bool {
     let digest = Value::Text(file.to_hex());
     let reveals_digest = |field: &Field| field.value == digest && !share.withholds(&field.pointer);

@@ -387,20 +387,20 @@ impl Inner {
     }
 }
 
-/// Creates an unapproved proposal of the officer `by`, with the current time.
+/// Creates a pending proposal for four-eyes approval, with the current time.
 pub(super) fn new_proposal(
     record: VersionRef,
     withdrawal: Option<WithdrawalReason>,
-    by: OnBehalf,
-    follows: Option<u32>,
+    proposer: OnBehalf,
+    base_version: Option<u32>,
 ) -> Proposal {
     Proposal {
         record,
         withdrawal,
-        proposer: by,
+        proposer,
         proposed_ms: wall_clock_ms(),
         approved_ms: None,
-        base_version: follows,
+        base_version,
         erases_before: None,
     }
 }
