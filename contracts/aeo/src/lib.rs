@@ -25,7 +25,9 @@
 //!
 //! The contract also stores *aliases* (a member's declaration that an identifier refers to an
 //! operator), mutual recognition *arrangements* (which members recognize each other's
-//! authorizations), and *withholdings* (a party's decision to give one operator no benefits).
+//! authorizations), and *withholdings* (a party's decision to give one operator no benefits). An
+//! *extension* applies a withholding to a linked operator of the same firm. The method `extend`
+//! records one, and is unrelated to validity periods.
 //!
 //! Methods: `certify`, `amend`, `suspend`, `reinstate`, `withdraw`, `revoke`, `annul`, `approve`,
 //! `decline`, `declare-alias`, `retire-alias`, `propose-mra`, `accept-mra`, `leave-mra`,

@@ -101,16 +101,16 @@ fn correct<K: Kind>(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     add_version::<K>(host, &context, Change::Corrected, version, Some(current))
 }
 
-/// `agree`: the author's member agrees with the newest version of another member's record. `mark`
-/// records the agreement in the facts.
+/// `agree`: the author's member agrees with the newest version of another member's record. This is
+/// unrelated to sharing agreements. `update_facts` changes the public facts accordingly.
 ///
 /// # Errors
 /// [`code::OWN_RECORD`], [`code::UNKNOWN_RECORD`], [`code::RECORD_WITHDRAWN`],
-/// [`code::NOT_NEWEST`], [`code::ALREADY_AGREED`], or the error of `mark`.
+/// [`code::NOT_NEWEST`], [`code::ALREADY_AGREED`], or the error of `update_facts`.
 pub fn agree<K: Kind>(
     host: &mut dyn Host,
     args: &[u8],
-    mark: impl FnOnce(&mut K::Facts) -> Result<()>,
+    update_facts: impl FnOnce(&mut K::Facts) -> Result<()>,
 ) -> Result<Vec<u8>> {
     let Agree { member, id, commitment } = decode_args(args)?;
     check_member("member", &member)?;
@@ -133,7 +133,7 @@ pub fn agree<K: Kind>(
             "your administration has already agreed with this record",
         ));
     };
-    mark(&mut version.facts)?;
+    update_facts(&mut version.facts)?;
     version.endorsed_by.insert(index, agreeing_member.clone());
     version.number += 1;
     version.recorded_ms = context.time_ms;

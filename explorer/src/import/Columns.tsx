@@ -29,6 +29,7 @@ interface Props extends MappingState {
 
 /** The drop-down value that means "ignore this column". It cannot collide with a field name. */
 const IGNORED = "-";
+/** The maximum number of a column's values that the conversion dialog gets as examples. */
 const MAX_KNOWN_VALUES = 50;
 
 export function Columns({ kind, outdatedField, onChange, children, ...state }: Props): ReactElement {

@@ -13,7 +13,7 @@ import { isNamed, type Source, translationOf } from "./sources";
 
 interface Props {
   words: FieldWords;
-  /** The user's own mapping, without the proposals. */
+  /** The user's own mapping, without the rules that were suggested automatically. */
   mapping: Mapping;
   onChange: (field: string, rule: Rule) => void;
 }

@@ -1,9 +1,14 @@
-//! The features of a line, computed from the counts at one moment.
+//! The features of a declaration's line of goods, computed from the counts of control results at
+//! one moment.
 //!
 //! A rate is a group's actual findings divided by its expected findings. Each control is expected
 //! to have the hit rate of its stratum: the controls with the same member, kind of check and
 //! direction. Goods therefore do not look riskier merely because a partner selects its controls
 //! better, or uses a more thorough check.
+//!
+//! A *group* is the set of lines that have the same values in some fields, such as the HS code and
+//! the origin. A *head* is one output of the model: one for all findings, and one for each threat.
+//! In `shares`, each result counts as the fraction of its lines that belong to the group.
 
 use std::{
     array,

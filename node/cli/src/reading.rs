@@ -1,4 +1,4 @@
-//! The options and the input of commands that read tables.
+//! The options and the input of commands that read tabular files, such as CSV or XLSX.
 
 use std::{
     fs::File,

@@ -1,4 +1,7 @@
 //! Builds evidence of misconduct by nodes from the contents of this node's ledger.
+//!
+//! A *history* is the sequence of log leaves that a checkpoint covers. A node is *outvoted* if
+//! enough other members signed a history that contradicts the one that it signed.
 
 use std::collections::BTreeMap;
 

@@ -154,7 +154,8 @@ impl NetworkHandle {
         completion.await.map_err(|_| NetworkError::Stopped)
     }
 
-    /// Sets this node's introduction, and whether unknown peers may send theirs.
+    /// Sets this node's introduction, and whether unknown peers may send theirs. An introduction is
+    /// the single frame that a node reads from a peer that is not on its allow-list.
     ///
     /// # Errors
     /// [`NetworkError::Stopped`].

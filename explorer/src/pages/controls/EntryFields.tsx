@@ -18,6 +18,7 @@ export function EntryFields({ correcting }: { correcting: boolean }): ReactEleme
   const t = useText("controls", "resultEntry", "common");
   const { document } = useEditor();
   const reason = textAt(document, "/selection/reason");
+  // A dismissal is a result that dismisses a suspicion without a control.
   const isDismissal = document.kind === "dismissal";
   return (
     <>
@@ -109,6 +110,7 @@ function Suspicions(): ReactElement {
   );
 }
 
+/** The fields of one line of goods in the consignment. */
 function Line({ pointer: path }: { pointer: string }): ReactElement {
   const t = useText("resultFields", "resultEntry");
   const { document } = useEditor();

@@ -1,5 +1,5 @@
-//! The log as C2SP tlog-tiles under `/tlog/`, for third-party monitors, witnesses and verifiers.
-//! The specification defines these paths, so the OpenAPI document omits them.
+//! The ledger's Merkle log as C2SP tlog-tiles under `/tlog/`, for third-party monitors, witnesses
+//! and verifiers. The specification defines these paths, so the OpenAPI document omits them.
 
 use std::sync::Arc;
 
@@ -25,7 +25,8 @@ const TEXT: &str = "text/plain; charset=utf-8";
 /// The `Cache-Control` value of tiles, which never change once a checkpoint covers them.
 const CACHE_FOREVER: &str = "max-age=31536000, immutable";
 
-/// Returns the routes for the checkpoint and the policy, which contain no records.
+/// Returns the routes for the checkpoint and the policy, which reveal no log entries. The policy
+/// lists the signatures that a verifier must require.
 pub(crate) fn metadata_routes() -> Router<AppState> {
     Router::new().route("/tlog/checkpoint", get(checkpoint)).route("/tlog/policy", get(policy))
 }

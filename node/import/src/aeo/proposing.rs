@@ -84,6 +84,7 @@ fn infer_scheme(column: &Column, check_digits: Option<&Column>) -> Option<Scheme
     let mut schemes = Vec::from(CHECK_DIGIT_SCHEMES);
     schemes.retain(|it| fits(it, None) || fits(it, check_digits));
     if schemes.len() > 1 {
+        // Compare without the country prefix, such as `uy-`.
         schemes.retain(|it| fold(&column.heading).contains(&it.name()[3..]));
     }
     if let [only] = schemes[..] { Some(only) } else { None }
@@ -192,7 +193,9 @@ impl ImportTarget for AuthorizationTarget {
         mapping: &Mapping,
         visit: &mut dyn FnMut(RowError),
     ) -> Result<Vec<Notice>, Error> {
-        let list = List::read_with_options(input, mapping, true, true)?;
+        let accept_irregular_rfc = true;
+        let is_trial = true;
+        let list = List::read_with_options(input, mapping, accept_irregular_rfc, is_trial)?;
         list.errors.into_iter().for_each(visit);
         Ok(list.notices)
     }

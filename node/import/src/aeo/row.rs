@@ -53,7 +53,8 @@ pub struct Row {
     pub place: Place,
     /// The operator's identifier, normalized. A row without an identifier has a lookup tag.
     pub identifier: Option<(Scheme, String)>,
-    /// Whether the identifier is an RFC with an irregular check digit, which the user accepted.
+    /// Whether the identifier is an RFC (Mexican tax id) with an irregular check digit, which the
+    /// user accepted.
     pub accepts_irregular_rfc: bool,
     /// The operator's lookup tag, if the file has it.
     pub operator: Option<Hash>,

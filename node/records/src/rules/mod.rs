@@ -48,7 +48,7 @@ pub(crate) fn check(
     }
 }
 
-/// Checks a declaration's identifiers and HS codes, and that its line numbers are unique.
+/// Checks a customs declaration's identifiers and HS codes, and that its line numbers are unique.
 pub(crate) fn check_declaration(
     declaration: &JsonNode<'_>,
     tables: &TablesInForce<'_>,

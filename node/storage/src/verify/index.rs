@@ -1,4 +1,6 @@
 //! Checks each block's outcomes and events, and the transaction index in both directions.
+//!
+//! Here, a *finding* is an inconsistency in the stored data.
 
 use precinto_protocol::{cbor, hash::Hash, leaf::OutcomeLeaf, outcome::OutcomeRecord};
 

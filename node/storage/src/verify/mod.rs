@@ -61,7 +61,7 @@ pub enum Check {
     RaftLog,
     /// Blocks are chained and signed, and match the Raft log and their summaries.
     Blocks,
-    /// Leaves, nodes and roots of the log.
+    /// Leaves, nodes and roots of the ledger's Merkle log.
     Log,
     /// Outcomes, and the index of transactions.
     Outcomes,
@@ -132,6 +132,7 @@ pub struct Examination {
     identity: StorageIdentity,
     raft: Option<View>,
     ledger: Option<View>,
+    /// The problems found while opening the stores, which [`Check::Stores`] reports.
     open_findings: Findings,
     earlier_results: EarlierResults,
 }
@@ -187,15 +188,8 @@ impl Examination {
         let raft = raft.map(|(store, _)| store.view());
         let ledger = ledger.map(|(store, _)| store.view());
         let directory = directory.clone();
-        let earlier = EarlierResults::default();
-        Ok(Examination {
-            directory,
-            identity,
-            raft,
-            ledger,
-            open_findings,
-            earlier_results: earlier,
-        })
+        let earlier_results = EarlierResults::default();
+        Ok(Examination { directory, identity, raft, ledger, open_findings, earlier_results })
     }
 
     /// Returns the height at which the ledger starts: 0, or more if it started from a snapshot.
@@ -204,7 +198,7 @@ impl Examination {
         self.earlier_results.first_height
     }
 
-    /// Returns the identity of the storage's owner.
+    /// Returns the storage's identity: its id, its node and its genesis.
     pub fn identity(&self) -> StorageIdentity {
         self.identity
     }
@@ -283,12 +277,12 @@ impl Examination {
             Check::Snapshots => snapshots::check(&self.directory, &mut findings),
             _ => self.run_ledger_check(check, &mut findings),
         };
-        let (rows, unchecked) = match check_result {
+        let (rows, incomplete_reason) = match check_result {
             Ok(rows) => (rows, None),
             Err(error) => (0, Some(describe_error(&error))),
         };
-        let (count, findings) = findings.into_parts();
-        CheckReport { check, rows, finding_count: count, findings, incomplete_reason: unchecked }
+        let (finding_count, findings) = findings.into_parts();
+        CheckReport { check, rows, finding_count, findings, incomplete_reason }
     }
 
     fn check_raft_log(&mut self, findings: &mut Findings) -> CheckResult {

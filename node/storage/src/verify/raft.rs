@@ -27,7 +27,7 @@ pub(super) struct RaftLogSummary {
     pub(super) last_index: u64,
     /// The commit index in this node's hard state.
     pub(super) commit_index: u64,
-    /// The snapshot whose installation was announced.
+    /// The snapshot that the node began to install, if that installation is unfinished.
     pub(super) announced_install: Option<SnapshotMark>,
     /// The start of each term that has entries, in ascending order.
     term_starts: Vec<TermStart>,
@@ -55,14 +55,12 @@ pub(super) fn check(
 ) -> Result<(RaftLogSummary, u64), StorageError> {
     let mark: SnapshotMark = read_meta(view, meta::MARK, findings).unwrap_or_default();
     let hard_state: HardState = read_meta(view, meta::HARD_STATE, findings).unwrap_or_default();
-    let announced = read_meta(view, meta::INSTALLING, findings);
-    let last = mark.index;
-    let committed = hard_state.commit;
+    let announced_install = read_meta(view, meta::INSTALLING, findings);
     let mut summary = RaftLogSummary {
         mark,
-        last_index: last,
-        commit_index: committed,
-        announced_install: announced,
+        last_index: mark.index,
+        commit_index: hard_state.commit,
+        announced_install,
         term_starts: Vec::new(),
     };
     let mut rows = 0;

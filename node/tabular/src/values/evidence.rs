@@ -11,6 +11,7 @@ const MAX_BYTES: usize = 100;
 /// Collects evidence about a file's conventions from its values.
 #[derive(Debug)]
 pub struct Evidence {
+    /// The conventions that are known before any value is examined.
     spelling: Spelling,
     /// Evidence for a decimal point (index 0) and for a decimal comma (index 1).
     decimal: Examples,
@@ -27,7 +28,7 @@ pub struct ConventionNotice {
     /// `decimal-comma`. If the file mixes two conventions, this is `mixed-dates` or
     /// `mixed-decimals`, and ambiguous values are refused.
     pub cause: &'static str,
-    /// A value to which the finding applies.
+    /// A value to which the notice applies.
     pub value: String,
     /// Line of that value.
     pub line: u64,
@@ -45,6 +46,7 @@ pub(super) struct Example {
 }
 
 impl Example {
+    /// Creates a notice about this value.
     pub(super) fn finding(&self, cause: &'static str, detail: String) -> ConventionNotice {
         ConventionNotice { cause, value: self.text.clone(), line: self.line, detail, remedy: None }
     }
@@ -77,7 +79,7 @@ impl Examples {
     }
 
     /// Returns the convention that the values support, unless they support both or neither. Adds a
-    /// finding to `findings` if they conflict, or if the choice affects an ambiguous value.
+    /// notice to `notices` if they conflict, or if the choice affects an ambiguous value.
     ///
     /// Each convention is given as `(value, description, cause)`. `conflict_cause` is the
     /// [`ConventionNotice::cause`] for a conflict.
@@ -85,7 +87,7 @@ impl Examples {
         &self,
         conventions: [(T, &str, &'static str); 2],
         conflict_cause: &'static str,
-        findings: &mut Vec<ConventionNotice>,
+        notices: &mut Vec<ConventionNotice>,
     ) -> Option<T> {
         let ((convention, name, cause), example) = match &self.only {
             [None, None] => return None,
@@ -96,12 +98,12 @@ impl Examples {
                 let detail = format!(
                     "{one} is written with {first}, but {other} with {second}; values with two readings are refused"
                 );
-                findings.push(other.finding(conflict_cause, detail));
+                notices.push(other.finding(conflict_cause, detail));
                 return None;
             }
         };
         if let Some(value) = &self.ambiguous {
-            findings
+            notices
                 .push(value.finding(cause, format!("{value} is read with {name}, like {example}")));
         }
         Some(convention)
@@ -163,29 +165,29 @@ impl Evidence {
         }
     }
 
-    /// Returns the conventions of the file, and the findings that explain them to the user.
+    /// Returns the conventions of the file, and the notices that explain them to the user.
     pub fn decide(self) -> (Spelling, Vec<ConventionNotice>) {
         let Evidence { mut spelling, decimal, days, comma_in_other_column } = self;
-        let mut findings = Vec::new();
+        let mut notices = Vec::new();
         let orders = [
             (DayOrder::DayFirst, "the day first", "day-first"),
             (DayOrder::MonthFirst, "the month first", "month-first"),
         ];
-        spelling.days = days.decide(orders, "mixed-dates", &mut findings).unwrap_or(spelling.days);
+        spelling.days = days.decide(orders, "mixed-dates", &mut notices).unwrap_or(spelling.days);
         if spelling.decimal.is_some() {
-            return (spelling, findings);
+            return (spelling, notices);
         }
         let signs = [
             (DecimalSign::Point, "a decimal point", "decimal-point"),
             (DecimalSign::Comma, "a decimal comma", "decimal-comma"),
         ];
-        spelling.inferred_decimal = decimal.decide(signs, "mixed-decimals", &mut findings);
+        spelling.inferred_decimal = decimal.decide(signs, "mixed-decimals", &mut notices);
         spelling.point_is_decimal &= decimal.only.iter().all(Option::is_none);
         if let Some(value) = decimal
             .ambiguous
             .filter(|example| spelling.point_is_decimal && example.text.contains('.'))
         {
-            let finding = match &comma_in_other_column {
+            let notice = match &comma_in_other_column {
                 Some(other) => {
                     let detail =
                         format!("{value} is ambiguous, because {other} may have a decimal comma");
@@ -200,9 +202,9 @@ impl Evidence {
                     ConventionNotice { remedy, ..value.finding("decimal-point", detail) }
                 }
             };
-            findings.push(finding);
+            notices.push(notice);
         }
         spelling.point_is_decimal &= comma_in_other_column.is_none();
-        (spelling, findings)
+        (spelling, notices)
     }
 }

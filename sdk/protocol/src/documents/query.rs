@@ -31,7 +31,8 @@ pub struct DocumentQuery {
 /// `issue` issued the document at `issued_ms`, as its receipt proves. *Integrity*: the file has the
 /// queried digest. *Origin*: the `issuer`, and whether the document is still valid (`standing`).
 /// *Ownership*: the holder's key, and since when it holds the title (`title`). The holder proves
-/// ownership by signing a message with that key.
+/// ownership by signing a message with that key. Except for `standing`, the fields named here
+/// belong to [`Document`].
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct DocumentAnswer {
     /// The time to which the result applies.

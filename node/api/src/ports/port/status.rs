@@ -22,12 +22,13 @@ pub struct NodeView {
     pub is_leader: bool,
     /// Whether the node is a Raft voter, according to the entries that the local node has executed.
     pub is_voter: bool,
-    /// Number of Raft entries that it is behind. Only the leader knows the lag of other nodes.
+    /// Number of Raft entries by which the described node lags. Only the leader knows the lag of
+    /// other nodes.
     pub lag: Option<u64>,
     /// Human-readable reason why its last connection was refused.
     pub refusal_reason: Option<String>,
-    /// 0 if the node holds the whole history, otherwise the height of its first block; `None` if
-    /// unknown.
+    /// Height of the oldest block that the described node stores: 0 if it has all blocks, and
+    /// `None` if unknown.
     pub history_from: Option<u64>,
 }
 

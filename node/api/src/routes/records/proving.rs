@@ -1,4 +1,4 @@
-//! One proof for many records, such as the records from which a table was built.
+//! One proof for many records, such as the records from which a client built a data set.
 
 use std::{collections::BTreeSet, sync::Arc};
 
@@ -58,8 +58,8 @@ pub(crate) async fn prove(
     check_reader(&caller, record_type)?;
     check_count(form.records.len())?;
     let parse_record_name = |name: RecordName| Ok((name.member, read_id(&name.id)?));
-    // Remove duplicates. One record can supply several rows of a table, and a client may list the
-    // record once for each row.
+    // Remove duplicates. One record can supply several rows of a data set, and a client may list
+    // the record once for each row.
     let records = form
         .records
         .into_iter()

@@ -148,8 +148,8 @@ pub(crate) async fn find(
         || params.first_control_result_filter().is_some()
         || params.subjects
         || !params.outline;
-    let withdrawn = params.withdrawn.unwrap_or(!params.is_for_findings());
-    if withdrawn && params.purpose.is_some() {
+    let includes_withdrawn = params.withdrawn.unwrap_or(!params.is_for_findings());
+    if includes_withdrawn && params.purpose.is_some() {
         return Err(ApiError::parameter(
             "withdrawn",
             "a withdrawn record is shared for no purpose",
@@ -181,7 +181,7 @@ pub(crate) async fn find(
         changed_since: params.changed_since.as_deref().map(read_changed_since).transpose()?,
         after: params.cursor,
         oldest_first: params.oldest_first,
-        includes_withdrawn: withdrawn,
+        includes_withdrawn,
     };
     if search.changed_since.is_some() && (params.oldest_first || params.total) {
         let rule = "cannot be combined with `oldest_first` or `total`";
@@ -250,6 +250,7 @@ pub(crate) async fn find(
     Ok(Json(FoundAnswer { records, next: page.next, excluded, resume, total, unknown_identifiers }))
 }
 
+/// Whether a model's card describes an external model, which the member runs outside the node.
 fn is_external(model: &StoredRecord) -> bool {
     let card =
         model.document.as_ref().and_then(|it| serde_json::from_str::<serde_json::Value>(it).ok());

@@ -40,7 +40,9 @@ struct DocumentState {
     issuer: String,
     valid_from: String,
     valid_until: Option<String>,
+    /// The document's status, such as `valid`.
     standing: &'static str,
+    /// Time at which the issuer was removed from the channel, Unix time in milliseconds.
     issuer_left_ms: Option<u64>,
 }
 

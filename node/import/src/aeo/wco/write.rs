@@ -140,6 +140,7 @@ fn identification((scheme, value): &(Scheme, String)) -> Result<(String, String)
     ))
 }
 
+/// Returns the `AdditionalDocument` element: the authorization's dates, number, status and type.
 fn document(number: &str, recorded: &RecordedAuthorization) -> Result<String, Error> {
     let date = |name: &str, day: Date| {
         let day = day.to_string().replace('-', "");

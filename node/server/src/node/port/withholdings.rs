@@ -1,4 +1,6 @@
 //! Caches the parties' withholdings, and updates the cache from their record log on the ledger.
+//!
+//! A withholding is the decision of a party to an MRA to stop one operator's benefits.
 
 use std::sync::Arc;
 

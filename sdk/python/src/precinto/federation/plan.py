@@ -1,4 +1,8 @@
-"""The plan of a run: everything that the supervisors approve."""
+"""The plan of a federated training run: everything that the supervisors approve.
+
+Participants send only *sums*: their image features, and the squares of those, added up over groups of
+scans.
+"""
 
 from __future__ import annotations
 
@@ -59,7 +63,9 @@ class Plan:
     pixels: int
     """Pixel count to which larger images are scaled down."""
     coordinator: str
+    """Id of the member that fits the classifier from the total of the sums."""
     address: str
+    """The coordinator's address, as `HOST:PORT`."""
     certificate: str
     """The only TLS certificate that participants trust."""
 

@@ -71,26 +71,28 @@ pub(super) async fn prepare_lifting(
     let now_ms = snapshot.register.state().time_ms;
     let withholdings = snapshot.removals.withholdings().clone();
     drop(snapshot);
-    let log = withholdings.log(&operator, &party);
+    let decisions = withholdings.log(&operator, &party);
     let implied_extension_at = |effective_ms| {
         let entry_in_force =
             withholdings.deciding(&operator, &party, AsOf { effective_ms, recorded_ms: u64::MAX });
         entry_in_force.filter(|it| it.is_implied && it.decision.is_withheld)
     };
-    let is_withheld_on_ledger = log.last().is_some_and(|it| it.decision.is_withheld);
+    let is_withheld_on_ledger = decisions.last().is_some_and(|it| it.decision.is_withheld);
     let extension =
         implied_extension_at(u64::MAX).or_else(|| implied_extension_at(requested_effective_ms?));
     let Some(extension) = extension.filter(|_| !is_withheld_on_ledger).map(|it| &it.decision)
     else {
         return Ok(requested_effective_ms);
     };
-    if log.len() + 1 >= OLD_MAX_DECISIONS && contract_revision(node).await? < EXTENDING_REVISION {
+    if decisions.len() + 1 >= OLD_MAX_DECISIONS
+        && contract_revision(node).await? < EXTENDING_REVISION
+    {
         let detail = "this channel's aeo contract records no further lifting for this operator: it needs an upgrade to release 0.6";
         return Err(ApiError::new(codes::CONTRACT_OUTDATED, detail));
     }
     // The effective time must not precede the operator's previous lifting, or it would also shorten
     // an earlier withholding.
-    let lifted_ms = log.last().map_or(0, |it| it.decision.effective_ms);
+    let lifted_ms = decisions.last().map_or(0, |it| it.decision.effective_ms);
     let earliest_ms = lifted_ms.max(now_ms.saturating_sub(MAX_BACKDATING_MS));
     let effective_ms =
         Some(requested_effective_ms.unwrap_or(earliest_ms).max(extension.effective_ms));
@@ -101,7 +103,7 @@ pub(super) async fn prepare_lifting(
         class: extension.class,
         reference: extension.reference.clone(),
         result: None,
-        follows: log.len().try_into().ok(),
+        follows: decisions.len().try_into().ok(),
     };
     let call = OfficerCall {
         contract: CONTRACT.into(),

@@ -111,7 +111,7 @@ impl Exchange {
         let record = RecordRef { owner: self.member.clone(), record_type, id };
         let agreement_view = AgreementView::newest(&self.ledger, &self.member)?;
         let erasures = Erasures::read_for(&agreement_view.ledger, &record)?;
-        let read_by = |it: precinto_exchange::ReportedReads| {
+        let to_api_reads = |it: precinto_exchange::ReportedReads| {
             let precinto_exchange::ReportedReads { reads, until_ms, transaction } = it;
             ReportedReads { reads, until_ms, transaction }
         };
@@ -119,7 +119,7 @@ impl Exchange {
             let readers =
                 self.vault.reported_reads(record_type, &id, (&delivery.member, delivery.node));
             Ok(Holder {
-                readers: readers.map_err(vault_error)?.into_iter().map(read_by).collect(),
+                readers: readers.map_err(vault_error)?.into_iter().map(to_api_reads).collect(),
                 destroyed_ms: erasures.fully_erased_ms(&agreement_view.ledger, &delivery)?,
                 replaced_erasure: erasures.replaced(&delivery),
                 verified: delivery.is_verified(),

@@ -80,7 +80,7 @@ impl Exchange {
         let requested = request.records.clone();
         let delivery = self.rules(&agreement_view).deliver((member, node), request, within_quota);
         self.notify_changed(affected_records);
-        let Delivery { mut replies, record_count: records, bytes, unreadable } =
+        let Delivery { mut replies, record_count, bytes, unreadable } =
             delivery.map_err(rules_error)?;
         for (record, reply) in requested.iter().zip(&mut replies) {
             if reply.has_reason(NOT_HELD)
@@ -92,7 +92,7 @@ impl Exchange {
         for (record, error) in unreadable {
             tracing::error!(%error, record = %record.id, "failed to read a record; it is not delivered");
         }
-        self.charge_quota(member, records, bytes);
+        self.charge_quota(member, record_count, bytes);
         Ok(replies)
     }
 

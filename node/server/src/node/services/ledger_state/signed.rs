@@ -23,7 +23,9 @@ pub(in crate::node) struct SignedAgreements {
     all: Vec<Agreement>,
     /// Whether each agreement shares photos.
     shares_photos: Vec<bool>,
+    /// Cache of [`Self::with_unshared_photos_withheld`].
     with_unshared_photos_withheld: OnceLock<Vec<Agreement>>,
+    /// Cache of [`Self::with_photos`].
     with_photos: OnceLock<Vec<Agreement>>,
 }
 
@@ -38,6 +40,7 @@ pub(in crate::node) fn shares_photos(grant: &Grant<'_>) -> bool {
     !grant.share.withholds(Share::PHOTOS)
 }
 
+/// Returns the agreement's terms for control results, if it shares them.
 fn control_result_share(agreement: &mut Agreement) -> Option<&mut Share> {
     agreement.terms.shares.iter_mut().find(|it| it.record_type == RecordType::ControlResult)
 }

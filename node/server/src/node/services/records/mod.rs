@@ -17,8 +17,9 @@
 //! 6. There, [`changes`] journals the record, and `precinto_api`'s module `feed` serves it at
 //!    `GET /v1/feed`.
 //!
-//! [`finding`] searches the vault's index. `node/records/src/terms.rs` lists the steps to add a
-//! search term.
+//! The module [`finding`] searches the vault. To add a term, see `node/records/src/terms.rs`.
+//!
+//! The *id keys* are secrets that a member's nodes share, and from which record ids are derived.
 
 mod approval;
 mod changes;
@@ -113,13 +114,13 @@ struct Inner {
 }
 
 impl RecordService {
-    /// Creates the record service of `node`, using the vault of `exchange`. `received` reports the
-    /// arrival number of the newest received record, and closes when the node stops.
+    /// Creates the record service of `node`, using the vault of `exchange`. `newest_arrival` has
+    /// the arrival number of the newest received record, and closes when the node stops.
     pub(in crate::node) fn open(
         config: &NodeConfig,
         node: Arc<dyn NodePort>,
         exchange: Arc<Exchange>,
-        received: watch::Receiver<u64>,
+        newest_arrival: watch::Receiver<u64>,
     ) -> anyhow::Result<RecordService> {
         Ok(RecordService(Arc::new(Inner {
             node,
@@ -127,7 +128,7 @@ impl RecordService {
             changes: Live::new(exchange.clone()),
             code_tables: tables::PublishedTables::new(&exchange.member),
             exchange,
-            newest_arrival: received,
+            newest_arrival,
             vault_key: config.vault_key.clone(),
             lookup_key: config.key("lookup.key")?,
             types_needing_approval: config.approval.clone(),
