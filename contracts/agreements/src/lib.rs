@@ -1,5 +1,5 @@
-//! The contract `agreements`: sharing agreements, orders and declarations of erasure, and the roots
-//! of access reports.
+//! The contract `agreements`: sharing agreements, orders and declarations of erasure, and the root
+//! hashes of access reports, which tell owners how their records were read.
 //!
 //! # Mental model
 //! An agreement has immutable terms, and a separate status for each party:

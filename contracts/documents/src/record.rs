@@ -28,7 +28,7 @@ pub(crate) fn load_own(host: &dyn Host, digest: &Hash) -> Result<Document> {
     Ok(document)
 }
 
-/// Refuses a document that is revoked, replaced or surrendered.
+/// Refuses a document that is revoked, replaced or surrendered. Does not check its validity period.
 pub(crate) fn check_in_force(document: &Document) -> Result<()> {
     let (code, message) = match document.status {
         DocumentStatus::Valid => return Ok(()),

@@ -1,4 +1,7 @@
 //! Proposals and ballots. [`Proposal`] implements the rules, and this module stores the results.
+//!
+//! A proposal is *open* during the vote, and *accepted* while it waits to take effect. In both
+//! states it is *pending*.
 
 use alloc::{collections::BTreeSet, format, string::String, vec::Vec};
 

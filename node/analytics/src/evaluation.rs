@@ -5,7 +5,8 @@
 //!
 //! A *head* is the part of a model that computes one score: overall, or for one threat. The
 //! *pooled* model is trained on all members' results, and the *local* model only on the member's
-//! own results.
+//! own results. A model's *profile* is the distribution of its inputs and scores in the test
+//! period.
 
 use std::{
     cmp::Reverse,
@@ -34,11 +35,11 @@ use crate::{
     training::FEW_RANDOM_FINDINGS,
 };
 
-/// If the [`LookupBaseline`] baseline exceeds this AUC, the labels may have leaked.
+/// If the [`LookupBaseline`] exceeds this AUC, the labels may have leaked.
 const LEAK_AUC: f64 = 0.9;
 /// The metrics are unreliable if the test cases have fewer findings than this.
 pub(crate) const FEW_TEST_FINDINGS: u64 = 30;
-/// Maximum number of origins on the card, which lists the origins with the most cases.
+/// Maximum number of origins on the model card, which lists the origins with the most cases.
 const MAX_ORIGINS: usize = 15;
 
 /// Declarations of a synthetic sample, each with the type of its irregularity if it has one.
@@ -63,7 +64,9 @@ pub(crate) struct Prediction {
     pub(crate) scores: [f64; HEAD_COUNT],
     /// The score of the baseline that ranks by the rate of findings for HS subheading and origin.
     hs_origin_rate: f64,
+    /// The estimate of the money that a control would recover, based on the revenue scores.
     at_stake: Option<Money>,
+    /// The total declared value of the lines.
     value: Option<Money>,
     drift_input: DriftInput,
 }
@@ -351,7 +354,7 @@ fn random_controls(cases: &[Case<'_>], scores: &[f64]) -> RandomControls {
 fn performance((method, ranking): &(Method, Ranking)) -> Option<Performance> {
     let metrics = estimate_metrics(ranking, None)?;
     let curve = ranking.curve();
-    // The card stores the recall at inspection budgets of 2 %, 4 %, and so on up to 100 %.
+    // The model card stores the recall at inspection budgets of 2 %, 4 %, and so on up to 100 %.
     let curve = (1..=50).map(|step| Figure(curve.precision_and_recall_at(2 * step).1)).collect();
     Some(Performance { method: *method, metrics, curve })
 }

@@ -19,8 +19,8 @@ pub fn equivalent_identifiers(scheme: Scheme, identifier: &str) -> Vec<(Scheme, 
     identifiers
 }
 
-/// Returns the one identifier that represents all [`equivalent_identifiers`]: the national number of the head
-/// office.
+/// Returns the one identifier that represents all [`equivalent_identifiers`]: the national number
+/// of the head office.
 pub fn canonical(scheme: Scheme, identifier: &str) -> (Scheme, String) {
     let national = equivalent_identifiers(scheme, identifier)
         .into_iter()

@@ -79,7 +79,8 @@ pub(crate) fn has_digit(text: &str) -> bool {
 }
 
 /// Extracts the codes that `find` recognizes in a line. Returns the results of `find`, and the line
-/// without those codes and their labels.
+/// without those codes and their labels. A code is an identifier or an authorization number, and
+/// its label is a preceding word such as `RUT` or `No.`.
 pub(crate) fn take_codes<T>(line: &str, find: impl Fn(&str) -> Option<T>) -> (Vec<T>, String) {
     let mut words: Vec<Range<usize>> = Vec::new();
     for (index, character) in line.char_indices().filter(|&(_, character)| {

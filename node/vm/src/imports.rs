@@ -2,6 +2,8 @@
 //!
 //! Each function charges fuel for its arguments before it does the work, and for its result before
 //! it returns. The host buffers the bytes of a result until the module fetches them.
+//!
+//! The functions `log_append`, `log_read` and `log_len` access a contract's record logs.
 
 use core::ptr::NonNull;
 

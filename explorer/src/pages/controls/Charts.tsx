@@ -172,8 +172,9 @@ function Breakdowns({ summary }: { summary: Summary }): ReactElement {
   const goods = ranked(
     summary.chapters.map((it) => ({ name: chapter(it.chapter), count: it.findings, total: it.count })),
   );
+  // A delay is the time between a control and the entry of its result.
   const delays = summary.delays.map((it) => ({ name: t.code("delay", String(it.days ?? "more")), count: it.count }));
-  const share = format.number(sumCounts(summary.delays.filter((it) => it.days === 0)) / sumCounts(delays), {
+  const sameDayShare = format.number(sumCounts(summary.delays.filter((it) => it.days === 0)) / sumCounts(delays), {
     style: "percent",
   });
   const topNames = (bars: Bar[]): { name: string } => ({
@@ -194,7 +195,7 @@ function Breakdowns({ summary }: { summary: Summary }): ReactElement {
         bars={goods}
       />
       <Bars title={t("topCategory", topNames(categories))} nameHeading={t("category")} bars={categories} />
-      <Bars title={t("prompt", { share })} nameHeading={t("delay")} bars={delays} />
+      <Bars title={t("prompt", { share: sameDayShare })} nameHeading={t("delay")} bars={delays} />
     </div>
   );
 }

@@ -65,6 +65,7 @@ export function LinkedScans({ result, current }: { result: StoredRecord; current
 
 interface Props {
   consignment: Consignment;
+  /** Loads the records that are already linked to the page's record. */
   linked?: { key: string; load: () => Promise<RelatedRecord[]> };
   canLink: boolean;
   canUnlink: boolean;

@@ -12,6 +12,7 @@ export interface Cargo {
   /** Types of irregularity, or else `NOT_EXAMINED` or `NO_THREAT`. */
   threats: string[];
   concealment: string;
+  /** The way in which the cargo's content is known, such as `opened` or `declared-only`. */
   confirmed: string;
   /** The number of the scan's first container. */
   identifier: string;

@@ -5,7 +5,7 @@ use std::ops::RangeInclusive;
 
 use precinto_protocol::transaction::TransactionId;
 
-/// The nonce of a call.
+/// The nonce of a call. For a call with an idempotency key, it is derived from that key.
 pub type Nonce = [u8; 16];
 
 /// Length of the nonce prefix that identifies the account and the idempotency key, in bytes.

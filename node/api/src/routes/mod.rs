@@ -120,8 +120,8 @@ impl Modify for BearerToken {
     }
 }
 
-/// Authenticated routes that return records or erase one. Each request adds an entry to the audit
-/// trail.
+/// Authenticated routes that return data from the ledger, the vault or the audit trail, or erase a
+/// record. Each request adds an entry to the audit trail.
 fn record_routes() -> OpenApiRouter<AppState> {
     OpenApiRouter::default()
         .routes(routes!(exchange::holders))

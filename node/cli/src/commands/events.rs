@@ -45,11 +45,11 @@ pub async fn run(command: EventsCommand, target: &Target, json: bool) -> anyhow:
         let next = async { events.next().await.transpose() }.keep_json();
         // Warn during an outage: the node then ends the stream, and reports on each reconnection
         // that it is cut off.
-        let received = on_cut_off(warn_of_outage, next).await?;
-        match &received.value {
+        let response = on_cut_off(warn_of_outage, next).await?;
+        match &response.value {
             None => return Ok(()),
             // One event per line, so that a shell loop can read the output.
-            Some(_) if json => output::json_line(&received),
+            Some(_) if json => output::json_line(&response),
             Some(event) => output::line(format_args!("{}", describe(event))),
         }
     }

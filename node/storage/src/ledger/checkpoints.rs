@@ -29,6 +29,7 @@ pub(crate) struct CheckpointRecord {
 /// The stored value of an evidence entry, under the entry's number.
 #[derive(Encode, Decode)]
 pub(crate) struct EvidenceRecord {
+    /// Ledger time at which this node stored the evidence, Unix time in milliseconds.
     #[n(0)]
     pub(crate) noticed_ms: u64,
     #[n(1)]
@@ -56,6 +57,7 @@ impl Ledger {
     pub fn save_own_checkpoint(&self, checkpoint: &StoredCheckpoint) -> Result<(), StorageError> {
         let _signing = self.shared.signing.lock();
         let next = LastSigned { size: checkpoint.size, root: checkpoint.root };
+        // `mutated` is true only in mutation tests, where it enables a deliberate bug.
         if !mutated("sign-below")
             && let Some(last) = self.view().last_signed()?
             && (next.size < last.size || (next.size == last.size && next.root != last.root))

@@ -1,5 +1,7 @@
 //! Verification of receipts and signed notes. Neither states which signer set signed it, so the
 //! verifier tries each known set.
+//!
+//! The *pin* is a checkpoint that the user verified earlier, and that the trust file stores.
 
 use alloc::{collections::BTreeSet, vec::Vec};
 

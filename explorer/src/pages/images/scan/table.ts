@@ -27,6 +27,7 @@ export interface TableChoice {
   labelOf: (label: Label) => string;
 }
 
+/** A label's code (`label`), and the meaning that the code had when the user chose it (`sense`). */
 export type Label = Pick<DraftMark, "label" | "sense">;
 
 function meaningIn(table: Pick<LabelTable, "meanings" | "descriptions"> | undefined, code: string): LabelMeaning {

@@ -8,6 +8,7 @@ import type { Viewer } from "./viewer";
 export type Tool = "select" | "box" | "polygon";
 export type KeyPress = KeyboardEvent | ReactKeyboardEvent;
 
+/** The tools, by keyboard shortcut. */
 export const TOOLS: Record<string, Tool> = { v: "select", b: "box", p: "polygon" };
 /** Digits typed within this many milliseconds of each other form one number: 1 and then 2 selects label 12. */
 const DIGIT_TIMEOUT_MS = 700;
@@ -29,6 +30,7 @@ export interface Tools {
   actionFor: (event: KeyPress) => (() => void) | undefined;
 }
 
+/** `marks` holds the annotations that the user is editing. Each is a shape with a label. */
 export function useTools(viewer: Viewer, marks: Marks, { labels, createLabel, labelOf }: TableChoice): Tools {
   const [tool, setTool] = useState<Tool>("box");
   const [pickedLabel, setPickedLabel] = useState<Label>({ label: "" });

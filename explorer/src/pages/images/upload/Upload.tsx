@@ -19,8 +19,8 @@ import { type Fault, FaultList, useFaults } from "./Faults";
 import { Views } from "./Views";
 
 /**
- * Returns a validation error if a scan or proposal already uses `reference`. Checking this first avoids a wasted
- * upload.
+ * Returns a validation error if `reference` belongs to a scan that is already filed or awaits four-eyes approval.
+ * Checking this first avoids a wasted upload.
  */
 async function findConflicts(member: string, reference: string): Promise<Fault[]> {
   const params = { path: { type }, query: { member, reference, outline: true } };

@@ -23,6 +23,7 @@ pub(super) fn read(
     accept_irregular_rfc: bool,
     output: &mut Output,
 ) -> Result<ImportPreviewAnswer, ApiError> {
+    // The survey is a first pass over the file, for its headings, sample values and row count.
     let survey = match wco::Message::read(Cursor::new(file), mapping)? {
         Some(message) => {
             let mut survey = Survey::new(message.head);

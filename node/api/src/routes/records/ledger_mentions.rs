@@ -112,7 +112,7 @@ fn change_facts(change: &Transition) -> Facts {
 }
 
 /// Describes one party's withholding decisions on an operator. The grounds can reveal an
-/// investigation, so they are included only if `scope.selection` is set.
+/// investigation, so they are included only if `scope.includes_selection` is set.
 fn withholding_mention(
     log: &[RecordedWithholding],
     authorization: &Authorization,

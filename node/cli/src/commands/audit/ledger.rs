@@ -1,4 +1,6 @@
 //! Re-execution of a whole ledger.
+//!
+//! Here, a *finding* is a discrepancy that the audit detects.
 
 use std::{
     fs,

@@ -65,10 +65,11 @@ fn describe(
     conclusion.notes.extend(replacement.map(|it| it.sentence(signers)));
     let count = members.len();
     let total = signers.members();
-    let signed = Some(format!("Proven by {count} of {total} members ({})", members.join(", ")));
+    let signers_line =
+        Some(format!("Proven by {count} of {total} members ({})", members.join(", ")));
     Description {
         conclusion: Conclusion { signers: members, ..conclusion },
-        signers_line: signed,
+        signers_line,
         ..Description::default()
     }
 }

@@ -333,8 +333,8 @@ fn a_report_marks_exactly_the_answers_that_newer_data_changes() {
             };
             assert_eq!(Value::from(marks.clone()), file["overtaken"], "set {set_index}: {row}");
             assert_eq!(row["overtaken"], marks.contains(&true));
-            let has_cut_off = row["question"].as_str().unwrap().contains("recorded by");
-            assert_eq!(has_cut_off, file["cut_off"] == true, "{row}");
+            let limits_recorded_time = row["question"].as_str().unwrap().contains("recorded by");
+            assert_eq!(limits_recorded_time, file["cut_off"] == true, "{row}");
         }
     }
 }

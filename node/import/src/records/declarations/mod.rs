@@ -33,7 +33,7 @@ pub struct Declaration {
     reference: Option<String>,
     /// Place of the first row.
     pub place: Place,
-    /// Line numbers of the declaration's rows.
+    /// Line numbers of the declaration's rows in the file. These are not its lines of goods.
     pub lines: Vec<u64>,
     /// The document, as JSON.
     pub text: String,

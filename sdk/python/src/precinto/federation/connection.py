@@ -2,6 +2,8 @@
 
 The command `flower-supernode` is not used: it would run any code that the coordinator sends, on the machine
 that holds the scans.
+
+In this module, a *node* is Flower's name for a participant, not a Precinto node.
 """
 
 from __future__ import annotations

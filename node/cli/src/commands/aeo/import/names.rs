@@ -69,6 +69,7 @@ pub struct UnfiledNames {
     pub reason: String,
     /// The remedy.
     pub hint: String,
+    /// The key by which rows are grouped, such as an error code. It is not shown.
     #[serde(skip)]
     cause: String,
 }

@@ -57,8 +57,8 @@ impl Exchange {
         let [missing_gauge, damaged_gauge] =
             ["missing", "damaged"].map(|it| self.metrics.vault_defects.with_label_values(&[it]));
         self.wait_until_caught_up().await;
-        // Wait for the recovery first, so that records that partners are still returning raise no
-        // alarm.
+        // First wait for the vault to recover its missing records, so that records that partners
+        // are still returning raise no alarm.
         let mut recovery = self.recovery.subscribe();
         let limit = Duration::from_millis(COPIED_WITHIN_MS);
         let _ = timeout(

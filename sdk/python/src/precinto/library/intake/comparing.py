@@ -21,10 +21,11 @@ from precinto.records.progress import status_line
 
 @dataclass(frozen=True, slots=True)
 class Stored:
-    """The newest version of a scan, or a proposed one."""
+    """The newest version of a scan, or a version that awaits four-eyes approval."""
 
     document: Document
     version: int
+    """The version number; 0 while the version awaits approval."""
     result: Result
     """The outcome to report for an input file that belongs to this scan."""
     endorsed_by: tuple[str, ...] = ()
