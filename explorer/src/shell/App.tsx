@@ -46,7 +46,7 @@ function useCurrentMembers(session: Session): Session {
     staleTime: Infinity,
   }).data;
   const former = useQuery(GOVERNANCE).data?.former_members;
-  return useMemo(() => ({ ...session, members, former: former ?? [] }), [session, members, former]);
+  return useMemo(() => ({ ...session, members, formerMembers: former ?? [] }), [session, members, former]);
 }
 
 function LoggedIn({ session: sessionAtLogin, height }: { session: Session; height: number }): ReactElement {

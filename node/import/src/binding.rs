@@ -6,8 +6,8 @@ use std::{
 };
 
 use precinto_tabular::{
-    Cell, ConversionEvidence, Error, Evidence, Finding, Head, Misread, Remedy, Row, RowKind,
-    Spelling, normalize_nfc,
+    Cell, ConventionNotice, ConversionEvidence, Error, Evidence, Head, Misread, Remedy, Row,
+    RowKind, Spelling, normalize_nfc,
 };
 use serde_json::Value;
 
@@ -376,7 +376,7 @@ impl Binding {
     ///
     /// # Errors
     /// If the user must decide.
-    pub(crate) fn resolve_converted_columns(&mut self) -> Result<Vec<Finding>, Error> {
+    pub(crate) fn resolve_converted_columns(&mut self) -> Result<Vec<ConventionNotice>, Error> {
         let Some(untyped_evidence) = &self.untyped_evidence else { return Ok(Vec::new()) };
         let mut dates = Vec::new();
         let mut numbers = Vec::new();

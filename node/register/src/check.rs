@@ -10,11 +10,7 @@ mod lookup;
 use std::collections::BTreeSet;
 
 use precinto_protocol::{
-    aeo::{
-        Scheme, Standing, StandingAuthorization,
-        establishment::{decides_alone, head_office},
-        verdict::Inquiry,
-    },
+    aeo::{Scheme, Standing, StandingAuthorization, establishment::head_office, verdict::Inquiry},
     hash::Hash,
     identity::MemberId,
     proof::Removals,

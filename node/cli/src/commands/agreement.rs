@@ -81,7 +81,7 @@ pub struct Propose {
     #[arg(long = "party", required = true, value_name = "MEMBER")]
     parties: Vec<String>,
     /// Record type that each party shares with the others; may be repeated
-    #[arg(long = "share", required_unless_present = "no_records", value_name = "TYPE", value_parser = EnumParser(&FILED, RecordType::name))]
+    #[arg(long = "share", required_unless_present = "no_records", value_name = "TYPE", value_parser = EnumParser(&FILEABLE_TYPES, RecordType::name))]
     shared: Vec<RecordType>,
     /// Share no records: the parties approve only the text of --text, such as the plan of a
     /// federated training run

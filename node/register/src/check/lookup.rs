@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use precinto_protocol::{
     aeo::{
-        Scheme, Standing, StandingAuthorization,
+        Scheme,
         establishment::{decides_alone, head_office},
         verdict::Inquiry,
     },

@@ -24,10 +24,10 @@ pub struct Evaluate {
     #[arg(long, value_name = "MODEL")]
     against: Option<String>,
     /// First day of the controls, YYYY-MM-DD; default: the day after the training data
-    #[arg(long, value_name = "DATE", value_parser = input::day)]
+    #[arg(long, value_name = "DATE", value_parser = input::parse_date)]
     from: Option<Date>,
     /// Last day of the controls, YYYY-MM-DD
-    #[arg(long, value_name = "DATE", value_parser = input::day)]
+    #[arg(long, value_name = "DATE", value_parser = input::parse_date)]
     until: Option<Date>,
     /// Take the scores of an external model from this table, with the columns reference and score;
     /// nothing is stored

@@ -44,7 +44,7 @@ pub struct Register {
     #[arg(required_unless_present = "external", conflicts_with = "external")]
     directory: Option<PathBuf>,
     /// Name of the model; the registry appends a number, as in images/1
-    #[arg(long, default_value = "images", default_value_if("external", ArgPredicate::IsPresent, "external"), value_parser = registry::family)]
+    #[arg(long, default_value = "images", default_value_if("external", ArgPredicate::IsPresent, "external"), value_parser = registry::parse_family)]
     name: String,
     #[command(flatten)]
     external: Option<external::Options>,

@@ -37,7 +37,7 @@ const ENGINE: &str = "forust-ml 0.8";
 #[derive(Debug, Args)]
 pub struct Train {
     /// Name of the model; the registry appends a number, as in risk/1
-    #[arg(long, default_value = "risk", value_parser = registry::family)]
+    #[arg(long, default_value = "risk", value_parser = registry::parse_family)]
     name: String,
     /// Number of trees, at most 2000
     #[arg(long, default_value_t = Parameters::default().trees, value_parser = up_to(MAX_TREES))]
@@ -50,7 +50,7 @@ pub struct Train {
     learning_rate: f32,
     /// Use only the results that were known on this day (UTC), YYYY-MM-DD, to backtest the model on
     /// later declarations
-    #[arg(long, value_name = "DATE", value_parser = input::day)]
+    #[arg(long, value_name = "DATE", value_parser = input::parse_date)]
     until: Option<Date>,
     /// Evaluate on all declarations in this `precinto sample` directory, whose true outcomes are
     /// known, instead of on control results

@@ -23,7 +23,7 @@ const MAX_BATCH_PROPOSALS: usize = 100;
 #[derive(Debug, Args)]
 pub struct Decision {
     /// Type of the records
-    #[arg(value_parser = EnumParser(&FILED, RecordType::name))]
+    #[arg(value_parser = EnumParser(&FILEABLE_TYPES, RecordType::name))]
     record_type: RecordType,
     /// Proposals to decide on; a unique prefix of each is enough
     #[arg(required = true)]

@@ -18,7 +18,7 @@ use crate::{
 #[derive(Debug, Args)]
 pub struct EraseReplacedArgs {
     /// Type of the record
-    #[arg(value_parser = EnumParser(&NOTARIZED, RecordType::name))]
+    #[arg(value_parser = EnumParser(&NOTARIZED_TYPES, RecordType::name))]
     record_type: RecordType,
     /// Id of the record
     id: String,
@@ -32,7 +32,7 @@ pub struct EraseReplacedArgs {
 #[command(group = ArgGroup::new("what").args(["record_type", "all"]).required(true))]
 pub struct EraseCopiesArgs {
     /// Type of the record to erase
-    #[arg(value_parser = EnumParser(&FILED, RecordType::name), requires = "id")]
+    #[arg(value_parser = EnumParser(&FILEABLE_TYPES, RecordType::name), requires = "id")]
     record_type: Option<RecordType>,
     /// Id of the record to erase. Your member will never receive this record again
     id: Option<String>,

@@ -43,7 +43,7 @@ pub(crate) struct ExportedRecord {
 #[derive(Debug, Args)]
 pub struct Export {
     /// Type of the record
-    #[arg(value_parser = EnumParser(&NOTARIZED, RecordType::name))]
+    #[arg(value_parser = EnumParser(&NOTARIZED_TYPES, RecordType::name))]
     record_type: RecordType,
     /// Id of the record
     id: String,

@@ -51,7 +51,7 @@ pub struct Publish {
     label: String,
     /// First day in force (UTC), YYYY-MM-DD; the version stays in force until a later version
     /// starts
-    #[arg(long, value_name = "DATE", value_parser = day)]
+    #[arg(long, value_name = "DATE", value_parser = parse_date)]
     from: Date,
     /// Treat the table as common to all members; needs the role `supervisor` and the consent of
     /// another member
