@@ -47,7 +47,7 @@ pub struct TargetArgs {
     pub ca_file: Option<PathBuf>,
     /// Accept results from a cut-off node only if it has been cut off for less than this, such as
     /// 30m, 12h or 3d; default: no limit, except that --check uses the node's configured limit
-    #[arg(long, global = true, env = "PRECINTO_MAX_AGE", value_name = "AGE", value_parser = crate::cut_off::age)]
+    #[arg(long, global = true, env = "PRECINTO_MAX_AGE", value_name = "AGE", value_parser = crate::cut_off::parse_max_age)]
     pub max_age: Option<Duration>,
 }
 

@@ -18,14 +18,13 @@ use std::{
 
 use futures::{FutureExt, future::ready};
 use precinto_api::{
-    Backlog, BlockDetail, BlockItem, BlockSummary, BoxFuture, CheckpointView, Consistency, Cursor,
-    CutOff, EventView, EvidenceView, Health, NodeError, NodePort, NodeStatus, NodeView,
-    OfficerCall, ProofOf, QueryAnswer, QueryCall, RaftRole, TransactionView, Wait, codes,
+    Backlog, BlockDetail, BlockSummary, BoxFuture, CheckpointView, Consistency, Cursor, CutOff,
+    EventView, EvidenceView, Health, NodeError, NodePort, NodeStatus, NodeView, OfficerCall,
+    ProofOf, QueryAnswer, QueryCall, TransactionView, Wait, codes,
     keyed::{KEY_BYTES, KeyedCalls, Nonce},
 };
 use precinto_core::{
-    BlockRead, EventRecord, LedgerCell, StatePort, pending::Pending, provable::Provable,
-    read_block_range,
+    BlockRead, LedgerCell, StatePort, pending::Pending, provable::Provable, read_block_range,
 };
 use precinto_exchange::VaultError;
 use precinto_execution::{CodeSource, Queries, Query, QueryAt, QueryError, Registry};
@@ -34,12 +33,9 @@ use precinto_protocol::{
     aeo::{self, identifier::MAX_IDENTIFIER_CHARS, withholding::Withholdings},
     block::{BlockRange, Origin},
     cbor,
-    checkpoint::SignedCheckpoint,
     genesis::Genesis,
     hash::Hash,
     identity::MemberId,
-    leaf::BlockLeaf,
-    outcome::OutcomeRecord,
     registry::{ContractEntry, Member, Node, parameter},
     state::RecordLogEntry,
     statement::OnBehalf,

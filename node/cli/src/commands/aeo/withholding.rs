@@ -122,7 +122,7 @@ fn print_effects(decided_row: &WithholdingRow, rows: &[WithholdingRow], time_ms:
     warn_of_unrecorded_extensions(rows.iter().filter(|it| it.last.extends.as_ref() == source));
     let release = release_since(decided_row, time_ms).filter(|_| decided_row.last.action == "lift");
     let Some((source, _)) = release else { return };
-    for row in rows {
+    for row in &rows {
         let release = release_since(row, time_ms).filter(|(from, _)| *from == source);
         let Some((_, effective_ms)) = release.filter(|_| row.last.action == "lift") else {
             continue;
