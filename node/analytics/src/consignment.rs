@@ -83,6 +83,7 @@ pub(crate) struct Line {
     pub(crate) hs: Option<Hs>,
     #[cbor(n(2), with = "minicbor::bytes")]
     pub(crate) origin: Option<[u8; 2]>,
+    /// Natural logarithm of the net mass in kilograms.
     #[n(3)]
     pub(crate) log_mass: Option<f32>,
     /// The customs value, unless it is zero.

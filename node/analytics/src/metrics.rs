@@ -1,4 +1,6 @@
 //! Metrics of a ranking, with bootstrap intervals.
+//!
+//! Each case has a score and a label. A *finding* is a case whose label is true.
 
 use std::array;
 

@@ -16,6 +16,7 @@ pub(crate) enum EventSource {
     /// The events of committed transactions.
     Ledger(Arc<dyn NodePort>),
     /// The arrivals of other members' records, after the node has verified them against the ledger.
+    /// The height of such an event is the arrival's sequence number, not the number of a block.
     Received(Arc<dyn RecordsPort>),
 }
 

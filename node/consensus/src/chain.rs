@@ -79,7 +79,9 @@ impl Link {
 
 /// Maps each log index above the applied index to the last block at or before it.
 pub(crate) struct Chain {
+    /// The applied index.
     base_index: u64,
+    /// The last block at or before `base_index`.
     base: Link,
     /// The entries above the applied index. Element `i` is for index `base_index + 1 + i`.
     entries: VecDeque<ChainEntry>,
@@ -215,15 +217,11 @@ mod tests {
         check_bytes(data, 6)
     }
 
-    fn check_bytes(data: Vec<u8>, accepted: u64) -> Result<Link, BlockRefusal> {
+    fn check_bytes(data: Vec<u8>, quorum_accepted_index: u64) -> Result<Link, BlockRefusal> {
         let public_key = key().public();
         let keys = BTreeMap::from([(public_key.key_id(), public_key)]);
-        let verifier = Verifier {
-            origin: ORIGIN,
-            keys: &keys,
-            now_ms: 2_000,
-            quorum_accepted_index: accepted,
-        };
+        let verifier =
+            Verifier { origin: ORIGIN, keys: &keys, now_ms: 2_000, quorum_accepted_index };
         verifier.check(&Entry { index: 7, term: 2, data, ..Entry::default() }, PREVIOUS)
     }
 

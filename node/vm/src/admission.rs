@@ -38,6 +38,7 @@ pub(crate) const FEATURES: WasmFeatures =
 pub(crate) mod export {
     pub(crate) const MEMORY: &str = "memory";
     pub(crate) const ALLOC: &str = "alloc";
+    /// A function whose name declares the version of the host interface that the module uses.
     pub(crate) const MARKER: &str = "precinto_interface_1";
     pub(crate) const CALL: &str = "call";
     pub(crate) const QUERY: &str = "query";
@@ -162,8 +163,8 @@ struct Admission<'a> {
     /// Whether the module exports each function of [`EXPORTS`].
     exported: [bool; EXPORTS.len()],
     exports_memory: bool,
-    /// Running total that is checked against [`MAX_MERGES`]. Each block adds the number of
-    /// parameters and locals in its function.
+    /// Running total that is checked against [`MAX_MERGES`]. Each WASM `block`, `loop` and `if`
+    /// adds the number of parameters and locals in its function.
     merges: u64,
     allocations: FuncValidatorAllocations,
     code: CodeSection,

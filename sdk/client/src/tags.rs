@@ -27,7 +27,8 @@ struct FirmsResponse {
     linked: Vec<LinkedIdentifier>,
 }
 
-/// An identifier that an alias links to a firm. `index` is its position in the request.
+/// An identifier that an alias links to a firm. `index` is the position of the identifier in the
+/// request.
 #[derive(Deserialize)]
 struct LinkedIdentifier {
     index: usize,

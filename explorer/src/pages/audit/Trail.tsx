@@ -59,6 +59,7 @@ export function Trail({ kind }: { kind: "reads" | "accounts" }): ReactElement {
   const c = useText("common");
   const title = useText("audit")(kind);
   const filters = useFilters("account", "subject", "from", "until");
+  // The sequence number and hash of the trail's newest entry.
   const [head, setHead] = useState<{ seq: number; hash: string }>();
   const accounts = useQuery({ queryKey: ["trail-accounts"], queryFn: () => ok(api.GET("/v1/pseudonyms")) }).data;
   const [gaps, setGaps] = useState<Schemas["AuditGap"][]>([]);

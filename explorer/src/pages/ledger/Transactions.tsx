@@ -33,7 +33,8 @@ export function Transactions(): ReactElement {
   const members = useMembers();
   const columns = useTransactionColumns();
   const filters = useFilters("member", "contract", "status", "from", "until");
-  const [historyStart, setHistoryStart] = useState(0);
+  // The height of the first block that was searched, if the node still lacks earlier blocks; otherwise 0.
+  const [firstHeight, setFirstHeight] = useState(0);
   const contracts = useContracts().data?.contracts.map(({ name }) => [name, t.code("contract", name)] as const) ?? [];
   const statuses = ["committed", "rejected"].map((it) => [it, t.code("status", it)] as const);
   const { from, until, ...otherFilters } = filters.value;
@@ -57,7 +58,7 @@ export function Transactions(): ReactElement {
         <DayInput label={t("from")} {...filters.bind("from")} />
         <DayInput label={t("until")} {...filters.bind("until")} />
       </FilterBar>
-      {historyStart > 0 && <Note tone="suspended">{t("history.partial", { height: historyStart })}</Note>}
+      {firstHeight > 0 && <Note tone="suspended">{t("history.partial", { height: firstHeight })}</Note>}
       <List<ListedTransaction>
         label={t("transactions")}
         queryKey={["transactions", query]}
@@ -70,7 +71,7 @@ export function Transactions(): ReactElement {
           // member that owns the record.
           const names = !purpose || purpose === "export";
           const page = await ok(api.GET("/v1/transactions", { params: { query: { ...query, cursor, limit, names } } }));
-          setHistoryStart(page.history_from ?? 0);
+          setFirstHeight(page.history_from ?? 0);
           return { rows: page.transactions, next: page.next };
         }}
         columns={[

@@ -1,5 +1,7 @@
 //! Audits a whole ledger by executing it again, without trusting any single node.
 //!
+//! A [`Finding`] here is a discrepancy that the audit detects, not the outcome of a control.
+//!
 //! # Mental model
 //! ```text
 //!  source --ranges--> prepare --blocks--> execute --> the auditor's own ledger, findings

@@ -24,7 +24,7 @@ use crate::{
 /// seconds or more.
 const WINDOW: Duration = Duration::from_secs(4);
 
-/// Shortest interval between two samples; bounds the history to 17 samples.
+/// Shortest interval between two samples; at most 17 samples are therefore retained.
 const SAMPLE_EVERY: Duration = Duration::from_millis(250);
 
 /// Even with a full backlog, the node's own clients may submit one transaction for every
@@ -104,7 +104,7 @@ impl RecentLoad {
 /// Admission control for the write requests of one channel.
 #[derive(Default)]
 pub(crate) struct Shedder {
-    history: Mutex<RecentLoad>,
+    recent_load: Mutex<RecentLoad>,
     /// Number of admitted requests in progress.
     active_writes: AtomicUsize,
 }
@@ -123,11 +123,11 @@ impl Shedder {
         let active_writes = self.active_writes.fetch_add(1, Ordering::Relaxed);
         let permit = WritePermit(&self.active_writes);
         let backlog = node.backlog();
-        let mut history = self.history.lock();
+        let mut recent_load = self.recent_load.lock();
         let now = Instant::now();
-        let is_admitted = history.sample_and_admit(now, backlog, active_writes)
-            || (is_privileged && history.try_exempt(now));
-        drop(history);
+        let is_admitted = recent_load.sample_and_admit(now, backlog, active_writes)
+            || (is_privileged && recent_load.try_exempt(now));
+        drop(recent_load);
         if is_admitted || is_stalled(&node.health()) {
             return Some(permit);
         }
@@ -156,19 +156,19 @@ mod tests {
 
     /// Returns the decision after ten seconds in which the counters grew at these rates per second.
     fn admits(finished: u64, submitted: u64, unfinished: u64, active_writes: usize) -> bool {
-        let mut history = RecentLoad::default();
+        let mut recent_load = RecentLoad::default();
         let start = Instant::now();
         let mut admits = false;
         for step in 0..=1_000 {
             let finished = finished * step / 100;
             let submitted = submitted * step / 100;
             let now = start + Duration::from_millis(10 * step);
-            admits = history.sample_and_admit(
+            admits = recent_load.sample_and_admit(
                 now,
                 Backlog { unfinished, finished, submitted },
                 active_writes,
             );
-            assert!(history.samples.len() <= 17);
+            assert!(recent_load.samples.len() <= 17);
         }
         admits
     }
@@ -207,20 +207,20 @@ mod tests {
 
     #[test]
     fn exemptions_are_rate_limited() {
-        let mut history = RecentLoad::default();
+        let mut recent_load = RecentLoad::default();
         let start = Instant::now();
-        assert!(history.try_exempt(start));
-        assert!(!history.try_exempt(start + EXEMPT_EVERY / 2));
-        assert!(history.try_exempt(start + EXEMPT_EVERY));
+        assert!(recent_load.try_exempt(start));
+        assert!(!recent_load.try_exempt(start + EXEMPT_EVERY / 2));
+        assert!(recent_load.try_exempt(start + EXEMPT_EVERY));
     }
 
     #[test]
     fn an_old_drain_rate_is_forgotten() {
-        let mut history = RecentLoad::default();
+        let mut recent_load = RecentLoad::default();
         let start = Instant::now();
         let busy = Backlog { unfinished: 20_000, finished: 50_000, submitted: 70_000 };
-        assert!(history.sample_and_admit(start, Backlog::default(), 0));
-        assert!(history.sample_and_admit(start + WINDOW, busy, 0));
-        assert!(!history.sample_and_admit(start + 2 * WINDOW, busy, 0));
+        assert!(recent_load.sample_and_admit(start, Backlog::default(), 0));
+        assert!(recent_load.sample_and_admit(start + WINDOW, busy, 0));
+        assert!(!recent_load.sample_and_admit(start + 2 * WINDOW, busy, 0));
     }
 }

@@ -50,14 +50,15 @@ impl Vault {
     /// one there. Returns `None` otherwise.
     fn only_entry_at(
         &self,
-        IndexPosition { commitment_prefix: head, .. }: &IndexPosition,
+        IndexPosition { commitment_prefix, .. }: &IndexPosition,
         wrapped_keys: &mut DBRawIterator<'_>,
         options: &ReadOptions,
     ) -> Option<Entry> {
-        wrapped_keys.seek(head);
+        wrapped_keys.seek(commitment_prefix);
         let entry = {
-            let (row_key, wrapped_key) =
-                wrapped_keys.item().filter(|(row_key, _)| row_key.starts_with(head))?;
+            let (row_key, wrapped_key) = wrapped_keys
+                .item()
+                .filter(|(row_key, _)| row_key.starts_with(commitment_prefix))?;
             let record_key = self.ring.read().unwrap_key(row_key, wrapped_key)?;
             // Bypass the iterator's snapshot, so that a record erased meanwhile is not returned.
             let encrypted =
@@ -66,7 +67,10 @@ impl Vault {
         };
         wrapped_keys.next();
         wrapped_keys.status().ok()?;
-        wrapped_keys.key().is_none_or(|row_key| !row_key.starts_with(head)).then_some(entry)
+        wrapped_keys
+            .key()
+            .is_none_or(|row_key| !row_key.starts_with(commitment_prefix))
+            .then_some(entry)
     }
 
     /// Returns how many of the commitments [`Vault::has`] would find.

@@ -35,7 +35,8 @@ pub(super) struct Layout {
 
 /// The additional information that is needed to read an exported table.
 struct ExportLayout {
-    /// Index of the [`MARKER`] column.
+    /// Index of the [`MARKER`] column, in which an export lists each record's empty arrays and
+    /// objects.
     marker_index: usize,
     /// The names of all fields of the record type.
     field_names: Vec<String>,
@@ -98,12 +99,16 @@ fn paths(shape: &Shape, binding: &Binding) -> Vec<(Vec<Step>, Kind)> {
 impl Layout {
     /// Returns the layout for a declaration table. There, a column without a heading is reported as
     /// unread instead of causing errors.
-    pub(super) fn for_declarations(shape: &Shape, mut binding: Binding, key: usize) -> Layout {
+    pub(super) fn for_declarations(
+        shape: &Shape,
+        mut binding: Binding,
+        key_index: usize,
+    ) -> Layout {
         binding.unread.iter_mut().for_each(|(index, heading)| *heading = label(*index, heading));
         Layout {
             fields: paths(shape, &binding),
             binding,
-            key_index: key,
+            key_index,
             export: None,
             has_declarations: true,
         }
@@ -146,10 +151,10 @@ impl Layout {
             problems.insert(0, format!("no column for the required fields {}", missing.join(", ")));
         }
         match binding.fields.iter().position(|it| it.name == key) {
-            Some(key) if problems.is_empty() => {
+            Some(key_index) if problems.is_empty() => {
                 let export =
                     marker.map(|marker_index| ExportLayout { marker_index, field_names: names });
-                Ok(Layout { binding, fields, key_index: key, export, has_declarations: false })
+                Ok(Layout { binding, fields, key_index, export, has_declarations: false })
             }
             _ if exported::is_for_analysis(head) => {
                 let problem =
@@ -176,6 +181,7 @@ impl Layout {
         exported.map_or_else(|| kind.read(cell, &self.binding.spelling), Ok)
     }
 
+    /// Reads a row's cells into the nested fields of a record.
     pub(super) fn tree(&self, row: &Row) -> Result<Tree, Vec<RowError>> {
         let cells = self.binding.cells(row)?;
         let mut tree = Tree::new();

@@ -12,7 +12,9 @@ use crate::{mapping::code_key, steps::Class};
 /// One step of the path to a field.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Step {
+    /// A property of an object.
     Name(Arc<str>),
+    /// An index into a list.
     Entry(usize),
 }
 

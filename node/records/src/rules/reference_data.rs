@@ -1,5 +1,5 @@
-//! Validation rules for reference data: its numbers must be usable in computations, and its fields
-//! must be consistent.
+//! Validation rules for reference data (scans and spectra): its numbers must be usable in
+//! computations, and its fields must be consistent.
 
 use super::{annotations, check_times, check_unique, labels};
 use crate::{

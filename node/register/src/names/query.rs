@@ -1,4 +1,7 @@
 //! Grades the match between a typed name and a recorded name.
+//!
+//! In a [`Spelling`], `folded` has all words of the normalized name, `form` is the legal form (such
+//! as S.A.), and `core` has the words without the legal form.
 
 use serde_json::Value;
 

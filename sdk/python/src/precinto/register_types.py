@@ -182,6 +182,7 @@ class DeclaredOperator:
     role: str
     """The role in the declaration."""
     checked_as: Role | None
+    """The supply chain role that was checked; `None` if authorizations do not cover `role`."""
     result: CheckedEntry | None
     """The result of the check; `None` for a seller or a buyer, because authorizations do not cover these
     roles.
@@ -264,6 +265,7 @@ class StatusChanges(Answer):
     total: int
     """Number of changes, including those beyond the limit."""
     watched: int
+    """Number of changes that concern watched operators."""
     indexing: bool = False
     """Whether names are missing because the node is still indexing them."""
 

@@ -9,7 +9,7 @@ export type MessageKey = keyof typeof English;
 /** The content of a file in `locales/`. */
 export type Messages = Record<MessageKey, string>;
 
-/** Display names that the application can supply, because the file does not contain them. */
+/** Display names that the application can supply, because a proof file does not contain them. */
 export interface Names {
   member?: (id: string) => string | undefined;
   /**
@@ -66,6 +66,7 @@ export class Words {
     return `${this.#date(this.#timeFormat, Number(ms))} UTC`;
   }
 
+  /** Formats a date that is given as days since 1970-01-01. */
   day(days: number): string {
     return this.#date(this.#dayFormat, days * 86_400_000);
   }

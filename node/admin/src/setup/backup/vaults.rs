@@ -18,8 +18,8 @@ use zeroize::Zeroizing;
 
 use super::{Description, Kind, SavedChannel, archive, format1};
 
-/// Keys that the operator specified. Each is tried as a vault's key, and as the key that decrypts
-/// the vault's key file.
+/// Keys that the user specified. Each is tried as a vault's key, and as the key that decrypts the
+/// vault's key file.
 pub type VaultKeys = [Zeroizing<[u8; 32]>];
 
 /// Maximum number of defects that a check describes for one vault.

@@ -52,7 +52,8 @@ const MAX_FILE_BYTES: u64 = 1 << 20;
 pub struct TlsFiles {
     /// PEM certificate chain, starting with the server's own certificate.
     pub certificate: PathBuf,
-    /// Unencrypted PEM private key: RSA, ECDSA (P-256, P-384) or Ed25519.
+    /// PEM private key without a passphrase: RSA, ECDSA (P-256, P-384) or Ed25519. The file may be
+    /// encrypted with the node's [`FileKey`].
     pub key: PathBuf,
 }
 
@@ -85,6 +86,7 @@ impl TlsError {
 #[derive(Clone)]
 pub struct Tls {
     files: TlsFiles,
+    /// The key that encrypts the node's secret files. It decrypts the TLS key file if necessary.
     file_key: Option<FileKey>,
     public_url: Option<String>,
     current: Arc<Mutex<Identity>>,

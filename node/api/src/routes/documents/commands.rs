@@ -234,6 +234,7 @@ pub(crate) async fn record_movement(
         day: date("day", &form.day)?,
         goods: goods.collect(),
     };
+    // An older contract cannot store notes on a movement, such as its voucher number.
     if form.voucher.is_some() {
         require_movement_notes_support(&*node, movement.carnet, "record a voucher number").await?;
     }

@@ -41,13 +41,7 @@ fn mention_answer(
         serde_json::from_str(&mention.document).map_err(parse_error)?,
     );
     let MentioningDocument {
-        record,
-        newest,
-        notarized,
-        document,
-        matching_fields: places,
-        holders,
-        ..
+        record, newest, notarized, document, matching_fields, holders, ..
     } = mention;
     Ok(MentionAnswer {
         record: RawValue::from_string(document).map_err(parse_error)?,
@@ -60,7 +54,7 @@ fn mention_answer(
         recorded_ms: notarized.as_ref().map(|(version, ..)| version.recorded_ms),
         newest_version: newest.as_ref().map(|it| it.number),
         withdrawn: newest.and_then(|it| Some(it.withdrawn?.name().to_owned())),
-        places,
+        places: matching_fields,
         sharing: notarized.and_then(|(_, _, sharing)| sharing),
         holders: holders.into_iter().map(|(holder, _)| holder.into()).collect(),
     })

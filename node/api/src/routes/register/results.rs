@@ -75,6 +75,8 @@ pub(super) struct OpenResult {
     is_awaited: bool,
     concerns: Vec<Concern>,
     pub(super) holders: Vec<Holder>,
+    /// This member's measures since the result, such as suspensions, if the node cannot determine
+    /// whether the result named the affected firms.
     unlinked: Option<UnlinkedMeasures>,
 }
 
@@ -217,7 +219,7 @@ pub(super) async fn open_results(
     let lookup = state.feed.findings.with_links(FINDINGS_WAIT, |index| {
         let view = index.view();
         let notices = index.links.notices(&view, &audience);
-        let mut on_authorizations = Vec::new();
+        let mut authorization_findings = Vec::new();
         for linked in notices
             .iter()
             .filter_map(|it| it.usable_finding)
@@ -227,25 +229,26 @@ pub(super) async fn open_results(
             authorizations
                 .retain(|it| audience.watched.contains(&it.operator) || view.monitors(it));
             authorizations.sort_by_key(|it| !view.monitors(it));
-            on_authorizations.extend(
+            authorization_findings.extend(
                 (!authorizations.is_empty()).then(|| (linked.finding.clone(), authorizations)),
             );
         }
-        on_authorizations.retain(|(finding, _)| {
+        authorization_findings.retain(|(finding, _)| {
             watch
                 .findings
                 .get(&findings_list_key(finding))
                 .is_none_or(|it| *it < finding.recorded_ms)
         });
-        on_authorizations
+        authorization_findings
             .sort_by_key(|(finding, _)| Reverse((finding.is_serious, finding.recorded_ms)));
         let is_supervisor = caller.roles().contains(&Role::Supervisor);
-        let mut own = if is_supervisor { index.links.awaiting_decision(&view) } else { Vec::new() };
-        own.retain(|(finding, _)| {
+        let mut own_findings =
+            if is_supervisor { index.links.awaiting_decision(&view) } else { Vec::new() };
+        own_findings.retain(|(finding, _)| {
             audience.dismissed.get(&finding.key).is_none_or(|it| *it < finding.recorded_ms)
         });
         OpenResults {
-            own_findings: own,
+            own_findings,
             detailed: notices
                 .iter()
                 .take(limit)
@@ -255,7 +258,7 @@ pub(super) async fn open_results(
                 .iter()
                 .map(|it| (it.newest.clone(), it.awaits_document()))
                 .collect(),
-            authorization_findings: on_authorizations,
+            authorization_findings,
         }
     });
     lookup.await.ok()

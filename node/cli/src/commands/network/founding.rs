@@ -1,5 +1,8 @@
 //! `precinto network draft`, `join`, `request`, `sign` and `welcome`: founding a network together,
 //! and joining it later.
+//!
+//! The founders pass a *draft* of the genesis from member to member, and each adds its keys. A node
+//! that joins later sends a *request*, and receives a *welcome*: the data that it needs to start.
 
 use std::path::Path;
 

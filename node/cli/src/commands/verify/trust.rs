@@ -1,4 +1,7 @@
 //! The verifier's trust file (docs/assurance/FORMATS.md).
+//!
+//! Its *pin* is a state of the channel that an earlier proof established. The pin prevents retired
+//! keys from being used to present an older or a different history.
 
 use std::{collections::BTreeMap, path::Path};
 

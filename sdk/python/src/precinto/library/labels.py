@@ -18,6 +18,7 @@ class LabelTable:
     """One version of a table of labels."""
 
     owner: str
+    """Id of the member that owns the table, or `COMMON`."""
     name: str
     version: TableVersion
     classes: dict[str, int]

@@ -3,7 +3,7 @@
 //!
 //! An agreement can be limited to certain categories of irregularity. It then delivers only results
 //! with findings, whose hit rate would be 100 %. A partner's result therefore counts only under an
-//! agreement without that limit, and only with the fields that this agreement shares.
+//! agreement without that limit, and only with the fields that the unlimited agreement shares.
 
 use precinto_api::NodeError;
 use precinto_protocol::{
@@ -15,7 +15,7 @@ use precinto_records::{Facts, RecordType};
 use super::{AgreementView, Basis, Exchange};
 use crate::node::health::clock::wall_clock_ms;
 
-/// The fields by which results are grouped into rates.
+/// The fields by which results are grouped into rates, as JSON pointers.
 const RATED_FIELDS: [&str; 4] =
     ["/selection/reason", "/selection/model", "/lines/0/hs", "/lines/0/origin"];
 
@@ -46,6 +46,8 @@ impl Exchange {
             let biases_rates = |agreements| {
                 hides_rated_field_in_findings(agreements, &query, &all_category_grants, share)
             };
+            // Check a second time as if no agreement withheld photos. That variant applies to a
+            // result if any agreement that covers the result shares photos.
             let findings_only = shares.any(|share| !share.categories.is_empty())
                 && (biases_rates(&agreement_view.agreements[..])
                     || biases_rates(agreement_view.agreements.with_photos()));

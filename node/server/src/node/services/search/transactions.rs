@@ -74,6 +74,7 @@ pub(super) fn page(
 }
 
 /// Returns the events of one item of a block. A block stores its events in the order of its items.
+/// `EventRecord::index` is the index of the item, whereas `Position::index` counts events.
 fn events_of(
     view: &LedgerView,
     block: &BlockSummary,

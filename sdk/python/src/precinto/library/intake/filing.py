@@ -38,10 +38,11 @@ def file_directory(client: Client, asked: Namespace) -> Summary:
     # With `--correct`, decode the stored images too, to check a new bit depth against the pixels.
     read_images(collection, asked.bit_depth, () if asked.correct else stored_scans.by_digest)
     read_annotations(collection, asked)
+    # Decide whether each image without annotated objects is filed, skipped or refused.
     documents.settle_empty(collection, asked)
     summary = Summary(collection, dry_run=asked.dry_run)
     is_table_named = bool(asked.table or asked.table_version)
-    stored_codes = _recorded_codes(collection.having(Result.NEW), stored_scans)
+    stored_codes = _stored_label_codes(collection.having(Result.NEW), stored_scans)
     table = None
     if any(it.annotations for it in collection.having(Result.NEW)) or (is_table_named and stored_codes):
         table = find_labels(client, member, asked.table, asked.table_version)
@@ -69,10 +70,10 @@ def file_directory(client: Client, asked: Namespace) -> Summary:
     return summary
 
 
-def _recorded_codes(items: Sequence[Item], on_record: OnRecord) -> dict[str, set[str]]:
+def _stored_label_codes(items: Sequence[Item], stored_scans: OnRecord) -> dict[str, set[str]]:
     """Returns the labels that the node already stores for the items' files, by digest."""
-    digests = {it.file["sha256"] for it in items} & on_record.by_digest.keys()
-    by_digest = {it: on_record.by_digest[it].document.get("annotations", ()) for it in digests}
+    digests = {it.file["sha256"] for it in items} & stored_scans.by_digest.keys()
+    by_digest = {it: stored_scans.by_digest[it].document.get("annotations", ()) for it in digests}
     return {
         digest: {it["label"] for it in annotations}
         for digest, annotations in by_digest.items()
