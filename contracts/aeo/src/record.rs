@@ -1,4 +1,7 @@
 //! The permitted transitions of an authorization. Only this module writes authorizations.
+//!
+//! An authorization's *history* is the record log of its transitions. Its *time line* is a compact
+//! index of that history, with one [`Moment`] (the times and the new status) for each transition.
 
 use alloc::{format, string::String, vec, vec::Vec};
 

@@ -232,7 +232,8 @@ function* batches(tasks: Task[]): Generator<Task[]> {
 }
 
 /**
- * Writes the pending tasks, status changes first, until `signal` aborts. Throws if the outcome of a batch is unknown.
+ * Writes the pending tasks until `signal` aborts. Tasks with a status change go into the first batches.
+ * Throws if the outcome of a batch is unknown.
  */
 export async function writeTasks(
   kind: RowKind,

@@ -1,4 +1,4 @@
-//! The card of an image classifier, and [`AnyCard`], which holds a card of any kind.
+//! The model card of an image classifier, and [`AnyCard`], which holds a card of any kind.
 //!
 //! `schemas/records/model/4.json` is the schema. The Python SDK trains the classifier; a node only
 //! registers it.

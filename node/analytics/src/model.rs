@@ -10,7 +10,7 @@ use crate::{
     profile::Profile, threat::OVERALL, xgboost,
 };
 
-/// Maximum number of trees of a head.
+/// Maximum number of trees of a [`Head`], the part of a model that computes one score.
 pub const MAX_TREES: usize = 2_000;
 /// Greatest depth of a tree.
 pub const MAX_DEPTH: usize = 10;
@@ -59,8 +59,8 @@ pub struct Model {
     pub(crate) relevant_fields: Fields,
     /// The distributions of inputs and scores in the test period.
     pub(crate) profile: Option<Profile>,
-    /// The holdout model, whose evaluation is on the card, and the first day of its test period. It
-    /// has only the overall head.
+    /// The holdout model, whose evaluation is on the model card, and the first day of its test
+    /// period. The holdout model has only the overall head.
     pub(crate) holdout: Option<(Box<Model>, Date)>,
 }
 
@@ -90,7 +90,7 @@ impl Model {
         overall: Head,
         threats: Vec<(Threat, Head)>,
     ) -> Model {
-        let fields = Fields::default();
+        let relevant_fields = Fields::default();
         let profile = None;
         let holdout = None;
         let mut model = Model {
@@ -99,7 +99,7 @@ impl Model {
             currency,
             overall,
             threats,
-            relevant_fields: fields,
+            relevant_fields,
             profile,
             holdout,
         };

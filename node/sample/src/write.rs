@@ -21,7 +21,7 @@ pub struct Manifest {
     pub from: String,
     /// The day after the last day of the period.
     pub until: String,
-    /// Names of the sample's shapes.
+    /// Names of the sample's *shapes*: the traits of real data that it imitates.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub shapes: Vec<&'static str>,
     /// Number of AEOs in `operators.jsonl`, which has the format of `precinto aeo import`.

@@ -114,7 +114,8 @@ pub(crate) async fn describe_table(publish: &Publish, file: Vec<u8>) -> Result<S
     })
 }
 
-/// The job that reads the codes of a published table.
+/// The job that reads the codes of a published table. Holds the kind of codes, the label of the HS
+/// edition (empty for other tables), and the file's layout.
 #[derive(Serialize, Deserialize)]
 struct LoadCodes(List, String, Option<Layout>);
 

@@ -15,7 +15,7 @@ use crate::{
 /// returns with a different id has lost its votes and acknowledged entries, so its peers refuse it.
 pub type StorageId = [u8; 16];
 
-/// The owner of a storage directory. Written once, at creation, into both databases.
+/// The identity of a storage directory. Written once, at creation, into both databases.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct StorageIdentity {
     /// The id of this installation's storage.

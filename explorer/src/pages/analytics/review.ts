@@ -24,7 +24,7 @@ export interface ModelReview {
   model: string;
   /**
    * `true` if the model was trained on these cases, so that its holdout model was evaluated instead. The holdout model
-   * was trained without the card's test period.
+   * was trained without the model card's test period.
    */
   holdout: boolean;
   verdict: string;
@@ -35,6 +35,7 @@ export interface ModelReview {
   evaluation?: Evaluation;
   threats: Record<string, ThreatHead["evaluation"]>;
   random: Controls;
+  /** The controls that were not chosen at random. */
   selected: Controls;
 }
 

@@ -25,7 +25,7 @@ export function Correct(props: { number: string; record: DetailsRecord; onClose:
   const addressText = useAddressText();
   const [openedVersion] = useState(version);
   // The draft stores only the changed fields, keyed by JSON pointer. It can therefore still be applied if a colleague
-  // saves a newer version.
+  // saves a newer version. `began` is the version that was open when the user first edited the draft.
   const draft = useDraft(
     `details:${props.number}`,
     { edits: {} as Record<string, string>, began: openedVersion },

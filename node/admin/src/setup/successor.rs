@@ -86,7 +86,7 @@ pub struct Successor {
     pub channels: Vec<(String, PathBuf)>,
     /// Accounts that are enabled after a restore; `None` without a restored accounts file.
     pub enabled_accounts: Option<Vec<String>>,
-    /// Warnings and remaining steps for the operator.
+    /// Warnings and remaining steps for the node operator.
     pub warnings: Vec<String>,
 }
 

@@ -1,4 +1,5 @@
 //! Record search, using the vault's [`index`](super::index).
+//! The index stores each search term as a keyed hash, called a *token*.
 
 use precinto_protocol::{hash::Hash, records::RecordId};
 use rocksdb::{DBIterator, Direction, IteratorMode, ReadOptions};
@@ -193,13 +194,13 @@ impl Vault {
     /// describes.
     pub(super) fn commitments_at(
         &self,
-        IndexPosition { commitment_prefix: head, .. }: IndexPosition,
+        IndexPosition { commitment_prefix, .. }: IndexPosition,
     ) -> Result<Vec<Hash>, VaultError> {
-        let from = IteratorMode::From(&head, Direction::Forward);
+        let from = IteratorMode::From(&commitment_prefix, Direction::Forward);
         let mut commitments = Vec::new();
         for row in self.db.iterator_cf(self.table(RECORDS), from) {
             let (row_key, _) = row?;
-            if !row_key.starts_with(&head) {
+            if !row_key.starts_with(&commitment_prefix) {
                 break;
             }
             commitments.extend(row_key.first_chunk().copied().map(Hash));

@@ -60,11 +60,11 @@ impl MissingAuthorizations {
         let counts_as_in_force = |it: &StandingAuthorization| is_in_force(it.standing);
         let mut unmatched_numbers: BTreeSet<&str> = numbers.iter().map(String::as_str).collect();
         let mut absent = Vec::new();
-        let mut in_force = 0;
+        let mut in_force_count = 0;
         let mut replaceable = Vec::new();
         let mut unlisted = BTreeMap::new();
         for (current, version_count) in issued {
-            in_force += usize::from(counts_as_in_force(current));
+            in_force_count += usize::from(counts_as_in_force(current));
             if unmatched_numbers.remove(current.authorization.number.as_str()) {
                 replaceable.extend((!counts_as_in_force(current)).then_some(current));
                 continue;
@@ -98,7 +98,7 @@ impl MissingAuthorizations {
         let refusal = completeness
             .suspension_reason
             .filter(|_| suspension_count > 0)
-            .and_then(|_| completeness.refusal(suspension_count, in_force));
+            .and_then(|_| completeness.refusal(suspension_count, in_force_count));
         let suspension = |(missing, version_count): (&StandingAuthorization, usize)| {
             let request = completeness
                 .suspension_reason
@@ -116,14 +116,14 @@ impl MissingAuthorizations {
         };
         MissingAuthorizations {
             authorizations: absent.into_iter().map(suspension).collect(),
-            in_force_count: in_force,
+            in_force_count,
             refusal,
         }
     }
 }
 
 impl Completeness {
-    fn refusal(self, suspension_count: usize, in_force: usize) -> Option<Error> {
+    fn refusal(self, suspension_count: usize, in_force_count: usize) -> Option<Error> {
         if self.is_partial {
             let message =
                 "the message has only additions or changes, so it does not show what is missing";
@@ -137,12 +137,12 @@ impl Completeness {
             return Some(Error::new("unread-rows", message, "correct the invalid rows"));
         }
         let is_suspiciously_many = (suspension_count > MAX_MISSING_UNCHECKED
-            && suspension_count * MISSING_SHARE_DIVISOR > in_force)
-            || suspension_count * 2 > in_force;
+            && suspension_count * MISSING_SHARE_DIVISOR > in_force_count)
+            || suspension_count * 2 > in_force_count;
         // A lower count than the user confirmed is fine: another import may have made some of the
         // suspensions in the meantime.
         (is_suspiciously_many && self.confirmed_count.is_none_or(|it| it < suspension_count)).then(|| {
-            let message = format!("the file lacks {suspension_count} of the {in_force} authorizations in force, and may be truncated");
+            let message = format!("the file lacks {suspension_count} of the {in_force_count} authorizations in force, and may be truncated");
             Error::new("truncated-list", message, "check that the file is complete, and then confirm that number")
                 .with_remedy(Remedy::new("expect_missing", &[suspension_count.to_string()]))
         })

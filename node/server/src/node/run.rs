@@ -71,6 +71,7 @@ pub(super) struct RunningChannel {
     raft: RaftHandle,
     network: NetworkHandle,
     ledger: LedgerCell,
+    /// Tracks whether this node is cut off.
     link: Link,
     /// Becomes `true` when this node is retired, because its member has replaced it.
     pub(super) retired: watch::Receiver<bool>,
@@ -92,6 +93,7 @@ struct Shared {
     metrics: Arc<Metrics>,
     network: NetworkHandle,
     modules: Modules,
+    /// Exchanges earlier blocks with peers, for nodes that started from a snapshot.
     history: Arc<History>,
     raft: RaftHandle,
     heights: watch::Receiver<u64>,
@@ -144,14 +146,19 @@ impl RunningChannel {
         };
         let peers = contacts.allowed_peers(&nodes, executor.membership());
         let (network, inbox) = start_network(&config, hello, peers).await?;
-        let (nodes_sender, registered) = watch::channel(Arc::new(nodes));
+        let (nodes_sender, registered_nodes) = watch::channel(Arc::new(nodes));
         let (heights, height_receiver) = watch::channel(head.block.height);
         let code = Arc::new(CodeDirectory(config.code.clone()));
         let modules =
             Modules { code, runtime: host.tools.runtime.clone(), network: network.clone() };
         let ledger = LedgerCell::new(ledger);
         let shared = Shared {
-            history: History::new(node.id, ledger.clone(), registered.clone(), network.clone()),
+            history: History::new(
+                node.id,
+                ledger.clone(),
+                registered_nodes.clone(),
+                network.clone(),
+            ),
             modules,
             host,
             genesis,
@@ -172,7 +179,7 @@ impl RunningChannel {
             network,
             raft,
             heights: height_receiver,
-            registered_nodes: registered,
+            registered_nodes,
         };
         let (allow_list, contact_reports, retired) = shared.allow_list(contacts);
 
@@ -185,7 +192,7 @@ impl RunningChannel {
             replica,
             raft_inbox,
             heights,
-            registered: nodes_sender,
+            registered_nodes: nodes_sender,
         });
         owner::spawn_task("allow list", allow_list.run());
         owner::spawn_task("introductions", shared.introducer(contact_reports.clone()).run());
@@ -260,7 +267,7 @@ struct ThreadParts {
     replica: Replica<LogPort>,
     raft_inbox: RaftInbox,
     heights: watch::Sender<u64>,
-    registered: watch::Sender<Arc<Vec<Node>>>,
+    registered_nodes: watch::Sender<Arc<Vec<Node>>>,
 }
 
 /// The components that are needed to serve peers and clients.
@@ -290,8 +297,15 @@ impl Shared {
 
     /// Starts the owner threads, and connects them as the diagram in the parent module shows.
     fn start_threads(&self, threads: ThreadParts) -> Arc<Snapshots> {
-        let ThreadParts { directory, raft_log, executor, replica, raft_inbox, heights, registered } =
-            threads;
+        let ThreadParts {
+            directory,
+            raft_log,
+            executor,
+            replica,
+            raft_inbox,
+            heights,
+            registered_nodes,
+        } = threads;
         let (work, work_inbox) = mpsc::channel();
         let (jobs, jobs_inbox) = mpsc::sync_channel(apply::QUEUE_CAPACITY);
         verify::start(self.host.tools.keys.clone(), work_inbox, jobs);
@@ -301,7 +315,7 @@ impl Shared {
             pending: self.pending.clone(),
             waiters: self.waiters.clone(),
             heights,
-            registered_nodes: registered,
+            registered_nodes,
             halt: self.halt.clone(),
             disk: self.disk.clone(),
             metrics: self.metrics.clone(),
@@ -365,9 +379,9 @@ impl Shared {
         let tlog = self.start_tlog(&config)?;
         let handlers = (&submitter, &endorser, &exchange, &tlog);
         let gossip = self.serve_peers(inbox, handlers, snapshots);
-        let signed = self.start_attestation(gossip, contact_reports, &config)?;
+        let signature_progress = self.start_attestation(gossip, contact_reports, &config)?;
         let evidence_store = self.start_governance_tasks(&config, calls);
-        let signatures = clients::Signatures { signature_progress: signed, evidence_store };
+        let signatures = clients::Signatures { signature_progress, evidence_store };
         self.api_router(&config, (submitter, endorser), (registry, signatures), (exchange, tlog))
     }
 
@@ -508,7 +522,7 @@ impl Shared {
             ledger: self.ledger.clone(),
             provable: self.provable.clone(),
         };
-        let (sender, signed) = watch::channel(SignatureProgress::default());
+        let (sender, signature_progress) = watch::channel(SignatureProgress::default());
         let deps = Dependencies {
             nodes: self.registered_nodes.clone(),
             contact_reports,
@@ -520,7 +534,7 @@ impl Shared {
         let run = attest::run(attester, deps, self.heights.clone(), gossip);
         owner::spawn_task("attestation", run);
         owner::spawn_task("clocks", self.clock_monitor().run());
-        Ok(signed)
+        Ok(signature_progress)
     }
 
     fn fetcher(&self, directory: &ChannelDirectory) -> Fetcher {

@@ -1,4 +1,4 @@
-//! The findings of a verification, and their meanings.
+//! The problems that a check of a node's storage can report (*findings*), and their meanings.
 
 use std::fmt;
 
@@ -106,7 +106,7 @@ pub enum Problem {
     WrongLeaf,
     /// The transaction index points to another transaction's outcome.
     WrongIndex,
-    /// A record log's commitment does not match its entries.
+    /// A record log's Merkle frontier does not match its entries.
     WrongFrontier,
     /// The state root does not match the stored state.
     WrongStateRoot,
@@ -114,7 +114,7 @@ pub enum Problem {
     CheckpointContradictsLog,
     /// A checkpoint covers more leaves than the log has.
     CheckpointAboveLog,
-    /// The record of the last signed checkpoint is missing, or is below this node's largest
+    /// The marker of the last signed checkpoint is missing, or is below this node's largest
     /// checkpoint.
     WrongLastSigned,
     /// A snapshot that is kept for peers is damaged.
@@ -198,7 +198,7 @@ pub struct Finding {
 }
 
 impl Finding {
-    /// Returns the recommended action for the operator.
+    /// Returns the recommended action for the node operator.
     pub fn hint(&self) -> &'static str {
         match self.problem {
             Problem::UnknownFormat => "a newer release wrote this data: use that release",

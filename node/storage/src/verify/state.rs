@@ -83,6 +83,7 @@ fn plain_entry(row: Result<Row, StorageError>) -> LoadedEntry {
 fn record_log_entry(row: Result<Row, StorageError>) -> LoadedEntry {
     let Row { key, body } = row?;
     let head: RecordLogHead = decode(Table::RecordLogs, &key, &body?)?;
+    // The field `commitment` holds the record log's encoded Merkle frontier.
     let log: Frontier = cbor::decode(&head.commitment).map_err(|error| {
         StorageError::corrupt(Table::RecordLogs.name(), &key, error.to_string())
     })?;

@@ -49,6 +49,7 @@ function Workbench({ scan, viewer, task, onSaved, onClose, tables }: Props & Sch
   const t = useText("scan", "common");
   const { pseudonym } = useSession().account;
   const draft = useEditorDraft(scan, task);
+  // A mark is a shape with its label and the index of its image.
   const { marks } = draft;
   const choice = useTableChoice(scan, tables, draft);
   const storedClasses = useClasses(scan);

@@ -1,6 +1,9 @@
 //! Detects overtaken files. A file is overtaken if newer data changes one of its answers. To find
 //! out, each file's questions are answered again using the newest signed data from all files
 //! (docs/assurance/FORMATS.md).
+//!
+//! A *listing* proves the entries of the ledger's state under one key prefix. Its *records* are
+//! these entries, not private records.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -37,9 +40,9 @@ pub(super) struct Query {
 pub(super) enum QueryKind {
     /// The question that a proof file stores.
     Stored(Question),
-    /// All claims of a proof that stores no question, except claims about records.
+    /// All claims of a proof that stores no question, except claims about private records.
     Claims,
-    /// Whether this version of a record is current.
+    /// Whether this version of a private record is current.
     Version(ShownVersion),
     /// The eligibility of one entry of a list proof.
     Row(Inquiry, ListRow),
@@ -236,7 +239,7 @@ impl NewestData {
             QueryKind::Row(inquiry, row) => {
                 list::reevaluate(inquiry, row, as_of, (bundle, proven), ctx)
             }
-            about => bundle::reevaluate(about, as_of, (bundle, proven), ctx),
+            kind => bundle::reevaluate(kind, as_of, (bundle, proven), ctx),
         };
         Some((answer.unwrap_or_else(|error| format!("{error:#}")), inputs))
     }

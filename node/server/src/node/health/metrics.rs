@@ -30,7 +30,7 @@ pub(super) const ALARMS: [&str; 21] = [
     "stalled",
     "snapshot",
     "no-snapshot",
-    "history",
+    "history", // fetching the blocks before a snapshot failed
     "contradiction",
     "misconduct",
     "split",
@@ -43,7 +43,7 @@ pub(super) const ALARMS: [&str; 21] = [
     "clock",
     "record",
     "quota",
-    "reading",
+    "reading", // a partner's access report is missing, or shows unusually many reads
     "vault",
 ];
 
@@ -61,7 +61,7 @@ pub(in crate::node) struct Metrics {
     pub endorsements: IntCounterVec,
     /// Alarms by kind.
     pub alarms: IntCounterVec,
-    /// The conditions and recent alarms that need an operator's attention.
+    /// The conditions and recent alarms that need a node operator's attention.
     pub problems: Problems,
     /// Start time of the last good backup.
     pub last_backup_time: IntGauge,
@@ -122,14 +122,14 @@ impl Metrics {
             "Endorsement requests to this node, by answer.",
             &["answer"],
         )?;
-        let received = registrar.counters(
+        let received_records = registrar.counters(
             "precinto_received_records_total",
             "Private records received from other nodes, by result: verified, or the defect.",
             &["result"],
         )?;
         // Export these as zero from the start, so that Prometheus sees the first increase.
         endorsements.with_label_values(&["endorsed"]);
-        received.with_label_values(&["verified"]);
+        received_records.with_label_values(&["verified"]);
         #[cfg(target_os = "linux")]
         registrar
             .0
@@ -162,7 +162,7 @@ impl Metrics {
                 "Submissions at this node, by result: accepted, or the error code.",
                 &["result"],
             )?,
-            received_records: received,
+            received_records,
             delivered_records: registrar.counter(
                 "precinto_given_records_total",
                 "Private records delivered to other members' nodes.",

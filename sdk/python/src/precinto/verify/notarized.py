@@ -64,7 +64,10 @@ class Disclosed:
 
 
 def versions(record: Record, contract: str | None) -> Iterator[RecordVersion]:
-    """Yields the record versions that are stored under a state key, and skips other values."""
+    """Yields the record versions that are stored under a state key, and skips other values.
+
+    The parameter `record` is that key's entry in the ledger's state, not a private record.
+    """
     value = record.value
     for encoded in (value,) if isinstance(value, bytes) else (it.payload for it in value):
         try:

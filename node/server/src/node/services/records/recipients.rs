@@ -134,7 +134,7 @@ mod tests {
         let hidden = "/operators/0/value";
         let shown = "/author/remarks";
         // The holder last received version 2, under the agreement that withholds the operators.
-        for (version, current_ms, place, replaced, expected) in [
+        for (version, current_period_ms, pointer, replaced_erasure, expected) in [
             (2, 25..u64::MAX, shown, None, Received::Yes),
             (2, 25..u64::MAX, hidden, None, Received::No),
             (2, 25..u64::MAX, hidden, Some(erasure), Received::Possibly),
@@ -150,19 +150,15 @@ mod tests {
                 delivered_ms: 30,
                 verified: true,
                 destroyed_ms: None,
-                replaced_erasure: replaced,
+                replaced_erasure,
                 readers: vec![],
             };
-            let fields = Fields {
-                record: &record,
-                version,
-                current_period_ms: current_ms,
-                pointers: &[place.into()],
-            };
+            let fields =
+                Fields { record: &record, version, current_period_ms, pointers: &[pointer.into()] };
             assert_eq!(
                 fields.received(&agreements, &holder, Some(2)),
                 expected,
-                "{version} {place}"
+                "{version} {pointer}"
             );
         }
     }

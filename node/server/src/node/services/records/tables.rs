@@ -64,8 +64,8 @@ impl Content {
     }
 }
 
-/// A version of a code list. A record states which HS edition or taxonomy it uses, regardless of
-/// which one is in force.
+/// A version of a code list. A record states which HS edition or taxonomy (table of image labels)
+/// it uses, regardless of which one is in force.
 #[derive(PartialEq, Eq, Debug)]
 enum List {
     /// A code list, with its name and its effective date.
