@@ -28,13 +28,14 @@ pub struct Assignment {
     period: Period,
     today: Date,
     results: Vec<PackedResult>,
+    /// `tables` and the declared aliases, prepared for lookups.
     references: Arc<References>,
     tables: PublishedTables,
 }
 
 impl Assignment {
-    /// Creates an assignment from a snapshot of the history's results. `tables` must be the tables
-    /// from which the history's references were built.
+    /// Creates an assignment from a snapshot of the control results in `history`. `tables` must be
+    /// the tables from which `history.references` was built.
     pub fn new(
         member: &str,
         (history, tables): (&History, &PublishedTables),
@@ -65,7 +66,7 @@ impl Assignment {
     }
 
     /// Encodes the assignment for [`Assignment::decode`]. Returns several buffers, so that the
-    /// history's results are shared instead of copied.
+    /// control results are shared instead of copied.
     ///
     /// # Panics
     /// Never: writing to memory cannot fail.
@@ -78,9 +79,12 @@ impl Assignment {
                 aliases.entry(scheme).or_default().insert(identifier.to_string(), firm);
             }
         }
-        let (files, cards): (Vec<&ByteSlice>, Vec<_>) =
-            self.models.iter().map(|(file, card)| (<&ByteSlice>::from(&file[..]), card)).unzip();
-        let json = serde_json::json!([cards, self.tables]).to_string();
+        let (files, descriptions): (Vec<&ByteSlice>, Vec<_>) = self
+            .models
+            .iter()
+            .map(|(file, description)| (<&ByteSlice>::from(&file[..]), description))
+            .unzip();
+        let json = serde_json::json!([descriptions, self.tables]).to_string();
         let header =
             (&self.member, files, json, self.period.from, self.period.until, self.today, aliases);
         let mut encoder = Encoder::new(Vec::new());
@@ -99,7 +103,7 @@ impl Assignment {
             decoder
                 .decode::<(_, Vec<&ByteSlice>, &str, Option<Date>, Option<Date>, Date, Aliases)>(
                 )?;
-        let (cards, tables): (Vec<ModelDescription>, _) =
+        let (descriptions, tables): (Vec<ModelDescription>, _) =
             serde_json::from_str(json).map_err(decode::Error::message)?;
         let mut results = Vec::new();
         while decoder.position() < bytes.len() {
@@ -109,7 +113,7 @@ impl Assignment {
             move |scheme, identifier: &str| aliases.get(&scheme)?.get(identifier).copied();
         Ok(Assignment {
             member,
-            models: files.into_iter().map(|it| it.to_vec()).zip(cards).collect(),
+            models: files.into_iter().map(|it| it.to_vec()).zip(descriptions).collect(),
             period: Period { from, until },
             today,
             results,

@@ -1,5 +1,5 @@
-//! Decides whether a model performs well enough: on its card, and on the newest controls since its
-//! training.
+//! Decides whether a model performs well enough: in the test that its model card reports, and on
+//! the newest controls since its training. A *case* is a consignment whose outcome is known.
 
 use std::fmt;
 
@@ -36,10 +36,10 @@ const DEFAULT_EXPECTED_METRICS: [f64; 2] = [0.65, 0.15];
 
 /// The inspection budget, in percent of the cases, at which a model's recall must beat random
 /// choice.
-const BUDGET: u8 = 5;
+const BUDGET_PERCENT: u8 = 5;
 
-/// Minimum number of cases for testing the recall. [`BUDGET`] then selects ten cases, enough to
-/// distinguish the model from chance.
+/// Minimum number of cases for testing the recall. [`BUDGET_PERCENT`] then selects ten cases,
+/// enough to distinguish the model from chance.
 const MIN_CASES_FOR_RECALL: u64 = 200;
 
 /// A model is clearly worse than its card if its AUC has fallen by at least this much. The fall
@@ -347,19 +347,20 @@ impl Evaluation {
 /// choice achieves.
 fn tested_metrics(metrics: &Metrics, cases: u64) -> impl Iterator<Item = (Estimate, f64)> {
     let recall = metrics
-        .at_percent(BUDGET)
+        .at_percent(BUDGET_PERCENT)
         .filter(|_| cases >= MIN_CASES_FOR_RECALL)
-        .map(|it| (it.recall, f64::from(BUDGET) / 100.0));
+        .map(|it| (it.recall, f64::from(BUDGET_PERCENT) / 100.0));
     [(metrics.auc, 0.5)].into_iter().chain(recall)
 }
 
+/// Returns a warning unless the model clearly beats random choice in all [`tested_metrics`].
 fn weakness(metrics: &Metrics, case_count: u64, cases_phrase: &str) -> Option<Warning> {
-    let recall = metrics.at_percent(BUDGET)?.recall;
+    let recall = metrics.at_percent(BUDGET_PERCENT)?.recall;
     let auc = metrics.auc;
-    let chance = f64::from(BUDGET) / 100.0;
+    let chance = f64::from(BUDGET_PERCENT) / 100.0;
     let message = match auc.low.0 > 0.5 {
         true => format!(
-            "The model's highest scores are not clearly better than random choice. {cases_phrase}, its recall at {BUDGET} % is \
+            "The model's highest scores are not clearly better than random choice. {cases_phrase}, its recall at {BUDGET_PERCENT} % is \
              {recall} against {chance:.2}, although its AUC is {auc}."
         ),
         false => format!(

@@ -6,6 +6,9 @@
 //! passes raft-rs a snapshot message as if the current leader had just sent it. The resulting write
 //! task swaps the ledger and resets the log. While an offer is open, other offers are ignored; the
 //! leader repeats its offer.
+//!
+//! The *owner* is the code that drives the replica and does its I/O: the node's `raft` thread, or
+//! the simulator. A [`SnapshotMark`] identifies a snapshot by its Raft index and term.
 
 use std::collections::BTreeMap;
 

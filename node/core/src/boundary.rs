@@ -1,4 +1,5 @@
 //! Finds the block at which the log had a given size, and the log's root at that block.
+//! "The log" is the ledger's Merkle log, not the Raft log; its size is its number of leaves.
 
 use precinto_protocol::{hash::Hash, log};
 use precinto_storage::{BlockSummary, LedgerView, StorageError};

@@ -19,8 +19,8 @@
 //! * Statuses and eligibility come from the functions of `precinto_protocol`, which verifiers use
 //!   too.
 //! * An entry gets no verdict if it only resembles a name, fits several operators, or has
-//!   contradictory parts. Only an officer's decision ([`Checker::apply_confirmation`]) settles a name that
-//!   is similar or ambiguous.
+//!   contradictory parts. Only an officer's decision ([`Checker::apply_confirmation`]) settles a
+//!   name that is similar or ambiguous.
 //!
 //! # What this crate must never depend on
 //! Storage, network, clocks and randomness.

@@ -91,7 +91,7 @@ impl<'w> Control<'w> {
             Check::Dismissal if !reason.implies_suspicion() => Check::Documents,
             check => sample.effective_check(&declaration, check),
         };
-        let ended = match check {
+        let ended_at = match check {
             Check::Audit => {
                 sample.calendar.draw_time_weeks_after(declaration.accepted_at, &mut rng)
             }
@@ -99,8 +99,8 @@ impl<'w> Control<'w> {
         };
         Control {
             number,
-            ended_at: ended,
-            entered_at: sample.calendar.draw_entry_time(ended, &mut rng),
+            ended_at,
+            entered_at: sample.calendar.draw_entry_time(ended_at, &mut rng),
             detected_irregularity: declaration
                 .consignment
                 .irregularity
@@ -123,11 +123,11 @@ impl<'w> Control<'w> {
     ) -> Control<'w> {
         let Options { declarations, control_results, .. } = sample.options;
         let mut rng = sample.rng("confirmation", scan_index);
-        let ended = sample.calendar.draw_control_time(captured_at, &mut rng);
+        let ended_at = sample.calendar.draw_control_time(captured_at, &mut rng);
         Control {
             number: control_results + scan_index,
-            ended_at: ended,
-            entered_at: sample.calendar.draw_entry_time(ended, &mut rng),
+            ended_at,
+            entered_at: sample.calendar.draw_entry_time(ended_at, &mut rng),
             detected_irregularity: consignment.irregularity,
             declaration: Declaration::for_consignment(
                 sample,

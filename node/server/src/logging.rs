@@ -21,8 +21,8 @@ const FILTER_VARIABLE: &str = "PRECINTO_LOG";
 const COMMAND_FILTER: &str = "warn";
 
 /// Pairs of a parent module and a submodule that only groups other modules. The grouping module is
-/// left out of log targets, so that moving a module between groups does not break an operator's
-/// filter.
+/// left out of log targets, so that moving a module between groups does not break a node
+/// operator's filter.
 const GROUPS: [(&str, &str); 6] = [
     ("precinto_server::node::", "health::"),
     ("precinto_server::node::", "ledger::"),

@@ -1,5 +1,5 @@
-//! Files that members pass to each other: drafts, requests and welcomes. A checksum detects damage
-//! in transit.
+//! Files that members pass to each other: drafts of a network or channel, requests to join, and the
+//! replies to those requests (*welcomes*). A checksum detects damage in transit.
 
 use std::path::Path;
 

@@ -114,6 +114,8 @@ pub(super) fn number_contains_status(number: &str) -> bool {
 pub(super) fn name_contains_status(name: &str) -> bool {
     let name = name.replace('.', "");
     let all_words = words(&name).collect::<Vec<_>>().join(" ");
+    // `ADVERSE` words always suggest that an authorization is not valid. `DOUBTFUL` words also
+    // occur in ordinary names, such as `Baja California`.
     if !ADVERSE.occurs_in(&all_words) && !DOUBTFUL.occurs_in(&all_words) {
         return false;
     }

@@ -7,10 +7,11 @@
 //!                                                  |
 //!                                                  +--> heights: waiters, events, attestation
 //! ```
-//! Owner threads ([`owner`]) hold all mutable state. Tokio tasks only read that state: they serve
-//! peers and, on separate threads, [`clients`]. Every queue is bounded, by its own capacity or by
-//! the Raft replica's limits on entries in flight. The HTTP API passes transactions to `port`, and
-//! `ledger` orders and executes them. For private records, the API calls `services`.
+//! Each piece of mutable state belongs to one thread, its [`owner`]. Tokio tasks only read that
+//! state: they serve peers and, on separate threads, [`clients`]. Every queue is bounded, by its
+//! own capacity or by the Raft replica's limits on entries in flight. The HTTP API passes
+//! transactions to `port`, and `ledger` orders and executes them. For private records, the API
+//! calls `services`.
 
 mod clients;
 mod health;

@@ -1,4 +1,6 @@
 //! Compares a ledger with the ledger that a replay of its blocks produced.
+//!
+//! Here a [`Finding`] is one difference between the two ledgers.
 
 use std::cmp::Ordering;
 

@@ -1,4 +1,5 @@
-//! Matching of signers to the terms of one alternative of a policy.
+//! Matching of signers to the terms of one alternative of a policy. A *term* is one requirement,
+//! such as `2 of members.officer`; an *alternative* is a set of terms that must all be met.
 //!
 //! A term has one *slot* for each signature that it needs, and accepts at most one signer of each
 //! *group*. If the term needs different members, a group is all signers of one member; otherwise
@@ -96,6 +97,7 @@ impl<'a> Matching<'a> {
     fn is_eligible(&self, term: usize, signer: usize) -> bool {
         let Term { scope, role, .. } = self.terms[term];
         let signer = self.signers[signer];
+        // In a policy, `owner` means the author's member. The author is signer 0.
         let in_scope = match scope {
             MemberScope::Owner => signer.member == self.signers[0].member,
             MemberScope::Other => signer.member != self.signers[0].member,

@@ -1,4 +1,7 @@
 //! Builds a tree from left to right, out of new leaves and unchanged subtrees of an older tree.
+//!
+//! A *bucket* is a small subtree that is packed into one allocation. A [`Span`] is a subtree within
+//! a bucket.
 
 use alloc::{sync::Arc, vec::Vec};
 

@@ -21,6 +21,7 @@ class ListQuestion(TypedDict, total=False):
     member: str
     """Only authorizations that this member granted."""
     standing: str
+    """Only authorizations with this status, such as `valid` or `suspended`."""
     type: str
     role: str
     mra: str
@@ -30,7 +31,9 @@ class ListQuestion(TypedDict, total=False):
     ends_by: date
     """Only authorizations whose last day (UTC) is no later than this day."""
     effective: When
+    """Effective time: the time for which the status is requested."""
     known: When
+    """Recorded time: only changes that the ledger had recorded by then count."""
     cursor: str
     """The cursor from which to resume: `Page.next`."""
     limit: int

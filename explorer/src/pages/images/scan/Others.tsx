@@ -1,6 +1,6 @@
 /**
  * Tells an annotator that other people have already annotated the scan. Their shapes stay hidden until the annotator
- * asks for them.
+ * asks for them. A mark is a labelled shape, and `marks` is this annotator's draft.
  */
 import { type ReactElement, useState } from "react";
 import { useSession } from "../../../api/session";

@@ -1,4 +1,5 @@
-//! Lists of documents, filtered by issuer, by holder or by the content of their records.
+//! Lists of trade documents, such as certificates of origin, filtered by issuer, by holder or by
+//! the content of their private records.
 
 use std::sync::Arc;
 

@@ -64,17 +64,20 @@ impl RegisterReader {
     async fn new(
         state: &AppState,
         caller: &Caller,
-        naming: NameRequirement,
+        name_requirement: NameRequirement,
     ) -> Result<RegisterReader, ApiError> {
         let (members, countries) =
             state.node.members().await?.into_iter().map(|it| (it.id, it.country)).unzip();
-        let naming = match naming {
-            NameRequirement::Required if may_read_names(caller) => naming,
-            NameRequirement::Preferred if may_read(state, caller, RecordType::Aeo).await => naming,
+        let name_requirement = match name_requirement {
+            NameRequirement::Required if may_read_names(caller) => name_requirement,
+            NameRequirement::Preferred if may_read(state, caller, RecordType::Aeo).await => {
+                name_requirement
+            }
             _ => NameRequirement::Unneeded,
         };
-        let Snapshot { names, register, removals, .. } = state.extender.snapshot(naming).await?;
-        let names = names.filter(|_| naming != NameRequirement::Unneeded);
+        let Snapshot { names, register, removals, .. } =
+            state.extender.snapshot(name_requirement).await?;
+        let names = names.filter(|_| name_requirement != NameRequirement::Unneeded);
         Ok(RegisterReader {
             node: state.node.clone(),
             register,

@@ -156,6 +156,7 @@ pub(super) fn threat_table(threats: &[ThreatCard]) -> Table {
     for ThreatCard { threat, findings, evaluation, .. } in threats {
         let cells = evaluation.as_ref().and_then(|evaluation| {
             let threat_recall = evaluation.metrics.at_percent(THREAT_BUDGET_PERCENT)?.recall;
+            // `single` holds the metrics of the model's overall score on this threat.
             let overall_recall = evaluation.single.at_percent(THREAT_BUDGET_PERCENT)?.recall;
             Some([
                 evaluation.findings.to_string(),

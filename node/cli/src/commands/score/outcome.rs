@@ -98,6 +98,7 @@ impl Outcome {
         for Fault { pointer, code, hint } in &score.faults {
             output::notice(format_args!("line {place}: {pointer:?} {hint} [{code}]"));
         }
+        // `score.line` is the declaration's riskiest line of goods, not a line of the file.
         let (Some(reference), Some(value), Some(line)) =
             (&score.reference, score.score, score.line)
         else {

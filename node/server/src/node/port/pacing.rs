@@ -1,4 +1,4 @@
-//! Slows this node's clients down while the members that sign the log fall behind.
+//! Slows this node's clients down while the members that sign checkpoints fall behind.
 //!
 //! Raft does not wait for a follower's execution. If a lagging member is needed for the majority,
 //! every node retains the states that await its signature, and proofs grow stale.

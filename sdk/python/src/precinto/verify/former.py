@@ -24,7 +24,7 @@ class Membership:
 
 
 def removal_time(record: Record) -> datetime:
-    """Reads the registry's entry about a former member."""
+    """Reads the time of removal from `record`, the registry's state entry about a former member."""
     return read_all(record.value if isinstance(record.value, bytes) else b"", "former member", _read_time)
 
 

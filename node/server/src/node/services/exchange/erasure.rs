@@ -154,6 +154,7 @@ impl Exchange {
         }
     }
 
+    /// Removes the keys and search tokens of erased records from the vault's files.
     fn wipe(&self) -> Result<(), NodeError> {
         self.vault.wipe().map_err(|error| {
             if !matches!(error, VaultError::Full) {

@@ -183,8 +183,8 @@ impl Inner {
         let newest = (record_type, version);
         let access_for_purpose =
             purpose.map(|_| self.exchange.read_newest(agreement_view, newest, purpose));
-        let usable = access_for_purpose.transpose()?.flatten();
-        let usable = usable.map(|access| {
+        let permitted_use = access_for_purpose.transpose()?.flatten();
+        let permitted_use = permitted_use.map(|access| {
             (
                 visible_fields_digest(version, &access),
                 access.sharing.and_then(|it| it.keep_until_ms),
@@ -194,7 +194,7 @@ impl Inner {
         Ok(ShownRecord {
             stored: self.record_view(agreement_view, newest, recorded, Some(access))?,
             digest,
-            permitted_use: usable,
+            permitted_use,
         })
     }
 
