@@ -18,7 +18,7 @@
 //! contract only stores the bytes.
 //!
 //! # Invariants
-//! * The commitment of a model never changes, so an approval always refers to the same card.
+//! * The commitment of a model never changes, so an approval always refers to the same model card.
 //! * A member has at most one active model, and that model is not withdrawn.
 //! * The person who activates or approves a model is not the person who registered it (four-eyes
 //!   approval).

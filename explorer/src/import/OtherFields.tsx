@@ -50,6 +50,7 @@ export function OtherFields({ sources, columns, words, conversionButton, onChang
     );
   }
 
+  /** Lets the user choose the columns (`digest`) from which the node derives each record's reference. */
   function derivationControl(field: string, digest: string[]): ReactElement {
     const isUsed = (column: FileColumn): boolean => digest.some((it) => isNamed(column, it));
     const inOrder = (names: string[]): string[] => columns.map((it) => it.name).filter((it) => names.includes(it));

@@ -9,6 +9,7 @@ export interface Rows<T> {
 }
 
 const MAX_ATTEMPTS = 3;
+/** Pause before the first retry of a page. Each further retry waits this much longer. */
 const RETRY_MS = 1_000;
 
 /**

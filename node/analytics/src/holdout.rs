@@ -1,5 +1,5 @@
 //! Checks the holdout model that comes with an imported model. A holdout model is trained without
-//! the test period, and the card shows its metrics.
+//! the test period, and the model card shows the holdout model's metrics.
 
 use crate::{History, Input, Model, ModelError, Row, TrainingSet, threat::OVERALL};
 

@@ -1,4 +1,7 @@
 //! The scores of a declaration.
+//!
+//! A *head* is a set of trees that computes one score: the overall score, or that of one threat.
+//! The *history* is the collection of control results from which the features are computed.
 
 use serde::Serialize;
 

@@ -35,9 +35,9 @@ pub enum Input {
         /// An encoded message from the peer's [`Output::messages`].
         bytes: Vec<u8>,
     },
-    /// An opaque transaction to order. Refused transactions are returned in [`Output::returned_transactions`].
-    /// An accepted transaction may still be lost if leadership changes. Submit it again in that
-    /// case: execution drops duplicates.
+    /// An opaque transaction to order. Refused transactions are returned in
+    /// [`Output::returned_transactions`]. An accepted transaction may still be lost if leadership
+    /// changes. Submit it again in that case: execution drops duplicates.
     Submit(Vec<u8>),
     /// A linearizable read. The value is an id that identifies its result in [`Output::reads`].
     Read(u64),
@@ -125,7 +125,7 @@ pub struct Output {
     /// Drop the log up to and including this entry, but remember the entry's index and term. Best
     /// effort.
     pub compact: Option<SnapshotMark>,
-    /// Events to report to the operator.
+    /// Events to report to the node operator.
     pub alarms: Vec<Alarm>,
 }
 
@@ -209,7 +209,7 @@ pub struct SnapshotOffer {
     pub manifest: Vec<u8>,
 }
 
-/// An event to report to the operator. The replica continues, except after
+/// An event to report to the node operator. The replica continues, except after
 /// [`MessageRefusal::LogLost`].
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum Alarm {

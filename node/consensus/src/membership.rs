@@ -1,9 +1,9 @@
 //! Changes of the Raft group's membership: their log entries, and how the leader proposes them.
 //!
-//! [`crate::Input::RegisteredNodes`] reports the membership that the registry requires. The leader proposes
-//! one change towards that membership at a time. When the entry is executed, every node decides in
-//! the same way whether the change takes effect ([`crate::Input::MembershipChanged`]). The entry holds one
-//! change in the encoding of raft-rs.
+//! [`crate::Input::RegisteredNodes`] reports the membership that the registry requires. The leader
+//! proposes one change towards that membership at a time. When the entry is executed, every node
+//! decides in the same way whether the change takes effect ([`crate::Input::MembershipChanged`]).
+//! The entry holds one change in the encoding of raft-rs.
 
 use precinto_protocol::{
     identity::NodeId,

@@ -2,8 +2,9 @@
 //!
 //! A transaction is tracked by the node that received it from the client, and also by the leader to
 //! which that node forwarded it. A pending transaction is resent after every leader change, and
-//! periodically, so it survives the loss of a leader. Replay protection makes resending safe. Each
-//! transaction is tracked only once, so a busy leader is not flooded with duplicates.
+//! periodically, so it survives the loss of a leader. Replay protection makes resending safe. On
+//! one node, each transaction is tracked only once, so a busy leader is not flooded with
+//! duplicates.
 
 use std::{
     collections::{BTreeMap, BTreeSet, VecDeque},

@@ -1,4 +1,7 @@
 //! Builds proof bundles from a signed version of the ledger.
+//!
+//! A *version* is the ledger's state at the end of one block. A *record* here is an entry of that
+//! state (a plain value or a record log), not a private record.
 
 use precinto_protocol::{
     block::Block,

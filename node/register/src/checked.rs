@@ -1,4 +1,4 @@
-//! The result for one entry of a list.
+//! The result of a list check for one entry, which names the operator to look up.
 
 use std::collections::BTreeSet;
 
@@ -146,7 +146,8 @@ impl CheckedEntry {
     }
 }
 
-/// Removes duplicates, moves valid authorizations to the front, and keeps at most [`MAX_OTHER_AUTHORIZATIONS`].
+/// Removes duplicates, moves valid authorizations to the front, and keeps at most
+/// [`MAX_OTHER_AUTHORIZATIONS`].
 pub(crate) fn valid_first(
     mut authorizations: Vec<StandingAuthorization>,
 ) -> Vec<StandingAuthorization> {

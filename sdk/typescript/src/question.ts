@@ -100,7 +100,7 @@ export function readQuestion(reader: CborReader): Question {
 }
 
 /**
- * Answers a question from a verified proof: the stored one, or any other.
+ * Answers a question from a verified proof. The question need not be the one that the proof stores.
  *
  * @param hasKey whether the question's tag was checked with the lookup key
  */
@@ -165,6 +165,7 @@ function evaluateQuestion(proven: Proven, question: Question): PartialAnswer {
   }
 }
 
+/** Whether a listing holds a document's log of changes, whose state key starts with the component "h". */
 function isHistory({ prefix }: ProvenListing): boolean {
   return new TextDecoder().decode(parseKey(prefix)?.components[0]) === "h";
 }

@@ -59,14 +59,14 @@ export function Awaiting({ hasNotices }: { hasNotices: boolean }): ReactElement 
     gcTime: 0,
   });
   const keys = useQuery({ ...EXPIRING_KEYS, enabled: hasAnyRole("admin") });
-  const ballots = useQuery({ ...PENDING, enabled: hasAnyRole("admin") });
+  const governanceProposals = useQuery({ ...PENDING, enabled: hasAnyRole("admin") });
   const summary = useSummary();
 
   const partnerNames = (ids: string[]): string => format.list(ids.filter((it) => it !== member).map(members.name));
   const items: PendingItem[] = [
     // Check the role again. Other sections share these queries, so a query can have cached data even if it is disabled
     // here.
-    ...((hasAnyRole("admin") && ballots.data) || [])
+    ...((hasAnyRole("admin") && governanceProposals.data) || [])
       .filter((it) => needsBallot(it, member))
       .map(({ id, changes, expires_ms }) => ({
         id: `ballot-${id}`,
@@ -120,7 +120,7 @@ export function Awaiting({ hasNotices }: { hasNotices: boolean }): ReactElement 
     (it) => isSupervisor && !it.expired && it.proposed_by.pseudonym !== account.pseudonym,
   );
   const count = items.length + (approvable?.length ?? 0);
-  const allQueries = [aeoProposals, arrangements, agreements, recordProposals, models, keys, ballots];
+  const allQueries = [aeoProposals, arrangements, agreements, recordProposals, models, keys, governanceProposals];
   const error = allQueries.find((it) => it.error)?.error;
   if (allQueries.some((it) => it.isLoading)) return <Loading />;
   return (

@@ -1,5 +1,7 @@
 //! Checks that the vault is consistent, and that it holds every record that the ledger lists for
 //! this member.
+//!
+//! A *finding* here is one problem that a check found.
 
 use std::time::Instant;
 
@@ -19,8 +21,8 @@ use precinto_storage::{
 
 use super::CheckResult;
 
-/// Maximum number of findings that a check lists. The limit is high, because an operator needs the
-/// ids of the missing records to submit them again.
+/// Maximum number of findings that a check lists. The limit is high, because a node operator needs
+/// the ids of the missing records to submit them again.
 const MAX_FINDINGS: usize = 10_000;
 
 /// Runs the checks `vault` and `own-records`. If the vault cannot be opened for a reason other than

@@ -112,6 +112,7 @@ struct Keys {
     configuration: Configuration,
     identities: Vec<Identity>,
     channel_created_ms: u64,
+    /// Ledger time of the state that was read.
     time_ms: u64,
 }
 
@@ -167,6 +168,8 @@ fn compare(main: &Keys, channel_keys: &Keys, name: &str, member: &str) -> Vec<Ch
         add(codes::GOVERNANCE_NOT_ENABLED, None, message.into(), commands);
     }
 
+    // The signer set also lists root keys, with ids from `FIRST_ROOT_SIGNER` on. It keeps the old
+    // root key until the next seal.
     let mut signers = channel_keys.configuration.signers.signers.iter();
     if root != main_root {
         let message = format!(

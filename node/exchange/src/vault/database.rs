@@ -84,7 +84,7 @@ fn options() -> Options {
     options.set_keep_log_file_num(2);
     // Start a new manifest at each change, and log only warnings and errors. A manifest contains
     // the first and last key of every table file that it has ever listed, and the info log contains
-    // keys too. Such a key may be a search token of an erased record.
+    // keys too. Such a key may be derived from a search term of an erased record.
     options.set_max_manifest_file_size(1);
     options.set_log_level(LogLevel::Warn);
     options

@@ -22,7 +22,7 @@ use crate::{
 };
 
 const HS: &str = "lines/0/hs";
-const FINDING: &str = "irregularities/0/type";
+const IRREGULARITY: &str = "irregularities/0/type";
 const DRUG: &str = "irregularities/0/drug/type";
 
 /// Conditional requirements of a control result, as `(field, values, required fields)`. If `field`
@@ -32,8 +32,8 @@ pub(super) const CONDITIONS: [(&str, &[&str], &[&str]); 5] = [
     ("kind", &["dismissal"], &["selection/suspicions/0/type", "selection/suspicions/0/verdict"]),
     ("selection/reason", &["risk-rule"], &["selection/rule"]),
     ("selection/reason", &["model"], &["selection/model"]),
-    ("result", &["A4", "A5", "B1", "B3"], &[FINDING, "irregularities/0/severity"]),
-    (FINDING, &["drugs"], &[DRUG, "irregularities/0/drug/form"]),
+    ("result", &["A4", "A5", "B1", "B3"], &[IRREGULARITY, "irregularities/0/severity"]),
+    (IRREGULARITY, &["drugs"], &[DRUG, "irregularities/0/drug/form"]),
 ];
 
 /// Advice shown for fields of a control result, to help the user choose valid columns and
@@ -77,6 +77,7 @@ const COMMON_OPTIONAL_FIELDS: [&str; 10] = [
 
 pub(crate) struct RecordTarget {
     record_type: RecordType,
+    /// The fields that a record of this type can have, with their kinds of value.
     shape: Shape,
 }
 
@@ -177,11 +178,11 @@ impl RecordTarget {
                     && self.fits(field, column)
                     && (!is_vague || has_code_labels(field))
             });
-            let finding_field = candidates.iter().find(|field| {
+            let irregularity_field = candidates.iter().find(|field| {
                 field.starts_with("irregularities/") && (sources.has(DRUG) || !sources.has(HS))
             });
             let line_field = candidates.iter().find(|it| it.starts_with("lines/"));
-            if let Some(field) = finding_field.or(line_field).or(candidates.first())
+            if let Some(field) = irregularity_field.or(line_field).or(candidates.first())
                 && let Some(rule) = sources.assign(field, column)
             {
                 rule.scale = mass.map(|(_, scale)| scale).filter(|it| *it != 0);
@@ -245,10 +246,10 @@ impl RecordTarget {
         self.propose_by_headings(sources, &fields);
         if sources.has(DRUG) {
             sources.set_if_absent(
-                FINDING,
+                IRREGULARITY,
                 Rule {
                     value: Some("drugs".into()),
-                    when: when_condition(sources, FINDING),
+                    when: when_condition(sources, IRREGULARITY),
                     ..Rule::default()
                 },
             );

@@ -128,7 +128,8 @@ impl<'a> Period<'a> {
 
     /// Returns the period that this one implies for an operator whose link became known at
     /// `known_ms`. The result is empty if the entire period had already been lifted retroactively
-    /// by then.
+    /// by then. `releases` are the decisions that end the period for this linked operator, but not
+    /// for the source.
     pub(super) fn implied_for(
         &self,
         operator: Hash,

@@ -39,6 +39,7 @@ pub(crate) struct Body {
 }
 
 impl Body {
+    /// Starts a table's body. With `as_stored`, lines below the table are not detected as notes.
     pub(crate) fn new(headings: Headings, allows_short_rows: bool, as_stored: bool) -> Body {
         // Detect notes only in tables with several columns. In a single column, a note looks like
         // any other row.
@@ -183,16 +184,9 @@ impl Body {
                 ));
             }
         }
-        let Line {
-            number,
-            cells,
-            hidden,
-            struck_columns: mut struck,
-            copied_columns: mut copies,
-            ..
-        } = line;
-        struck.retain(|column| *column < expected);
-        copies.retain(|column| *column < expected);
+        let Line { number, cells, hidden, mut struck_columns, mut copied_columns, .. } = line;
+        struck_columns.retain(|column| *column < expected);
+        copied_columns.retain(|column| *column < expected);
         Row {
             line: number,
             position: 0,
@@ -200,8 +194,8 @@ impl Body {
             problem,
             kind,
             hidden,
-            struck_columns: struck,
-            copied_columns: copies,
+            struck_columns,
+            copied_columns,
         }
     }
 }

@@ -100,6 +100,7 @@ pub fn granted<'a>(
                 closest_obstacle = closest_obstacle.max(Obstacle::Ended);
             }
             Ok(share) => {
+                // `WITH_PHOTOS` is stored in `withheld`, but is a marker and not a field.
                 let withheld_count = |share: &Share| {
                     share.withheld.iter().filter(|it| *it != Share::WITH_PHOTOS).count()
                 };

@@ -1,4 +1,5 @@
-//! Buckets: small subtrees packed into one immutable allocation.
+//! Buckets: small subtrees packed into one immutable allocation. A *record* here is the packed form
+//! of one leaf.
 //!
 //! # Layout
 //! A bucket of *n* leaves holds, with integers in little-endian order:

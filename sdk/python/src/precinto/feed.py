@@ -202,8 +202,8 @@ _ITEM_CLASSES: dict[str, type[FeedItem]] = {
 def _read_item(data: Any) -> FeedItem | None:
     if not isinstance(data, dict) or not isinstance(data.get("kind"), str):
         raise unexpected("an item of the feed has no kind")
-    shape = _ITEM_CLASSES.get(data["kind"])
-    item = None if shape is None else read(shape, data)
+    item_class = _ITEM_CLASSES.get(data["kind"])
+    item = None if item_class is None else read(item_class, data)
     if isinstance(item, RecordItem):
         return replace(item, record=read_record(_RECORD_CLASSES.get(item.type, Record), item.record))
     return item

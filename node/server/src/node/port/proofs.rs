@@ -23,8 +23,8 @@ impl Port {
     /// Returns an encoded proof bundle for all `subjects`. The proven values are at least as recent
     /// as this node's state at the time of the call.
     pub(super) async fn prove(&self, subjects: &[ProofOf]) -> Result<Vec<u8>, NodeError> {
-        // Choose the minimum state once, before waiting. Otherwise a record that changes in every
-        // block could never be proven.
+        // Choose the minimum state once, before waiting. Otherwise a state entry that changes in
+        // every block could never be proven.
         let minimum_state = self.provable.newest().ok_or_else(not_attested)?;
         let proof_queries = proof_queries(&minimum_state, subjects)?;
         let mut signature_progress = self.signature_progress.clone();

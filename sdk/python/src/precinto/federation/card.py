@@ -90,6 +90,7 @@ def card_of_run(plan: Plan, own: OwnData, outcome: Outcome) -> dict[str, Any]:
         *cautions.of_meanings(own.found),
         *own.images.warnings,
     ]
+    # `sizes[0]` counts all images. The other entries count the images with each label.
     positives = dict(zip(plan.labels, outcome.totals.sizes[1:], strict=True))
     for quantifier, is_shown in (("No", False), ("Every", True)):
         if missing := [it for it in plan.labels if it not in labels and (positives[it] > 0) == is_shown]:

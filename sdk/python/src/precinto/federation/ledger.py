@@ -77,7 +77,7 @@ def check_approved(client: Client, plan: Plan) -> None:
 
 
 def check_scans(client: Client, member: str, cases: Sequence[Case]) -> None:
-    """Refuses a set with withdrawn or corrected scans, because sums cannot be withdrawn once sent."""
+    """Refuses a set with withdrawn or corrected scans, because sent feature sums are irrevocable."""
     records = client.reference_data.find(outline=True, member=member, purpose="risk-model-training")
     current = {(it.id, it.commitment) for it in records if not it.withdrawn}
     if stale := sorted({it.scan.id for it in cases if (it.scan.id, it.scan.commitment) not in current}):
@@ -93,6 +93,7 @@ class Registration:
 
     name: str
     sha256: str
+    """SHA-256 of the model's file, which holds the weights."""
     status: str
     """The model's current status on the ledger."""
     run: dict[str, object]

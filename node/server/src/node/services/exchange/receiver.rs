@@ -1,5 +1,8 @@
 //! The receiver: finds missing records in the ledger, fetches them from their owners, and stores
 //! them in the vault.
+//!
+//! An *owner* is the member that filed a record. The module `owner` is unrelated: it runs threads
+//! and tasks.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -477,7 +480,7 @@ impl Exchange {
         queue: &OwnerQueue,
         pending_acks: &mut Option<Vec<DeliveryAck>>,
     ) -> Result<FetchRequest, NodeError> {
-        let receipts = match pending_acks {
+        let acks = match pending_acks {
             Some(cached_acks) => cached_acks.clone(),
             None => {
                 let stored_acks =
@@ -486,7 +489,7 @@ impl Exchange {
                 stored_acks
             }
         };
-        Ok(queue.records.lock().next_request(receipts))
+        Ok(queue.records.lock().next_request(acks))
     }
 
     /// Sends a request to an owner's nodes, one after the other. Returns `None` if no node replied.
@@ -539,12 +542,12 @@ impl Exchange {
             validation::validated_entry(&self.checker, (wanted, version), verified, rules.now_ms)
         });
         let outcome = outcome.map_err(rules_error)?;
-        for DeliveryAck { record, error_code: fault } in &outcome.check_results {
-            if let Some(code) = fault {
+        for DeliveryAck { record, error_code } in &outcome.check_results {
+            if let Some(code) = error_code {
                 self.metrics.raise_alarm("record");
                 tracing::error!(owner, record = %record.id, code, "a received record does not match the notarized record");
             }
-            let verdict = fault.as_deref().unwrap_or("verified");
+            let verdict = error_code.as_deref().unwrap_or("verified");
             self.metrics.received_records.with_label_values(&[verdict]).inc();
         }
         self.newest_arrival.send_replace(self.vault.newest_arrival());

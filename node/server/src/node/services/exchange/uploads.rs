@@ -31,14 +31,16 @@ impl Exchange {
     ) -> Result<Vec<Upload>, NodeError> {
         let ledger = LedgerState::newest(&self.ledger)?;
         let mut uploads = Vec::new();
-        let since_ms = self.vault.enable_upload_expiry(wall_clock_ms()).map_err(vault_error)?;
+        // Only the first call stores the time. For an older upload, retention counts from then.
+        let expiry_enabled_ms =
+            self.vault.enable_upload_expiry(wall_clock_ms()).map_err(vault_error)?;
         for file in self.vault.unreferenced_files(after) {
             let sha256 = file.map_err(vault_error)?;
             if !ledger.is_published(&sha256)?
                 && let Some(state) = self.vault.file_state(&sha256).map_err(vault_error)?
             {
                 let uploaded_ms = self.vault.uploaded_ms(&sha256);
-                let expires_ms = uploaded_ms.max(since_ms) + RETENTION_MS;
+                let expires_ms = uploaded_ms.max(expiry_enabled_ms) + RETENTION_MS;
                 uploads.push(Upload {
                     sha256,
                     bytes: state.bytes,
@@ -75,8 +77,9 @@ impl Exchange {
         let mut last_sweep_ms = 0;
         loop {
             sleep(POLL_INTERVAL).await;
-            // Erase nothing until the recovery is complete and the ledger is up to date. Before
-            // that, an upload may belong to a record or a table that this node does not know yet.
+            // Erase nothing until the vault has all of the member's records and the ledger is up to
+            // date. Before that, an upload may belong to a record or a table that this node does
+            // not know yet.
             let is_recovered = self.recovery.borrow().as_ref().is_some_and(|it| it.missing == 0);
             if is_recovered
                 && wall_clock_ms().abs_diff(last_sweep_ms) > SWEEP_INTERVAL_MS
