@@ -1,4 +1,7 @@
 //! The methods with which a member issues, revokes and replaces its documents.
+//!
+//! A *title* is the transferable right to the goods that a document such as a bill of lading gives
+//! its holder.
 
 use alloc::vec::Vec;
 

@@ -145,8 +145,8 @@ impl Counts {
         self.members.iter().position(|it| *it.id == *id)
     }
 
-    /// Adds a result (`sign` 1) or removes it (`sign` -1). A removal must use the same references
-    /// as the addition.
+    /// Adds a result (`sign` 1) or removes it (`sign` -1). A removal must use the same `references`
+    /// (reference tables and aliases) as the addition.
     pub(crate) fn add_or_remove(
         &mut self,
         result: &ControlResult,
@@ -157,12 +157,8 @@ impl Counts {
         let consignment = &result.consignment;
         let member = self.member_index(&result.member).unwrap_or_else(|| {
             let id = result.member.clone();
-            let presence = FieldPresence::default();
-            self.members.push(MemberCounts {
-                id,
-                field_presence: presence,
-                currencies: BTreeMap::new(),
-            });
+            let field_presence = FieldPresence::default();
+            self.members.push(MemberCounts { id, field_presence, currencies: BTreeMap::new() });
             self.members.len() - 1
         });
         self.members[member].field_presence.add_or_remove(result, has_finding, sign);

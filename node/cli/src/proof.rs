@@ -132,7 +132,7 @@ impl ProofArgs {
     }
 }
 
-/// Warns if the bundles of a written proof contain the grounds of a withholding.
+/// Warns if the bundles of a written proof contain the grounds (reasons) of a withholding.
 pub fn warn_of_grounds<'a>(bundles: impl IntoIterator<Item = &'a ProofBundle>) {
     if bundles.into_iter().any(precinto_api::discloses_grounds) {
         output::notice(format_args!(

@@ -113,6 +113,7 @@ impl StateView for BufferedState<'_> {
 
     fn record_log(&self, key: &StateKey) -> Result<Option<Frontier>, ViewError> {
         match self.find_in_newest_block(|block| find_append(block, key)) {
+            // `commitment` holds the encoded frontier of the record log's Merkle tree.
             Some(log) => ports::decode_frontier(&log.commitment).map(Some),
             None => self.ledger.record_log(key),
         }
@@ -155,11 +156,11 @@ mod tests {
         state_writes.sort();
         let record_logs = entries.iter().map(|(number, entry)| {
             let log = &mut logs[usize::from(*number)];
-            let first = log.size();
+            let first_index = log.size();
             log.append(leaf_hash(&[*entry]));
             RecordLogAppend {
                 key: record_log(*number).into_bytes(),
-                first_index: first,
+                first_index,
                 entries: vec![vec![*entry]],
                 commitment: cbor::encode(log),
             }

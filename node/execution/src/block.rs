@@ -73,6 +73,7 @@ pub(crate) struct BlockRun<'a> {
 
 /// A block's output other than state changes.
 pub(crate) struct BlockOutput {
+    /// Appends the block's leaves to the ledger's Merkle log.
     pub(crate) log: LogWriter,
     pub(crate) outcomes: Vec<(TransactionId, OutcomeRecord)>,
     pub(crate) item_results: Vec<ItemResult>,

@@ -225,7 +225,7 @@ impl<'k> Validator<'k> {
         if call.on_behalf.is_some() && !is_node {
             return rejected(author, code::NOT_A_NODE);
         }
-        let mut root = None;
+        let mut root_statement = None;
         if is_root_call(call) {
             let admin_member =
                 author.roles.contains(&Role::Admin).then_some(author.member.as_str());
@@ -236,7 +236,7 @@ impl<'k> Validator<'k> {
                 &call.channel,
                 self.parameters.time_ms,
             )? {
-                Ok(verified) => root = Some(Box::new(verified)),
+                Ok(verified) => root_statement = Some(Box::new(verified)),
                 Err(objection) if self.parameters.protocol >= GOVERNED_VERSION => {
                     return rejected(author, objection.code);
                 }
@@ -252,18 +252,14 @@ impl<'k> Validator<'k> {
             return rejected(author, code::CONTRACT_CHANGED);
         }
         let policy_text =
-            if root.is_some() { Some("anyone") } else { contract.policy(&call.method) };
+            if root_statement.is_some() { Some("anyone") } else { contract.policy(&call.method) };
         let Some(policy) = policy_text.and_then(|text| self.policy(text)) else {
             return rejected(author, code::UNKNOWN_METHOD);
         };
         Ok(match self.signers(item, author, state)? {
-            Some(signers) => Verdict::Call(AdmittedItem {
-                item,
-                signers,
-                contract,
-                policy,
-                root_statement: root,
-            }),
+            Some(signers) => {
+                Verdict::Call(AdmittedItem { item, signers, contract, policy, root_statement })
+            }
             None => Verdict::Void(VoidReason::Endorsements),
         })
     }

@@ -21,7 +21,7 @@ use crate::{
 };
 
 /// Delay before a refused peer is dialed again. The delay can be long, because the peer dials this
-/// node as soon as its operator has fixed the cause.
+/// node as soon as its administrator has fixed the cause.
 const REDIAL_DELAY_AFTER_REFUSAL: Duration = Duration::from_secs(10);
 
 /// A task that is aborted when its owner drops it.

@@ -38,23 +38,23 @@ impl<'w> Declaration<'w> {
     /// it.
     pub(crate) fn draw(sample: &'w Sample, number: u64) -> Declaration<'w> {
         let mut rng = sample.rng("declaration", number);
-        let accepted =
+        let accepted_at =
             sample.calendar.draw_event_time(number, sample.options.declarations, &mut rng);
-        let is_second_half = sample.calendar.is_in_second_half(accepted);
+        let is_second_half = sample.calendar.is_in_second_half(accepted_at);
         let consignment =
             Consignment::draw(&sample.world, sample.country, is_second_half, &mut rng);
-        Declaration::for_consignment(sample, number, accepted, consignment)
+        Declaration::for_consignment(sample, number, accepted_at, consignment)
     }
 
     /// Returns the declaration of a given consignment.
     pub(crate) fn for_consignment(
         sample: &Sample,
         number: u64,
-        accepted: u64,
+        accepted_at: u64,
         consignment: Consignment<'w>,
     ) -> Declaration<'w> {
         let (items, main_line) = draw_items(&consignment, &mut sample.rng("lines", number));
-        Declaration { number, accepted_at: accepted, consignment, items, main_line }
+        Declaration { number, accepted_at, consignment, items, main_line }
     }
 
     /// Returns the number of the misdeclared line. Hidden goods belong to no line.

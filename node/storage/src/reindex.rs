@@ -1,5 +1,5 @@
 //! Recomputes a ledger's derived data in place: the transaction index from the outcomes, and the
-//! nodes of the log's tree from its leaves.
+//! nodes of the Merkle log's tree (*log nodes*) from its leaves.
 //!
 //! A crash leaves the work incomplete, and a second run completes it.
 

@@ -202,7 +202,7 @@ pub(crate) fn client_address(
     client_address.map_or(peer, |address| address.to_canonical())
 }
 
-/// Returns the peer's address, with IPv4-mapped addresses converted to IPv4. A dual-stack socket
+/// Returns the socket's remote address, converted to IPv4 if it is IPv4-mapped. A dual-stack socket
 /// reports IPv4 peers as `::ffff:192.0.2.1`, so they would otherwise be throttled as one IPv6
 /// network.
 fn peer(extensions: &Extensions) -> Option<IpAddr> {

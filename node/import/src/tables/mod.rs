@@ -298,12 +298,12 @@ impl Table {
 
     /// If the publisher chose to skip this bad row, counts it and returns true.
     fn skip_if_listed(&mut self, layout: Option<&Layout>, row: &Row) -> bool {
-        let is_accepted = is_skipped_bad_row(layout, row);
-        if is_accepted {
+        let is_skipped = is_skipped_bad_row(layout, row);
+        if is_skipped {
             self.record_row(row);
             self.skipped_bad_rows.push(self.place(row));
         }
-        is_accepted
+        is_skipped
     }
 
     /// Counts a row and returns the codes that `normalize` finds in its code columns; `None` for

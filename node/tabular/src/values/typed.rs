@@ -63,7 +63,7 @@ struct Conversion {
     choices: [&'static str; 2],
     suspected_error: &'static str,
     /// The cause code and the message to report when values are repaired.
-    repair_finding: (&'static str, &'static str),
+    repair_notice: (&'static str, &'static str),
     /// The cause code to report when values are left unchanged.
     unchanged_cause: &'static str,
 }
@@ -72,7 +72,7 @@ const DATES: Conversion = Conversion {
     option: "typed_dates",
     choices: ["keep", "swap"],
     suspected_error: "swapped day and month",
-    repair_finding: ("swapped-dates", "have their day and month swapped back"),
+    repair_notice: ("swapped-dates", "have their day and month swapped back"),
     unchanged_cause: "kept-dates",
 };
 
@@ -80,7 +80,7 @@ const NUMBERS: Conversion = Conversion {
     option: "typed_numbers",
     choices: ["keep", "thousands"],
     suspected_error: "confused the decimal sign with the sign between thousands",
-    repair_finding: ("restored-thousands", "are multiplied by 1000"),
+    repair_notice: ("restored-thousands", "are multiplied by 1000"),
     unchanged_cause: "kept-numbers",
 };
 
@@ -190,7 +190,7 @@ impl ConversionEvidence {
     }
 
     /// Decides how to read the date columns of one file, each given with its heading. `other_cells`
-    /// has the evidence from the file's other cells. Returns findings for the user to check.
+    /// has the evidence from the file's other cells. Returns notices for the user to check.
     ///
     /// # Errors
     /// `mixed-cells`, if the file shows a conversion and the user has not decided, or if a column
@@ -254,7 +254,7 @@ fn apply_decision(
     let all_evidence = columns.iter().map(|(_, column)| &**column).chain([other_cells]);
     let unconverted_text =
         all_evidence.filter(|it| !it.has_convertible_text).find_map(|it| it.text.clone());
-    let mut findings = Vec::new();
+    let mut notices = Vec::new();
     for (heading, column) in columns {
         let Some(typed) = column.typed.as_ref().or(column.typed_integer.as_ref()) else { continue };
         let text =
@@ -263,13 +263,13 @@ fn apply_decision(
         let values = format!("the typed values of {heading:?}, such as {typed},");
         match (text, should_undo) {
             (Some(_), Some(true)) if is_reversible => {
-                let (cause, repair) = conversion.repair_finding;
-                findings.push(typed.finding(cause, format!("{values} {repair}")));
+                let (cause, repair) = conversion.repair_notice;
+                notices.push(typed.finding(cause, format!("{values} {repair}")));
                 column.is_repaired = true;
             }
             (None, Some(true)) if column.typed.is_some() => {
                 let detail = format!("{values} stay as they are: nothing shows a conversion");
-                findings.push(typed.finding(conversion.unchanged_cause, detail));
+                notices.push(typed.finding(conversion.unchanged_cause, detail));
             }
             (Some(text), None | Some(true)) => {
                 let suspected_error = conversion.suspected_error;
@@ -284,5 +284,5 @@ fn apply_decision(
             _ => {}
         }
     }
-    Ok(findings)
+    Ok(notices)
 }

@@ -1,4 +1,6 @@
 //! Claims: the facts that a bundle proves about the log and the state.
+//!
+//! In this module, a *record* is a state key with its value, not a private record.
 
 use alloc::vec::Vec;
 

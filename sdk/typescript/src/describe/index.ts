@@ -166,6 +166,7 @@ function describeProof(
     // Retired keys could have signed anything, so the verdict never gets the green `valid` tone.
     ...(proven.signersReplaced && { verdict: withoutValidTone(storedSummary.verdict) }),
     notices: [...head.notices, ...storedSummary.notices],
+    // The parts of the query that the reader may change: the times (`asks`), and type and role (`asksScope`).
     asks: hasTimes ? storedTimes : {},
     asksScope: listings.some((it) => it.arrangement),
     sections: sections.all,
@@ -201,6 +202,7 @@ type Summary = Pick<Description, "verdict" | "subject" | "question" | "notices">
 
 function summarizeQuestion(words: Words, proven: Proven, question: Question, answer: Answer): Summary {
   const { subject } = question;
+  // `tie` is the evidence that the queried identifier refers to the authorization.
   const { authorization, tie } = answer;
   const subjectName = subjectOf(words, subject);
   const values = {

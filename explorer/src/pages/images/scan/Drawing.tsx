@@ -37,6 +37,7 @@ interface Gesture {
 
 interface Props {
   viewer: Viewer;
+  /** The shapes that the user can edit, with the selection. */
   marks: Marks;
   tools: Tools;
   classes: Classes;
@@ -61,10 +62,10 @@ export function Drawing({ viewer, marks, tools, classes, backgroundShapes }: Pro
     event.stopPropagation();
     action(event);
   };
-  function beginGesture(event: PointerEvent, index: number | undefined, shapeAt: Gesture["shapeAt"]): void {
+  function beginGesture(event: PointerEvent, markIndex: number | undefined, shapeAt: Gesture["shapeAt"]): void {
     event.currentTarget.closest("[data-drawing]")?.setPointerCapture(event.pointerId);
-    marks.select(index);
-    setGesture({ markIndex: index, from: imagePointOf(event), shapeAt });
+    marks.select(markIndex);
+    setGesture({ markIndex, from: imagePointOf(event), shapeAt });
   }
   function trackPointer(event: PointerEvent): void {
     const to = imagePointOf(event);

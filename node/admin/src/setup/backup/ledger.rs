@@ -63,7 +63,7 @@ impl Contents {
 
 /// Extracts the ledgers, geneses and modules of a backup into the new directory `dir`, in the
 /// layout of a stopped node. No secret is written, and the storage id is zero, so no node starts
-/// from the directory.
+/// from the directory. `identity` is the file with the key that decrypts an encrypted backup.
 ///
 /// # Errors
 /// If the backup is unusable or has no ledger. Nothing is left behind then.

@@ -178,12 +178,12 @@ pub(crate) async fn list(
     let watched = watch::watched_tags(&state.watch_lists.read(caller.name())?);
     let party = state.node.member();
 
-    let naming = if cursor.as_ref().is_some_and(|it| it.has_names) {
+    let name_requirement = if cursor.as_ref().is_some_and(|it| it.has_names) {
         NameRequirement::Required
     } else {
         NameRequirement::Preferred
     };
-    let mut reader = RegisterReader::new(&state, &caller, naming).await?;
+    let mut reader = RegisterReader::new(&state, &caller, name_requirement).await?;
     if cursor.as_ref().is_some_and(|it| !it.has_names) {
         reader.names = None;
     }

@@ -20,6 +20,7 @@ from precinto.annotations.shapes import Image, plain
 _LABEL = re.compile(r"[A-Za-z0-9./_:-]{1,64}")
 _PSEUDONYM = re.compile(r"[0-9a-f]{32}")
 _REPLACED_FIELDS = ("annotations", "answers", "agreement", "consensus", "adjudication")
+# The precision to which the annotators' mean overlap is rounded.
 _AGREEMENT_STEP = Decimal("0.0001")
 
 

@@ -32,7 +32,7 @@ class Record:
 
 
 def read_record(reader: Reader) -> tuple[Record, Leaf]:
-    """Reads a record, and computes its leaf in the state tree."""
+    """Reads a state entry, and computes its leaf in the state tree."""
     reader.array(2)
     key = read_key(reader)
     _, components = split_key(key)

@@ -47,7 +47,7 @@ impl ModelMetrics {
         if shares.is_empty() {
             self.shares.reset();
         }
-        // `of` is the denominator: the number of declarations that were compared.
+        // `total` is the denominator: the number of declarations that were compared.
         for comparison in shares.iter().filter(|comparison| comparison.total > 0) {
             self.shares
                 .with_label_values(&[comparison.name, "recent"])

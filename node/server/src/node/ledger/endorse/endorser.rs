@@ -56,11 +56,12 @@ impl Endorser {
         metrics: Arc<Metrics>,
     ) -> Endorser {
         let key = Arc::new(key);
-        let slots = Arc::new(Semaphore::new(SIMULATION_SLOTS));
-        Endorser { simulator, key, rules, heights, raft, halt, simulation_slots: slots, metrics }
+        let simulation_slots = Arc::new(Semaphore::new(SIMULATION_SLOTS));
+        Endorser { simulator, key, rules, heights, raft, halt, simulation_slots, metrics }
     }
 
-    /// Returns the semaphore of simulation slots, which this node's collector shares.
+    /// Returns the semaphore of simulation slots, which the collector shares. The collector
+    /// gathers endorsements for this node's own transactions.
     pub(super) fn simulation_slots(&self) -> &Arc<Semaphore> {
         &self.simulation_slots
     }

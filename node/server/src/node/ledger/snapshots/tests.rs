@@ -106,6 +106,7 @@ fn membership() -> Vec<u8> {
     cbor::encode(&Membership { voters: [1].into(), ..Membership::default() })
 }
 
+/// Returns a snapshot's *mark*: the Raft index and term of the last entry that it covers.
 fn mark(index: u64) -> SnapshotMark {
     SnapshotMark { index, term: 1 }
 }

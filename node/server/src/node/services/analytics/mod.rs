@@ -282,7 +282,7 @@ impl Analytics {
         // This guard is dropped when the request is cancelled, which stops the scoring.
         let request_guard = Arc::new(());
         let live_request = Arc::downgrade(&request_guard);
-        let (scores, results, health) = owner::blocking(move || {
+        let (scores, result_count, health) = owner::blocking(move || {
             let _guard = permit;
             let scorer = rates.history.scorer(&model.model, &member);
             let score = |text: &String| {
@@ -329,7 +329,7 @@ impl Analytics {
         };
         Ok(Scores {
             model: loaded.card.reference.clone(),
-            result_count: results,
+            result_count,
             warnings: warnings.into_iter().map(answers::warning).collect(),
             since_training,
             scores: scores.into_iter().map(|it| it.map(scored)).collect(),

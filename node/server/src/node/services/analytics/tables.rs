@@ -120,6 +120,7 @@ impl Tables {
         let mut tables = PublishedTables::default();
         let mut should_retry = false;
         for (version, editions) in &versions {
+            // `version.edition` describes the published file. `editions` are years of the HS.
             let digest = version.edition.digest;
             let source = version.edition.source.clone();
             let result = if let Some(editions) = *editions {
@@ -196,7 +197,7 @@ fn editions(table: &Table) -> Option<[u16; 2]> {
     (table.kind == TableKind::Correlation && editions[0] < editions[1]).then_some(editions)
 }
 
-/// A version of a table, with its editions if it is a correlation.
+/// A version of a table, with its two HS editions if it is a correlation.
 type SelectedVersion = (TableVersion, Option<[u16; 2]>);
 
 /// Returns the versions to load. If two tables have the same name, uses the first that has a

@@ -39,10 +39,10 @@ pub(super) async fn copy_missing_files(exchange: Arc<Exchange>) {
     loop {
         let (scan_time, is_complete) = exchange.copy_files().await;
         sleep(scan_time * PAUSE_FACTOR).await;
-        let arrival = exchange.file_scan_needed.notified();
+        let scan_request = exchange.file_scan_needed.notified();
         match is_complete {
-            true => arrival.await,
-            false => drop(timeout(REPEAT_AFTER, arrival).await),
+            true => scan_request.await,
+            false => drop(timeout(REPEAT_AFTER, scan_request).await),
         }
     }
 }
