@@ -31,6 +31,7 @@ import { StatusOption } from "./Statuses";
  */
 interface Switches {
   accept_irregular_rfc?: boolean;
+  /** Whether a row may return an authorization to the terms of an earlier version. */
   restore?: boolean;
   first_day?: string;
   /** The reason class for suspending the authorizations that are missing from the file. */
@@ -98,6 +99,7 @@ export default function RowImport({ kind, listPath }: { kind: RowKind; listPath:
   const [statuses, setStatuses] = useState<string>();
   const [lacksReason, setLacksReason] = useState(false);
   const [switches, setSwitches] = useState<Switches>({});
+  // Whether the rows that repeat an earlier version of their record are written too.
   const [restoresRecords, setRestoresRecords] = useState(false);
   const [file, setFile] = useState<Upload>();
   // These counters are React keys. A new file or preview remounts the components that remember the user's answers.
@@ -117,7 +119,7 @@ export default function RowImport({ kind, listPath }: { kind: RowKind; listPath:
   const draft = drafted?.reading.draft ?? undefined;
   // Authorizations need no time zone, because their days are always in UTC.
   const zone = kind === "authorizations" ? undefined : browserZone();
-  // The page shows the user's mapping merged with the node's unconfirmed proposals.
+  // The page shows the user's mapping merged with the proposals: the node's unconfirmed guesses for it.
   const shown = withProposals(mapping, drafted?.mapping ?? {}, draft, zone);
 
   function changeMapping(mapping: Mapping): void {

@@ -5,6 +5,7 @@
 import { strToU8, zipSync } from "fflate";
 import type { Cell } from "./files";
 
+/** Excel's limits: the rows of a sheet below the headings, and the characters in one cell. */
 export const LIMITS = { rows: 1_048_575, characters: 32_767 };
 
 /** Whether a sheet holds the headings and all rows without truncation. */

@@ -221,6 +221,7 @@ impl Cli {
             Command::Library(command) => {
                 library::run(command, &resolve(&target)?.client()?, json).await
             }
+            // If this process runs as a job of the node, it acts for the analyst who started it.
             Command::Model(command) => match job::client() {
                 Some(client) => model::run(command, client, json).await,
                 None => model::run(command, &resolve(&target)?.client()?, json).await,

@@ -15,7 +15,8 @@
 //!   failure, but it is never ahead of what was on disk, so a crash cannot cause a refusal.
 //! * [`verify`] changes no file. It must run before the database is opened for writing, which
 //!   discards the WAL.
-//! * [`check_headers`] or [`mark_damaged_headers`] must succeed on a database before RocksDB opens it.
+//! * [`check_headers`] or [`mark_damaged_headers`] must succeed on a database before RocksDB
+//!   opens it.
 //!
 //! # What this crate must never depend on
 //! Any other crate of ours.
@@ -44,7 +45,7 @@ pub enum VerifyError {
     /// The database ends before its last synced write.
     #[error("the write-ahead log is damaged or truncated: {0} synced operations are missing")]
     Lost(u64),
-    /// A record has a type that none of our databases writes.
+    /// A RocksDB log record has a type that none of our databases writes.
     #[error("{} has a damaged record header at byte {offset}", file.display())]
     Header {
         /// The write-ahead log or manifest.
@@ -58,7 +59,7 @@ pub enum VerifyError {
 }
 
 /// Checks that a database still has every synced write. Returns a read-only handle in which at
-/// least the default table is open.
+/// least the default table (column family) is open.
 ///
 /// Without a valid watermark, any bad WAL record fails the check, except an incomplete last record.
 ///
@@ -88,7 +89,7 @@ pub fn verify(directory: &Path) -> Result<DB, VerifyError> {
     }
 }
 
-/// Returns table options that produce files which every supported RocksDB version can read. RocksDB
+/// Returns SST options that produce files which every supported RocksDB version can read. RocksDB
 /// 9 writes format 6 by default, but the release packages use RocksDB 7, which refuses that format.
 pub fn portable_table_options() -> BlockBasedOptions {
     let mut blocks = BlockBasedOptions::default();

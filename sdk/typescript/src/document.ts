@@ -13,7 +13,10 @@ const MAX_PROBLEMS = 100;
 const LONE_SURROGATE = /\p{Surrogate}/u;
 const POINTER = /^(\/([^~/]|~[01])*)*$/;
 
-/** The reason why a document's field cannot be included in a commitment. */
+/**
+ * The reason why a document's field cannot be included in a commitment. `half-character` is a lone UTF-16
+ * surrogate, `repeated` a duplicate key, and `no-pointer` a path that is not a valid JSON pointer.
+ */
 export type Unfit =
   | "not-json"
   | "half-character"

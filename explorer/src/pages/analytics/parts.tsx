@@ -31,6 +31,7 @@ export function AgreementLink({ id }: { id?: string }): ReactNode {
   return id ? <Link href={`/sharing/agreements/${encodeURIComponent(id)}`}>{id}</Link> : t("ownData");
 }
 
+/** Selects the inspection budget: the percentage of cases that are inspected. */
 export function BudgetSelect(): ReactNode {
   const t = useText("analytics");
   const { percent } = useMetricFormat();

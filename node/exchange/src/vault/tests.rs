@@ -85,14 +85,14 @@ fn on_disk(directory: &Path, bytes: &[u8]) -> bool {
 #[test]
 fn the_latest_proposal_per_record_persists_until_it_is_removed() {
     let (directory, vault) = new_vault();
-    let by = OnBehalf { pseudonym: [1; 16], role: Role::Inspector };
+    let proposer = OnBehalf { pseudonym: [1; 16], role: Role::Inspector };
     let proposal = |record_type, id, commitment| {
         let record =
             VersionRef { record_type, id: RecordId([id; 16]), commitment: Hash([commitment; 32]) };
         Proposal {
             record,
             withdrawal: None,
-            proposer: by,
+            proposer,
             proposed_ms: 5,
             approved_ms: None,
             base_version: Some(1),
@@ -230,9 +230,9 @@ fn deliveries_and_acks_are_listed_per_node() {
     // Another node of the same member has its own copy, and acknowledges it separately.
     deliveries[1].node = 7;
     vault.record_deliveries(&deliveries).unwrap();
-    let ack = |number, fault: Option<&str>| DeliveryAck {
+    let ack = |number, error_code: Option<&str>| DeliveryAck {
         record: version_ref(number),
-        error_code: fault.map(str::to_owned),
+        error_code: error_code.map(str::to_owned),
     };
     // Acknowledgements of an undelivered record and of an older version have no effect.
     let older = DeliveryAck {
@@ -242,9 +242,9 @@ fn deliveries_and_acks_are_listed_per_node() {
     let acks = vec![ack(1, Some("wrong-commitment")), ack(3, None), older];
     vault.record_acks((&"br-rfb".into(), 2), acks, 5).unwrap();
 
-    let fault = Some("wrong-commitment".to_owned());
+    let error_code = Some("wrong-commitment".to_owned());
     let acknowledged = DeliveryEntry {
-        ack: Some(ReceivedAck { error_code: fault, received_ms: 5 }),
+        ack: Some(ReceivedAck { error_code, received_ms: 5 }),
         ..deliveries[0].clone()
     };
     let holders = vault.deliveries_of(RecordType::ControlResult, &RecordId([1; 16])).unwrap();
@@ -256,8 +256,8 @@ fn received_records_queue_acks_per_owner_and_are_listed_as_arrivals() {
     let (directory, vault) = new_vault();
     let owner = "br".to_owned();
     let other = "br-rfb".to_owned();
-    let fault = |number| (number == 2).then(|| "wrong-commitment".to_owned());
-    let acks = [1, 2].map(|it| DeliveryAck { record: version_ref(it), error_code: fault(it) });
+    let error_code = |number| (number == 2).then(|| "wrong-commitment".to_owned());
+    let acks = [1, 2].map(|it| DeliveryAck { record: version_ref(it), error_code: error_code(it) });
     let entry = Entry { member: owner.clone(), ..entry(1, 5, &[]) };
     vault.store_received(&owner, std::slice::from_ref(&entry), &acks, 7).unwrap();
     vault
@@ -457,6 +457,7 @@ fn access_reports_list_readers_only_for_delivered_records() {
         let read = vec![reads(1, 3), reads(2, 1)];
         let list = ReadingList { salt: [0; 32], reads: read.clone() };
         let lists = BTreeMap::from([("uy-dna".into(), list)]);
+        // Build each owner's access report, and the root hash that covers all of them.
         let (root, reports) = reading::tell(&lists);
         let report = ReceivedReport {
             member: member.clone(),

@@ -92,7 +92,7 @@ impl List {
         }
     }
 
-    /// Adds the heading and the chapter of each HS code.
+    /// Adds the heading (first four digits) and the chapter (first two digits) of each HS code.
     pub(super) fn with_parents(self, mut codes: BTreeSet<String>) -> BTreeSet<String> {
         if self == List::Hs {
             let parents = codes.iter().flat_map(|code| [code.get(..2), code.get(..4)]).flatten();

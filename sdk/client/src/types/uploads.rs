@@ -22,8 +22,8 @@ pub struct UnfiledUpload {
     pub bytes: u64,
     /// Whether all chunks were uploaded.
     pub complete: bool,
-    /// Time of the last upload.
+    /// Time of the last upload, Unix time in milliseconds.
     pub uploaded_ms: u64,
-    /// Time after which the node erases the file.
+    /// Time after which the node erases the file, Unix time in milliseconds.
     pub expires_ms: u64,
 }

@@ -105,11 +105,11 @@ def problem_error(
     )
 
 
-def _make_reader(shape: Any) -> Reader:
-    if dataclasses.is_dataclass(shape):
-        return _class_reader(shape)
-    origin = typing.get_origin(shape)
-    arguments = typing.get_args(shape)
+def _make_reader(target_type: Any) -> Reader:
+    if dataclasses.is_dataclass(target_type):
+        return _class_reader(target_type)
+    origin = typing.get_origin(target_type)
+    arguments = typing.get_args(target_type)
     if origin in (types.UnionType, typing.Union):
         choices = [it for it in arguments if it is not type(None)]
         # A union of several types is supported only if all of them are enumerations.
@@ -124,9 +124,9 @@ def _make_reader(shape: Any) -> Reader:
     if origin is dict:
         read_value = _reader_of(arguments[1])
         return lambda data: {name: read_value(it) for name, it in data.items()}
-    if isinstance(shape, type) and issubclass(shape, Enum):
-        return shape
-    return _SCALAR_READERS[shape]
+    if isinstance(target_type, type) and issubclass(target_type, Enum):
+        return target_type
+    return _SCALAR_READERS[target_type]
 
 
 _reader_of: Callable[[Any], Reader] = cache(_make_reader)
@@ -158,20 +158,20 @@ _SCALAR_READERS: dict[Any, Reader] = {
 
 
 @cache
-def _fields(shape: Any) -> list[tuple[dataclasses.Field[Any], Any, str]]:
+def _fields(target_type: Any) -> list[tuple[dataclasses.Field[Any], Any, str]]:
     """A data class's fields with their types and their names in JSON."""
-    hints = typing.get_type_hints(shape)
+    hints = typing.get_type_hints(target_type)
     entries = []
-    for field in dataclasses.fields(shape):
+    for field in dataclasses.fields(target_type):
         hint = hints[field.name]
         suffix = "_ms" if {hint, *typing.get_args(hint)} & {datetime, timedelta} else ""
         entries.append((field, hint, field.metadata.get("json", field.name + suffix)))
     return entries
 
 
-def _class_reader(shape: Any) -> Reader:
+def _class_reader(target_type: Any) -> Reader:
     field_readers = []
-    for field, hint, json_name in _fields(shape):
+    for field, hint, json_name in _fields(target_type):
         allows_none = type(None) in typing.get_args(hint)
         has_no_default = (
             field.default is dataclasses.MISSING and field.default_factory is dataclasses.MISSING
@@ -187,6 +187,6 @@ def _class_reader(shape: Any) -> Reader:
                 values[field] = None
             elif has_no_default:
                 raise KeyError(json_name)
-        return shape(**values)
+        return target_type(**values)
 
     return read_class

@@ -49,9 +49,9 @@ export async function loadPixels({ member, id }: Id, view: View): Promise<Pixels
   const png = decode(await ok(api.GET("/v1/records/{type}/{id}/files/{sha256}", { params, parseAs: "arrayBuffer" })));
   // Compare with the expected preview size. The node never enlarges an image, and rounds the height when it scales one
   // down.
-  const contradicts =
+  const hasSizeMismatch =
     png.width !== Math.min(width, view.width) || Math.abs(png.height - (png.width * view.height) / view.width) >= 1;
-  return { ...png, ...rangeOf(png, view.bit_depth), hasSizeMismatch: contradicts };
+  return { ...png, ...rangeOf(png, view.bit_depth), hasSizeMismatch };
 }
 
 /** Counts the samples of an area by their value. */

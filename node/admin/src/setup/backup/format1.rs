@@ -1,5 +1,5 @@
-//! Reads backups in format 1. Such a backup is a CBOR file that contains plaintext tokens. It has
-//! no vault, no audit trail and no additional channels.
+//! Reads backups in format 1. Such a backup is a CBOR file that contains plaintext API tokens. It
+//! has no vault, no audit trail and no additional channels.
 
 use std::{collections::BTreeMap, fs, io::Write, path::Path};
 

@@ -241,6 +241,7 @@ struct RawTerms {
     roles: Vec<String>,
     valid_until: Option<String>,
     consent: bool,
+    /// Commitment of the private record, in hexadecimal.
     record: Option<String>,
 }
 

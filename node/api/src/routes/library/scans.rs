@@ -43,7 +43,8 @@ pub(super) fn parse_document(stored: &StoredRecord) -> Result<Value, ApiError> {
     })
 }
 
-/// Runs a comparison of shapes, which can take a second, outside the threads that serve requests.
+/// Runs a comparison of the shapes that annotators drew. It can take a second, so it runs outside
+/// the threads that serve requests.
 pub(super) async fn run_blocking<T: Send + 'static>(
     work: impl FnOnce() -> Result<T, ApiError> + Send + 'static,
 ) -> Result<T, ApiError> {

@@ -34,18 +34,18 @@ impl From<Comparison> for ComparisonAnswer {
     fn from(comparison: Comparison) -> ComparisonAnswer {
         let Comparison {
             verdict,
-            newest_version: newest,
-            repeated_version: repeats,
+            newest_version,
+            repeated_version,
             changes,
-            omitted_change_count: more_changes,
+            omitted_change_count,
             warnings,
         } = comparison;
         ComparisonAnswer {
             verdict,
-            newest,
-            repeats,
+            newest: newest_version,
+            repeats: repeated_version,
             changes: changes.into_iter().map(Into::into).collect(),
-            more_changes: Some(more_changes).filter(|more| *more > 0),
+            more_changes: Some(omitted_change_count).filter(|count| *count > 0),
             warnings: warnings.into_iter().map(Into::into).collect(),
         }
     }

@@ -63,6 +63,7 @@ enum ShownTerms {
     Present {
         #[serde(flatten)]
         mra: Box<types::Mra>,
+        /// The ids of the members that have accepted the arrangement.
         accepted: Vec<String>,
     },
 }

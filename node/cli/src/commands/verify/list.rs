@@ -33,7 +33,7 @@ struct ShownList<'a> {
     #[serde(rename = "type")]
     aeo_type: Option<&'static str>,
     role: Option<&'static str>,
-    /// Whether the lookup key confirmed the identifiers.
+    /// Whether the identifiers were checked against their tags with the lookup key.
     lookup_key: bool,
     rows: Vec<ShownRow<'a>>,
 }
@@ -84,6 +84,7 @@ impl Verify {
         })?;
         let verifier = &ctx.verifier;
         let trusted = ctx.trust_file;
+        // The lookup key, if one is available.
         let key = ctx.key()?;
         let contract = trust::contract_id(&trusted.contracts, aeo::CONTRACT)?;
         let details_contract = trusted.contracts.get(details::CONTRACT).copied();

@@ -27,7 +27,7 @@ use crate::node::{
 pub(in crate::node) struct NodeOutlet {
     /// The connections to the peers.
     pub network: NetworkHandle,
-    /// The log writer.
+    /// The queue to the thread that writes the Raft log.
     pub log: mpsc::Sender<LogJob>,
     /// The queue to the apply thread, through the verify thread.
     pub work: mpsc::Sender<Work>,
@@ -41,7 +41,7 @@ pub(in crate::node) struct NodeOutlet {
     pub node: NodeId,
     /// The ledger, which stores evidence.
     pub ledger: LedgerCell,
-    /// Set when a leader shows that this node has lost a part of its log.
+    /// Set when a leader shows that this node has lost a part of its Raft log.
     pub halt: Halt,
     /// All nodes of the channel.
     pub nodes: RegisteredNodes,

@@ -13,6 +13,7 @@ use crate::{aeo::AsOf, hash::Hash, identity::MemberId};
 /// Decisions by operator and party.
 #[derive(Clone, Debug, Default)]
 pub struct Withholdings {
+    /// A *log* is one party's decisions on one operator, oldest first.
     logs: BTreeMap<Hash, BTreeMap<MemberId, Vec<RecordedWithholding>>>,
     /// The recorded time of each decision, in the order in which the decisions were added.
     recorded: Vec<u64>,

@@ -30,8 +30,8 @@ pub const WRONG_TAG: ProofError =
 #[derive(Clone, PartialEq, Eq, Debug)]
 #[non_exhaustive]
 pub struct ProvenList {
-    /// Index of the part with the earliest head. That head's time counts as the time of the whole
-    /// proof.
+    /// Index of the part with the earliest head, the signed block against which a part is proven.
+    /// That head's time counts as the time of the whole proof.
     pub earliest: usize,
     /// The checkpoint and the signers of that part.
     pub proven: Proven,

@@ -1,4 +1,4 @@
-"""A temporary file for the annotations of a set, so that memory does not grow with the shapes."""
+"""A temporary file for the annotations of a set of images, so that they need not stay in memory."""
 
 from __future__ import annotations
 

@@ -1,4 +1,7 @@
-"""Formats a verified proof as text and as JSON."""
+"""Formats a verified proof as text and as JSON.
+
+A *tie* is the evidence that the identifier or list entry that an officer typed refers to an authorization.
+"""
 
 from __future__ import annotations
 

@@ -95,6 +95,7 @@ impl Status {
                 other_members.into_iter().map(|it| counters.partner(it)).collect();
             partners.iter_mut().try_for_each(|it| exchange.count_reports(&ledger, it))?;
             let recovery = exchange.recovery.borrow().clone();
+            // Here, recovery is the fetching of missing records, not the recovery of a channel.
             // Report an empty recovery status until the first pass has ended. Omit the status once
             // a pass has left nothing to recover.
             let recovery = recovery
