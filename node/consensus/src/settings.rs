@@ -99,7 +99,8 @@ pub const MARGIN_BYTES: u64 = 128 * 1024 * 1024;
 /// Maximum pending reads in total. Further reads are reported as not ready.
 pub const MAX_READS: usize = 16_384;
 
-/// Maximum read rounds in flight. Later reads wait for the next round and share it.
+/// Maximum read rounds in flight. A round is a group of linearizable reads that share one read
+/// index request. Later reads wait for the next round.
 pub const MAX_READ_ROUNDS: usize = 8;
 
 /// A leader with this many pending reads stops accepting forwarded reads.

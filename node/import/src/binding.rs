@@ -39,6 +39,7 @@ pub struct Binding {
     pub fields: Vec<BoundField>,
     /// Position and heading of each column that supplies no field and is not ignored.
     pub unread: Vec<(usize, String)>,
+    /// The file's conventions for cells, such as its decimal sign and its date order.
     pub(crate) spelling: Spelling,
     /// The user's mapping. It says what to do with hidden or struck-through rows, and which texts
     /// count as empty.
@@ -70,8 +71,9 @@ pub struct BoundField {
     /// Heading of the column, or the field's name for a constant.
     pub column: String,
     origin: Origin,
+    /// The field's [`Rule`], ready to apply to each cell.
     steps: Steps,
-    /// Index of the field specified in [`Rule::when`].
+    /// Index of the field named in [`Rule::when`]. If that field is empty, this one is too.
     when: Option<usize>,
 }
 
@@ -384,13 +386,13 @@ impl Binding {
             if *class == Class::Date { &mut dates } else { &mut numbers }
                 .push((heading.as_str(), evidence));
         }
-        let findings = ConversionEvidence::decide_dates(
+        let date_notices = ConversionEvidence::decide_dates(
             &mut dates,
             untyped_evidence,
             self.mapping.typed_dates,
         )?;
         Ok([
-            findings,
+            date_notices,
             ConversionEvidence::decide_numbers(&mut numbers, self.mapping.typed_numbers)?,
         ]
         .concat())

@@ -120,15 +120,15 @@ impl ScanReview {
         let mut consensus = Vec::new();
         let mut objects = Vec::new();
         for object in &matching.objects {
-            let members = matching.annotations_of(object);
+            let annotations = matching.annotations_of(object);
             let accepted_annotations =
                 accepted_annotations(matching, object, stated_consensus.as_ref())
                     .filter(|accepted| accepted.iter().all(|annotation| annotation.is_complete()));
             let ids: Vec<String> =
                 accepted_annotations.iter().flatten().map(|it| it.id.into()).collect();
             objects.push(ScanObject {
-                image: members[0].image.unwrap_or(0),
-                annotations: members.iter().map(|it| it.id.into()).collect(),
+                image: annotations[0].image.unwrap_or(0),
+                annotations: annotations.iter().map(|it| it.id.into()).collect(),
                 overlap: object.overlap,
                 unanimous: object.unanimous,
                 settled: accepted_annotations.is_some(),
@@ -190,27 +190,27 @@ fn accepted_annotations<'m, 'a>(
     object: &Object,
     stated_consensus: Option<&BTreeSet<&str>>,
 ) -> Option<Vec<&'m Annotation<'a>>> {
-    let mut members = matching.annotations_of(object);
+    let mut candidates = matching.annotations_of(object);
     // A record without an `answers` list follows the older rule: an object that only a minority
     // drew is discarded.
     let is_outvoted = !matching.has_answers && matching.is_drawn_by_minority(object);
-    members.retain(|it| it.review != Some("rejected"));
-    if members.is_empty() {
-        return Some(members);
+    candidates.retain(|it| it.review != Some("rejected"));
+    if candidates.is_empty() {
+        return Some(candidates);
     }
     if let Some(stated_consensus) = stated_consensus {
         let mut labels = BTreeSet::new();
-        members.retain(|annotation| {
+        candidates.retain(|annotation| {
             stated_consensus.contains(annotation.id) && labels.insert(annotation.label)
         });
-        return (!members.is_empty() || is_outvoted).then_some(members);
+        return (!candidates.is_empty() || is_outvoted).then_some(candidates);
     }
-    members.retain(|it| it.review == Some("accepted"));
-    if !members.is_empty() {
+    candidates.retain(|it| it.review == Some("accepted"));
+    if !candidates.is_empty() {
         let votes = |annotation: &Annotation<'_>| {
-            members.iter().filter(|other| other.label == annotation.label).count()
+            candidates.iter().filter(|other| other.label == annotation.label).count()
         };
-        return members.iter().find(|it| 2 * votes(it) > members.len()).map(|it| vec![*it]);
+        return candidates.iter().find(|it| 2 * votes(it) > candidates.len()).map(|it| vec![*it]);
     }
     let majority = object.majority.map(|index| &matching.annotations[index]);
     match majority.filter(|it| matching.annotator_count > 1 && it.review != Some("rejected")) {

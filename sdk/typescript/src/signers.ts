@@ -16,7 +16,7 @@ export interface Signer {
 export interface SignerSet {
   /** The set's version. The set in the genesis has version 1. */
   version: bigint;
-  /** The network's parameter `attest-members`. */
+  /** The parameter `attest-members`: the number of members whose signatures the nodes require. */
   attestMembers: bigint | null;
   /** The signers, sorted by `node`. */
   signers: readonly Signer[];

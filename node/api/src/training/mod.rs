@@ -7,7 +7,7 @@
 //!
 //! # Invariants
 //! * A node runs one job at a time, whichever channel it is for.
-//! * The child, the gate and the token end with the job, and the job ends with the node.
+//! * The child, its API token and the gate end with the job, and the job ends with the node.
 //! * A job that reports `cancelled` has registered no model.
 
 mod child;

@@ -53,7 +53,7 @@ pub enum Dispute {
         #[n(2)]
         path: Vec<Hash>,
         /// Whether the sender's ledger lacks the block whose header the receiver sent. This only
-        /// affects how the receiver explains its halt to the operator.
+        /// affects how the receiver explains its halt to its node operator.
         #[n(3)]
         lacks_block: bool,
     },
@@ -84,7 +84,8 @@ struct PeerDispute {
     /// Whether that header arrived after the grace period, so that it cannot be older than the
     /// contradiction.
     header_is_current: bool,
-    /// Number of calls of [`Attestation::review_disputes`] since the peer first contradicted this node.
+    /// Number of calls of [`Attestation::review_disputes`] since the peer first contradicted this
+    /// node.
     review_count: u8,
     /// Whether the peer reported that it lacks this node's block.
     lacks_block: bool,
@@ -174,6 +175,7 @@ impl Attestation {
         }
         let view = self.attester.ledger.view();
         let peers = || self.keys.keys().copied().filter(|node| *node != self.attester.node);
+        // An opponent is an active node with another history. The two logs differ at `size`.
         for (opponent, size) in self.comparison.opponents() {
             for signer in peers() {
                 let last = view.last_checkpoint(signer)?;

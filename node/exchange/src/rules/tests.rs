@@ -139,8 +139,8 @@ fn rules<'a>(
 
 /// Builds a request from `br`, with its pending acknowledgements.
 fn request(records: Vec<VersionRef>, br: &MemoryStore) -> FetchRequest {
-    let receipts = br.pending_acks(&"uy".into(), 9).unwrap();
-    FetchRequest { records, acks: receipts, height: 0 }
+    let acks = br.pending_acks(&"uy".into(), 9).unwrap();
+    FetchRequest { records, acks, height: 0 }
 }
 
 /// Runs one request from node 2 of `br` to `uy`. The sender decides by `sender_ledger`, and the
@@ -310,9 +310,9 @@ fn only_valid_error_codes_of_acks_are_stored() {
     transfer(vec![version_ref], (&ledger, &ledger), (&uy, &br));
     let uy_member = "uy".into();
     let br_member = "br".into();
-    let stored_error_code = |fault: &str| {
-        let receipts = vec![DeliveryAck { record: version_ref, error_code: Some(fault.into()) }];
-        let request = FetchRequest { records: Vec::new(), acks: receipts, height: 0 };
+    let stored_error_code = |code: &str| {
+        let acks = vec![DeliveryAck { record: version_ref, error_code: Some(code.into()) }];
+        let request = FetchRequest { records: Vec::new(), acks, height: 0 };
         rules(&uy_member, &ledger, &uy).deliver((&br_member, 2), request, true).unwrap();
         uy.holders(TYPE, &version_ref.id).remove(0).ack.and_then(|it| it.error_code)
     };

@@ -30,12 +30,14 @@ pub(super) struct Repeats {
 pub(super) struct Group {
     pub reference: Option<String>,
     place: Place,
+    /// The rows' line numbers in the file. These are not declaration lines.
     pub lines: Vec<u64>,
     pub errors: Vec<RowError>,
+    /// The values of each valid row.
     trees: Vec<Tree>,
 }
 
-/// A declaration line, with its line number.
+/// A declaration line (one item of goods), with its number within the declaration.
 struct NumberedLine {
     /// The line as the file states it, before a number is assigned.
     original: Value,
@@ -73,7 +75,7 @@ impl Group {
         equal_rows: Option<Decision>,
         repeats: &mut Repeats,
     ) -> Result<Record, RefusedRecord> {
-        self.remove_copies(columns);
+        self.count_merged_amounts_once(columns);
         self.number_lines(equal_rows, &mut repeats.additional_lines);
         let mut rows = std::mem::take(&mut self.trees).into_iter();
         let mut tree = rows.next().unwrap_or_else(Tree::new);
@@ -99,7 +101,7 @@ impl Group {
                 repeats.counted_once.add(place);
             }
         }
-        for [(first, earlier), (second, Origin { place, field_index: field, .. })] in conflicts {
+        for [(first, earlier), (second, Origin { place, field_index, .. })] in conflicts {
             let reason = format!(
                 "differs from {first} on line {}, which has the same reference",
                 earlier.place
@@ -108,7 +110,7 @@ impl Group {
             let value = second.as_str().map_or_else(|| second.to_string(), Into::into);
             self.errors.push(RowError::for_cell(
                 place,
-                &columns[field],
+                &columns[field_index],
                 &value,
                 misread(reason, hint).with_code("contradiction"),
             ));
@@ -136,7 +138,7 @@ impl Group {
 
     /// Ensures that an amount in a merged cell is counted once, even though the cell spans several
     /// rows.
-    fn remove_copies(&mut self, columns: &[String]) {
+    fn count_merged_amounts_once(&mut self, columns: &[String]) {
         let mut rows = &mut self.trees[..];
         let mut shared_amounts = Vec::new();
         while let Some((row, earlier)) = rows.split_last_mut() {
@@ -150,10 +152,10 @@ impl Group {
             }
             rows = earlier;
         }
-        for Origin { place, field_index: field, .. } in shared_amounts {
+        for Origin { place, field_index, .. } in shared_amounts {
             let reason = "is one merged amount for rows that differ";
             let error = misread(reason, "unmerge the cell, and write the amount of each row");
-            self.errors.push(RowError::for_cell(place, &columns[field], "", error));
+            self.errors.push(RowError::for_cell(place, &columns[field_index], "", error));
         }
     }
 

@@ -106,6 +106,7 @@ impl Headings {
 /// just above that row.
 pub(crate) struct Sample {
     heading_row: Option<u64>,
+    /// See [`Options::as_stored`]. If set, only one row can hold the headings.
     as_stored: bool,
     lines: Vec<Line>,
     bytes: usize,

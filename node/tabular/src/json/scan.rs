@@ -139,7 +139,7 @@ impl Scanner<'_> {
         Ok(())
     }
 
-    /// Returns the name of an object's next member, and moves to the member's value.
+    /// Returns the name of an object's next field, and moves to the field's value.
     pub(super) fn read_key(&mut self) -> Result<String, Error> {
         let (line, text) = self.read_value()?;
         let key =

@@ -156,8 +156,8 @@ pub(crate) async fn score(
     ApiJson(body): ApiJson<Box<RawValue>>,
 ) -> Result<Json<ScoresAnswer>, ApiError> {
     check_reader(&caller, RecordType::ControlResult)?;
-    let reasons = params.reasons.unwrap_or(DEFAULT_REASONS);
-    if reasons > MAX_REASONS {
+    let max_reasons = params.reasons.unwrap_or(DEFAULT_REASONS);
+    if max_reasons > MAX_REASONS {
         return Err(ApiError::parameter("reasons", format!("must be between 0 and {MAX_REASONS}")));
     }
     let random_share = params.random_share.unwrap_or(DEFAULT_RANDOM_SHARE);
@@ -169,8 +169,7 @@ pub(crate) async fn score(
     let declarations = list.unwrap_or_else(|| vec![body]);
     check_count(declarations.len())?;
     let declarations = declarations.into_iter().map(|it| Box::<str>::from(it).into()).collect();
-    let request =
-        ScoreRequest { model: params.model, declarations, max_reasons: reasons, random_share };
+    let request = ScoreRequest { model: params.model, declarations, max_reasons, random_share };
     let Scores { model, result_count: results, warnings, since_training, scores } =
         state.analytics.score(request).await?;
     if let (true, Some(Err(faults))) = (is_single, scores.first()) {
@@ -178,7 +177,11 @@ pub(crate) async fn score(
         return Err(ApiError::new(codes::INVALID_FIELD, faults.join("; ")));
     }
     let refused = scores.iter().filter(|it| it.is_err()).count();
-    audit.record(json!({ "model": model, "reasons": reasons }), None, scores.len() - refused)?;
+    audit.record(
+        json!({ "model": model, "reasons": max_reasons }),
+        None,
+        scores.len() - refused,
+    )?;
     let scores = scores.into_iter().map(ScoreAnswer::from).collect();
     Ok(Json(ScoresAnswer { model, results, refused, warnings, since_training, scores }))
 }

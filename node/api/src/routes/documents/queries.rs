@@ -214,7 +214,7 @@ async fn read_view(
         return Ok((Some(DocumentView { as_of: Some(as_of), ..view }), as_of.height));
     }
     // Filter by `recorded_ms` to exclude anything committed since the query above. This works
-    // because logs are append-only, and each block has a distinct time.
+    // because record logs are append-only, and each block has a distinct time.
     let height = as_of.height;
     let recorded_ms = as_of.time_ms;
     let history = logs::read(node, "history", digest).await?;

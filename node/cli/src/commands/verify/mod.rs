@@ -244,14 +244,14 @@ impl Verify {
         // With --operator, ignore --lookup-key here. That key is read when the operator's lookup
         // tag is computed, so that a later error can say that the key may belong to another
         // channel.
-        let key_file =
+        let lookup_key_file =
             self.lookup_key.clone().filter(|_| self.operator.is_none()).or_else(default_key);
         Ok(VerifyContext {
             trust_file: trusted,
             verifier,
             genesis,
             target,
-            lookup_key_file: key_file,
+            lookup_key_file,
             key: OnceCell::new(),
         })
     }
@@ -413,7 +413,7 @@ impl Verify {
             .find_map(|dir| lookup::find_key_file(channel, dir))
     }
 
-    /// Returns the query's effective time and its cut-off, after which recorded data is ignored.
+    /// Returns the query's effective time and recorded time; data recorded later is ignored.
     /// Each defaults to the value in the `stored` question, or else to the time of the proof.
     fn as_of(&self, proof_time_ms: u64, stored: Option<AsOf>) -> anyhow::Result<AsOf> {
         let parse_time = |text: &Option<String>| {
@@ -427,12 +427,12 @@ impl Verify {
             })
         };
         let effective_ms = parse_time(&self.effective)?;
-        let cut_off_ms = parse_time(&self.known)?;
-        if let Some(cut_off_ms) = cut_off_ms.filter(|cut_off_ms| *cut_off_ms > proof_time_ms) {
-            let cut_off = output::time(cut_off_ms);
+        let known_ms = parse_time(&self.known)?;
+        if let Some(known_ms) = known_ms.filter(|known_ms| *known_ms > proof_time_ms) {
+            let known_time = output::time(known_ms);
             let proof_time = output::time(proof_time_ms);
             let message = format!(
-                "the proof ends at {proof_time} UTC: it does not cover data recorded up to {cut_off}"
+                "the proof ends at {proof_time} UTC: it does not cover data recorded up to {known_time}"
             );
             return Err(Failure::failed(
                 "after-the-proof",
@@ -444,10 +444,10 @@ impl Verify {
         let stored =
             stored.unwrap_or(AsOf { effective_ms: proof_time_ms, recorded_ms: proof_time_ms });
         // If the question has no separate effective time, `--known` sets the effective time too.
-        let implied_effective = cut_off_ms.filter(|_| stored.effective_ms == stored.recorded_ms);
+        let implied_effective = known_ms.filter(|_| stored.effective_ms == stored.recorded_ms);
         Ok(AsOf {
             effective_ms: effective_ms.or(implied_effective).unwrap_or(stored.effective_ms),
-            recorded_ms: cut_off_ms.unwrap_or(stored.recorded_ms),
+            recorded_ms: known_ms.unwrap_or(stored.recorded_ms),
         })
     }
 }

@@ -1,7 +1,7 @@
 """Decodes the parties' decisions to withhold an operator's benefits at their own borders.
 
 The contract `aeo` stores one party's decisions under the key (`h`, operator's lookup tag, party,
-`withheld`).
+`withheld`). Here a `Record` is an entry of the ledger's state, not a private record.
 """
 
 from __future__ import annotations

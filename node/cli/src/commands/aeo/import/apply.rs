@@ -46,8 +46,8 @@ pub(super) struct PendingRow {
     pub request: Option<Box<RawValue>>,
     /// The change of status, with its index in [`Report::statuses`].
     pub status_request: Option<(usize, Box<RawValue>)>,
-    /// A known conflict that prevents writing the row's terms, as returned by [`cause_or_code`]. The row's
-    /// suspension is still sent.
+    /// A known conflict that prevents writing the row's terms, as returned by [`cause_or_code`].
+    /// The row's suspension is still sent.
     pub conflict: Option<String>,
 }
 

@@ -113,7 +113,8 @@ pub struct PartnerDuplicate {
     pub(super) member: String,
 }
 
-/// A row that grants or changes the successor of its authorization.
+/// A row that grants or changes the successor of its authorization. A successor takes the place of
+/// an authorization that is no longer in force, under a number such as `T-1-R1` for `T-1`.
 #[derive(Debug, Serialize)]
 pub struct Successor {
     #[serde(flatten)]

@@ -1,5 +1,7 @@
 //! Checks that the member may train on each record in an external model's manifest. The node never
 //! parses the model's file.
+//!
+//! An *external model* was trained with other tools. Its *manifest* lists its training records.
 
 use precinto_analytics::{
     Health,

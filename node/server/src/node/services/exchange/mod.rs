@@ -156,7 +156,7 @@ pub(in crate::node) struct Exchange {
     pub rejected_chunk_count: AtomicUsize,
     /// Start of this run, Unix time in milliseconds.
     pub started_ms: u64,
-    /// The member's id keys.
+    /// The member's keys from which record ids are derived.
     pub id_key_store: IdStore,
     /// The hourly limits on fetching by other members, and their usage.
     pub quotas: Quotas,
@@ -245,8 +245,8 @@ impl Exchange {
     }
 
     /// Like [`Exchange::check_caught_up`], but always succeeds on a member's only node: no other
-    /// node can have erased that member's records. [`Exchange::check_can_show_records_of`] then still refuses
-    /// partners' records.
+    /// node can have erased that member's records. [`Exchange::check_can_show_records_of`] then
+    /// still refuses partners' records.
     pub(in crate::node) async fn check_can_show_own_records(&self) -> Result<(), NodeError> {
         let is_only_node =
             || self.member_of(self.node).is_some() && self.other_nodes_of(&self.member).is_empty();
@@ -269,7 +269,7 @@ impl Exchange {
     }
 
     /// Waits until this node has caught up. Before that, the node would request records that have
-    /// since been withdrawn, and would not know its own declarations.
+    /// since been withdrawn, and would not know its own erasure declarations.
     async fn wait_until_caught_up(&self) {
         while self.check_caught_up().await.is_err() {
             sleep(CATCH_UP_PAUSE).await;

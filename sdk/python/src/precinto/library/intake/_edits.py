@@ -19,7 +19,10 @@ Versions = Sequence[Document | None]
 
 @dataclass(frozen=True, slots=True)
 class Past:
-    """Reads a scan's earlier versions and label meanings from the node. A proposed scan has neither."""
+    """Reads a scan's earlier versions and label meanings from the node.
+
+    A scan that still awaits four-eyes approval has neither.
+    """
 
     client: Client | None = None
     id: str = ""
