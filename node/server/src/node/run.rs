@@ -93,7 +93,7 @@ struct Shared {
     metrics: Arc<Metrics>,
     network: NetworkHandle,
     modules: Modules,
-    /// Exchanges earlier blocks with peers, for nodes that started from a snapshot.
+    /// Tracks which of the channel's earlier blocks each node holds.
     history: Arc<History>,
     raft: RaftHandle,
     heights: watch::Receiver<u64>,
