@@ -63,12 +63,12 @@ export async function fetchPreview(
   options: Settings & { expect_missing?: number },
 ): Promise<FilePreview> {
   const { expect_missing, ...settings } = options;
-  const reading = await read(kind, file, settings);
-  if (kind !== "authorizations" || reading.problem) return reading;
-  const numbers = reading.rows.flatMap((it) => it.understood?.number ?? []);
-  const list = { numbers, unread_rows: reading.rows.length - numbers.length, partial: reading.partial };
+  const preview = await read(kind, file, settings);
+  if (kind !== "authorizations" || preview.problem) return preview;
+  const numbers = preview.rows.flatMap((it) => it.understood?.number ?? []);
+  const list = { numbers, unread_rows: preview.rows.length - numbers.length, partial: preview.partial };
   const body = { ...list, suspend_missing: settings.suspend_missing, expect_missing };
-  return { ...reading, absence: await ok(api.POST("/v1/aeo/authorizations/missing", { body })) };
+  return { ...preview, absence: await ok(api.POST("/v1/aeo/authorizations/missing", { body })) };
 }
 
 /**

@@ -58,8 +58,8 @@ impl Identifier {
     }
 }
 
-/// Control results by record. Labelled results are also indexed by identifier, to link them into
-/// cases.
+/// Control results by record. Labelled results (those with a known outcome) are also indexed by
+/// identifier, to link them into cases.
 #[derive(Default)]
 pub(crate) struct Results {
     by_record: HashMap<Fingerprint, PackedResult>,

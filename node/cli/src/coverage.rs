@@ -25,7 +25,7 @@ pub struct RequiredRecords<'a> {
     pub record_type: &'a str,
     /// If set, only records that are shared for this purpose are needed.
     pub purpose: Option<Purpose>,
-    /// If set, only this member's records are needed.
+    /// If set, only the records of the member with this id are needed.
     pub member: Option<&'a str>,
 }
 
@@ -44,7 +44,7 @@ impl RequiredRecords<'_> {
     }
 
     /// Waits until the missing records have arrived. If `allow_incomplete` is true, prints a
-    /// notice instead of waiting. Lost records only cause a notice.
+    /// notice instead of waiting. Records that their owner has lost only cause a notice.
     ///
     /// # Errors
     /// With the code `incomplete`, if records are missing and none has arrived for a while.

@@ -120,7 +120,7 @@ impl Extensions {
         let keys = Keys::new(checker, party, &self.spellings);
         let mut search = Search::new(register, keys, &periods, recorded);
         let mut withholdings = Withholdings::clone(recorded);
-        let mut dependent = BTreeMap::<_, BTreeSet<_>>::new();
+        let mut dependent_releases = BTreeMap::<_, BTreeSet<_>>::new();
         for period in &periods {
             if withholdings
                 .implied_for(&period.start.decision.operator)
@@ -137,7 +137,10 @@ impl Extensions {
                 if let Some(release) = releases.last()
                     && awaits_release(recorded.log(&operator, party), period, release)
                 {
-                    dependent.entry(release.decision.operator).or_default().insert(operator);
+                    dependent_releases
+                        .entry(release.decision.operator)
+                        .or_default()
+                        .insert(operator);
                 }
             }
         }
@@ -145,7 +148,7 @@ impl Extensions {
         let extended = Arc::new(ExtendedWithholdings {
             withholdings: Arc::new(withholdings),
             missing,
-            dependent_releases: dependent,
+            dependent_releases,
         });
         self.cached = Some(CachedResult {
             revisions: revisions(register, checker.names),

@@ -20,6 +20,7 @@ type Tagger<'a> = &'a dyn Fn(Scheme, &str) -> Hash;
 /// The aliases in force for one member. They are derived from the ledger alone.
 #[derive(PartialEq, Eq, Debug, Default)]
 pub struct Links {
+    /// The member for which the aliases are in force.
     viewer: String,
     /// Maps each linked tag to the id of its firm, which is the firm's smallest tag.
     firm_id_by_tag: HashMap<Hash, Hash>,

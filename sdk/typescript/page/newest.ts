@@ -6,6 +6,7 @@ import type { Proven, ProvenListing, StateRecord, Trust } from "../src/index.js"
 import { listingOf } from "../src/listing.js";
 import { stateKey } from "../src/state.js";
 
+/** One file's proven entries of the ledger's state (its `records`) under a key prefix. */
 interface FileListing {
   /** The prefix, in hex. */
   key: string;

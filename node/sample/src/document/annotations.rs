@@ -165,7 +165,7 @@ impl Annotations {
     }
 }
 
-/// Lists the marks of all views, each with the index of its view.
+/// Lists the marks (labelled areas) of all views, each with the index of its view.
 fn marks(views: &[View]) -> impl Iterator<Item = (usize, &Mark)> {
     views.iter().enumerate().flat_map(|(image, view)| view.marks.iter().map(move |it| (image, it)))
 }

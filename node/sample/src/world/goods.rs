@@ -39,12 +39,12 @@ use Class::{Consumer, Food, Fresh, Industrial};
 
 const fn goods(
     hs: &'static str,
-    text: &'static str,
+    description: &'static str,
     class: Class,
-    cents: u64,
+    cents_per_kilogram: u64,
     kilograms: u64,
 ) -> Goods {
-    Goods { hs, description: text, class, cents_per_kilogram: cents, kilograms }
+    Goods { hs, description, class, cents_per_kilogram, kilograms }
 }
 
 /// All goods, sorted by HS code.

@@ -22,8 +22,8 @@ pub(super) fn check(
     })();
     match result {
         Err(error @ StorageError::BadSnapshot(_)) => {
-            // `add_for_store` needs a table. Snapshots are files, so pass the table that they are built
-            // from.
+            // `add_for_store` needs a table. Snapshots are files, so pass the table that they are
+            // built from.
             findings.add_for_store(Problem::SnapshotDamaged, Table::State, "snapshots", error);
         }
         Err(error) => return Err(error),

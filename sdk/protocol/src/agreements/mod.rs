@@ -19,7 +19,8 @@
 //!   [`ReplacedDestroyed`].
 //! * ([`COPIES`], holder, owner, record): the last [`EraseCopies`]; `record` is the type and the
 //!   id, or `*`.
-//! * ([`READING`], member, node): record log of [`Reading`]s, one entry per period.
+//! * ([`READING`], member, node): record log of [`Reading`]s (the root hashes of access reports),
+//!   one entry per period.
 
 pub mod copy;
 pub mod destruction;

@@ -178,8 +178,8 @@ impl Verifier {
         let mut signers = &self.trust.signers;
         let mut sets = Vec::from([signers]);
         for seal in &seals {
-            // Require at most a majority here. `Chain::set_if_sufficiently_sealed` applies a stricter requirement, but
-            // only to the seals that lead to the set that signed the file.
+            // Require at most a majority here. `Chain::set_if_sufficiently_sealed` applies a
+            // stricter requirement, but only to the seals that lead to the file's signer set.
             let needed = self.trust.required_member_count(signers).min(signers.majority());
             signers = seal.verify(&self.trust.channel, signers, needed, check)?;
             sets.push(signers);

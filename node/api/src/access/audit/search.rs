@@ -167,6 +167,7 @@ impl Search {
     }
 
     fn matches(&self, Entry { act, .. }: &Entry) -> bool {
+        // `act` is the audited request, and `act.asked` holds its parameters.
         act.kind == self.kind
             && (self.from_ms..self.to_ms).contains(&act.time_ms)
             && self.account.as_ref().is_none_or(|account| *account == act.account)

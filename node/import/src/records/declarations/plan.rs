@@ -1,4 +1,5 @@
-//! Completes the user's mapping from the headings of a table and the defaults.
+//! Completes the user's mapping from the headings of a table and the defaults. `SHAPE` is the
+//! structure of a declaration's fields, derived from its schema.
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -42,7 +42,7 @@ pub(in crate::node) struct SignatureProgress {
     pub provable_height: u64,
     /// Number of log leaves that a majority of the members signed.
     pub majority_signed_size: u64,
-    /// The time at which `by_majority` last grew.
+    /// The time at which `majority_signed_size` last grew.
     pub advanced_at: Option<std::time::Instant>,
 }
 
@@ -141,25 +141,25 @@ impl Task {
                 }
             }
             for (to, message) in or_abort(self.attestation.take_disputes()) {
-                // Ignore a failed send: the periodic `review` call generates the message again.
+                // Ignore a failed send: the periodic `review_disputes` generates the message again.
                 let frame = cbor::encode(&Gossip::Dispute(message));
                 let _ = self.deps.network.send(to, FrameLane::Gossip, frame);
             }
             for notice in self.attestation.take_notices() {
                 self.handle_notice(notice);
             }
-            let attested = or_abort(self.attestation.attested_size());
-            self.deps.metrics.attested_size.set(attested as i64);
+            let attested_size = or_abort(self.attestation.attested_size());
+            self.deps.metrics.attested_size.set(attested_size as i64);
             let previous = *self.deps.signature_progress.borrow();
-            let by_majority = or_abort(self.attestation.majority_signed_size());
-            let advanced = (by_majority > previous.majority_signed_size)
+            let majority_signed_size = or_abort(self.attestation.majority_signed_size());
+            let advanced_at = (majority_signed_size > previous.majority_signed_size)
                 .then(std::time::Instant::now)
                 .or(previous.advanced_at);
             let progress = SignatureProgress {
-                attested_size: attested,
+                attested_size,
                 provable_height: self.attestation.proven_height(),
-                majority_signed_size: by_majority,
-                advanced_at: advanced,
+                majority_signed_size,
+                advanced_at,
             };
             self.end_earlier_dispute(progress.provable_height);
             self.deps

@@ -1,4 +1,4 @@
-//! Publishes evidence against nodes: as a file for the operator, a metric for alerts, and a
+//! Publishes evidence against nodes: as a file for the node operator, a metric for alerts, and a
 //! governance call.
 
 use std::{

@@ -23,8 +23,8 @@ use crate::node::services::search::last_height_until;
 /// Maximum number of calls in the index, which then takes about 30 MB.
 const MAX_CALLS: usize = 250_000;
 
-/// One call of [`KeyIndex::index_next`] stops after this many blocks and transactions, so that other
-/// requests can run while the index loads.
+/// One call of [`KeyIndex::index_next`] stops after this many blocks and transactions, so that
+/// other requests can run while the index loads.
 const MAX_ITEMS_PER_STEP: u32 = 5_000;
 
 const RETENTION_MS: u64 = KEY_RETENTION.as_millis() as u64;
@@ -47,7 +47,7 @@ struct Call {
 #[derive(Default)]
 pub(in crate::node) struct KeyIndex {
     /// The block of the snapshot from which the ledger starts; all later blocks are stored. The
-    /// mark is all zeros if the history is complete, and `None` before the first request.
+    /// value is all zeros if the node has every block, and `None` before the first request.
     base: Option<BlockMark>,
     /// The last block that was examined.
     last_indexed: BlockMark,
@@ -97,6 +97,7 @@ impl KeyIndex {
         summary: &BlockSummary,
         member: &str,
     ) -> anyhow::Result<()> {
+        // The nonce of a keyed call ends with `MARKER`, so bytes without it need no decoding.
         let has_marker = |bytes: &[u8]| memchr::memmem::find(bytes, &MARKER).is_some();
         let block = view.shared_block(summary.height)?.context("a block is missing")?;
         if !has_marker(&block) {

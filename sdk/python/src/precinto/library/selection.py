@@ -40,6 +40,7 @@ class Selection:
     terms: Callable[[str], AgreedTerms]
     """Returns the terms of an agreement."""
     spool: Spool
+    """The file that holds each image's annotations during the build."""
     completed: Callable[[ScanLabels], ScanLabels] | None = None
     """Returns a scan's labels after an attempt to fetch their table."""
 

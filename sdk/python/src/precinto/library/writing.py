@@ -28,6 +28,7 @@ class LabelWriter:
     entries: Sequence[Entry]
     classes: Mapping[str, int]
     spool: Spool
+    """The file that holds each image's annotations during the build."""
     boxes: bool
     """Whether polygons are written as their bounding boxes."""
 
@@ -127,6 +128,7 @@ def _manifest_line(entry: Entry) -> dict[str, Any]:
     images = [
         {
             "file": f"images/{entry.split}/{it.name}",
+            # `copy` is the digest of the 8-bit copy that replaces the original, if there is one.
             "sha256": it.copy or it.sha256,
             **({"original": it.sha256} if it.copy else {}),
             **({"bit_depth": it.bit_depth} if it.bit_depth else {}),

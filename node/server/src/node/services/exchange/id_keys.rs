@@ -1,5 +1,5 @@
 //! Synchronizes the member's [`IdKeys`] between its nodes, and keeps a copy that survives the loss
-//! of the vault.
+//! of the vault. An *id key* is a secret with which a record's id is derived from its reference.
 //!
 //! A node without a key gets the keys from another node of its member. It creates a key only if no
 //! older node can supply one. Before that, it waits until the member's records are recovered: a new

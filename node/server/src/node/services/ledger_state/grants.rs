@@ -4,6 +4,8 @@
 //! An agreement with the purpose `mutual-recognition` covers an operator's details only if the
 //! operator consents. No consent is needed if an arrangement between the two members waives it. If
 //! the details have no authorization, the operator counts as not consenting.
+//!
+//! An operator's *details* are its private `aeo` record.
 
 use precinto_api::NodeError;
 use precinto_execution::StateView;

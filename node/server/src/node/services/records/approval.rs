@@ -218,7 +218,7 @@ impl Inner {
         let next = last.map(|it| it.record.id);
         let mut pending = Vec::new();
         for proposal in proposals {
-            let Proposal { record, withdrawal, proposer: by, proposed_ms, erases_before, .. } =
+            let Proposal { record, withdrawal, proposer, proposed_ms, erases_before, .. } =
                 proposal;
             let record_ref = self.own_record_ref(record_type, record.id);
             // For an erasure of replaced versions, show the last version that would be erased.
@@ -241,7 +241,7 @@ impl Inner {
                 withdrawal,
                 erases_replaced: erases_before.is_some(),
                 newest_version: ledger.version(&record_ref)?.map(|it| it.number),
-                proposer: by,
+                proposer,
                 proposed_ms,
                 document,
             });
