@@ -18,6 +18,7 @@ import { PreviewRows } from "./Preview";
 import { asTexts, type Question, Questions, questionsOf } from "./Questions";
 import { countRows, isBad, read, type FilePreview, type Upload } from "./reading";
 
+/** Empty options are detected by the node. `column` holds the codes, and `newer` a correlation table's newer codes. */
 const AUTOMATIC_LAYOUT = { sheet: "", heading_row: "", encoding: "", separator: "", column: "", newer: "" };
 
 export default function TableImport(): ReactElement {
@@ -32,10 +33,12 @@ export default function TableImport(): ReactElement {
     common: !hasAnyRole("officer"),
   });
   const [file, setFile] = useState<Upload>();
+  // The node's preview of the file; undefined during the first step.
   const [reading, setReading] = useState<FilePreview>();
   const [layout, setLayout] = useState(AUTOMATIC_LAYOUT);
   const [hasPreviewFailed, setHasPreviewFailed] = useState(false);
   const [questions, setQuestions] = useState<Question[]>([]);
+  // A React key that changes with each chosen file, so that `Questions` forgets its earlier questions.
   const [fileKey, setFileKey] = useState(0);
   const [acceptsBadRows, setAcceptsBadRows] = useState(false);
   const [sentBytes, setSentBytes] = useState<number>();

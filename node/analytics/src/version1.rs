@@ -58,7 +58,8 @@ fn amounts(line: &Line) -> [Option<(Key, f32)>; 2] {
     [hs6.map(key).zip(line.log_mass), line.value.and_then(value)]
 }
 
-/// Returns the label of each line. Only an examination of the goods shows that a line is clean.
+/// Returns the label of each line: `true` for a finding, `false` if clean, and `None` if unknown.
+/// Only an examination of the goods shows that a line is clean.
 fn labels(result: &ControlResult) -> Vec<Option<bool>> {
     let is_clean = match result.outcome {
         Outcome::Found => matches!(result.check, Check::Goods | Check::Scan),

@@ -56,6 +56,7 @@ pub(crate) enum Cause {
     UnknownValue,
     BadIdentifier,
     WrongCheckDigit,
+    /// An irregular Mexican tax identifier (RFC).
     IrregularRfc,
     BadAuthorizationNumber,
     BadHsCode,
@@ -145,8 +146,8 @@ impl ApiError {
             (Status::Expired, _) => {
                 ApiError::new("expired", "the transaction expired before it was executed")
             }
-            (Status::Rejected, Some(record)) => match &record.outcome {
-                Outcome::Rejected { code } => ApiError::new(code.clone(), record.message.clone()),
+            (Status::Rejected, Some(result)) => match &result.outcome {
+                Outcome::Rejected { code } => ApiError::new(code.clone(), result.message.clone()),
                 Outcome::Committed => return None,
             },
             _ => return None,

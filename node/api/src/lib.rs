@@ -18,7 +18,7 @@
 //!   `webhooks` posts the feed and the events to subscribers.
 //!
 //! # Invariants
-//! * Default deny: only `/livez`, `/readyz`, static pages and login need no token, unless the
+//! * Default deny: only `/livez`, `/readyz`, static pages and login need no token, unless the node
 //!   operator opens `/metrics` or `/tlog/`. A write on behalf of a person requires the matching
 //!   role, such as `officer`.
 //! * A response contains records only after the read was added to the audit trail.

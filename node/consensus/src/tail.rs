@@ -41,6 +41,7 @@ pub(crate) struct TailedLog<L> {
     /// Payload sizes of the entries appended since the replica started. The last element belongs to
     /// the entry at `last_index`.
     sizes: VecDeque<u64>,
+    /// The number of the newest write task that is on disk.
     persisted_task: u64,
     snapshot_source: Option<SnapshotSource>,
     /// Followers that need a snapshot. It is a `RefCell` because raft-rs requests snapshots through

@@ -61,6 +61,7 @@ impl StateView for StatePort {
 
     fn record_log(&self, key: &StateKey) -> Result<Option<Frontier>, ViewError> {
         let head = self.0.record_log(key.as_bytes()).map_err(view_error)?;
+        // Here `commitment` is the record log's encoded Merkle frontier, not a salted hash.
         head.map(|head| decode_frontier(&head.commitment)).transpose()
     }
 

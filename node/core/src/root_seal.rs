@@ -24,7 +24,7 @@ pub struct SealFile {
     /// The seal, with the cosignatures so far.
     #[n(0)]
     pub seal: Seal,
-    /// The signer set in force. The seal's head contains its digest.
+    /// The signer set in force. The seal's head contains the digest of this set.
     #[n(1)]
     pub signers: SignerSet,
 }
@@ -42,8 +42,8 @@ impl SealFile {
         let signers = registry.signer_set()?;
         let next = registry.next_signer_set()?;
         let mut seals = Vec::new();
-        for version in provable.candidates() {
-            seals.extend(version.seal()?.filter(|seal| Some(&seal.next) == next.as_ref()));
+        for retained in provable.candidates() {
+            seals.extend(retained.seal()?.filter(|seal| Some(&seal.next) == next.as_ref()));
         }
         let best = seals.into_iter().max_by_key(|seal| seal.head.cosignatures.len());
         Ok(best.map(|seal| SealFile { seal, signers }))

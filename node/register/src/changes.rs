@@ -109,7 +109,7 @@ impl Register {
         let now_ms = self.state().time_ms;
         self.entries.iter().filter_map(move |entry| {
             let authorization = &entry.current;
-            let (lost, changed_ms) =
+            let (is_loss, changed_ms) =
                 match removals.removed_ms(&authorization.authorization.member, now_ms) {
                     None => (authorization.standing != Standing::Valid, entry.changed_ms?),
                     Some(removed_ms) if entry.status_at(removed_ms) == Some(Standing::Valid) => {
@@ -123,7 +123,7 @@ impl Register {
                 };
             (changed_ms > after_ms).then_some(Change {
                 authorization,
-                is_loss: lost,
+                is_loss,
                 changed_ms,
                 cause: Cause::Status,
             })

@@ -56,7 +56,8 @@ impl Job for Evaluate {
     }
 }
 
-/// Runs an encoded [`Assignment`]. The error is a human-readable cause.
+/// Runs an encoded [`Assignment`] (the evaluation's input), and returns the models' test results.
+/// The error is a human-readable cause.
 pub(crate) async fn evaluate(assignment: Vec<Arc<[u8]>>) -> Result<Review, String> {
     let read = |child: &mut Child| loop {
         if let Some(review) = child.read_message()? {

@@ -94,6 +94,7 @@ struct ChannelData {
     genesis: Genesis,
     node: NodeId,
     member: Option<MemberId>,
+    /// The data directory, which holds the ledger.
     data: PathBuf,
     vault: Option<Vault>,
 }

@@ -176,6 +176,7 @@ impl ShareForm {
                     "needs a share of control results that does not withhold /photos",
                 ));
             }
+            // This entry withholds nothing: it is a marker which records that photos are shared.
             withheld.insert(Share::WITH_PHOTOS.into());
         }
         Ok(Share {

@@ -1,4 +1,5 @@
 //! Adds the search terms of the current format to the records that an earlier release stored.
+//! A *token* is the keyed hash under which the search index stores a term.
 //!
 //! Each step writes its records, their tokens and its position in one batch, so a crash only
 //! repeats steps. The new terms are also stored in the encrypted record, because an erasure uses

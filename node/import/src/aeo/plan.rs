@@ -75,7 +75,7 @@ pub struct Facts {
 
 impl Facts {
     /// Creates the initial facts for a row, with no authorizations added yet.
-    pub fn new(number: String, tag: Option<Hash>, now_ms: u64, renews: bool) -> Facts {
+    pub fn new(number: String, tag: Option<Hash>, now_ms: u64, supports_renewals: bool) -> Facts {
         Facts {
             number,
             operator: None,
@@ -87,7 +87,7 @@ impl Facts {
             timeline: None,
             history: Vec::new(),
             today: Date::of_ms(now_ms),
-            supports_renewals: renews,
+            supports_renewals,
             partner: None,
         }
     }
@@ -115,6 +115,8 @@ impl Facts {
             .filter(|(day, terms)| (*day, terms) != (recorded.valid_from, &recorded.terms));
         let status =
             &history[deciding_at(&moments, now_ms.max(moments[0].effective_ms)).status].transition;
+        // An import marks its suspensions by their reference: `NOT_LISTED` if the file lacked the
+        // authorization, and `FROM_LIST` if a row stated the status.
         let is_suspended_as =
             |reference| status.action == aeo::Action::Suspend && status.reference == reference;
         let is_suspended_as_missing = is_suspended_as(NOT_LISTED);
@@ -344,7 +346,7 @@ impl Plan {
     }
 
     fn compare(row: &Row, facts: &Facts, options: PlanOptions) -> Result<Plan, Refusal> {
-        let Facts { tag, today, supports_renewals: renews, .. } = *facts;
+        let Facts { tag, today, supports_renewals, .. } = *facts;
         let existing = facts.ledger.get(&row.number).zip(facts.timeline.as_ref());
         // Dropping the earlier versions disables the check that a row would undo an amendment.
         let without_versions =
@@ -393,7 +395,8 @@ impl Plan {
                 return Err(conflict("number-taken", reason, &hint));
             }
             Verdict::Amend(..)
-                if !renews && applied_amendment.is_some_and(|it| it.name().is_some()) =>
+                if !supports_renewals
+                    && applied_amendment.is_some_and(|it| it.name().is_some()) =>
             {
                 let reason = "this channel's aeo contract cannot renew an authorization, correct a first day, or amend after the end";
                 let hint = "the members must upgrade the contract aeo by a proposal (docs/operating/UPGRADING.md)";
@@ -403,7 +406,7 @@ impl Plan {
             Verdict::New => ("new", Vec::new()),
             Verdict::Unchanged => ("unchanged", Vec::new()),
         };
-        let rules = reason.map(|reason| StatusRules { reason, today, supports_renewals: renews });
+        let rules = reason.map(|reason| StatusRules { reason, today, supports_renewals });
         let status = rules
             .map(|it| it.decide(row, existing, applied_amendment.is_some()))
             .transpose()?

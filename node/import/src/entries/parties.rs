@@ -1,5 +1,5 @@
 //! The parties of a manifest, such as the shipper and the consignee, and the columns that describe
-//! each.
+//! each. A column's *part* is the kind of value that it holds: identifier, number, name or country.
 
 use precinto_protocol::aeo::SupplyChainRole;
 use precinto_tabular::{Error, Remedy};

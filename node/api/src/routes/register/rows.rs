@@ -25,7 +25,9 @@ const MAX_AUDITED: usize = 100;
 
 /// Builds the rows of one response. Its fields hold the data that all rows share.
 pub(crate) struct RowBuilder {
+    /// The operators' names and identifiers.
     pub(crate) names: Names,
+    /// The former members, and the withholdings of benefits.
     pub(crate) removals: Removals,
     pub(crate) as_of: AsOf,
 }

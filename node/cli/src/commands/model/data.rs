@@ -120,7 +120,7 @@ pub(super) async fn read_with(
 }
 
 /// Maximum number of identifiers in one request for aliases.
-const FIRMS_PER_REQUEST: usize = 1000;
+const IDENTIFIERS_PER_REQUEST: usize = 1000;
 
 /// Maps each operator that has an alias to the hash that identifies its firm. The map is empty if
 /// the node is too old to support this request.
@@ -129,7 +129,7 @@ async fn fetch_aliases(
     operators: BTreeSet<(Scheme, Arc<str>)>,
 ) -> anyhow::Result<BTreeMap<Scheme, BTreeMap<String, Hash>>> {
     let mut firm_by_alias: BTreeMap<Scheme, BTreeMap<String, Hash>> = BTreeMap::new();
-    for batch in Vec::from_iter(operators).chunks(FIRMS_PER_REQUEST) {
+    for batch in Vec::from_iter(operators).chunks(IDENTIFIERS_PER_REQUEST) {
         let to_identifier = |(scheme, identifier): &(Scheme, Arc<str>)| WrittenIdentifier {
             scheme: scheme.name().into(),
             identifier: identifier.to_string(),

@@ -1,5 +1,9 @@
 //! Verification of a signed note (`/tlog/checkpoint`) or a tlog-proof, with the cosignatures of
 //! witnesses.
+//!
+//! Both are C2SP formats. A *signed note* is a checkpoint as text, with its signatures. A
+//! *tlog-proof* adds a statement's inclusion proof. A *witness* cosigns a checkpoint only if it
+//! extends the checkpoints that the witness cosigned before.
 
 use base64ct::{Base64, Encoding};
 use precinto_protocol::{

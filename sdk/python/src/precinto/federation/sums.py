@@ -53,7 +53,9 @@ class Counts:
     """Deprecated, and unused."""
     bit_depths: tuple[int, ...] = ()
     unreviewed: bool = False
+    """Whether the training set includes annotations that no second person reviewed."""
     research: bool = False
+    """Whether the training set includes images that are licensed only for research."""
     table: str = ""
     """SHA-256 of the file of the participant's label table."""
     meanings: tuple[str, ...] = ()
@@ -107,6 +109,7 @@ class Sums:
     second: Vector
     """The sum of the squares of each feature over all images."""
     exponent: int = 0
+    """Unused."""
 
     @classmethod
     def of(cls, features: Floats, truth: Flags) -> Sums:

@@ -13,6 +13,8 @@ def split_by_consignment(entries: Sequence[Entry], validation: Decimal) -> None:
 
     Identifiers are compared by their lookup tags, which are normalized and cannot be withheld. The split
     depends on the group's lowest tag, so further scans of a consignment do not change the split.
+
+    `validation` is the fraction of the groups, from 0 to 1, that goes into the validation split.
     """
     # A union-find forest of tags. The root of each tree is the lowest tag of its group.
     parents: dict[str, str] = {}

@@ -204,6 +204,7 @@ class LabelCount:
     label: str
     own: int
     own_real: int
+    """Number of the member's own images that are neither staged nor synthetic."""
     partners: tuple[PartnerImages, ...]
     objects: int
     """Number of objects in scans with two or more annotators."""

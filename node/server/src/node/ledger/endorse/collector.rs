@@ -450,7 +450,7 @@ fn initial_state(
 ) -> CollectionState {
     match check_result {
         Ok(simulated) => {
-            let candidates = candidates.for_proposal(&simulated, rotation);
+            let candidates = candidates.in_request_order(&simulated, rotation);
             CollectionState::Collecting(Box::new(Collection::new(simulated, candidates)))
         }
         // Pass the transaction on unchanged, so that admission reports the reason.
@@ -515,7 +515,11 @@ impl Candidates {
     /// Returns the candidates in request order. The author's member comes last. Connected nodes
     /// precede disconnected ones, and every member's first node precedes any member's second node.
     /// `rotation` decides which member is first.
-    fn for_proposal(&self, simulated: &SimulatedTransaction, rotation: usize) -> Vec<Candidate> {
+    fn in_request_order(
+        &self,
+        simulated: &SimulatedTransaction,
+        rotation: usize,
+    ) -> Vec<Candidate> {
         let author = &simulated.signers[0].member;
         let mut nodes: Vec<&(Rank, Candidate)> = self.nodes.iter().collect();
         nodes.sort_by_key(|(rank, candidate)| {

@@ -16,6 +16,7 @@ use crate::node::services::{
 
 #[derive(Default)]
 pub(in crate::node) struct Rates {
+    /// The usable control results, with the counts from which rates are computed.
     pub(super) history: History,
     /// Number of results added since the node started.
     pub(super) added: u64,
@@ -24,6 +25,7 @@ pub(in crate::node) struct Rates {
 }
 
 impl Projection for Rates {
+    // Progress reports list this projection under the same name as the counters.
     const NAME: &str = Counters::NAME;
     const TYPE: RecordType = RecordType::ControlResult;
 

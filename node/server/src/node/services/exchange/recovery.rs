@@ -1,5 +1,5 @@
 //! The owner's side of a recovery: fetches the member's records that the vault lacks, and learns
-//! which partners hold copies.
+//! which partners hold copies. This is unrelated to the recovery of a channel from lost voters.
 //!
 //! A node cannot detect that its vault was restored, so it checks all of its member's records after
 //! every start. One such check is a *pass*. The *sources* of a record are the member's other nodes
@@ -370,11 +370,11 @@ impl Exchange {
             }
             affected_records.push(self.own_record_ref(&record));
             if with_content && reply != ReclaimReply::Held {
-                let open = |it| {
+                let validate = |it| {
                     validation::validated_entry(&self.checker, (&record, version), it, requested_ms)
                         .ok()
                 };
-                let entry = reply.verified(&record, &version.schema).and_then(open);
+                let entry = reply.verified(&record, &version.schema).and_then(validate);
                 *is_absent = entry.is_none();
                 if *is_absent {
                     self.metrics.raise_alarm("record");
@@ -423,14 +423,12 @@ impl Exchange {
         let existing = existing
             .into_iter()
             .find(|it| it.node == node && erased_ms(&declarations, it).is_none());
-        let answer = Some(ReceivedAck { error_code: None, received_ms: requested_ms });
+        let ack = Some(ReceivedAck { error_code: None, received_ms: requested_ms });
         let is_newest = agreement_view
             .version(&record_ref)?
             .is_some_and(|it| it.commitment == record.commitment);
         Ok(match existing {
-            Some(existing) if existing.record == record => {
-                Some(DeliveryEntry { ack: answer, ..existing })
-            }
+            Some(existing) if existing.record == record => Some(DeliveryEntry { ack, ..existing }),
             Some(_) if !is_newest => None,
             _ => {
                 let grant = agreement_view.ledger.grant(
@@ -450,7 +448,7 @@ impl Exchange {
                     node,
                     agreement,
                     delivered_ms: requested_ms,
-                    ack: answer,
+                    ack,
                 })
             }
         })

@@ -10,6 +10,7 @@ use crate::node::health::link::Link;
 #[derive(Clone)]
 pub(in crate::node) struct MainChannel {
     pub ledger: LedgerCell,
+    /// The connection of `main` to its quorum.
     pub link: Link,
 }
 

@@ -2,6 +2,7 @@
 
 Throughout this module, `old` is the stored scan, and `stated` is the scan as the input files describe it.
 `asked` holds the command-line arguments. A scan's field `answers` lists the people who examined the scan.
+Its field `agreement` concerns the agreement between annotators, not a data-sharing agreement.
 """
 
 from __future__ import annotations
