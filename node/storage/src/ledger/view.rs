@@ -124,7 +124,7 @@ impl LedgerView {
         self.view.scan_all(Table::State)
     }
 
-    /// The length of a record log, and the hash that covers its entries.
+    /// The length and the Merkle frontier of a record log.
     pub fn record_log(&self, key: &[u8]) -> Result<Option<RecordLogHead>, StorageError> {
         let bytes = self.view.get(Table::RecordLogs, key)?;
         bytes.map(|bytes| decode(Table::RecordLogs, key, &bytes)).transpose()
