@@ -25,7 +25,7 @@ pub(crate) fn history(id: &str) -> Key {
     Key::new(HISTORY).with(id)
 }
 
-/// The person who initialled an agreement for a member.
+/// The person who initialled an agreement for a member: the first step of four-eyes approval.
 pub(crate) fn initials(id: &str, member: &str) -> Key {
     Key::new(INITIALS).with(id).with(member)
 }

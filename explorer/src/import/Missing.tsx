@@ -32,6 +32,7 @@ export function MissingAuthorizations({
   const importText = useText("import");
   const rows = absence.authorizations.filter((it) => it.standing !== "suspended");
   const counts = { count: rows.length, all: absence.in_force };
+  // A row's `request` is the suspension that the import will send.
   const willSuspend = rows.some((it) => it.request);
   return (
     rows.length > 0 && (

@@ -13,6 +13,7 @@ import { reconcile, isPending, planTasks, type Task, writeTasks } from "./writin
 
 interface Props {
   kind: RowKind;
+  /** The node's preview of the file, from which the writes are planned. */
   reading: FilePreview;
   /** Whether rows that repeat an earlier version are imported. */
   restore: boolean;

@@ -208,8 +208,8 @@ impl Attestation {
     /// signs the newest block instead. Returns `None` if that block is already signed, or if this
     /// node must not sign. `time_s` is the Unix time of the signature, in seconds.
     ///
-    /// The caller must save the draft and report the result with [`Attestation::handle_save_result`] before it
-    /// drafts the next checkpoint.
+    /// The caller must save the draft and report the result with
+    /// [`Attestation::handle_save_result`] before it drafts the next checkpoint.
     ///
     /// # Errors
     /// Any storage error.
@@ -305,14 +305,14 @@ impl Attestation {
         from: NodeId,
     ) -> Result<(), StorageError> {
         let key = self.keys.get(&signed.node);
-        let is_ours = self.matches_origin(&signed.checkpoint);
-        if is_ours && key.is_none() && signed.node == from {
+        let matches_origin = self.matches_origin(&signed.checkpoint);
+        if matches_origin && key.is_none() && signed.node == from {
             // The peer was just retired, or this ledger has not reached its registration yet.
             return Ok(());
         }
         let is_signed_by_peer =
             signed.node != self.attester.node && key.is_some_and(|key| signed.verify(key));
-        if !is_ours || !is_signed_by_peer {
+        if !matches_origin || !is_signed_by_peer {
             self.report_dropped("bad-checkpoint", from);
             return Ok(());
         }

@@ -1,4 +1,7 @@
 //! The receiving half of one lane from one peer: checks the hello and delivers frames.
+//!
+//! A *lane* is one class of traffic, with its own stream. The *hello* is the stream's first
+//! message, with which the peer identifies itself.
 
 use std::sync::Arc;
 

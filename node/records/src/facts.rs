@@ -147,7 +147,7 @@ fn categories<'r>(types: impl Iterator<Item = &'r str>) -> Vec<Category> {
 }
 
 /// Returns the annotation level of a record. It is never a consensus, because a consensus needs
-/// another member's agreement on the ledger.
+/// another member to confirm the annotations on the ledger.
 fn annotation(record: &JsonNode<'_>) -> Annotation {
     let mut reviews = record.entries("annotations").filter_map(|it| it.text("review")).peekable();
     if reviews.peek().is_none() {

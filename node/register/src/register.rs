@@ -22,12 +22,13 @@ use crate::{NameIndex, names::authorization_key};
 
 /// An authorization with its history.
 pub(crate) struct Entry {
+    /// For each transition, the part that determines the status.
     pub(crate) moments: Vec<Moment>,
     /// The authorization as each transition recorded it.
     versions: Box<[Authorization]>,
     /// The status at the register's time.
     pub(crate) current: StandingAuthorization,
-    /// `present` is valid if both the effective time and the recorded time are in this range.
+    /// `current` applies if both the effective time and the recorded time are in this range.
     stable_ms: Range<u64>,
     /// The key of the operator's name in the [`NameIndex`], from [`authorization_key`].
     pub(crate) name_key: u64,
@@ -75,7 +76,7 @@ impl Entry {
         self.moments[0].recorded_ms
     }
 
-    /// Returns a value that changes whenever `present` may have changed.
+    /// Returns a value that changes whenever `current` may have changed.
     pub(crate) fn stamp(&self) -> Stamp {
         Stamp {
             name_key: self.name_key,
@@ -103,13 +104,13 @@ impl Entry {
         BTreeSet::from_iter(moments.chain(ends).chain(starts)).into_iter().collect()
     }
 
-    /// Updates the cached status, and the period in which it is valid, to `now_ms`.
+    /// Updates the cached status, and the period in which it applies, to `now_ms`.
     fn advance(&mut self, now_ms: u64) {
         let points = self.change_points();
         let passed_count = points.partition_point(|it| *it <= now_ms);
         let now = AsOf { effective_ms: now_ms, recorded_ms: now_ms };
-        let Some(present) = compute_status(&self.moments, &self.versions, now) else { return };
-        self.current = present;
+        let Some(current) = compute_status(&self.moments, &self.versions, now) else { return };
+        self.current = current;
         self.stable_ms =
             points[passed_count - 1]..points.get(passed_count).copied().unwrap_or(u64::MAX);
         self.changed_ms = self.last_change_ms(&points[..passed_count]);
@@ -190,7 +191,8 @@ impl Register {
         let versions: Box<[_]> =
             history.into_iter().map(|it| it.transition.authorization).collect();
         let Some(grant) = versions.first() else { return };
-        let present = grant.clone().stand(0);
+        // The status at time 0 is a placeholder, until `advance` computes the real one.
+        let current = grant.clone().stand(0);
         let index = self.position(&grant.member, &grant.number);
         if index.is_none() {
             self.by_operator.entry(grant.operator).or_default().push(self.entries.len());
@@ -203,14 +205,8 @@ impl Register {
             }
         }
         let name_key = authorization_key(&grant.member, &grant.number);
-        let entry = Entry {
-            moments,
-            versions,
-            current: present,
-            name_key,
-            stable_ms: 0..0,
-            changed_ms: None,
-        };
+        let entry =
+            Entry { moments, versions, current, name_key, stable_ms: 0..0, changed_ms: None };
         let identity = |it: &Entry| (it.is_annulled(), it.newest().terms.identifier.clone());
         self.identity_changes +=
             u64::from(index.is_none_or(|index| identity(&self.entries[index]) != identity(&entry)));
@@ -222,7 +218,7 @@ impl Register {
         self.links = Mutex::default();
     }
 
-    /// Adds or replaces a declaration.
+    /// Adds or replaces an alias declaration.
     pub fn set_alias(&mut self, alias: Alias) {
         self.links = Mutex::default();
         self.alias_update_count += 1;

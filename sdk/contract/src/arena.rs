@@ -1,8 +1,8 @@
 //! The module's allocator: a bump arena that is never emptied.
 //!
 //! An instance serves one call and is then dropped, so freeing memory is wasted work. Compared with
-//! a general allocator, the arena halves the cost of a call. Only the newest block is resized in
-//! place or freed, which covers growing vectors and strings.
+//! a general allocator, the arena halves the cost of a call. Only the newest block of memory is
+//! resized in place or freed, which covers growing vectors and strings.
 
 use core::{
     alloc::{GlobalAlloc, Layout},

@@ -1,7 +1,9 @@
 /** The leaves of the log that describe blocks and transactions. */
 import type { CborReader } from "./cbor.js";
 
+/** The format version, which is the first field of every leaf. */
 const VERSION = 1;
+// The kinds of leaves, stated in the second field.
 const OUTCOME = 1;
 const BLOCK = 2;
 const MAX_LEAF_BYTES = 65_535;

@@ -4,6 +4,11 @@ import type { Cell } from "../../ui/files";
 import { pagesOf } from "../../ui/paging";
 
 export type Mention = Schemas["MentionAnswer"];
+/**
+ * A search for a person. `exclude` has the identifiers of unrelated firms with a similar name. The exported table also
+ * gets the records of the partners in `owners` and, with `selection`, the reasons for selecting consignments and the
+ * grounds of withholdings.
+ */
 export type Person = { text?: string; identifier?: string; exclude?: string; owners?: string[]; selection?: boolean };
 
 export interface SearchResult extends CachedResult {
@@ -11,6 +16,7 @@ export interface SearchResult extends CachedResult {
   mentions: Mention[];
   /** The additional identifiers that the node included in the search, grouped by firm. */
   added: string[][];
+  /** The saved import mappings that mention the person. */
   mappings: Schemas["MentioningMapping"][];
   ledger: Schemas["LedgerMention"][];
   /** The column headings of the table that is exported for the person. */

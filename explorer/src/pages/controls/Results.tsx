@@ -50,12 +50,12 @@ const FILTERS = [
 function withScheme(typed: string): string {
   if (/^(container|mrn|ucr|parcel)[ :]/i.test(typed)) return typed;
   const value = typed.replace(/[\s./-]/g, "").toUpperCase();
-  const shapes = {
+  const patterns = {
     container: /^[A-Z]{3}[UJZ]\d{7}$/,
     parcel: /^[A-Z]{2}\d{9}[A-Z]{2}$/,
     mrn: /^\d\d[A-Z]{2}\w{13}\d$/,
   };
-  return `${Object.entries(shapes).find(([, shape]) => shape.test(value))?.[0] ?? "ucr"} ${value}`;
+  return `${Object.entries(patterns).find(([, pattern]) => pattern.test(value))?.[0] ?? "ucr"} ${value}`;
 }
 
 const hasScheme = (operator: string): boolean => new RegExp(`^\\s*(${SCHEMES.join("|")})[ :]`, "i").test(operator);

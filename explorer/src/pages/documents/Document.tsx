@@ -95,6 +95,7 @@ function DocumentVerdict({ view, isFromFile }: { view: View; isFromFile: boolean
 
 function Details({ view }: { view: View }): ReactElement {
   const t = useText("documents", "common");
+  // `title` is the ownership of a transferable document, such as a bill of lading.
   const { title, reason, replaces, replaced_by } = view;
   const link = (digest: string): ReactElement => <Link href={`/documents/${digest}`}>{t("openOther")}</Link>;
   return (

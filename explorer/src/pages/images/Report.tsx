@@ -91,6 +91,7 @@ function CountLink({ count, selection }: { count: number; selection?: Selection 
   );
 }
 
+/** The column with the share of marked objects on which all annotators agree. */
 function useUnanimousColumn(): Column<{ objects: number; unanimous: number }> {
   const t = useText("images");
   return {

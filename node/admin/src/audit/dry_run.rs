@@ -1,4 +1,4 @@
-//! The comparison of a block's real execution with its execution by proposed modules.
+//! The comparison of a block's real execution with its execution by proposed contract modules.
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -16,8 +16,8 @@ const CUT_OFF: HeaderName = HeaderName::from_static("precinto-cut-off");
 /// Request header: the longest outage that the caller accepts, in seconds, or `configured`.
 const MAX_AGE: HeaderName = HeaderName::from_static("precinto-max-age");
 
-/// The paths below `/v1/` that describe the node or its network. An operator needs them during an
-/// outage, so they ignore [`MAX_AGE`].
+/// The paths below `/v1/` that describe the node or its network. A node operator needs them during
+/// an outage, so they ignore [`MAX_AGE`].
 const DIAGNOSTIC_PATHS: [&str; 13] = [
     "channels",
     "checkpoint",

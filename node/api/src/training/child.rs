@@ -72,7 +72,8 @@ pub(super) fn command(options: &[String]) -> Command {
 }
 
 /// Runs the command until it ends, `time_limit` has passed, or `cancelled` completes. Dropping the
-/// future kills the process.
+/// future kills the process. `access_line` has the API's address and the token, and is written to
+/// the child's standard input.
 pub(super) async fn run(
     mut command: Command,
     access_line: &str,

@@ -60,7 +60,7 @@ impl Destination {
         Ok((Destination(Some((directory, file.into()))), Box::new(out)))
     }
 
-    /// Moves the finished file to its final path, readable only by its owner.
+    /// Moves the finished file to its final path, readable only by the current user.
     pub(crate) fn publish_privately(self) -> anyhow::Result<()> {
         if let Some((directory, _)) = &self.0 {
             fs::set_permissions(directory.path().join("table"), fs::Permissions::from_mode(0o600))?;

@@ -261,6 +261,7 @@ fn read(bytes: &[u8], layout: Option<&Layout>) -> Result<(ExchangeRates, Example
         !lacks_rate
     });
     columns.check_unused_columns(&rows)?;
+    // Infer the file's number format (`spelling`), such as its decimal mark, from the cells.
     let spelling = Spelling::new(columns.head.format, DayOrder::default(), None, None, None)?;
     let mut evidence = Evidence::new(spelling);
     let mut conversions = ConversionEvidence::default();

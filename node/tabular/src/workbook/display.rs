@@ -51,6 +51,7 @@ struct Section {
     tokens: Vec<Token>,
     /// A comparison such as `<=`, and its operand.
     condition: Option<(String, f64)>,
+    /// The power of ten by which the shown number is multiplied, such as 2 for a percentage.
     scale: i16,
     /// Whether the number is shown as a fraction or in scientific notation. Such sections are
     /// ignored, because they do not change the number's meaning.

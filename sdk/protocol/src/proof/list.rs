@@ -1,7 +1,7 @@
 //! The proof for a list of operators that was checked in bulk (docs/assurance/FORMATS.md).
 //!
-//! The list's rows are split into parts. Each part has a bundle with the ledger records that
-//! concern its rows. The file stores no results: the verifier derives them from the bundles.
+//! The list's rows are split into parts. Each part has a bundle with the state entries that concern
+//! its rows. The file stores no results: the verifier derives them from the bundles.
 
 #[cfg(feature = "signatures")]
 mod entry;

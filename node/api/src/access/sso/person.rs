@@ -48,16 +48,16 @@ impl Person {
         let name_claim = claim(claims, &settings.name_claim).and_then(Value::as_str);
         let name = account_name(name_claim.unwrap_or_default());
         let name = if name.is_empty() { format!("user-{suffix}") } else { name };
-        let distinct_name = format!("{name}-{suffix}");
+        let fallback_name = format!("{name}-{suffix}");
         let identity = SsoIdentity { issuer: settings.issuer.clone(), subject };
-        let has_overage = has_group_overage(claims, &settings.groups_claim);
+        let has_group_overage = has_group_overage(claims, &settings.groups_claim);
         Ok(Person {
             identity,
             name,
-            fallback_name: distinct_name,
+            fallback_name,
             pseudonym_seed,
             groups,
-            has_group_overage: has_overage,
+            has_group_overage,
             roles,
         })
     }

@@ -29,6 +29,7 @@ pub(super) struct AnsweredQuestion {
     name: Option<String>,
     /// The kind of evidence that links the question's identifier to the authorization.
     tie: Option<&'static str>,
+    /// The same question as `question`, in typed form.
     #[serde(skip)]
     pub(super) asked: Question,
     /// The identifier that the authorization publishes.
@@ -42,7 +43,8 @@ pub(super) fn authorization_title(issuer: &str, number: &str, name: Option<&str>
 }
 
 /// Returns the clause ", according to data recorded by ..." if the question ignores data that was
-/// recorded after some time before the proof. Otherwise returns an empty string.
+/// recorded after some time before the proof. Otherwise returns an empty string. This cut-off time
+/// is unrelated to a node that is cut off.
 pub(super) fn cut_off_clause(AsOf { recorded_ms, .. }: AsOf, proof_time_ms: u64) -> String {
     match recorded_ms < proof_time_ms {
         true => format!(", according to data recorded by {} UTC", output::time(recorded_ms)),

@@ -95,6 +95,7 @@ impl<I: FnMut(SnapshotMark) -> Result<(), NotInstalled>> Writer<I> {
                 Err(_) => break,
             };
         }
+        // The ballast is a file that reserves disk space for writes that cannot be refused.
         if let Err(error) = self.parts.disk.free_ballast_if_needed() {
             tracing::error!(%error, "failed to check free disk space");
         }
