@@ -136,9 +136,10 @@ def exported(machine: Machine, record_type: str) -> list:
 
 
 def seed(machine: Machine, node: int) -> str:
-    accounts = json.loads(machine.path(f"{HOME}/network/nodes/{node}/users.json").read_text())
-    (account,) = (it for it in accounts["accounts"] if it["name"] == PERSON["name"])
-    return account["pseudonym_seed"]
+    file = machine.path(f"{HOME}/network/nodes/{node}/saved/member/accounts.json")
+    values = dict(it["content"] for it in json.loads(file.read_text())["entries"] if it["content"])
+    (key,) = (it for it in values if it.startswith("account/") and values[it]["name"] == PERSON["name"])
+    return key.removeprefix("account/")
 
 
 def check_demo(machine: Machine) -> None:

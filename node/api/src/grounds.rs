@@ -2,13 +2,11 @@
 //! the member's own reference for the decision, and the control result that led to it.
 //!
 //! Blocks and proofs are permanent, and proofs are given to traders and banks. The ledger entry
-//! therefore contains only a placeholder. This node stores the grounds in a file, from which a
+//! therefore contains only a placeholder. The grounds are in the member store, from which a
 //! supervisor can erase them. The placeholder ends in a random number, which ties the grounds to
 //! exactly one entry even if two supervisors decide at the same moment.
 
-use std::{
-    collections::BTreeMap, fs::DirBuilder, os::unix::fs::DirBuilderExt, path::PathBuf, sync::Arc,
-};
+use std::sync::Arc;
 
 use parking_lot::Mutex;
 use precinto_protocol::{
@@ -26,12 +24,20 @@ use precinto_protocol::{
 };
 use serde::{Deserialize, Serialize};
 
-use crate::{access::accounts::random_bytes, codes, error::ApiError, json_file};
+use crate::{
+    access::accounts::random_bytes,
+    codes,
+    error::ApiError,
+    member::{MemberStore, Values, decode},
+};
+
+/// The section of the member store. Its keys are the placeholders.
+pub(crate) const SECTION: &str = "grounds";
 
 /// Prefix of the placeholder that the ledger stores instead of the real reference.
 const PLACEHOLDER_PREFIX: &str = "not-published";
 
-/// Prefix of a reference that [`Grounds::fill_placeholders`] has filled in from the file. The prefix is
+/// Prefix of a reference that [`Grounds::fill_placeholders`] has filled in. The prefix is
 /// unambiguous, because no reference on the ledger can have a colon.
 const PRIVATE_PREFIX: &str = "private:";
 
@@ -43,9 +49,9 @@ const MAX_DECISIONS: usize = 100_000;
 pub(crate) enum GroundsLocation {
     /// The grounds are in the ledger entry, because a node of release 0.5 recorded the decision.
     Ledger,
-    /// The grounds are in this node's file.
+    /// The grounds are in the member store.
     Private,
-    /// The grounds are at another node, or were erased.
+    /// The grounds are at another member, or were erased.
     Unavailable,
 }
 
@@ -80,7 +86,7 @@ fn reference_argument(claim: &Claim) -> Option<String> {
     Some(args.reference)
 }
 
-/// The grounds for one decision, as stored in the file.
+/// The grounds for one decision.
 #[derive(Clone, Serialize, Deserialize)]
 struct StoredGrounds {
     /// Lookup tag of the operator, in hexadecimal.
@@ -106,15 +112,19 @@ impl StoredGrounds {
 
 /// The store for the grounds of one channel's withholdings.
 pub(crate) struct Grounds {
-    directory: PathBuf,
-    /// The cached result of [`Grounds::fill_placeholders`]. Its lock also ensures that the file is updated by
-    /// one caller at a time.
-    cache: Mutex<Option<Arc<Withholdings>>>,
+    store: MemberStore,
+    cache: Mutex<Option<Cached>>,
+}
+
+/// The result of [`Grounds::fill_placeholders`], and the stored grounds from which it was built.
+struct Cached {
+    by_placeholder: Arc<Values>,
+    withholdings: Arc<Withholdings>,
 }
 
 impl Grounds {
-    pub(crate) fn new(directory: PathBuf) -> Grounds {
-        Grounds { directory, cache: Mutex::default() }
+    pub(crate) fn new(store: MemberStore) -> Grounds {
+        Grounds { store, cache: Mutex::default() }
     }
 
     /// Stores the grounds of a decision that is about to be submitted, and returns the placeholder
@@ -133,13 +143,13 @@ impl Grounds {
             reference,
             result: result.map(|it| it.to_string()),
         };
-        self.change(|by_placeholder| {
+        self.store.change(SECTION, |by_placeholder| {
             if by_placeholder.len() >= MAX_DECISIONS {
                 let detail = format!("a node keeps the grounds of up to {MAX_DECISIONS} decisions");
                 return Err(ApiError::new(codes::TOO_MANY_ITEMS, detail)
                     .with_hint("Erase the grounds of old withholdings first."));
             }
-            by_placeholder.insert(placeholder.clone(), stored);
+            by_placeholder.insert(placeholder.clone(), serde_json::json!(stored));
             Ok(())
         })?;
         Ok(placeholder)
@@ -147,7 +157,7 @@ impl Grounds {
 
     /// Erases the grounds of a decision that was refused.
     pub(crate) fn discard(&self, placeholder: &str) -> Result<(), ApiError> {
-        self.change(|by_placeholder| {
+        self.store.change(SECTION, |by_placeholder| {
             by_placeholder.remove(placeholder);
             Ok(())
         })
@@ -156,32 +166,32 @@ impl Grounds {
     /// Erases the grounds of all decisions on an operator.
     pub(crate) fn erase(&self, operator: Hash) -> Result<(), ApiError> {
         let operator = operator.to_hex();
-        self.change(|by_placeholder| {
-            by_placeholder.retain(|_, it| it.operator != operator);
+        self.store.change(SECTION, |by_placeholder| {
+            by_placeholder.retain(|_, grounds| grounds["operator"] != operator);
             Ok(())
         })
     }
 
-    /// Returns the ledger's decisions. In the decisions of `party`, the grounds from this node's
-    /// file replace the placeholders.
+    /// Returns the ledger's decisions. In the decisions of `party`, the stored grounds replace the
+    /// placeholders.
     pub(crate) fn fill_placeholders(
         &self,
         ledger: Arc<Withholdings>,
         party: &str,
     ) -> Arc<Withholdings> {
         let mut cache = self.cache.lock();
+        let by_placeholder = self.store.read(SECTION);
         // The ledger's list only grows, so a cached list of at least the same length is current.
-        if let Some(cached) =
-            cache.as_ref().filter(|cached| cached.recorded().len() >= ledger.recorded().len())
+        if let Some(cached) = &*cache
+            && (Arc::ptr_eq(&cached.by_placeholder, &by_placeholder)
+                || cached.by_placeholder == by_placeholder)
+            && cached.withholdings.recorded().len() >= ledger.recorded().len()
         {
-            return cached.clone();
+            return cached.withholdings.clone();
         }
-        // If the file is damaged, return the decisions without their grounds, because they still
-        // apply. The failure is logged, and the next request tries again.
-        let Ok(by_placeholder) = self.read() else { return ledger };
         let with_grounds = |entry: &RecordedWithholding| {
             let on_ledger = &entry.decision;
-            let stored = by_placeholder.get(&on_ledger.reference);
+            let stored = decode::<StoredGrounds>(&by_placeholder, &on_ledger.reference);
             let stored = stored.filter(|stored| {
                 on_ledger.party == party && stored.operator == on_ledger.operator.to_hex()
             });
@@ -192,37 +202,8 @@ impl Grounds {
         };
         let mut entries = Vec::from_iter(ledger.logs().flatten().map(with_grounds));
         entries.sort_by_key(|it| it.recorded_ms);
-        cache.insert(Arc::new(entries.into_iter().collect())).clone()
-    }
-
-    /// Applies a change to the map from placeholders to grounds, and returns the result once the
-    /// file is on disk.
-    fn change<T>(
-        &self,
-        change: impl FnOnce(&mut BTreeMap<String, StoredGrounds>) -> Result<T, ApiError>,
-    ) -> Result<T, ApiError> {
-        let mut cache = self.cache.lock();
-        let mut by_placeholder = self.read()?;
-        let result = change(&mut by_placeholder)?;
-        let path = self.path();
-        let directory_created =
-            DirBuilder::new().recursive(true).mode(0o700).create(&self.directory);
-        *cache = None;
-        directory_created
-            .and_then(|()| json_file::write(&path, &by_placeholder))
-            .map_err(|error| json_file::report_failure(&path, &error))?;
-        Ok(result)
-    }
-
-    fn read(&self) -> Result<BTreeMap<String, StoredGrounds>, ApiError> {
-        let path = self.path();
-        Ok(json_file::read(&path)
-            .map_err(|error| json_file::report_failure(&path, &error))?
-            .unwrap_or_default())
-    }
-
-    fn path(&self) -> PathBuf {
-        self.directory.join("grounds.json")
+        let withholdings = Arc::new(entries.into_iter().collect());
+        cache.insert(Cached { by_placeholder, withholdings }).withholdings.clone()
     }
 }
 

@@ -10,8 +10,6 @@ use std::{
 
 use serde::{Serialize, de::DeserializeOwned};
 
-use crate::{codes, error::ApiError};
-
 /// Reads a file; `None` if it does not exist.
 pub(crate) fn read<T: DeserializeOwned>(path: &Path) -> io::Result<Option<T>> {
     match fs::read(path) {
@@ -41,10 +39,4 @@ pub(crate) fn replace(path: &Path, text: &str) -> io::Result<()> {
     fs::rename(&temporary, path)?;
     let directory = path.parent().filter(|parent| !parent.as_os_str().is_empty());
     File::open(directory.unwrap_or(Path::new(".")))?.sync_all()
-}
-
-/// Logs the failure to read or write a file, and returns the error for the client.
-pub(crate) fn report_failure(path: &Path, error: &io::Error) -> ApiError {
-    tracing::error!(%error, file = %path.display(), "failed to use a file of the node");
-    ApiError::new(codes::INTERNAL, "the node cannot read or write one of its files")
 }

@@ -13,6 +13,7 @@
 //!   [`audit`] trail.
 //! * `routes` has the handlers, and `ports` the traits that they call. To follow a record, start at
 //!   `routes::records`.
+//! * [`member`] stores the decisions that all nodes of the member share.
 //! * `idempotency` handles repeated writes. `training` runs training jobs as child processes.
 //! * `feed` reports the present state of what changed, and `event_source` reads events in order.
 //!   `webhooks` posts the feed and the events to subscribers.
@@ -47,6 +48,8 @@ mod http;
 mod idempotency;
 mod json_file;
 mod keyed_lock;
+mod mappings;
+pub mod member;
 mod model;
 mod ports;
 pub mod problems;
@@ -127,4 +130,4 @@ pub use routes::{
 };
 pub use state::ApiConfig;
 pub use training::JOB_VARIABLE;
-pub use webhooks::{Webhooks, WebhooksError};
+pub use webhooks::{Webhooks, transfer_webhooks};

@@ -111,8 +111,8 @@ codes! {
         "Own records are missing, a record or file is damaged, or erased keys cannot be wiped",
         "Keep the earlier backups, and check that the vault's disk is mounted. Run `precinto exchange status`. Then stop the node, and run `precinto fsck`";
     Webhook, "webhook", Critical,
-        "A webhook is disabled, or its receiver has failed for three minutes, so that system misses changes",
-        "Repair the receiver. `precinto webhook list` has the details";
+        "A webhook is disabled, no available node can deliver it, or its receiver has failed for three minutes, so that system misses changes",
+        "Repair the receiver, or start the webhook's node. `precinto webhook list` has the details";
     SingleSignOn, "single-sign-on", Critical,
         "The identity provider was unreachable or refused this node, and neither a successful login nor a restart has followed",
         "Check the provider, and the client id and secret. A new secret needs a restart";
@@ -125,6 +125,9 @@ codes! {
     FormerMember, "former-member", Critical,
         "An additional channel still has a member that `main` has removed. That member receives no records, but can write there, and its authorizations stay in force",
         "Run the listed commands as an admin";
+    MemberDiffers, "member-differs", Warning,
+        "Another node of this member may answer differently: it is unreachable or outdated, or has other settings or accounts",
+        "Start, upgrade or retire that node. Make the named settings equal. Run `precinto user share` at the node whose version of an account is right";
     ChannelDiffers, "channel-differs", Warning,
         "An additional channel lacks a change of keys or of governance that `main` has",
         "Run the listed commands";

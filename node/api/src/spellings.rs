@@ -1,20 +1,28 @@
-//! The spellings of company names that officers have confirmed. All accounts share one file, which
-//! leaves the node only in backups.
+//! The spellings of company names that officers have confirmed. All accounts share them, and they
+//! leave the member's nodes only in backups.
 //!
-//! Erasing a record does not change this file, so the file holds names only as keyed hashes. Each
-//! access deletes outdated decisions. A decision is outdated once the operator's legal name has
-//! changed or been erased.
+//! Erasing a record does not change the member store, so the store holds names only as keyed
+//! hashes. A decision is outdated once the operator's legal name has changed or been erased.
 
-use std::{collections::BTreeMap, fs::DirBuilder, os::unix::fs::DirBuilderExt, path::PathBuf};
+use std::collections::BTreeMap;
 
-use parking_lot::Mutex;
 use precinto_register::Checker;
 use precinto_wire::spellings::ConfirmedSpelling;
 use serde::{Deserialize, Serialize};
+use serde_json::json;
 
-use crate::{codes, error::ApiError, json_file};
+use crate::{
+    codes,
+    error::ApiError,
+    member::{Siblings, Values, with_prefix},
+};
 
-/// An officer's decision on a spelling, as the file stores it.
+/// The section of the member store. Its keys are `decision/<id>`, where the id consists of the
+/// spelling and the operator, and `verified/<id>/<node>`. The second kind of key holds the hash of
+/// the legal name that the node has seen.
+pub(crate) const SECTION: &str = "spellings";
+
+/// An officer's decision on a spelling, as the node stores it.
 #[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct StoredSpelling {
     #[serde(flatten)]
@@ -36,16 +44,22 @@ impl StoredSpelling {
 /// The decisions, by the id of their spelling.
 pub(crate) type Decisions = BTreeMap<String, StoredSpelling>;
 
+pub(crate) fn to_values(decisions: &Decisions) -> Values {
+    let to_entry = |stored: &StoredSpelling| {
+        let ConfirmedSpelling { spelling, operator, .. } = &stored.decision;
+        (format!("decision/{spelling}/{operator}"), json!(stored))
+    };
+    decisions.values().map(to_entry).collect()
+}
+
 /// The confirmed spellings of one channel.
 pub(crate) struct Spellings {
-    directory: PathBuf,
-    /// Held from reading the file to replacing it.
-    change_lock: Mutex<()>,
+    siblings: Siblings,
 }
 
 impl Spellings {
-    pub(crate) fn new(directory: PathBuf) -> Spellings {
-        Spellings { directory, change_lock: Mutex::default() }
+    pub(crate) fn new(siblings: Siblings) -> Spellings {
+        Spellings { siblings }
     }
 
     /// Returns the decisions that are not outdated.
@@ -67,23 +81,56 @@ impl Spellings {
         checker: &Checker<'_>,
         change: impl FnOnce(&mut Decisions) -> Result<T, ApiError>,
     ) -> Result<T, ApiError> {
-        // Fail if the name index is unavailable. Otherwise every decision would look outdated and
-        // be deleted.
+        // Fail if the name index is unavailable. Otherwise every decision would look outdated.
         if checker.names.is_none() {
             let detail = "the node has no operators' names until it has caught up";
             return Err(ApiError::new(codes::NOT_CAUGHT_UP, detail).retryable());
         }
-        let _guard = self.change_lock.lock();
-        let path = self.directory.join("spellings.json");
-        let failure = |error: std::io::Error| json_file::report_failure(&path, &error);
-        let before: Decisions = json_file::read(&path).map_err(failure)?.unwrap_or_default();
-        let mut decisions = before.clone();
-        decisions.retain(|_, it| it.is_current(checker));
-        let result = change(&mut decisions)?;
-        if decisions != before {
-            let created = DirBuilder::new().recursive(true).mode(0o700).create(&self.directory);
-            created.and_then(|()| json_file::write(&path, &decisions)).map_err(failure)?;
-        }
-        Ok(result)
+        self.siblings.store.change(SECTION, |values| {
+            let before = undisputed(self.remove_outdated(values, checker));
+            let mut decisions = before.clone();
+            let result = change(&mut decisions)?;
+            for spelling in before.keys().chain(decisions.keys()) {
+                if before.get(spelling) != decisions.get(spelling) {
+                    values.retain(|key, _| !key.contains(spelling));
+                }
+            }
+            decisions.retain(|spelling, stored| before.get(spelling) != Some(stored));
+            if !decisions.is_empty() {
+                values.extend(to_values(&decisions));
+                // This marks the new decisions as verified by this node.
+                self.remove_outdated(values, checker);
+            }
+            Ok(result)
+        })
     }
+
+    /// Returns the current decisions, sorted by spelling, and deletes the outdated ones.
+    ///
+    /// A node with siblings may merely lack a name so far. It therefore deletes only a decision
+    /// whose name it has seen before, and hides the others.
+    fn remove_outdated(&self, values: &mut Values, checker: &Checker<'_>) -> Vec<StoredSpelling> {
+        let is_only_node = self.siblings.active().is_empty();
+        let mut current = Vec::new();
+        for (id, stored) in with_prefix::<StoredSpelling>(values, "decision/") {
+            let verified_key = format!("verified/{id}/{}", self.siblings.node);
+            let name_hash = json!(stored.name_hash);
+            if stored.is_current(checker) {
+                values.extend((!is_only_node).then_some((verified_key, name_hash)));
+                current.push(stored);
+            } else if is_only_node || values.get(&verified_key) == Some(&name_hash) {
+                values.retain(|key, _| !key.contains(&id));
+            }
+        }
+        current
+    }
+}
+
+/// Omits each spelling that officers at two nodes have confirmed for different operators. Such a
+/// name is an open question again.
+fn undisputed(decisions: Vec<StoredSpelling>) -> Decisions {
+    let by_spelling =
+        decisions.chunk_by(|one, other| one.decision.spelling == other.decision.spelling);
+    let undisputed = by_spelling.filter(|group| group.len() == 1).flatten();
+    undisputed.map(|stored| (stored.decision.spelling.clone(), stored.clone())).collect()
 }

@@ -21,11 +21,12 @@ use crate::{
         shedding::Shedder,
     },
     idempotency::IdempotencyKeys,
+    mappings::Mappings,
+    member::Siblings,
     ports::{
         analytics::AnalyticsPort, governance::GovernancePort, library::LibraryPort, port::NodePort,
         records::RecordsPort, search::SearchPort, tlog::TlogPort,
     },
-    routes::mappings::Mappings,
     spellings::Spellings,
     training::Trainer,
     watching::WatchLists,
@@ -56,6 +57,8 @@ pub struct ApiConfig {
     pub sso: Option<Sso>,
     /// The webhooks that the node notifies.
     pub webhooks: Webhooks,
+    /// The member's shared decisions, and the other nodes that hold them.
+    pub siblings: Siblings,
     /// The directory for data that accounts save at the node. It is created on first use.
     pub saved_data_directory: PathBuf,
     /// The audit trail, which records reads.
@@ -63,7 +66,7 @@ pub struct ApiConfig {
     /// The node's other channels.
     pub channels: watch::Receiver<ChannelStates>,
     /// The APIs of all channels of the node.
-    pub siblings: ChannelRegistry,
+    pub channel_registry: ChannelRegistry,
     /// The reverse proxy whose `X-Forwarded-For` is trusted.
     pub trusted_proxy: Option<IpAddr>,
     /// The registry that `/metrics` exposes.
@@ -91,6 +94,7 @@ pub(crate) struct Shared {
     pub(crate) governance: Arc<dyn GovernancePort>,
     pub(crate) accounts: Accounts,
     pub(crate) sso: Option<Sso>,
+    pub(crate) siblings: Siblings,
     pub(crate) webhooks: Webhooks,
     pub(crate) feed: Arc<StateFeed>,
     /// The private reasons for this member's decisions to withhold benefits.
@@ -106,7 +110,7 @@ pub(crate) struct Shared {
     pub(crate) files_read: ActiveFileReads,
     pub(crate) trainer: Trainer,
     pub(crate) channels: watch::Receiver<ChannelStates>,
-    pub(crate) siblings: ChannelRegistry,
+    pub(crate) channel_registry: ChannelRegistry,
     pub(crate) trusted_proxy: Option<IpAddr>,
     pub(crate) registry: Registry,
     pub(crate) metrics: HttpMetrics,
@@ -124,7 +128,8 @@ pub(crate) struct Shared {
 
 impl AppState {
     pub(crate) fn new(config: ApiConfig) -> AppState {
-        let grounds = Arc::new(Grounds::new(config.saved_data_directory.clone()));
+        let store = config.siblings.store.clone();
+        let grounds = Arc::new(Grounds::new(store.clone()));
         let extender = Extender::start(config.node.clone(), config.search.clone(), grounds.clone());
         let feed = StateFeed::new(
             config.node.clone(),
@@ -133,7 +138,7 @@ impl AppState {
             extender.clone(),
         );
         let feed = Arc::new(feed);
-        config.webhooks.start_feed_deliveries(feed.clone(), config.trail.clone());
+        config.webhooks.start(feed.clone(), config.trail.clone());
         let shared = Arc::new(Shared {
             feed,
             grounds,
@@ -149,15 +154,16 @@ impl AppState {
             accounts: config.accounts,
             sso: config.sso,
             webhooks: config.webhooks,
-            watch_lists: WatchLists::new(config.saved_data_directory.join("watch")),
-            spellings: Spellings::new(config.saved_data_directory.clone()),
-            mappings: Mappings::new(config.saved_data_directory.join("mappings")),
+            watch_lists: WatchLists::new(store.clone()),
+            spellings: Spellings::new(config.siblings.clone()),
+            mappings: Mappings::new(config.siblings.clone()),
+            siblings: config.siblings,
             idempotency_keys: IdempotencyKeys::new(config.saved_data_directory.join("idempotency")),
             trail: config.trail,
             files_read: ActiveFileReads::default(),
             trainer: Trainer::new(),
             channels: config.channels,
-            siblings: config.siblings,
+            channel_registry: config.channel_registry,
             trusted_proxy: config.trusted_proxy,
             registry: config.registry,
             metrics: config.metrics,
@@ -169,7 +175,7 @@ impl AppState {
             check_slots: Semaphore::new(MAX_CHECKS),
             preview_slots: Arc::new(Semaphore::new(MAX_PREVIEWS)),
         });
-        shared.siblings.add(&shared);
+        shared.channel_registry.add(&shared);
         AppState(shared)
     }
 }

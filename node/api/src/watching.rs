@@ -1,30 +1,32 @@
-//! Each account's watch list and dismissed changes. They never leave the node, except in its
+//! Each account's watch list and dismissed changes. They never leave the member's nodes, except in
 //! backups.
 //!
-//! Each account has one file. Erasing a record does not change these files, so they identify
-//! operators only by lookup tag. If an officer adds a firm by its identifier, that identifier is
-//! stored encrypted, and only while the firm is watched.
+//! Each account has one section of the member store. Erasing a record does not change these
+//! sections, so they identify operators only by lookup tag. If an officer adds a firm by its
+//! identifier, that identifier is stored encrypted, and only while the firm is watched.
 
-use std::{
-    collections::{BTreeMap, BTreeSet},
-    fs::DirBuilder,
-    os::unix::fs::DirBuilderExt,
-    path::PathBuf,
+use std::collections::{BTreeMap, BTreeSet};
+
+use serde::Deserialize;
+use serde_json::json;
+
+use crate::{
+    error::ApiError,
+    member::{MemberStore, Values, apply_difference, decode, with_prefix},
 };
 
-use parking_lot::Mutex;
-use serde::{Deserialize, Serialize};
-
-use crate::{error::ApiError, json_file};
+/// The name of an account's section is this prefix and the account's name in hexadecimal, so that
+/// neither dots nor letter case matter to the file system.
+pub(crate) const SECTION_PREFIX: &str = "watch-";
 
 /// An account's watched operators, and the notices that it has seen or dismissed.
-#[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
+#[derive(Clone, PartialEq, Eq, Debug, Default, Deserialize)]
 pub(crate) struct Watch {
     /// Lookup tags of the watched operators, in hexadecimal.
     pub(crate) operators: BTreeSet<String>,
     /// Maps a lookup tag to the operator's encrypted identifier, in hexadecimal. Contains only the
     /// operators that were added by identifier.
-    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    #[serde(default)]
     pub(crate) firms: BTreeMap<String, String>,
     /// The ledger time up to which all changes are dismissed; `None` until the account first lists
     /// its changes.
@@ -38,38 +40,67 @@ pub(crate) struct Watch {
     /// * `member/id` for a finding;
     /// * `findings:member/id` for a dismissal that applies only to the list `findings`;
     /// * `agreement:id/partner` for a notice about an agreement.
-    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    #[serde(default)]
     pub(crate) findings: BTreeMap<String, u64>,
     /// The recording times of the findings that the account was shown, keyed by `member/id`. The
     /// account is notified when one of these findings is cleared or withdrawn, even if the node can
     /// no longer read the finding.
-    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    #[serde(default)]
     pub(crate) told: BTreeMap<String, u64>,
     /// The recording times of partners' withholding decisions that the account has dismissed, keyed
     /// by `party/operator`. `seen_ms` does not apply here. Otherwise a client that does not display
     /// withholdings could dismiss them before the user has seen them.
-    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    #[serde(default)]
     pub(crate) withholdings: BTreeMap<String, u64>,
+}
+
+impl Watch {
+    fn from_values(values: &Values) -> Watch {
+        let operators = with_prefix::<Option<String>>(values, "operator/");
+        Watch {
+            operators: operators.keys().cloned().collect(),
+            firms: operators.into_iter().filter_map(|(tag, firm)| Some((tag, firm?))).collect(),
+            seen_ms: decode(values, "seen"),
+            dismissed: with_prefix(values, "dismissed/"),
+            findings: with_prefix(values, "finding/"),
+            told: with_prefix(values, "shown/"),
+            withholdings: with_prefix(values, "withholding/"),
+        }
+    }
+
+    /// Returns one key for each operator and each notice, so that changes at two nodes add up.
+    pub(crate) fn to_values(&self) -> Values {
+        let mut values = Values::from_iter(self.seen_ms.map(|it| ("seen".into(), it.into())));
+        for tag in &self.operators {
+            values.insert(format!("operator/{tag}"), json!(self.firms.get(tag)));
+        }
+        for (prefix, times_ms) in [
+            ("dismissed/", &self.dismissed),
+            ("finding/", &self.findings),
+            ("shown/", &self.told),
+            ("withholding/", &self.withholdings),
+        ] {
+            values.extend(
+                times_ms.iter().map(|(key, time_ms)| (format!("{prefix}{key}"), json!(time_ms))),
+            );
+        }
+        values
+    }
 }
 
 /// The watch lists of one channel.
 pub(crate) struct WatchLists {
-    directory: PathBuf,
-    /// Held from reading a file to replacing it.
-    change_lock: Mutex<()>,
+    store: MemberStore,
 }
 
 impl WatchLists {
-    pub(crate) fn new(directory: PathBuf) -> WatchLists {
-        WatchLists { directory, change_lock: Mutex::default() }
+    pub(crate) fn new(store: MemberStore) -> WatchLists {
+        WatchLists { store }
     }
 
     /// Returns an account's watch list.
-    pub(crate) fn read(&self, account: &str) -> Result<Watch, ApiError> {
-        let path = self.path(account);
-        Ok(json_file::read(&path)
-            .map_err(|error| json_file::report_failure(&path, &error))?
-            .unwrap_or_default())
+    pub(crate) fn read(&self, account: &str) -> Watch {
+        Watch::from_values(&self.store.read(&section_name(account)))
     }
 
     /// Applies `change` to an account's watch list, and returns the list once it is on disk.
@@ -78,23 +109,18 @@ impl WatchLists {
         account: &str,
         change: impl FnOnce(&mut Watch) -> Result<(), ApiError>,
     ) -> Result<Watch, ApiError> {
-        let _guard = self.change_lock.lock();
-        let before = self.read(account)?;
-        let mut watch = before.clone();
-        let path = self.path(account);
-        change(&mut watch)?;
-        if watch != before {
-            let created = DirBuilder::new().recursive(true).mode(0o700).create(&self.directory);
-            created
-                .and_then(|()| json_file::write(&path, &watch))
-                .map_err(|error| json_file::report_failure(&path, &error))?;
-        }
-        Ok(watch)
+        self.store.change(&section_name(account), |values| {
+            let before = Watch::from_values(values);
+            let mut watch = before.clone();
+            change(&mut watch)?;
+            if watch != before {
+                apply_difference(values, &before.to_values(), watch.to_values());
+            }
+            Ok(watch)
+        })
     }
+}
 
-    fn path(&self, account: &str) -> PathBuf {
-        // Encode the account name in hexadecimal, so that neither dots nor letter case matter to
-        // the file system.
-        self.directory.join(format!("{}.json", hex::encode(account)))
-    }
+fn section_name(account: &str) -> String {
+    format!("{SECTION_PREFIX}{}", hex::encode(account))
 }

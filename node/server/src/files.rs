@@ -10,6 +10,9 @@ use std::{
 /// Size limit in bytes for small files, such as genesis, configuration, key and trust files.
 const MAX_SMALL_BYTES: u64 = 16 * 1024 * 1024;
 
+/// Size limit in bytes for a node's secret files.
+const MAX_SECRET_BYTES: u64 = 256 * 1024 * 1024;
+
 /// Reads a file of at most `limit` bytes. A larger file is refused without being read. A pipe or
 /// device is refused once it exceeds the limit.
 pub fn read_at_most(path: &Path, limit: u64) -> io::Result<Vec<u8>> {
@@ -36,6 +39,12 @@ pub fn read_small(path: &Path) -> io::Result<Vec<u8>> {
 /// Reads a UTF-8 file of at most 16 MiB.
 pub fn read_small_text(path: &Path) -> io::Result<String> {
     String::from_utf8(read_small(path)?)
+        .map_err(|it| io::Error::new(io::ErrorKind::InvalidData, it))
+}
+
+/// Reads one of a node's secret files. The largest is an encrypted section of the member store.
+pub fn read_secret_text(path: &Path) -> io::Result<String> {
+    String::from_utf8(read_at_most(path, MAX_SECRET_BYTES)?)
         .map_err(|it| io::Error::new(io::ErrorKind::InvalidData, it))
 }
 

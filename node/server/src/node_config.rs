@@ -2,6 +2,7 @@
 
 mod access;
 mod channel;
+mod member;
 
 use std::{
     collections::BTreeSet,
@@ -237,6 +238,7 @@ impl NodeConfig {
             .filter(|key| self.tls.as_ref().is_some_and(|it| it.certificate != *key));
         let sso = self.sso.iter().filter_map(|it| it.client_secret_file.clone());
         keys.chain(other_files)
+            .chain(precinto_api::member::MemberStore::files(&self.saved_dir).into_iter().flatten())
             .filter(|it| it.exists())
             .chain(tls.chain(sso).filter(is_in_node_dir))
             .collect()

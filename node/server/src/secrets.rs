@@ -4,6 +4,8 @@
 use std::{
     collections::BTreeSet,
     fmt,
+    fs::File,
+    io::{self, Read},
     path::{Path, PathBuf},
     sync::{Arc, OnceLock},
 };
@@ -12,7 +14,7 @@ use anyhow::{Context, bail, ensure};
 use precinto_api::FileKey;
 use zeroize::Zeroizing;
 
-use crate::{files, key_source::KeySource, keyfile, temporary::Temporary};
+use crate::{key_source::KeySource, keyfile, temporary::Temporary};
 
 /// When searching for plaintext keys, skip unknown files that are larger than this many bytes.
 const MAX_KEY_BYTES: u64 = 16 * 1024;
@@ -154,10 +156,7 @@ impl Secrets {
             let should_read = file
                 .metadata()
                 .is_ok_and(|it| it.is_file() && (is_known_secret || it.len() <= MAX_KEY_BYTES));
-            let text = should_read
-                .then(|| files::read_small_text(file).ok())
-                .flatten()
-                .map(Zeroizing::new);
+            let text = should_read.then(|| read_beginning(file).ok()).flatten().map(Zeroizing::new);
             let has_key_extension = file.extension().is_some_and(|it| it == "key");
             text.is_some_and(|content| match is_known_secret || has_key_extension {
                 true => !FileKey::is_encrypted(&content),
@@ -167,6 +166,13 @@ impl Secrets {
         let paths = BTreeSet::from_iter(paths.into_iter().chain(known_secrets.iter().cloned()));
         paths.into_iter().filter(is_exposed).collect()
     }
+}
+
+/// Reads enough of a file to recognize a key, or the prefix of an encrypted file.
+fn read_beginning(file: &Path) -> io::Result<String> {
+    let mut bytes = Zeroizing::new(Vec::new());
+    File::open(file)?.take(MAX_KEY_BYTES).read_to_end(&mut bytes)?;
+    Ok(String::from_utf8_lossy(&bytes).into_owned())
 }
 
 #[cfg(test)]

@@ -85,7 +85,7 @@ pub(super) fn reencrypt(
     let mut changes = Vec::new();
     for file in files {
         let error_context = || format!("cannot read {}", file.display());
-        let stored = Zeroizing::new(files::read_small_text(&file).with_context(error_context)?);
+        let stored = Zeroizing::new(files::read_secret_text(&file).with_context(error_context)?);
         if FileKey::is_encrypted(&stored) != new_secrets.encrypts()
             || new_secrets.decode(&stored).is_err()
         {

@@ -21,7 +21,7 @@ use std::{
 };
 
 use anyhow::{Context, ensure};
-use precinto_api::{audit::Succession, restore_accounts};
+use precinto_api::{audit::Succession, restore_accounts, transfer_webhooks};
 use precinto_protocol::{cbor, hash::Hash, identity::NodeId};
 use precinto_server::{
     files,
@@ -315,6 +315,7 @@ fn create_successor(
     let config = NodeConfig::read(&file)?;
     reencrypt(config.secret_files(), &old.secrets, &config.secrets)
         .context("the new node needs the key that encrypted the old node's keys: --key-source can name another source of it")?;
+    transfer_webhooks(&config.open_member_store(old.node)?, old.node, new.node)?;
     let addresses = match new.address.is_empty() {
         true => vec![config.p2p.to_string()],
         false => new.address.clone(),
@@ -371,7 +372,8 @@ fn restore_accounts_and_tokens(
         .iter()
         .filter_map(|(name, digest)| Some((name.clone(), digest.parse().ok()?)))
         .collect();
-    let restored = restore_accounts(&users, disable, &digests, &format!("restored-{node}"))
+    let store = NodeConfig::read(&staging_dir.join(NODE_FILE))?.open_member_store(node)?;
+    let restored = restore_accounts(&users, store, disable, &digests, &format!("restored-{node}"))
         .context("failed to restore the accounts")?;
     for (account, token) in &restored.tokens {
         create_private_directory(&staging_dir.join(TOKENS_DIRECTORY))?;

@@ -47,7 +47,7 @@ impl Shared {
         let channels = self.channels.borrow().clone().into_iter();
         channels
             .map(|(name, status)| {
-                (name, status.ok().and_then(|genesis| self.siblings.find(&genesis)))
+                (name, status.ok().and_then(|genesis| self.channel_registry.find(&genesis)))
             })
             .collect()
     }

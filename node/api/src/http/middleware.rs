@@ -34,6 +34,7 @@ use crate::{
         request_id::{RequestId, X_REQUEST_ID},
     },
     idempotency,
+    member::confirmation,
     state::AppState,
 };
 
@@ -83,7 +84,12 @@ pub(crate) async fn for_account(
     if cut_off::is_ledger_query(&request) {
         cut_off::check_age(request.headers(), state.node.cut_off())?;
     }
-    Ok(with_limits(&state, idempotency::serve(&state, request, next)).await)
+    let siblings = state.siblings_affected_by(&request);
+    let mut response = with_limits(&state, idempotency::serve(&state, request, next)).await;
+    if let Some(siblings) = siblings.filter(|_| response.status().is_success()) {
+        confirmation::await_and_mark(&siblings, response.headers_mut()).await;
+    }
+    Ok(response)
 }
 
 /// Serves an authenticated request that must add an entry to the audit trail.

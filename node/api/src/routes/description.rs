@@ -3,6 +3,7 @@
 
 use utoipa::openapi::{
     Content, Deprecated, OpenApi, Ref, RefOr, Required, ResponseBuilder,
+    header::HeaderBuilder,
     path::{Operation, ParameterBuilder, ParameterIn, PathItem},
     schema::{
         AdditionalProperties, AllOf, ArrayItems, KnownFormat, Object, ObjectBuilder, Schema,
@@ -10,7 +11,7 @@ use utoipa::openapi::{
     },
 };
 
-use crate::{http::limits::MAX_KEY_BYTES, idempotency};
+use crate::{http::limits::MAX_KEY_BYTES, idempotency, member::confirmation};
 
 /// Operation ids of the node-signed writes that always wait for their commit. Every other
 /// node-signed write is recognized by its `wait` parameter.
@@ -56,7 +57,11 @@ pub(super) fn complete(document: &mut OpenApi) {
             _ => None,
         };
     named_schemas.values_mut().for_each(|it| rewrite(it, &resolve));
-    for path in document.paths.paths.values_mut() {
+    for (template, path) in &mut document.paths.paths {
+        if confirmation::is_replicated(template) {
+            let writes = [&mut path.post, &mut path.put, &mut path.delete];
+            writes.into_iter().flatten().for_each(add_confirmation_header);
+        }
         [&mut path.post, &mut path.put].into_iter().flatten().for_each(add_idempotency_header);
         for operation in operations(path) {
             mark_deprecated(operation);
@@ -118,6 +123,17 @@ fn add_idempotency_header(operation: &mut Operation) {
             .description(Some(description))
             .schema(Some(string_schema().min_length(Some(1)).max_length(Some(MAX_KEY_BYTES))));
         operation.parameters.get_or_insert_default().push(key.build().into());
+    }
+}
+
+/// Adds the response header that names the member's nodes that lack a change.
+fn add_confirmation_header(operation: &mut Operation) {
+    let description = "Present if other nodes of this member have not stored the change yet: their ids, separated by commas. \
+                       The suffix `;outdated` marks a node that receives the change only after its upgrade.";
+    let header =
+        HeaderBuilder::new().schema(Some(string_schema())).description(Some(description)).build();
+    for response in operation.responses.responses.values_mut().filter_map(inline) {
+        response.headers.insert(confirmation::HEADER.into(), header.clone().into());
     }
 }
 

@@ -70,7 +70,7 @@ pub(crate) async fn list(
 ) -> Result<Json<DifferencesAnswer>, ApiError> {
     let member = params.member.unwrap_or_else(|| app.node.member());
     let main_stopped_error = || ApiError::new(codes::CHANNEL_CLOSED, "channel main has stopped");
-    let main = app.siblings.main().ok_or_else(main_stopped_error)?;
+    let main = app.channel_registry.main().ok_or_else(main_stopped_error)?;
     if member != app.node.member()
         && main.governance.state().await?.configuration.member(&member).is_none()
     {

@@ -87,7 +87,7 @@ pub(crate) async fn page(
         .chain(findings_type)
         .try_for_each(|it| check_reader(&caller, *it))?;
     if selection.includes_findings {
-        selection.watched_operators = watch::watched_tags(&state.watch_lists.read(caller.name())?);
+        selection.watched_operators = watch::watched_tags(&state.watch_lists.read(caller.name()));
     }
     let page = state.feed.page(&selection, params.after.as_deref(), limit, wait).await?;
     // Check the age of the state again, because an outage may have begun during the wait.

@@ -59,7 +59,8 @@ pub(crate) async fn trust(
 /// The pseudonyms of a node's accounts.
 #[derive(Serialize, ToSchema)]
 pub(crate) struct PseudonymsAnswer {
-    /// The accounts that the caller may resolve, including disabled ones, sorted by name.
+    /// The accounts that the caller may resolve, including disabled ones, sorted by name. An
+    /// account that has replaced another node's account appears again with that account's pseudonym.
     accounts: Vec<PseudonymAnswer>,
 }
 
@@ -89,9 +90,11 @@ pub(crate) async fn pseudonyms(
         true => state.accounts.list(),
         false => vec![caller.login().account.clone()],
     };
-    let accounts = accounts.into_iter().map(|account| PseudonymAnswer {
-        name: account.name().to_owned(),
-        pseudonym: hex::encode(account.pseudonym(&channel)),
+    let accounts = accounts.iter().flat_map(|account| {
+        account.all_pseudonyms(&channel).into_iter().map(|pseudonym| PseudonymAnswer {
+            name: account.name().to_owned(),
+            pseudonym: hex::encode(pseudonym),
+        })
     });
     Json(PseudonymsAnswer { accounts: accounts.collect() })
 }

@@ -1,14 +1,9 @@
-//! Import mappings that the accounts of a node share. They never leave the node, except in its
-//! backups.
+//! Routes for the import mappings that a member's accounts share.
 //!
-//! Each kind of import has one file. A mapping's constants can be personal data, so names and
-//! mappings appear only in request and response bodies. The audit trail identifies a mapping only
-//! by its kind and version.
-
-use std::{fs::DirBuilder, os::unix::fs::DirBuilderExt, path::PathBuf};
+//! A mapping's constants can be personal data, so names and mappings appear only in request and
+//! response bodies. The audit trail identifies a mapping only by its kind and version.
 
 use axum::{Json, extract::State, http::request::Parts};
-use parking_lot::Mutex;
 use precinto_import::Mapping;
 use precinto_register::Mention;
 use precinto_tabular::Format;
@@ -25,23 +20,15 @@ use crate::{
         auth::Caller,
         read_audit::new_action,
     },
-    clock::now_ms,
     codes,
     error::{ApiError, Cause},
     http::extract::{ApiJson, ApiPath},
-    json_file,
+    mappings::{MAX_NAME_CHARS, SavedMapping},
     state::AppState,
 };
 
-/// Maximum mappings for one kind of import. Together with [`MAX_JSON_BYTES`], this limits a list
-/// response to about 3 MiB.
-const MAX_MAPPINGS: usize = 50;
-
 /// Maximum size of a mapping's JSON, in bytes: enough for a few thousand translated codes.
 const MAX_JSON_BYTES: usize = 64 * 1024;
-
-/// Maximum length of a mapping's name, in characters.
-const MAX_NAME_CHARS: usize = 80;
 
 /// The kind of import.
 #[derive(Deserialize, IntoParams)]
@@ -51,22 +38,6 @@ pub(crate) struct KindParam {
     /// `declarations` or `control-result`.
     #[param(example = "authorizations")]
     kind: String,
-}
-
-/// A saved mapping.
-#[derive(Serialize, Deserialize, ToSchema)]
-struct SavedMapping {
-    /// Name of the mapping.
-    name: String,
-    /// Version of the mapping. Version numbers are unique within each kind of import.
-    version: u64,
-    /// The mapping as it was sent.
-    #[schema(value_type = Object)]
-    mapping: Box<RawValue>,
-    /// The account that saved this version.
-    saved_by: String,
-    /// Time of the save by the node's clock, Unix time in milliseconds.
-    saved_ms: u64,
 }
 
 /// The saved mappings of one kind of import.
@@ -112,7 +83,7 @@ pub(crate) async fn list(
     ApiPath(KindParam { kind }): ApiPath<KindParam>,
 ) -> Result<Json<MappingsAnswer>, ApiError> {
     check_importer(&kind, &caller)?;
-    run_and_list_mappings(move || state.mappings.read(&kind)).await
+    run_and_list_mappings(move || Ok(state.mappings.read(&kind))).await
 }
 
 /// Saves a mapping under a name.
@@ -186,18 +157,9 @@ pub(super) async fn find_mentions(
     query: Mention,
 ) -> Result<Vec<MentioningMapping>, ApiError> {
     let search = move || {
-        let directory = &state.mappings.directory;
         let mut matches = Vec::new();
-        let to_api_error = |error| json_file::report_failure(directory, &error);
-        if !directory.try_exists().map_err(to_api_error)? {
-            return Ok(matches);
-        }
-        for file in directory.read_dir().map_err(to_api_error)? {
-            let file = file.map_err(to_api_error)?.file_name();
-            let Some(kind) = file.to_str().and_then(|it| it.strip_suffix(".json")) else {
-                continue;
-            };
-            for SavedMapping { name, mapping, .. } in state.mappings.read(kind)?.mappings {
+        for kind in &state.mappings.kinds() {
+            for SavedMapping { name, mapping, .. } in state.mappings.read(kind) {
                 if !query
                     .matching_pointers(&json!([name, objects_to_lists(json!(mapping))]))
                     .is_empty()
@@ -238,12 +200,12 @@ fn audit_writer(
 }
 
 async fn run_and_list_mappings(
-    work: impl FnOnce() -> Result<MappingsFile, ApiError> + Send + 'static,
+    work: impl FnOnce() -> Result<Vec<SavedMapping>, ApiError> + Send + 'static,
 ) -> Result<Json<MappingsAnswer>, ApiError> {
     let task_result = spawn_blocking(work).await;
-    let stored =
+    let mappings =
         task_result.map_err(|error| ApiError::new(codes::INTERNAL, error.to_string()))??;
-    Ok(Json(MappingsAnswer { mappings: stored.mappings }))
+    Ok(Json(MappingsAnswer { mappings }))
 }
 
 fn read_name(text: &str) -> Result<String, ApiError> {
@@ -272,89 +234,4 @@ fn check_mapping(json: &str) -> Result<(), ApiError> {
         serde_json::from_str(json).map_err(|error| ApiError::field("mapping", error))?;
     let checked = mapping.options().and_then(|_| mapping.spelling(Format::default()));
     checked.map(drop).map_err(|error| ApiError::field("mapping", error.message))
-}
-
-/// The content of the file that holds the mappings for one kind of import.
-#[derive(Default, Serialize, Deserialize)]
-struct MappingsFile {
-    /// The last version number that was assigned. Numbers are never reused, even when a mapping is
-    /// deleted and then created again.
-    version: u64,
-    mappings: Vec<SavedMapping>,
-}
-
-/// The saved mappings of one channel. A `kind` becomes a file name, so [`check_importer`] or
-/// [`check_responsible_role`] must have accepted it.
-pub(crate) struct Mappings {
-    directory: PathBuf,
-    /// Held from reading a file to replacing it.
-    change_lock: Mutex<()>,
-}
-
-impl Mappings {
-    pub(crate) fn new(directory: PathBuf) -> Mappings {
-        Mappings { directory, change_lock: Mutex::default() }
-    }
-
-    fn path(&self, kind: &str) -> PathBuf {
-        self.directory.join(format!("{kind}.json"))
-    }
-
-    fn read(&self, kind: &str) -> Result<MappingsFile, ApiError> {
-        let path = self.path(kind);
-        Ok(json_file::read(&path)
-            .map_err(|it| json_file::report_failure(&path, &it))?
-            .unwrap_or_default())
-    }
-
-    /// Replaces the mapping `name`, whose current version must equal `expected_version`. `new` is
-    /// the new mapping and its author, or `None` to delete the mapping. The change is stored only
-    /// after `write_audit_entry` succeeds.
-    fn replace(
-        &self,
-        kind: &str,
-        name: String,
-        expected_version: Option<u64>,
-        new: Option<(Box<RawValue>, String)>,
-        write_audit_entry: impl FnOnce(Value) -> Result<(), ApiError>,
-    ) -> Result<MappingsFile, ApiError> {
-        let _guard = self.change_lock.lock();
-        let mut stored = self.read(kind)?;
-        let current = stored.mappings.iter().find(|it| it.name == name);
-        if current.map(|it| it.version) != expected_version {
-            let detail = match current {
-                Some(saved) => {
-                    format!("{} saved version {} of this mapping", saved.saved_by, saved.version)
-                }
-                None => "no mapping has this name any more".to_owned(),
-            };
-            let hint = "List the mappings again, and name the present version in `follows`, or choose another name.";
-            return Err(ApiError::new("not-newest", detail).with_hint(hint));
-        }
-        let mut audit_details = json!({ "kind": kind });
-        if let Some(saved) = current {
-            audit_details["replaces"] =
-                json!({ "version": saved.version, "saved_by": saved.saved_by });
-        }
-        stored.mappings.retain(|saved| saved.name != name);
-        if let Some((mapping, saved_by)) = new {
-            if stored.mappings.len() >= MAX_MAPPINGS {
-                let detail = format!("this kind of import already has {MAX_MAPPINGS} mappings");
-                let hint = "Delete a mapping that is no longer used.";
-                return Err(ApiError::new(codes::TOO_MANY_ITEMS, detail).with_hint(hint));
-            }
-            stored.version += 1;
-            audit_details["version"] = stored.version.into();
-            let version = stored.version;
-            let saved_ms = now_ms();
-            stored.mappings.push(SavedMapping { name, version, mapping, saved_by, saved_ms });
-            stored.mappings.sort_by(|one, other| one.name.cmp(&other.name));
-        }
-        write_audit_entry(audit_details)?;
-        let path = self.path(kind);
-        let created = DirBuilder::new().recursive(true).mode(0o700).create(&self.directory);
-        let written = created.and_then(|()| json_file::write(&path, &stored));
-        written.map_err(|it| json_file::report_failure(&path, &it))?;
-        Ok(stored)
-    }
 }

@@ -309,6 +309,7 @@ fn account_routes() -> OpenApiRouter<AppState> {
         .routes(routes!(session::change_password))
         .routes(routes!(users::list, users::add))
         .routes(routes!(users::set_roles))
+        .routes(routes!(users::share))
         .routes(routes!(users::disable))
         .routes(routes!(users::enable))
         .routes(routes!(users::reset_password))

@@ -150,6 +150,8 @@ pub(super) fn detect_without_ledger(channel: &Shared) -> BTreeMap<Code, String> 
     if let Some(detail) = channel.webhooks.problem() {
         add(Code::Webhook, true, detail);
     }
+    let differences = channel.siblings.differences();
+    add(Code::MemberDiffers, !differences.is_empty(), differences.join("; "));
     if let Some(seal) = channel.governance.pending_seal() {
         add(
             Code::Seal,
@@ -202,7 +204,7 @@ async fn add_from_ledgers(app: &AppState, problems: &mut Vec<NodeProblem>) -> Re
             Vec::new(),
         );
     }
-    let Some(main) = app.siblings.main() else { return Ok(()) };
+    let Some(main) = app.channel_registry.main() else { return Ok(()) };
     let is_main = main.node.channel() == app.node.channel();
     for (name, channel) in app.additional_channels() {
         let Some(channel) = channel else {

@@ -28,7 +28,8 @@ pub(crate) struct AccountCopy {
 
 /// Returns a copy of an account for another node of this member.
 ///
-/// The copy has no password. Requires the role `admin`.
+/// Deprecated: only a node of release 0.5 needs a copy. The copy has no password. Requires
+/// the role `admin`.
 #[utoipa::path(
     post, path = "/v1/users/{name}/export", operation_id = "export_user", tag = "users",
     params(("name" = String, Path, description = "Name of the account")),
@@ -48,8 +49,8 @@ pub(crate) async fn export(
 
 /// Adds a copy of an account from another node of this member, or updates an earlier copy.
 ///
-/// The tokens in the copy replace all tokens that the account had at this node. Later changes,
-/// including a revocation, apply only at the node where they are made. Requires the role `admin`.
+/// Deprecated: a member's nodes share their accounts. The account's tokens that the copy lacks are
+/// revoked, and a revoked token is never restored. Requires the role `admin`.
 #[utoipa::path(
     post, path = "/v1/user-copies", operation_id = "import_user", tag = "users", request_body = AccountCopy,
     responses((status = 200, description = "The account", body = UserAnswer)),
@@ -69,5 +70,5 @@ pub(crate) async fn import(
     let tokens = account.tokens().iter().map(|it| &it.name);
     let audit_params = json!({ "user": name, "roles": role_list(account.roles()), "tokens": Vec::from_iter(tokens) });
     run_audited(&state, &parts, &caller, audit_params, state.accounts.import(account)).await?;
-    super::users::answer(&state, &name)
+    super::users::answer(&state, &name).await
 }

@@ -16,6 +16,7 @@ use crate::{
         auth::Caller,
         read_audit::new_action,
     },
+    codes,
     error::ApiError,
     http::extract::{ApiJson, ApiPath},
     state::AppState,
@@ -52,6 +53,15 @@ pub(crate) struct UserAnswer {
     /// last use.
     #[serde(skip_serializing_if = "Option::is_none")]
     last_used_ms: Option<u64>,
+    /// Present and true if the member has other nodes, but the account is not shared with them. Its
+    /// tokens and changes then apply only at this node; a revocation still applies at all nodes.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    #[schema(required = false)]
+    unshared: bool,
+    /// After a change: the member's other nodes that have not stored it yet.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    #[schema(required = false)]
+    unconfirmed_nodes: Vec<u64>,
 }
 
 /// An API token: a bearer token for an application.
@@ -95,6 +105,8 @@ impl UserAnswer {
             sso: account.uses_sso(),
             tokens: account.tokens().iter().map(TokenAnswer::from).collect(),
             last_used_ms: state.accounts.last_used_ms(account.name()),
+            unshared: !account.is_shared() && !state.account_siblings().active().is_empty(),
+            unconfirmed_nodes: Vec::new(),
         }
     }
 }
@@ -131,8 +143,11 @@ pub(super) async fn run_audited<T>(
 
 type Answer = Result<Json<UserAnswer>, ApiError>;
 
-pub(super) fn answer(state: &AppState, name: &str) -> Answer {
-    Ok(Json(UserAnswer::new(&*state.accounts.get(name)?, state)))
+/// Returns an account after a change, once the member's other nodes have had time to store it.
+pub(super) async fn answer(state: &AppState, name: &str) -> Answer {
+    let user = UserAnswer::new(&*state.accounts.get(name)?, state);
+    let unconfirmed_nodes = state.account_siblings().await_confirmation().await;
+    Ok(Json(UserAnswer { unconfirmed_nodes, ..user }))
 }
 
 /// Lists the accounts of this node.
@@ -184,10 +199,42 @@ pub(crate) async fn add(
 ) -> Answer {
     caller.require(Role::Admin)?;
     let roles = read_roles(&form.roles)?;
+    let siblings = state.account_siblings();
+    if let Some(node) = siblings
+        .active()
+        .into_iter()
+        .find(|node| siblings.unshared_accounts(*node).contains(&form.name))
+    {
+        let detail = format!("account {:?} already exists at node {node}", form.name);
+        let hint = "Run `precinto user share` at that node, or choose another name.";
+        return Err(ApiError::new(codes::USER_EXISTS, detail).with_hint(hint));
+    }
     let audit_params = json!({ "user": form.name, "roles": form.roles });
     let work = state.accounts.add(&form.name, roles, form.password.map(Zeroizing::new));
     run_audited(&state, &parts, &caller, audit_params, work).await?;
-    answer(&state, &form.name)
+    answer(&state, &form.name).await
+}
+
+/// Shares an account with the member's other nodes.
+///
+/// New accounts are always shared. This request is for an initial account, or one from release 0.5.
+/// This node's version replaces the account of that name at the other nodes, including its password
+/// and its tokens. Requires the role `admin`.
+#[utoipa::path(
+    post, path = "/v1/users/{name}/share", operation_id = "share_user", tag = "users",
+    params(("name" = String, Path, description = "Name of the account")),
+    responses((status = 200, description = "The account", body = UserAnswer)),
+)]
+pub(crate) async fn share(
+    State(state): State<AppState>,
+    caller: Caller,
+    ApiPath(name): ApiPath<String>,
+    parts: Parts,
+) -> Answer {
+    caller.require(Role::Admin)?;
+    let work = state.accounts.share(&name);
+    run_audited(&state, &parts, &caller, json!({ "user": name }), work).await?;
+    answer(&state, &name).await
 }
 
 /// Roles of an account.
@@ -219,7 +266,7 @@ pub(crate) async fn set_roles(
     let audit_params = json!({ "user": name, "roles": form.roles });
     let work = state.accounts.set_roles(&name, roles);
     run_audited(&state, &parts, &caller, audit_params, work).await?;
-    answer(&state, &name)
+    answer(&state, &name).await
 }
 
 /// Disables an account and ends its sessions.
@@ -266,7 +313,7 @@ async fn set_disabled(
     caller.require(Role::Admin)?;
     let work = state.accounts.set_disabled(name, disabled);
     run_audited(state, parts, caller, json!({ "user": name }), work).await?;
-    answer(state, name)
+    answer(state, name).await
 }
 
 /// A new password for another person's account.
@@ -296,7 +343,7 @@ pub(crate) async fn reset_password(
     caller.require(Role::Admin)?;
     let work = state.accounts.reset_password(&name, Zeroizing::new(form.password));
     run_audited(&state, &parts, &caller, json!({ "user": name }), work).await?;
-    answer(&state, &name)
+    answer(&state, &name).await
 }
 
 /// An API token to create.
@@ -329,6 +376,15 @@ pub(crate) struct NewTokenAnswer {
     token: String,
     #[serde(flatten)]
     metadata: TokenAnswer,
+    /// Present and true if the member has other nodes, but the account is not shared with them. Its
+    /// tokens and changes then apply only at this node; a revocation still applies at all nodes.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    #[schema(required = false)]
+    unshared: bool,
+    /// After a change: the member's other nodes that have not stored it yet.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    #[schema(required = false)]
+    unconfirmed_nodes: Vec<u64>,
 }
 
 /// Creates an API token for an account, for use by an application.
@@ -370,7 +426,13 @@ pub(crate) async fn add_token(
     let audit_params = json!({ "user": name, "token": form.name, "roles": form.roles, "days": form.days, "monitoring": form.monitoring });
     let work = state.accounts.add_token(&name, &form.name, roles, form.monitoring, lifetime);
     let (token, metadata) = run_audited(&state, &parts, &caller, audit_params, work).await?;
-    Ok(Json(NewTokenAnswer { token, metadata: TokenAnswer::from(&metadata) }))
+    let Json(UserAnswer { unshared, unconfirmed_nodes, .. }) = answer(&state, &name).await?;
+    Ok(Json(NewTokenAnswer {
+        token,
+        metadata: TokenAnswer::from(&metadata),
+        unshared,
+        unconfirmed_nodes,
+    }))
 }
 
 /// Revokes an API token of an account immediately.
@@ -394,5 +456,5 @@ pub(crate) async fn revoke_token(
     let audit_params = json!({ "user": name, "token": token });
     let work = state.accounts.revoke_token(&name, &token);
     run_audited(&state, &parts, &caller, audit_params, work).await?;
-    answer(&state, &name)
+    answer(&state, &name).await
 }

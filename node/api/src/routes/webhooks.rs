@@ -74,7 +74,7 @@ pub(crate) struct NewWebhookAnswer {
     cursor: String,
 }
 
-/// All webhooks of this node.
+/// All webhooks of this member.
 #[derive(Serialize, ToSchema)]
 pub(crate) struct WebhooksAnswer {
     /// The webhooks, sorted by id.
@@ -108,6 +108,9 @@ pub(crate) struct WebhookAnswer {
     failures: u32,
     /// Reason why the last delivery failed.
     problem: Option<String>,
+    /// The member's node that delivers the webhook now; absent if none does. Only that node reports
+    /// `delivered_ms` and the receiver's failures.
+    node: Option<u64>,
 }
 
 /// Creates a webhook.
@@ -148,7 +151,7 @@ pub(crate) async fn add(
     Ok((StatusCode::CREATED, Json(answer)))
 }
 
-/// Lists the webhooks of this node.
+/// Lists the webhooks of this member.
 ///
 /// Requires the role `admin`.
 #[utoipa::path(
@@ -289,7 +292,7 @@ fn check_topics(topics: &[String]) -> Result<(), ApiError> {
 }
 
 impl From<WebhookView> for WebhookAnswer {
-    fn from(WebhookView { webhook, state }: WebhookView) -> WebhookAnswer {
+    fn from(WebhookView { webhook, state, sender }: WebhookView) -> WebhookAnswer {
         WebhookAnswer {
             cursor: cursor_text(&webhook),
             feed: webhook.feed.is_some(),
@@ -301,6 +304,7 @@ impl From<WebhookView> for WebhookAnswer {
             delivered_ms: state.delivered_ms,
             failures: state.failures,
             problem: state.problem,
+            node: sender,
         }
     }
 }

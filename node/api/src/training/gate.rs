@@ -119,7 +119,8 @@ mod tests {
         let ana = Account::new("ana", [Role::Analyst, Role::Officer].into()).unwrap();
         let admin = Account::new("adam", [Role::Admin].into()).unwrap();
         Accounts::create(&file, vec![ana, admin]).unwrap();
-        let accounts = Accounts::open(&file, SessionLimits::default()).unwrap();
+        let store = crate::member::MemberStore::open(directory.path(), None).unwrap();
+        let accounts = Accounts::open(&file, store, SessionLimits::default()).unwrap();
         let delegation = Delegation {
             accounts: accounts.clone(),
             account: "ana".into(),

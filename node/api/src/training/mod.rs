@@ -145,7 +145,7 @@ pub(crate) async fn start(
     prefix: &str,
     options: Vec<String>,
 ) -> Result<TrainingJob, ApiError> {
-    let slot = state.siblings.main().as_deref().unwrap_or(state).trainer.slot.clone();
+    let slot = state.channel_registry.main().as_deref().unwrap_or(state).trainer.slot.clone();
     let slot = slot.try_acquire_owned().map_err(|_| {
         ApiError::new(codes::TRAINING_RUNNING, "this node is already training a model")
     })?;

@@ -11,10 +11,7 @@ use reqwest::{Response, StatusCode, header};
 use serde::Serialize;
 use tokio::time::{Instant, sleep};
 
-use super::{
-    signature,
-    store::{Store, Webhook},
-};
+use super::{signature, store::Store, webhook::Webhook};
 use crate::{
     access::audit::Trail,
     clock::now_ms,
@@ -119,7 +116,7 @@ pub(super) struct Delivery {
     channel: Hash,
     source: EventSource,
     client: Outbound,
-    store: Arc<Store>,
+    store: Store,
     pub(super) progress: Arc<Progress>,
 }
 
@@ -128,7 +125,7 @@ impl Delivery {
         webhook: &Webhook,
         (channel, source): (Hash, EventSource),
         client: Outbound,
-        store: Arc<Store>,
+        store: Store,
         progress: Arc<Progress>,
     ) -> Delivery {
         Delivery { webhook: webhook.clone(), channel, source, client, store, progress }
@@ -156,6 +153,10 @@ impl Delivery {
             // Mark the height as seen before reading, so that a block applied during the read wakes
             // this task again.
             heights.mark_unchanged();
+            // Skip the events that a sibling has delivered while this node was cut off.
+            if let Some(stored) = self.store.get(&self.webhook.id) {
+                self.webhook.cursor = self.webhook.cursor.max(stored.cursor);
+            }
             match self.source.events(self.webhook.cursor, EVENT_PAGE_SIZE).await {
                 Ok(page) => {
                     let caught_up = page.len() < EVENT_PAGE_SIZE;
@@ -273,8 +274,17 @@ impl Delivery {
         missed: Option<MissedRange>,
     ) -> Result<(), Gone> {
         let body = Body { channel: self.channel.to_hex(), events, missed };
-        self.send(id, serde_json::to_vec(&body).expect("a delivery body always serializes to JSON"))
-            .await
+        // Another node may have used this id for a batch with fewer events. The receiver would drop
+        // this batch as a duplicate, so each node has its own ids.
+        let id = match self.store.node {
+            node if node == self.webhook.creator => id.to_owned(),
+            node => format!("{id}-node{node}"),
+        };
+        self.send(
+            &id,
+            serde_json::to_vec(&body).expect("a delivery body always serializes to JSON"),
+        )
+        .await
     }
 
     /// Repeats a delivery until the receiver accepts it or is gone.

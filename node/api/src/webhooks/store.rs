@@ -1,144 +1,82 @@
-//! The file of webhooks. It is replaced as a whole, and only its owner may read it because it holds
-//! signing secrets.
+//! The webhooks in the member store.
+//!
+//! | Key | Value |
+//! |---|---|
+//! | `<id>` | The webhook as it was created, without its secret |
+//! | `<id>/secrets` | The current secret and the previous one |
+//! | `<id>/owner` | The node that normally delivers, unless that is the creator |
+//! | `<id>/progress/<node>` | The progress of one node's deliveries |
+//!
+//! The first key is written only once, so no delivery or rotation can undo a removal. Each node has
+//! its own progress, so its cursor never moves back to a delivery id that it has already used.
 
-use std::{
-    collections::BTreeMap,
-    fs, io,
-    os::unix::fs::PermissionsExt,
-    path::{Path, PathBuf},
+use precinto_protocol::identity::NodeId;
+use serde::{Deserialize, Serialize};
+use serde_json::{Value, json};
+
+use super::webhook::{PreviousSecret, Webhook, cursor_text};
+use crate::{
+    clock::now_ms,
+    member::{MemberStore, StoreError, Values, decode, with_prefix},
+    ports::port::Cursor,
 };
 
-use parking_lot::Mutex;
-use serde::{Deserialize, Serialize};
+/// The section of the member store.
+pub(crate) const SECTION: &str = "webhooks";
 
-use super::signature;
-use crate::{FileKey, clock::now_ms, json_file, ports::port::Cursor};
-
-/// A webhook as it is stored.
-#[serde_with::skip_serializing_none]
-#[derive(Clone, Serialize, Deserialize)]
-#[serde(deny_unknown_fields)]
-pub(crate) struct Webhook {
-    /// 16 hexadecimal characters.
-    pub(crate) id: String,
-    /// The URL to which deliveries are posted.
-    pub(crate) url: String,
-    /// The topics to deliver; all if empty. A topic that ends with a dot matches as a prefix.
-    pub(crate) topics: Vec<String>,
-    /// Whether the webhook receives the arrivals of partners' records, instead of the ledger's
-    /// events.
-    #[serde(default)]
-    pub(crate) received: bool,
-    /// Present if the webhook receives the feed. `topics` then lists the item types.
-    #[serde(default)]
-    pub(crate) feed: Option<FeedOptions>,
-    /// The secret that signs deliveries. The API shows it only once, when it is generated.
-    pub(crate) secret: String,
-    /// The secret from before the last rotation. Deliveries are signed with both secrets until this
-    /// one expires.
-    #[serde(default)]
-    pub(super) previous: Option<PreviousSecret>,
-    /// Time of creation, Unix time in milliseconds.
-    pub(crate) created_ms: u64,
-    /// The first event that is not delivered yet.
-    #[serde(with = "cursor_text")]
-    pub(crate) cursor: Cursor,
-    /// The last event of the delivery in progress. Stored only if the delivery has several events.
-    #[serde(default, with = "cursor_text::optional")]
-    pub(crate) sending_until: Option<Cursor>,
-    /// Time at which the receiver returned 410 Gone, which disables the webhook; Unix time in
-    /// milliseconds.
-    #[serde(default)]
-    pub(crate) gone_ms: Option<u64>,
-}
-
-/// The parameters of the feed for a webhook.
-#[derive(Clone, Serialize, Deserialize)]
-#[serde(deny_unknown_fields)]
-pub(crate) struct FeedOptions {
-    /// Name of a purpose. Records that may be used for it get the field `use` in the feed.
-    pub(crate) purpose: Option<String>,
-}
-
-#[derive(Clone, Serialize, Deserialize)]
-#[serde(deny_unknown_fields)]
-pub(super) struct PreviousSecret {
+#[derive(Serialize, Deserialize)]
+struct Secrets {
     secret: String,
-    /// Expiry time of the secret, as Unix time in milliseconds.
-    until_ms: u64,
+    previous: Option<PreviousSecret>,
 }
 
-impl Webhook {
-    /// Returns the signing secrets that are valid at `at_ms`, newest first.
-    fn secrets(&self, at_ms: u64) -> impl Iterator<Item = &String> {
-        let previous = self.previous.as_ref().filter(|it| at_ms < it.until_ms);
-        std::iter::once(&self.secret).chain(previous.map(|it| &it.secret))
-    }
+/// The fields of a [`Webhook`] that deliveries change.
+#[serde_with::skip_serializing_none]
+#[derive(Serialize, Deserialize)]
+struct NodeProgress {
+    #[serde(with = "cursor_text")]
+    cursor: Cursor,
+    #[serde(default, with = "cursor_text::optional")]
+    sending_until: Option<Cursor>,
+    gone_ms: Option<u64>,
 }
 
-/// The reason why the webhooks file cannot be used.
-#[derive(Debug, thiserror::Error)]
-pub enum StoreError {
-    /// The file cannot be read or written.
-    #[error("{path}: {error}")]
-    Io {
-        /// The file.
-        path: PathBuf,
-        /// The cause.
-        error: io::Error,
-    },
-    /// Other users can read the file.
-    #[error("{0} contains secrets and is readable by other users: run `chmod 600` on the file")]
-    ReadableByOthers(PathBuf),
-    /// The file's content is invalid.
-    #[error("{path}: {problem}")]
-    Damaged {
-        /// The file.
-        path: PathBuf,
-        /// Description of the damage.
-        problem: String,
-    },
-}
-
+/// One node's access to the member's webhooks.
+#[derive(Clone)]
 pub(super) struct Store {
-    path: PathBuf,
-    /// Present if the node encrypts its secret files.
-    key: Option<FileKey>,
-    webhooks: Mutex<BTreeMap<String, Webhook>>,
+    pub(super) member_store: MemberStore,
+    pub(super) node: NodeId,
 }
 
 impl Store {
-    pub(super) fn open(path: &Path, key: Option<FileKey>) -> Result<Store, StoreError> {
-        let webhooks = Mutex::new(read(path, key.as_ref())?);
-        Ok(Store { path: path.into(), key, webhooks })
+    /// Returns all webhooks, sorted by id.
+    pub(super) fn all(&self) -> Vec<Webhook> {
+        let values = self.member_store.read(SECTION);
+        ids(&values).filter_map(|id| read(&values, id, self.node)).collect()
     }
 
-    pub(super) fn all(&self) -> Vec<Webhook> {
-        self.webhooks.lock().values().cloned().collect()
+    pub(super) fn get(&self, id: &str) -> Option<Webhook> {
+        read(&self.member_store.read(SECTION), id, self.node)
     }
 
     /// Adds a webhook. Returns `false` if there are already `max` webhooks.
     pub(super) fn add(&self, webhook: &Webhook, max: usize) -> Result<bool, StoreError> {
-        let mut webhooks = self.webhooks.lock();
-        if webhooks.len() >= max {
-            return Ok(false);
-        }
-        self.persist_change(&mut webhooks, |all| {
-            all.insert(webhook.id.clone(), webhook.clone());
-        })?;
-        Ok(true)
+        self.member_store.change(SECTION, |values| {
+            let has_capacity = ids(values).count() < max;
+            if has_capacity {
+                values.extend(to_entries(webhook));
+            }
+            Ok(has_capacity)
+        })
     }
 
     /// Removes a webhook. Returns `false` if no webhook has this id.
     pub(super) fn remove(&self, id: &str) -> Result<bool, StoreError> {
-        let mut webhooks = self.webhooks.lock();
-        if !webhooks.contains_key(id) {
-            return Ok(false);
-        }
-        self.persist_change(&mut webhooks, |all| {
-            all.remove(id);
-        })?;
-        Ok(true)
+        self.member_store.change(SECTION, |values| {
+            let exists = ids(values).any(|it| it == id);
+            values.retain(|key, _| key.split('/').next() != Some(id));
+            Ok(exists)
+        })
     }
 
     /// Replaces a webhook's secret. The old secret also signs until `until_ms`. Returns `false` if
@@ -149,113 +87,107 @@ impl Store {
         new_secret: &str,
         until_ms: u64,
     ) -> Result<bool, StoreError> {
-        let mut webhooks = self.webhooks.lock();
-        let Some(mut webhook) = webhooks.get(id).cloned() else { return Ok(false) };
-        let secret = std::mem::replace(&mut webhook.secret, new_secret.to_owned());
-        webhook.previous = Some(PreviousSecret { secret, until_ms });
-        self.persist_change(&mut webhooks, |all| {
-            all.insert(id.to_owned(), webhook);
-        })?;
-        Ok(true)
+        self.member_store.change(SECTION, |values| {
+            let Some(Webhook { secret, .. }) = read(values, id, self.node) else {
+                return Ok(false);
+            };
+            let previous = (until_ms > now_ms()).then_some(PreviousSecret { secret, until_ms });
+            values.insert(
+                format!("{id}/secrets"),
+                json!(Secrets { secret: new_secret.into(), previous }),
+            );
+            Ok(true)
+        })
     }
 
     /// Returns the secrets that sign a webhook's deliveries now.
     pub(super) fn secrets(&self, id: &str) -> Vec<String> {
-        self.webhooks
-            .lock()
-            .get(id)
-            .into_iter()
-            .flat_map(|it| it.secrets(now_ms()))
-            .cloned()
-            .collect()
+        self.get(id).iter().flat_map(|it| it.secrets(now_ms())).cloned().collect()
     }
 
-    /// Stores the progress of a webhook, unless the webhook was removed.
+    /// Stores this node's progress with a webhook, unless the webhook was removed.
     pub(super) fn save_progress(&self, webhook: &Webhook) -> Result<(), StoreError> {
-        self.persist_change(&mut self.webhooks.lock(), |all| {
-            if let Some(stored) = all.get_mut(&webhook.id) {
-                stored.cursor = webhook.cursor;
-                stored.sending_until = webhook.sending_until;
-                stored.gone_ms = webhook.gone_ms;
+        self.member_store.change(SECTION, |values| {
+            if values.contains_key(&webhook.id) {
+                values.extend([progress_entry(webhook, self.node)]);
             }
+            Ok(())
         })
     }
+}
 
-    /// Applies a change to the file first, and then to `webhooks`.
-    fn persist_change(
-        &self,
-        webhooks: &mut BTreeMap<String, Webhook>,
-        change: impl FnOnce(&mut BTreeMap<String, Webhook>),
-    ) -> Result<(), StoreError> {
-        let mut changed = webhooks.clone();
-        change(&mut changed);
-        for webhook in changed.values_mut() {
-            webhook.previous.take_if(|it| it.until_ms <= now_ms());
+fn ids(values: &Values) -> impl Iterator<Item = &String> {
+    values.keys().filter(|key| !key.contains('/'))
+}
+
+/// Returns a webhook with the position from which `node` would continue it.
+fn read(values: &Values, id: &str, node: NodeId) -> Option<Webhook> {
+    let Secrets { secret, previous } = decode(values, &format!("{id}/secrets"))?;
+    let created: Webhook = decode(values, id)?;
+    let owner = decode(values, &format!("{id}/owner")).unwrap_or(created.creator);
+    let mut by_node = with_prefix::<NodeProgress>(values, &format!("{id}/progress/"));
+    let gone_ms = by_node.values().find_map(|progress| progress.gone_ms);
+    if !created.has_ledger_events() {
+        by_node.retain(|other_node, _| *other_node == owner.to_string());
+    }
+    let cursor = by_node.values().map(|progress| progress.cursor).max().unwrap_or(created.cursor);
+    let own_progress = by_node.get(&node.to_string());
+    let sending_until = own_progress.and_then(|it| it.sending_until).filter(|end| *end >= cursor);
+    let webhook = Webhook { secret, previous, cursor, sending_until, gone_ms, owner, ..created };
+    Some(webhook).filter(Webhook::has_valid_secrets)
+}
+
+fn progress_entry(webhook: &Webhook, node: NodeId) -> (String, Value) {
+    let &Webhook { cursor, sending_until, gone_ms, .. } = webhook;
+    (
+        format!("{}/progress/{node}", webhook.id),
+        json!(NodeProgress { cursor, sending_until, gone_ms }),
+    )
+}
+
+fn to_entries(webhook: &Webhook) -> [(String, Value); 3] {
+    let mut created = webhook.clone();
+    let secrets =
+        Secrets { secret: std::mem::take(&mut created.secret), previous: created.previous.take() };
+    [
+        (webhook.id.clone(), json!(created)),
+        (format!("{}/secrets", webhook.id), json!(secrets)),
+        progress_entry(webhook, webhook.creator),
+    ]
+}
+
+/// Converts the text of the file in which releases up to 0.5 kept the webhooks of `node`.
+pub(crate) fn convert_old_file(text: &str, node: NodeId) -> Result<Values, String> {
+    let webhooks: Vec<Webhook> = serde_json::from_str(text).map_err(|error| error.to_string())?;
+    if let Some(invalid) = webhooks.iter().find(|it| !it.has_valid_secrets()) {
+        return Err(format!("webhook {} has an invalid secret", invalid.id));
+    }
+    Ok(webhooks.into_iter().flat_map(|it| to_entries(&Webhook { creator: node, ..it })).collect())
+}
+
+/// Hands the webhooks of `old_node` to `new_node`, which is being restored from its files.
+///
+/// # Errors
+/// If the store cannot be written.
+pub fn transfer_webhooks(
+    store: &MemberStore,
+    old_node: NodeId,
+    new_node: NodeId,
+) -> Result<(), StoreError> {
+    let webhooks = Store { member_store: store.clone(), node: old_node }.all();
+    store.change(SECTION, |values| {
+        for webhook in webhooks.iter().filter(|it| it.owner == old_node) {
+            values.extend([
+                (format!("{}/owner", webhook.id), new_node.into()),
+                progress_entry(webhook, new_node),
+            ]);
         }
-        let text = serde_json::to_string_pretty(&Vec::from_iter(changed.values()))
-            .expect("webhooks always serialize to JSON");
-        let text = self.key.as_ref().map(|it| it.encrypt(&text)).unwrap_or(text);
-        json_file::replace(&self.path, &text)
-            .map_err(|error| StoreError::Io { path: self.path.clone(), error })?;
-        *webhooks = changed;
         Ok(())
-    }
+    })
 }
 
-fn read(path: &Path, key: Option<&FileKey>) -> Result<BTreeMap<String, Webhook>, StoreError> {
-    let io_error = |error| StoreError::Io { path: path.into(), error };
-    let metadata = match fs::metadata(path) {
-        Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(BTreeMap::new()),
-        metadata => metadata.map_err(io_error)?,
-    };
-    if metadata.permissions().mode() & 0o077 != 0 {
-        return Err(StoreError::ReadableByOthers(path.into()));
-    }
-    let damaged = |problem: String| StoreError::Damaged { path: path.into(), problem };
-    let stored = fs::read_to_string(path).map_err(io_error)?;
-    let text = FileKey::decrypt_if_encrypted(key, &stored).map_err(|it| damaged(it.into()))?;
-    let webhooks: Vec<Webhook> = serde_json::from_str(&text).map_err(|e| damaged(e.to_string()))?;
-    if let Some(bad) = webhooks
-        .iter()
-        .find(|webhook| !webhook.secrets(0).all(|secret| signature::is_secret(secret)))
-    {
-        return Err(damaged(format!("webhook {} has an invalid secret", bad.id)));
-    }
-    Ok(webhooks.into_iter().map(|webhook| (webhook.id.clone(), webhook)).collect())
-}
-
-mod cursor_text {
-    use serde::{Deserialize, Deserializer, Serializer, de::Error};
-
-    use crate::ports::port::Cursor;
-
-    pub(super) fn serialize<S: Serializer>(
-        cursor: &Cursor,
-        serializer: S,
-    ) -> Result<S::Ok, S::Error> {
-        serializer.collect_str(cursor)
-    }
-
-    pub(super) fn deserialize<'de, D: Deserializer<'de>>(
-        deserializer: D,
-    ) -> Result<Cursor, D::Error> {
-        String::deserialize(deserializer)?.parse().map_err(D::Error::custom)
-    }
-
-    pub(super) mod optional {
-        use super::{Cursor, Deserializer, Serializer};
-
-        pub(in crate::webhooks) fn serialize<S: Serializer>(
-            cursor: &Option<Cursor>,
-            serializer: S,
-        ) -> Result<S::Ok, S::Error> {
-            serde::Serialize::serialize(&cursor.map(|it| it.to_string()), serializer)
-        }
-
-        pub(in crate::webhooks) fn deserialize<'de, D: Deserializer<'de>>(
-            deserializer: D,
-        ) -> Result<Option<Cursor>, D::Error> {
-            super::deserialize(deserializer).map(Some)
-        }
-    }
+/// Describes received changes for the audit trail. URLs and secrets are omitted.
+pub(crate) fn describe_changes(changes: &[(&str, Option<&Value>)]) -> Vec<Value> {
+    let decisions = changes.iter().filter(|(key, _)| !key.contains("/progress/"));
+    decisions.map(|(key, value)| json!({ "webhook": key, "removed": value.is_none() })).collect()
 }

@@ -11,7 +11,7 @@ use crate::{
     executing,
     fake::LOOKUP_KEY,
     national::{day, import, row},
-    support::{ADMIN, AUDITOR, Answer, Api, SUPERVISOR, api, restart},
+    support::{ADMIN, AUDITOR, Answer, Api, SUPERVISOR, api, restart, sibling_of, synchronize},
 };
 
 const PATH: &str = "/v1/aeo/spellings";
@@ -34,7 +34,7 @@ fn set_names(api: &Api, names: &[(&'static str, &'static str)]) {
 }
 
 fn file(api: &Api) -> PathBuf {
-    api.directory.path().join("saved/spellings.json")
+    api.directory.path().join("saved/member/spellings.json")
 }
 
 async fn confirm(api: &Api, name: &str, number: &str) -> Answer {
@@ -94,7 +94,7 @@ async fn a_decision_ends_with_the_name() {
     // The record is erased.
     set_names(&api, &NAMES[..2]);
     assert_eq!(api.get(PATH).await.json(), json!({ "spellings": [] }));
-    assert_eq!(fs::read_to_string(file(&api)).unwrap(), "{}");
+    assert!(!fs::read_to_string(file(&api)).unwrap().contains("N-"));
 }
 
 #[tokio::test]
@@ -132,7 +132,7 @@ async fn only_an_officer_decides_and_never_over_a_colleague() {
 async fn the_number_of_decisions_is_bounded() {
     let api = with_operators().await;
     let first = confirm(&api, "Lanaz del Este", "N-0").await.json();
-    let mut all: Value = serde_json::from_slice(&fs::read(file(&api)).unwrap()).unwrap();
+    let mut all = json!({});
     for at in 1..MAX_SPELLINGS {
         let id = format!("{at:064x}");
         let name = format!("name\n{id}\n{}", NAMES[0].1);
@@ -140,6 +140,28 @@ async fn the_number_of_decisions_is_bounded() {
         all[&id]["spelling"] = id.as_str().into();
         all[&id]["name_hash"] = lookup_tag(&LOOKUP_KEY, Scheme::Aeo, &name).to_hex().into();
     }
-    fs::write(file(&api), all.to_string()).unwrap();
+    // The other decisions come from the file of an earlier release.
+    fs::write(api.directory.path().join("saved/spellings.json"), all.to_string()).unwrap();
+    let api = restart(api);
+    set_names(&api, &NAMES);
     confirm(&api, "Gemelos SA", "N-1").await.problem(413, "too-many-items");
+}
+
+#[tokio::test]
+async fn a_sibling_that_lacks_the_name_keeps_the_decision_and_a_dispute_reopens_it() {
+    let first = with_operators().await;
+    let second = sibling_of(&first).await;
+    let decision = confirm(&first, "Lanaz del Este", "N-0").await.json();
+    synchronize(&first, &second);
+    assert_eq!(second.get(PATH).await.json(), json!({ "spellings": [] }));
+    set_names(&second, &NAMES);
+    assert_eq!(check(&second, "Lanaz del Este").await["confirmed"], decision);
+
+    confirm(&first, "Gemelos SA", "N-1").await.json();
+    confirm(&second, "Gemelos SA", "N-2").await.json();
+    synchronize(&first, &second);
+    assert_eq!(check(&first, "Gemelos SA").await["match"], "ambiguous");
+    confirm(&first, "Gemelos SA", "N-1").await.json();
+    synchronize(&first, &second);
+    assert_eq!(check(&second, "Gemelos SA").await["authorization"]["number"], "N-1");
 }

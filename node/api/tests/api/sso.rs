@@ -108,8 +108,8 @@ async fn the_first_login_creates_an_account_with_a_stable_name_and_pseudonym() {
     assert_eq!(ana["roles"], json!(["officer"]));
     let lines = trail(&api, "accounts", "account=ana", 2).await;
     assert!(lines.iter().any(|it| it["asked"]["change"] == "created"), "{lines:?}");
-    let file = fs::read_to_string(api.directory.path().join("users.json")).unwrap();
-    assert_eq!(file.matches("\"sso\"").count(), 1, "local accounts have no such field");
+    let file = fs::read_to_string(api.directory.path().join("saved/member/accounts.json")).unwrap();
+    assert_eq!(file.matches("\"subject\"").count(), 1, "the account is shared");
 
     let renamed = json!({ "preferred_username": "Ana.Pérez@customs.example" });
     let again = log_in(&api, &provider, renamed.clone()).await.json();
@@ -265,8 +265,8 @@ async fn every_login_replaces_the_roles_of_all_sessions() {
     let refused = log_in(&api, &provider, json!({ "groups": ["other"] })).await;
     assert!(refused.problem(403, "sso-no-role").contains("no group"));
     who(&api, &first).await.problem(401, "unauthorized");
-    let file = api.directory.path().join("users.json");
-    assert!(precinto_api::Accounts::open(&file, Default::default()).is_ok());
+    let users = api.call(Method::GET, ADMIN, "/v1/users", None).await.json();
+    assert!(users["users"].as_array().unwrap().iter().any(|it| it["roles"] == json!([])));
     let missing = log_in(&api, &provider, json!({ "groups": null })).await;
     assert!(missing.problem(403, "sso-no-role").contains("did not send"));
     log_in(&api, &provider, json!({ "groups": 7 })).await.problem(503, "sso-unavailable");

@@ -8,8 +8,9 @@ use axum::{
     http::{HeaderMap, Method, Request, StatusCode, header},
 };
 use precinto_api::{
-    Accounts, ApiConfig, ChannelStates, HttpMetrics, SessionLimits, Sso, Webhooks,
+    Accounts, ApiConfig, ChannelStates, HttpMetrics, Outbound, SessionLimits, Sso, Webhooks,
     audit::{Trail, TrailWriter},
+    member::{MemberStore, Siblings},
     router, token_digest,
 };
 use precinto_protocol::{
@@ -36,6 +37,7 @@ pub(crate) const AUDITOR: &str = "token-of-the-auditor";
 pub(crate) const ADMIN: &str = "token-of-the-admin";
 
 pub(crate) struct Api {
+    pub(crate) siblings: Siblings,
     pub(crate) node: Arc<FakeNode>,
     pub(crate) records: Arc<FakeRecords>,
     pub(crate) governance: Arc<FakeGovernance>,
@@ -84,7 +86,7 @@ pub(crate) fn unaudited_api(open: bool) -> Api {
         account("adam", "admin", ADMIN),
     ];
     std::fs::write(&users, json!({ "version": 1, "accounts": accounts }).to_string()).unwrap();
-    start(Arc::new(FakeNode::new()), directory, open, None)
+    start(1, Arc::new(FakeNode::new()), directory, open, None)
 }
 
 /// Restarts the API with the same node and directory.
@@ -94,26 +96,61 @@ pub(crate) fn restart(api: Api) -> Api {
 
 /// Restarts the API with the specified single sign-on.
 pub(crate) fn restart_with(api: Api, sso: Option<Sso>) -> Api {
+    restart_as(1, api, sso)
+}
+
+/// Returns node 2 of the member whose node 1 is `first`. Only [`synchronize`] carries their updates.
+pub(crate) async fn sibling_of(first: &Api) -> Api {
+    let second = restart_as(2, unaudited_api(false), None);
+    for (api, other) in [(first, 2), (&second, 1)] {
+        api.siblings.set_nodes(&[other].into(), [].into(), true);
+        api.siblings.await_first_exchange(&[]).await;
+    }
+    synchronize(first, &second);
+    second
+}
+
+/// Makes the stores of nodes 1 and 2 equal, and then leaves the nodes unreachable to each other.
+pub(crate) fn synchronize(first: &Api, second: &Api) {
+    for _ in 0..2 {
+        second.siblings.receive(1, &first.siblings.update_for(2).unwrap()).unwrap();
+        first.siblings.receive(2, &second.siblings.update_for(1).unwrap()).unwrap();
+    }
+    first.siblings.record_failure(2, u64::MAX);
+    second.siblings.record_failure(1, u64::MAX);
+}
+
+fn restart_as(id: u64, api: Api, sso: Option<Sso>) -> Api {
     let Api { node, directory, router, writer, .. } = api;
     drop((router, writer));
-    let mut api = start(node, directory, false, sso);
+    let mut api = start(id, node, directory, false, sso);
     let writer = api.writer.take().unwrap();
     std::thread::spawn(move || writer.run());
     api
 }
 
-fn start(node: Arc<FakeNode>, directory: TempDir, open: bool, sso: Option<Sso>) -> Api {
+fn start(id: u64, node: Arc<FakeNode>, directory: TempDir, open: bool, sso: Option<Sso>) -> Api {
     let users = directory.path().join("users.json");
     let (trail, writer) = Trail::open(&directory.path().join("audit"), false).unwrap();
     let registry = Registry::new();
     let channels = watch::Sender::new(ChannelStates::new());
     let records = Arc::new(FakeRecords::new());
-    let webhooks = directory.path().join("webhooks.json");
+    let saved = directory.path().join("saved");
+    let store = MemberStore::open(&saved, None).unwrap();
+    store.migrate(&saved, &directory.path().join("webhooks.json"), id).unwrap();
+    let accounts = Accounts::open(&users, store.clone(), SessionLimits::default()).unwrap();
+    let siblings = Siblings::new(id, store, Some(accounts.clone()), trail.clone());
     let governance = Arc::new(FakeGovernance::new());
     let router = router(ApiConfig {
         decoder: &crate::imports::DECODER,
-        webhooks: Webhooks::open(&webhooks, node.clone(), records.clone()).unwrap(),
-        saved_data_directory: directory.path().join("saved"),
+        webhooks: Webhooks::new(
+            siblings.clone(),
+            node.clone(),
+            records.clone(),
+            Outbound::new().unwrap(),
+        ),
+        siblings: siblings.clone(),
+        saved_data_directory: saved,
         node: node.clone(),
         tlog: node.clone(),
         records: records.clone(),
@@ -121,18 +158,18 @@ fn start(node: Arc<FakeNode>, directory: TempDir, open: bool, sso: Option<Sso>) 
         search: records.clone(),
         library: records.clone(),
         governance: governance.clone(),
-        accounts: Accounts::open(&users, SessionLimits::default()).unwrap(),
+        accounts,
         sso,
         trail,
         channels: channels.subscribe(),
-        siblings: Default::default(),
+        channel_registry: Default::default(),
         trusted_proxy: None,
         metrics: HttpMetrics::register(&registry).unwrap(),
         registry,
         metrics_open_on_loopback: open,
         tlog_open: open,
     });
-    Api { node, records, governance, router, channels, directory, writer: Some(writer) }
+    Api { siblings, node, records, governance, router, channels, directory, writer: Some(writer) }
 }
 
 impl Api {

@@ -1,12 +1,11 @@
 //! Accounts, managed by admins.
 
 use axum::http::{Method, StatusCode};
-use precinto_api::{Accounts, SessionLimits};
 use serde_json::{Value, json};
 
 use crate::{
     session::log_in_from,
-    support::{ADMIN, AUDITOR, Answer, Api, OFFICER, api},
+    support::{ADMIN, AUDITOR, Answer, Api, OFFICER, api, restart, sibling_of, synchronize},
 };
 
 const PASSWORD: &str = "four random words here";
@@ -44,12 +43,13 @@ async fn an_account_works_until_it_is_disabled_and_survives_a_restart() {
     let names: Vec<_> = list["users"].as_array().unwrap().iter().map(|u| &u["name"]).collect();
     assert_eq!(names, ["adam", "aldo", "eva", "olga", "susi"]);
 
-    let file = api.directory.path().join("users.json");
+    let file = api.directory.path().join("saved/member/accounts.json");
     let mode = std::os::unix::fs::PermissionsExt::mode(&file.metadata().unwrap().permissions());
     assert_eq!(mode & 0o777, 0o600);
     let text = std::fs::read_to_string(&file).unwrap();
     assert!(text.contains("eva") && !text.contains(PASSWORD), "{text}");
-    Accounts::open(&file, SessionLimits::default()).unwrap();
+    let listed = restart(api).call(Method::GET, ADMIN, "/v1/users", None).await.json();
+    assert_eq!(listed["users"][2]["has_password"], true);
 }
 
 #[tokio::test]
@@ -113,6 +113,7 @@ async fn bad_names_roles_and_passwords_are_refused_and_change_nothing() {
         .problem(404, "unknown-user");
     let after = std::fs::read(api.directory.path().join("users.json")).unwrap();
     assert_eq!(before, after);
+    assert!(!api.directory.path().join("saved/member").exists());
 }
 
 #[tokio::test]
@@ -132,5 +133,51 @@ async fn only_admins_manage_accounts() {
             let answer = api.call(method, token, path, body).await;
             assert!(answer.problem(403, "role-required").contains("admin"), "{path}");
         }
+    }
+}
+
+#[tokio::test]
+async fn a_revocation_names_the_siblings_that_lack_it_and_is_audited_there() {
+    let first = api();
+    let second = sibling_of(&first).await;
+    let status_at_second =
+        async || second.call(Method::GET, OFFICER, "/v1/status", None).await.status;
+    let olga = post(&first, "/v1/users/olga/enable", None).await.json();
+    assert_eq!(olga["unshared"], true);
+    let path = format!("/v1/users/olga/tokens/{}", olga["tokens"][0]["name"].as_str().unwrap());
+    first.siblings.mark_outdated(2).unwrap();
+    let revoked = first.call(Method::DELETE, ADMIN, &path, None).await;
+    assert_eq!(revoked.headers["precinto-unconfirmed-nodes"], "2;outdated");
+    assert_eq!(revoked.json()["unconfirmed_nodes"], json!([2]));
+    let problems = first.call(Method::GET, ADMIN, "/v1/problems", None).await.json().to_string();
+    assert!(problems.contains("member-differs") && problems.contains("release 0.5"), "{problems}");
+    assert_eq!(status_at_second().await, 200);
+
+    synchronize(&first, &second);
+    assert_eq!(status_at_second().await, 401);
+    let lines = crate::audit::trail(&second, "accounts", "account=node%201", 1).await;
+    assert_eq!(lines[0]["asked"]["changes"][0]["user"], "olga");
+}
+
+#[tokio::test]
+async fn a_password_works_at_the_sibling_until_the_account_is_disabled() {
+    let first = api();
+    let second = sibling_of(&first).await;
+    post(
+        &first,
+        "/v1/users",
+        Some(json!({ "name": "eva", "roles": ["officer"], "password": PASSWORD })),
+    )
+    .await
+    .json();
+    synchronize(&first, &second);
+    let session = log_in_from(&second, 1, "eva", PASSWORD).await.json();
+    for action in ["disable", "enable"] {
+        post(&first, &format!("/v1/users/eva/{action}"), None).await.json();
+        synchronize(&first, &second);
+        second
+            .call(Method::GET, session["token"].as_str().unwrap(), "/v1/status", None)
+            .await
+            .problem(401, "unauthorized");
     }
 }

@@ -21,7 +21,7 @@ use tokio::{net::TcpListener, time::timeout};
 
 use crate::{
     fake::{CHANNEL, HEIGHT},
-    support::{ADMIN, AUDITOR, Api, api, request, restart},
+    support::{ADMIN, AUDITOR, Api, api, request, restart, sibling_of, synchronize},
 };
 
 /// Longer than any step of a test takes.
@@ -158,7 +158,8 @@ async fn a_rotated_secret_overlaps_with_the_replaced_one_and_loses_no_event() {
     api.node.emit(HEIGHT + 3, 0, "aeo.suspended");
     delivered(&api, HEIGHT + 3).await;
     assert!(is_signed(&receiver, &[&third]));
-    let stored = std::fs::read_to_string(api.directory.path().join("webhooks.json")).unwrap();
+    let stored =
+        std::fs::read_to_string(api.directory.path().join("saved/member/webhooks.json")).unwrap();
     assert_eq!(stored.matches("whsec_").count(), 1);
 }
 
@@ -301,7 +302,7 @@ async fn a_webhook_needs_an_admin_and_a_valid_url() {
     api.post_as(ADMIN, "/v1/webhooks", good).await.problem(409, "too-many-webhooks");
     let text = list(&api).await.to_string();
     assert!(!text.contains("whsec_"), "secrets are shown once");
-    let file = api.directory.path().join("webhooks.json");
+    let file = api.directory.path().join("saved/member/webhooks.json");
     assert_eq!(std::fs::metadata(file).unwrap().permissions().mode() & 0o777, 0o600);
 }
 
@@ -395,4 +396,43 @@ async fn a_receiver_that_is_gone_disables_its_webhook_permanently() {
     api.node.emit(HEIGHT + 2, 0, "aeo.suspended");
     other.until(1).await;
     assert_eq!(gone.ids().len(), 1);
+}
+
+#[tokio::test]
+async fn a_sibling_continues_an_old_webhook_from_the_last_exchanged_cursor() {
+    let receiver = Receiver::default();
+    let url = format!("http://{}/hook", receiver.start().await);
+    let first = api();
+    let secret = format!("whsec_{}", Base64::encode_string(&[7; 32]));
+    let old = json!({ "id": "01", "url": url, "topics": [], "secret": secret, "created_ms": 0, "cursor": format!("{}-0", HEIGHT + 1) });
+    let old_file = first.directory.path().join("webhooks.json");
+    std::fs::write(&old_file, json!([old]).to_string()).unwrap();
+    std::fs::set_permissions(&old_file, std::fs::Permissions::from_mode(0o600)).unwrap();
+    let first = restart(first);
+    assert!(!old_file.exists());
+    add(&first, json!({ "url": url, "received": true })).await;
+    let second = sibling_of(&first).await;
+    let cursor_at = async |api: &Api| {
+        list(api).await.as_array().unwrap().iter().find(|it| it["id"] == "01").unwrap()["cursor"]
+            .clone()
+    };
+    for api in [&first, &second] {
+        api.node.emit(HEIGHT + 1, 0, "aeo.suspended");
+    }
+    receiver.until(1).await;
+    let advanced = async {
+        while cursor_at(&first).await == old["cursor"] {
+            tokio::time::sleep(Duration::from_millis(5)).await;
+        }
+    };
+    timeout(STEP_TIMEOUT, advanced).await.unwrap();
+    synchronize(&first, &second);
+
+    second.node.emit(HEIGHT + 2, 0, "aeo.reinstated");
+    second.siblings.set_nodes(&[].into(), [1].into(), true);
+    assert_eq!(receiver.until(2).await, [1, 2].map(|block| [format!("{}-0", HEIGHT + block)]));
+    assert_eq!(receiver.seen.lock().unwrap()[1].0["webhook-id"], format!("{}-0-node2", HEIGHT + 2));
+    assert!(is_signed(&receiver, &[&old]));
+    let problems = second.get("/v1/problems").await.json().to_string();
+    assert!(problems.contains("only node 1 can deliver"), "arrivals do not move: {problems}");
 }

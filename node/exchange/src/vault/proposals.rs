@@ -103,6 +103,29 @@ impl Vault {
         Ok(proposals)
     }
 
+    /// Counts the proposals of a record type that nobody has approved yet, up to `limit`.
+    ///
+    /// # Errors
+    /// [`VaultError::Storage`].
+    pub fn count_unapproved(
+        &self,
+        record_type: RecordType,
+        limit: usize,
+    ) -> Result<usize, VaultError> {
+        let prefix = [record_type as u8];
+        let mode = IteratorMode::From(&prefix, Direction::Forward);
+        let mut count = 0;
+        for item in self.db.iterator_cf(self.table(PROPOSALS), mode) {
+            let (key, value) = item?;
+            if count == limit || !key.starts_with(&prefix) {
+                break;
+            }
+            let proposal: Proposal = decode(PROPOSALS, &value)?;
+            count += usize::from(proposal.approved_ms.is_none());
+        }
+        Ok(count)
+    }
+
     /// Deletes a record's proposal once it is decided.
     ///
     /// # Errors

@@ -23,7 +23,7 @@ use futures::future::LocalBoxFuture;
 use futures::future::join_all;
 use precinto_api::{
     Accounts, ChannelRegistry, ChannelStates, Channels, Outbound, Pages, Router, Sso, Tls,
-    audit::Trail, with_pages,
+    audit::Trail, member::MemberStore, with_pages,
 };
 use precinto_core::open::Tools;
 use precinto_execution::CodeSource;
@@ -122,6 +122,8 @@ impl ChannelFiles {
 /// The state that a node's channels share. Clones refer to the same state.
 #[derive(Clone)]
 pub(super) struct Host {
+    /// The member store of the channel `main`, which holds the shared accounts.
+    pub(super) main_store: MemberStore,
     /// The user accounts.
     pub(super) accounts: Accounts,
     /// The identity provider, if there is one.
@@ -137,7 +139,7 @@ pub(super) struct Host {
     /// The additional channels, as clients see them.
     pub(super) channels: watch::Receiver<ChannelStates>,
     /// The APIs of all channels.
-    pub(super) siblings: ChannelRegistry,
+    pub(super) channel_registry: ChannelRegistry,
     /// The API's certificate. Absent in an additional channel.
     pub(super) tls: Option<Tls>,
     /// Gives an additional channel access to the channel `main`. `None` in `main` itself.
@@ -180,12 +182,14 @@ impl Host {
             Box::new(CancellableCode { code: CodeDirectory(config.code.clone()), cancelled });
         let (tools, engine_fingerprint) =
             boot::create_execution_tools(precinto_execution::Runtime::new, code, &config.data)?;
-        let accounts = Accounts::open(&config.users, config.sessions)?;
-        let has_run_before = config.data.join(CONFIGURATION_FILE).exists();
-        let (audit_trail, writer) = Trail::open(&config.audit, has_run_before)?;
+        let main_store = config.open_member_store(config.node)?;
+        let accounts = Accounts::open(&config.users, main_store.clone(), config.sessions)?;
+        let (trail, writer) =
+            Trail::open(&config.audit, config.data.join(CONFIGURATION_FILE).exists())?;
         owner::spawn("audit", move || writer.run());
-        let siblings = ChannelRegistry::default();
+        let channel_registry = ChannelRegistry::default();
         Ok(Host {
+            main_store,
             accounts,
             sso,
             outbound,
@@ -193,7 +197,7 @@ impl Host {
             tools,
             engine_fingerprint,
             channels,
-            siblings,
+            channel_registry,
             tls: None,
             main: None,
             stopping,

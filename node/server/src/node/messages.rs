@@ -82,6 +82,10 @@ pub enum PeerRequest {
     /// is a [`precinto_exchange::ChunkReply`], or null.
     #[n(13)]
     ReclaimChunk(#[n(0)] ChunkRequest),
+    /// Sends an update of the member store to another node of the same member. The reply is that
+    /// node's update, or null if it cannot apply this one.
+    #[n(14)]
+    Member(#[n(0)] ByteVec),
 }
 
 /// Transactions to be endorsed.

@@ -40,6 +40,10 @@ pub(super) async fn serve_requests(
                 let reply = submitter.accept_forwarded(transactions);
                 let _ = request.responder.respond(cbor::encode(&reply));
             }
+            Ok(PeerRequest::Member(update)) => {
+                let reply = exchange.answer_member_update(request.from, &update);
+                let _ = request.responder.respond(cbor::encode(&reply));
+            }
             Ok(PeerRequest::Clock) => {
                 let reply = ClockReply { now_ms: wall_clock_ms() };
                 let _ = request.responder.respond(cbor::encode(&reply));

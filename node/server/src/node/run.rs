@@ -3,6 +3,7 @@
 mod clients;
 mod exchange;
 mod health;
+mod member;
 
 use std::{
     collections::BTreeMap,
@@ -10,7 +11,7 @@ use std::{
     time::Duration,
 };
 
-use precinto_api::Router;
+use precinto_api::{Router, member::Siblings};
 use precinto_consensus::{Input, Replica};
 use precinto_core::{
     LedgerCell, LogPort, StatePort, apply::Applier as Steps, attest::Attester, backfill::Backfill,
@@ -80,6 +81,7 @@ pub(super) struct RunningChannel {
 /// The state that a channel's components share.
 struct Shared {
     host: Host,
+    siblings: Siblings,
     genesis: Genesis,
     origin: Origin,
     node: Node,
@@ -113,6 +115,7 @@ impl RunningChannel {
         for key in ["identity.key", "network.key", "attestation.key", "lookup.key"] {
             config.key(key)?;
         }
+        let siblings = member::open_siblings(&host, &config)?;
         let halt = Halt::open(&config.data)?;
         let metrics = Metrics::register(&registry)?;
         let disk = health::open_disk(&config)?;
@@ -132,6 +135,7 @@ impl RunningChannel {
         let node = this_node(&config, &nodes, &contacts, &raft_log)?;
         metrics.set_info(&genesis.name, node.id, &node.member);
         let known_nodes = KnownNodes { node: &node, nodes: &nodes, contacts: &contacts };
+        let expected_siblings = member::expected_siblings(&known_nodes);
         let replica_config = replica_config(&config, known_nodes, origin, &executor)?;
         let replica =
             Replica::new(replica_config, LogPort(raft_log.clone()), applied_position(&head))?;
@@ -161,6 +165,7 @@ impl RunningChannel {
             ),
             modules,
             host,
+            siblings,
             genesis,
             origin,
             node,
@@ -205,6 +210,7 @@ impl RunningChannel {
         housekeeping.start();
         owner::spawn_task("link", shared.link_watch().run());
         fetcher.start();
+        shared.siblings.await_first_exchange(&expected_siblings).await;
         let running = RunningChannel {
             node: shared.node.id,
             raft: shared.raft,
@@ -376,6 +382,7 @@ impl Shared {
             submitter: submitter.clone(),
         };
         let exchange = self.start_exchange(&config, calls.clone())?;
+        self.start_replication(&config, exchange.clone())?;
         let tlog = self.start_tlog(&config)?;
         let handlers = (&submitter, &endorser, &exchange, &tlog);
         let gossip = self.serve_peers(inbox, handlers, snapshots);
@@ -448,6 +455,7 @@ impl Shared {
         Ok(Endorser::new(
             self.simulator(),
             (key, config.endorsement.clone()),
+            self.siblings.clone(),
             (self.heights.clone(), self.raft.clone()),
             self.halt.clone(),
             self.metrics.clone(),

@@ -84,20 +84,23 @@ pub(crate) async fn an_approval_does_not_undo_a_change_at_another_node(network: 
     let first = network.client(1);
     let second = network.client(6);
     let chief = network.node(6).client("supervisor");
-    let id = file(&first, "First.", Some(0)).await.id.unwrap();
+    let approve_at = async |node: u64, proposed: Filing| {
+        let proposal = proposed.proposal.as_deref().unwrap_or_else(|| panic!("{proposed:?}"));
+        let named = [(proposed.id.as_deref().unwrap(), proposal)];
+        let supervisor = network.node(node).client("supervisor");
+        supervisor.approve_records(TYPE, &named, Some(WAIT)).await.unwrap().results.remove(0)
+    };
+    let id = approve_at(1, file(&first, "First.", Some(0)).await).await.id.unwrap();
     let arrived = async |version: u32| {
         let document = async || second.record_version(TYPE, &id, None, version).await.ok()?.record;
         eventually("the version at the second node", PATIENCE, document).await
     };
-    let approve = async |proposed: Filing| {
-        let proposal = proposed.proposal.as_deref().unwrap_or_else(|| panic!("{proposed:?}"));
-        chief.approve_records(TYPE, &[(&id, proposal)], Some(WAIT)).await.unwrap().results.remove(0)
-    };
+    let approve = async |proposed| approve_at(6, proposed).await;
     arrived(1).await;
     let proposed = file(&second, "Proposed.", Some(1)).await;
     let withdrawal = chief.withdraw_record_version(TYPE, &id, 1, "mistake", Some(WAIT)).await;
     assert_eq!(withdrawal.unwrap_err().code(), Some("pending-exists"), "{proposed:?}");
-    file(&first, "Second.", Some(1)).await;
+    approve_at(1, file(&first, "Second.", Some(1)).await).await;
     arrived(2).await;
     assert_eq!(result(&approve(proposed).await), "not-newest");
     assert_eq!(result(&file(&second, "First.", None).await), "earlier-version");

@@ -277,13 +277,23 @@ async fn images_are_copied_to_the_other_node_of_their_owner() {
     let copied = async || images.iter().all(is_there).then_some(());
     eventually("its images", PATIENCE, copied).await;
 
-    // The second node only proposes the record, so the first cannot know the id from a copy.
-    let documents = [finding("BOTH", "At the second node.")];
-    let proposed = second.file_records(TYPE, &documents, BatchMode::Strict, Some(WAIT)).await;
-    let filed = file(&network.client(1), finding("BOTH", "At the first node.")).await;
-    assert_eq!(proposed.unwrap().results[0].id, Some(filed));
+    // Approval is set only at the second node, and applies at both. A proposal is not copied, so
+    // each node derives the record's id itself.
+    let documents = [finding("BOTH", "At both nodes.")];
+    let mut ids = Vec::new();
+    for node in [6, 1] {
+        let filed = network
+            .client(node)
+            .file_records(TYPE, &documents, BatchMode::Strict, Some(WAIT))
+            .await;
+        let filing = filed.unwrap().results.remove(0);
+        assert_eq!(filing.outcome, "proposed", "node {node}: {filing:?}");
+        ids.push(filing.id);
+    }
+    assert_eq!(ids[0], ids[1]);
 
     crate::corrections::an_approval_does_not_undo_a_change_at_another_node(&network).await;
+    crate::failover::decisions_reach_the_sibling(&mut network).await;
     crate::failover::a_key_and_a_cursor_hold_at_both_nodes(&network).await;
 }
 

@@ -19,17 +19,8 @@ pub(crate) async fn a_key_and_a_cursor_hold_at_both_nodes(network: &Network) {
             ),
         )
     };
-    let copy = network.root().join("risk.json");
     admin("add risk --roles officer --no-password");
     let token = admin("token add risk engine --roles officer")["token"].take();
-    admin(&format!("export risk --output {}", copy.display()));
-    let mut import = network.program().command(["--url", network.node(6).url(), "--token-file"]);
-    import
-        .arg(network.node(6).directory().join("tokens/admin"))
-        .args(["user", "import"])
-        .arg(&copy);
-    let imported = import.output().unwrap();
-    assert!(String::from_utf8_lossy(&imported.stderr).contains("other nodes: 1"), "{imported:?}");
 
     let http = reqwest::Client::new();
     let urls = [1, 6].map(|it| network.node(it).url());
@@ -94,3 +85,49 @@ pub(crate) async fn a_key_and_a_cursor_hold_at_both_nodes(network: &Network) {
 }
 
 type Place = (u64, bool, u64, u64, u64, Option<u64>, (u32, u32, u64, u64));
+
+/// Changes shared decisions at node 1, with and without its sibling. Node 6 requires approval at
+/// first, and no longer at the end.
+pub(crate) async fn decisions_reach_the_sibling(network: &mut Network) {
+    let http = reqwest::Client::new();
+    let [first, second] = [1, 6].map(|it| format!("{}/v1", network.node(it).url()));
+    let admin = std::fs::read_to_string(network.node(1).directory().join("tokens/admin")).unwrap();
+    let send = async |request: reqwest::RequestBuilder, token: &str| -> Value {
+        request.bearer_auth(token.trim()).send().await.unwrap().json().await.unwrap()
+    };
+    let post = |path: &str, body: Value| http.post(format!("{first}/{path}")).json(&body);
+    let named = json!({ "name": "system", "roles": ["admin", "officer"] });
+    send(post("users", named.clone()), &admin).await;
+    let added = send(post("users/system/tokens", named), &admin).await;
+    let token = added["token"].as_str().unwrap();
+    let get = async |node: &str, path: &str| send(http.get(format!("{node}/{path}")), token).await;
+    let hook = format!("http://{}:9/hook", network.address());
+    for (path, body, expected) in [
+        (
+            "aeo/watch",
+            json!({ "add_firms": [{ "scheme": "duns", "identifier": "150000011" }] }),
+            "150000011",
+        ),
+        ("mappings/entries", json!({ "name": "daily", "mapping": {} }), "daily"),
+        ("webhooks", json!({ "url": hook, "topics": ["aeo.mra-left"] }), "/hook"),
+    ] {
+        send(post(path, body), token).await;
+        let at_first = get(&first, path).await;
+        assert!(at_first.to_string().contains(expected), "{at_first}");
+        eventually(path, PATIENCE, async || (get(&second, path).await == at_first).then_some(()))
+            .await;
+    }
+    let pending = get(&first, &format!("records/{TYPE}/pending")).await;
+    assert_eq!(pending["other_nodes"][0]["node"], 6, "{pending}");
+    assert!(
+        get(&first, "problems").await.to_string().contains("other values for records.approval")
+    );
+
+    network.kill(6);
+    let revoked = send(http.delete(format!("{first}/users/system/tokens/system")), &admin).await;
+    assert_eq!(revoked["unconfirmed_nodes"], json!([6]));
+    network.node(6).configure("approval = [\"control-result\"]", "approval = []");
+    network.boot(6);
+    network.ready(&[6]).await;
+    assert_eq!(get(&second, "status").await["code"], "unauthorized");
+}

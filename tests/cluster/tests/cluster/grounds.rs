@@ -88,7 +88,7 @@ pub(crate) async fn a_withholding_keeps_its_grounds_private(network: &Network) {
     // The ledger refuses a second withholding, and the client does not wait for that.
     let again = json!({ "number": "UY-431", "class": "security", "reference": "REFUSED-1" });
     call(network, (BRAZIL, "supervisor"), "aeo/withholdings", again).await;
-    let file = network.node(BRAZIL).directory().join("saved/grounds.json");
+    let file = network.node(BRAZIL).directory().join("saved/member/grounds.json");
     let is_discarded =
         async || (!fs::read_to_string(&file).unwrap().contains("REFUSED-1")).then_some(());
     eventually("the erasure of the refused grounds", PATIENCE, is_discarded).await;

@@ -402,7 +402,7 @@ async fn dismiss(network: &mut Network) {
     printed(network, &["node", "backup", directory.to_str().unwrap(), "--to", &backup], 0);
     let backup = String::from_utf8_lossy(&fs::read(backup).unwrap()).into_owned();
     for account in ["officer", "supervisor"] {
-        let name = format!("saved/watch/{}.json", hex::encode(account));
+        let name = format!("saved/member/watch-{}.json", hex::encode(account));
         let saved = fs::read_to_string(directory.join(&name)).unwrap();
         assert!(backup.contains(&format!("node/{name}")) && backup.contains(&saved), "{account}");
     }

@@ -146,8 +146,9 @@ impl Contents {
         file: &Path,
         secrets: &Secrets,
     ) -> anyhow::Result<()> {
-        let stored =
-            Zeroizing::new(files::read_small_text(file).with_context(|| read_error_context(file))?);
+        let stored = Zeroizing::new(
+            files::read_secret_text(file).with_context(|| read_error_context(file))?,
+        );
         self.add_secret(
             name,
             &secrets.decode(&stored).with_context(|| read_error_context(file))?,
@@ -215,7 +216,9 @@ impl Contents {
         let mut unvisited = list_directory(dir)?;
         unvisited.retain(|(name, _)| !SKIPPED_ENTRIES.contains(&name.as_str()));
         while let Some((name, path)) = unvisited.pop() {
-            if name.split('/').any(is_temporary) || name == IDEMPOTENCY_JOURNAL {
+            let is_being_written = name.starts_with("saved/") && name.ends_with(".new");
+            if is_being_written || name.split('/').any(is_temporary) || name == IDEMPOTENCY_JOURNAL
+            {
                 continue;
             }
             let Ok(canonical_path) = path.canonicalize() else {

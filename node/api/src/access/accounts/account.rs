@@ -1,4 +1,4 @@
-//! An account, as it is stored in the accounts file.
+//! An account and its API tokens.
 
 use std::{collections::BTreeSet, fmt};
 
@@ -9,7 +9,7 @@ use precinto_protocol::{
 };
 use serde::{Deserialize, Serialize};
 
-use super::{AccountError, SsoIdentity};
+use super::{AccountError, SsoIdentity, shared::Claim};
 use crate::access::{scope::Scope, sso::Person};
 
 /// Longest name of an account or token, in bytes.
@@ -56,6 +56,12 @@ pub struct Account {
     /// Present if the account uses single sign-on.
     #[serde(default)]
     pub(super) sso: Option<SsoIdentity>,
+    /// Present if the account is in the member store.
+    #[serde(skip)]
+    pub(super) claim: Option<Claim>,
+    /// The pseudonym seeds of the accounts that this one has replaced.
+    #[serde(skip)]
+    pub(super) former_seeds: BTreeSet<Hash>,
 }
 
 /// A long-lived bearer token of an account, for applications.
@@ -97,6 +103,8 @@ impl Account {
             tokens: Vec::new(),
             pseudonym_seed: Hash(random_bytes()),
             sso: None,
+            claim: None,
+            former_seeds: BTreeSet::new(),
         };
         account.validate()?;
         Ok(account)
@@ -112,6 +120,8 @@ impl Account {
             tokens: Vec::new(),
             pseudonym_seed: person.pseudonym_seed,
             sso: Some(person.identity.clone()),
+            claim: None,
+            former_seeds: BTreeSet::new(),
         };
         account.validate()?;
         Ok(account)
@@ -140,6 +150,11 @@ impl Account {
             );
             return Err(AccountError::Invalid(detail));
         }
+        if self.tokens.len() >= MAX_TOKENS {
+            let detail =
+                format!("account {}: an account can have at most {MAX_TOKENS} tokens", self.name);
+            return Err(AccountError::Invalid(detail));
+        }
         self.tokens.push(token);
         self.validate()
     }
@@ -152,11 +167,19 @@ impl Account {
 
     /// Returns the account's pseudonym in a channel.
     pub(crate) fn pseudonym(&self, channel: &Hash) -> [u8; 16] {
-        let parts = [&self.pseudonym_seed.as_bytes()[..], channel.as_bytes()];
-        let digest = tagged("precinto/pseudonym", &parts);
-        let mut pseudonym = [0; 16];
-        pseudonym.copy_from_slice(&digest.as_bytes()[..16]);
-        pseudonym
+        derive_pseudonym(&self.pseudonym_seed, channel)
+    }
+
+    /// Returns the account's pseudonym in a channel, followed by those of the accounts that it has
+    /// replaced.
+    pub(crate) fn all_pseudonyms(&self, channel: &Hash) -> Vec<[u8; 16]> {
+        let seeds = std::iter::once(&self.pseudonym_seed).chain(&self.former_seeds);
+        seeds.map(|seed| derive_pseudonym(seed, channel)).collect()
+    }
+
+    /// Whether all nodes of the member have the account.
+    pub(crate) fn is_shared(&self) -> bool {
+        self.claim.is_some()
     }
 
     /// Hashes `input` with the account's secret seed. Only nodes that store this account can
@@ -188,7 +211,7 @@ impl Account {
     }
 
     /// Whether the account can use the role `admin` now, even if the identity provider is down.
-    pub(super) fn is_local_admin(&self) -> bool {
+    pub(super) fn is_admin_without_sso(&self) -> bool {
         !self.disabled && !self.uses_sso() && self.roles.contains(&Role::Admin)
     }
 
@@ -203,11 +226,6 @@ impl Account {
         // grants one.
         if !(self.uses_sso() && self.roles.is_empty()) {
             check_roles(&self.roles).or_else(|rule| invalid(format!("account {name}: {rule}")))?;
-        }
-        if self.tokens.len() > MAX_TOKENS {
-            return invalid(format!(
-                "account {name}: an account can have at most {MAX_TOKENS} tokens"
-            ));
         }
         for token in &self.tokens {
             check_name(&token.name)?;
@@ -253,6 +271,11 @@ impl fmt::Debug for Account {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "Account({}, {:?})", self.name, self.roles)
     }
+}
+
+fn derive_pseudonym(seed: &Hash, channel: &Hash) -> [u8; 16] {
+    let digest = tagged("precinto/pseudonym", &[&seed.as_bytes()[..], channel.as_bytes()]);
+    std::array::from_fn(|index| digest.0[index])
 }
 
 /// Checks that a name has only letters, digits and `._-`, because names appear in paths, logs and

@@ -66,6 +66,18 @@ impl AccountSet {
         if problems.is_empty() { Ok(account_set) } else { Err(problems) }
     }
 
+    /// Indexes accounts that are known to be valid, and to have distinct names.
+    pub(super) fn from_valid(accounts: impl IntoIterator<Item = Account>) -> AccountSet {
+        let mut account_set = AccountSet::default();
+        for account in accounts {
+            account_set
+                .tokens
+                .extend(account.tokens.iter().map(|token| (token.sha256, account.name.clone())));
+            account_set.accounts.insert(account.name.clone(), Arc::new(account));
+        }
+        account_set
+    }
+
     /// Reads the text of an accounts file.
     pub(super) fn from_json(text: &str) -> Result<AccountSet, Vec<String>> {
         let file: AccountsFile =
@@ -123,7 +135,8 @@ impl AccountSet {
         Ok(())
     }
 
-    /// Applies a change to one account. Fails if the change leaves no enabled local admin.
+    /// Applies a change to one account. Fails if the change leaves no enabled admin who can log in
+    /// without single sign-on.
     pub(super) fn change<T>(
         &mut self,
         name: &str,
@@ -132,14 +145,14 @@ impl AccountSet {
         let account = self.accounts.get_mut(name);
         let account = account.ok_or_else(|| AccountError::Unknown(name.to_owned()))?;
         let account = Arc::make_mut(account);
-        let was_admin = account.is_local_admin();
+        let was_admin = account.is_admin_without_sso();
         let output = change(account)?;
         account.validate()?;
-        let lost_admin = was_admin && !account.is_local_admin();
+        let lost_admin = was_admin && !account.is_admin_without_sso();
         self.tokens.retain(|_, owner| owner != name);
         let tokens = self.accounts[name].tokens.iter();
         self.tokens.extend(tokens.map(|token| (token.sha256, name.to_owned())));
-        if lost_admin && !self.accounts.values().any(|account| account.is_local_admin()) {
+        if lost_admin && !self.accounts.values().any(|account| account.is_admin_without_sso()) {
             return Err(AccountError::LastAdmin(name.to_owned()));
         }
         Ok(output)

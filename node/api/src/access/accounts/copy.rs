@@ -1,5 +1,4 @@
-//! Copies an application's account to the member's other nodes, so that they accept the same
-//! tokens.
+//! Copies an application's account to or from a node of release 0.5, which has no member store.
 //!
 //! A copy includes the seed of the account's pseudonyms. With different seeds, the account would
 //! have a different pseudonym at each node, and would count as two people in a four-eyes approval.
@@ -11,7 +10,7 @@ use crate::access::scope::Scope;
 impl Accounts {
     /// Returns an account without its password and its restore tokens.
     pub(crate) fn export(&self, name: &str) -> Result<Account, AccountError> {
-        self.require_local(name)?;
+        self.refuse_sso_account(name)?;
         let mut copy = Account::clone(&*self.get(name)?);
         copy.password = None;
         copy.tokens.retain(|it| it.scope() != Some(Scope::Restore));
@@ -19,18 +18,15 @@ impl Accounts {
     }
 
     /// Adds a copy of an account. If the node has an earlier copy, updates that copy's roles,
-    /// tokens and status instead.
+    /// tokens and status instead. A revoked token stays revoked.
     pub(crate) async fn import(&self, copy: Account) -> Result<(), AccountError> {
-        let name = copy.name.clone();
         let invalid = |detail: String| Err(AccountError::Invalid(detail));
         if copy.uses_sso() || copy.has_password() {
             return invalid(
                 "the copy has a password or uses single sign-on: export it again".into(),
             );
         }
-        let sessions_to_end =
-            copy.disabled.then_some(super::SessionsToEnd { account: &name, except: None });
-        self.change(sessions_to_end, move |account_set| {
+        self.change(None, move |account_set| {
             for existing in account_set.iter() {
                 let is_in_copy = |token: &super::ApiToken| {
                     copy.tokens.iter().any(|copied_token| copied_token.sha256 == token.sha256)
@@ -53,8 +49,8 @@ impl Accounts {
             account_set.change(&copy.name.clone(), |account| {
                 account.roles = copy.roles;
                 account.disabled = copy.disabled;
-                account.tokens = copy.tokens;
-                Ok(())
+                account.tokens.clear();
+                copy.tokens.into_iter().try_for_each(|token| account.add_token(token))
             })
         })
         .await

@@ -1,11 +1,14 @@
-//! Local accounts: the users of this node's API, and their roles. The ledger knows officers only by
+//! Accounts: the users of this node's API, and their roles. The ledger knows officers only by
 //! pseudonym.
 //!
 //! Each member manages its own accounts. A client authenticates with an API token, or with a
 //! session token that it gets by password or single sign-on. Both are bearer tokens of 256 random
-//! bits, and the node stores only their digests. All accounts are in one file that only this
-//! process writes. A change takes effect once it is on disk. Accounts are disabled, never deleted,
-//! so that their past actions stay attributable.
+//! bits, and the node stores only their digests. A change takes effect once it is on disk. Accounts
+//! are disabled, never deleted, so that their past actions stay attributable.
+//!
+//! A *shared* account is in the member store, and works at all nodes of the member. A *local*
+//! account is in this node's accounts file: it is an initial account, or dates from an earlier
+//! release. Sessions are always local.
 
 mod account;
 mod account_set;
@@ -14,7 +17,10 @@ mod last_use;
 mod password;
 pub(crate) mod restore;
 mod sessions;
+mod shared;
+mod sharing;
 mod sso;
+mod storage;
 mod throttle;
 
 use std::{
@@ -37,10 +43,12 @@ use last_use::LastUse;
 use password::Hasher;
 pub use sessions::SessionLimits;
 use sessions::Sessions;
+pub(crate) use shared::{SECTION, describe_changes};
 pub(crate) use sso::SsoIdentity;
+use storage::Storage;
 use throttle::Throttle;
 
-use crate::{clock::now_ms, json_file};
+use crate::{clock::now_ms, json_file, member::MemberStore};
 
 /// The reason why an account could not be used or changed.
 #[derive(Debug, thiserror::Error)]
@@ -140,21 +148,14 @@ impl NewSession {
 pub struct Accounts(Arc<Shared>);
 
 struct Shared {
-    file: PathBuf,
     account_set: RwLock<Arc<AccountSet>>,
-    /// Held during a change of the accounts, so that changes run one at a time.
-    change_lock: Mutex<()>,
+    /// Locked during a change of the accounts, so that changes run one at a time.
+    storage: Mutex<Storage>,
     sessions: Mutex<Sessions>,
     throttle: Mutex<Throttle>,
     last_use: Mutex<LastUse>,
     hasher: Hasher,
     limits: SessionLimits,
-}
-
-/// The sessions to end after a change: all sessions of `account`, apart from `except`.
-struct SessionsToEnd<'a> {
-    account: &'a str,
-    except: Option<Hash>,
 }
 
 impl Accounts {
@@ -168,19 +169,19 @@ impl Accounts {
         json_file::replace(file, &account_set.to_json()).map_err(AccountError::File)
     }
 
-    /// Loads the accounts from `file`, which this process owns from now on.
+    /// Loads the accounts from `store` and from `file`, which this process owns from now on.
     ///
     /// # Errors
     /// If the file cannot be read or is invalid. The error lists all validation errors.
-    pub fn open(file: &Path, limits: SessionLimits) -> Result<Accounts, OpenError> {
-        let text = std::fs::read_to_string(file).map(Zeroizing::new);
-        let text = text.map_err(|error| OpenError::Unreadable { file: file.into(), error })?;
-        let account_set = AccountSet::from_json(&text)
-            .map_err(|problems| OpenError::Malformed { file: file.into(), problems })?;
+    pub fn open(
+        file: &Path,
+        store: MemberStore,
+        limits: SessionLimits,
+    ) -> Result<Accounts, OpenError> {
+        let storage = Storage::open(file, store)?;
         Ok(Accounts(Arc::new(Shared {
-            file: file.into(),
-            account_set: RwLock::new(Arc::new(account_set)),
-            change_lock: Mutex::default(),
+            account_set: RwLock::new(Arc::new(storage.load())),
+            storage: Mutex::new(storage),
             sessions: Mutex::new(Sessions::new(limits)),
             throttle: Mutex::default(),
             last_use: Mutex::new(LastUse::open(file.with_file_name(last_use::FILE))),
@@ -295,13 +296,13 @@ impl Accounts {
         self.change(None, move |account_set| account_set.add(account)).await
     }
 
-    /// Replaces the roles of a local account.
+    /// Replaces the roles of an account that does not use single sign-on.
     pub(crate) async fn set_roles(
         &self,
         name: &str,
         roles: BTreeSet<Role>,
     ) -> Result<(), AccountError> {
-        self.require_local(name)?;
+        self.refuse_sso_account(name)?;
         self.change_account(name, None, |account| {
             account.roles = roles;
             Ok(())
@@ -315,8 +316,7 @@ impl Accounts {
         name: &str,
         disabled: bool,
     ) -> Result<(), AccountError> {
-        let sessions_to_end = disabled.then_some(SessionsToEnd { account: name, except: None });
-        self.change_account(name, sessions_to_end, move |account| {
+        self.change_account(name, None, move |account| {
             account.disabled = disabled;
             Ok(())
         })
@@ -329,7 +329,7 @@ impl Accounts {
         name: &str,
         password: Zeroizing<String>,
     ) -> Result<(), AccountError> {
-        self.require_local(name)?;
+        self.refuse_sso_account(name)?;
         self.store_password(name, password, None).await
     }
 
@@ -343,7 +343,7 @@ impl Accounts {
         new_password: Zeroizing<String>,
     ) -> Result<(), AccountError> {
         let name = login.account.name();
-        self.require_local(name)?;
+        self.refuse_sso_account(name)?;
         password::check(name, &new_password)?;
         self.0.verify_password(name, old_password, source).await?;
         let except = match &login.credential {
@@ -360,7 +360,7 @@ impl Accounts {
         except: Option<Hash>,
     ) -> Result<(), AccountError> {
         let hash = self.0.validate_and_hash_password(name, password).await?;
-        self.change_account(name, Some(SessionsToEnd { account: name, except }), |account| {
+        self.change_account(name, except, |account| {
             account.password = Some(hash);
             Ok(())
         })
@@ -377,7 +377,7 @@ impl Accounts {
         monitoring: bool,
         lifetime: Option<Duration>,
     ) -> Result<(String, ApiToken), AccountError> {
-        self.require_local(account)?;
+        self.refuse_sso_account(account)?;
         let lifetime_ms = lifetime.map(|lifetime| lifetime.as_millis() as u64);
         let (token, stored) = ApiToken::new(name, roles, now_ms(), lifetime_ms);
         let stored = ApiToken { monitoring, ..stored };
@@ -408,39 +408,52 @@ impl Accounts {
     async fn change_account<T: Send + 'static>(
         &self,
         name: &str,
-        sessions_to_end: Option<SessionsToEnd<'_>>,
+        kept_session: Option<Hash>,
         change: impl FnOnce(&mut Account) -> Result<T, AccountError> + Send + 'static,
     ) -> Result<T, AccountError> {
         let name = name.to_owned();
-        self.change(sessions_to_end, move |account_set| account_set.change(&name, change)).await
+        self.change(kept_session, move |account_set| account_set.change(&name, change)).await
     }
 
-    /// Applies a change in three steps: writes the file, updates the accounts in memory, then ends
-    /// the selected sessions. All steps run even if the client disconnects.
+    /// Runs [`Shared::change`], which completes even if the client disconnects.
     async fn change<T: Send + 'static>(
         &self,
-        sessions_to_end: Option<SessionsToEnd<'_>>,
+        kept_session: Option<Hash>,
         change: impl FnOnce(&mut AccountSet) -> Result<T, AccountError> + Send + 'static,
     ) -> Result<T, AccountError> {
         let shared = self.0.clone();
-        let sessions_to_end =
-            sessions_to_end.map(|SessionsToEnd { account, except }| (account.to_owned(), except));
-        let work = move || {
-            let _guard = shared.change_lock.lock();
-            let mut account_set = AccountSet::clone(&shared.account_set());
-            let output = change(&mut account_set)?;
-            json_file::replace(&shared.file, &account_set.to_json()).map_err(AccountError::File)?;
-            *shared.account_set.write() = Arc::new(account_set);
-            if let Some((account, except)) = sessions_to_end {
-                shared.sessions.lock().end_all_except(&account, except.as_ref());
-            }
-            Ok(output)
-        };
+        let work = move || shared.change(kept_session, change);
         tokio::task::spawn_blocking(work).await.expect("changing accounts does not panic")
     }
 }
 
 impl Shared {
+    /// Stores a change, updates the accounts in memory, and then ends the sessions that the change
+    /// has invalidated, except `kept_session`.
+    fn change<T>(
+        &self,
+        kept_session: Option<Hash>,
+        change: impl FnOnce(&mut AccountSet) -> Result<T, AccountError>,
+    ) -> Result<T, AccountError> {
+        let mut storage = self.storage.lock();
+        let result = storage.change(change);
+        // Load the accounts even after a failure, because the member store may have changed.
+        let after = Arc::new(storage.load());
+        let before = std::mem::replace(&mut *self.account_set.write(), after.clone());
+        for old in before.iter() {
+            let keeps_sessions = after.get(&old.name).is_some_and(|new| {
+                !new.disabled
+                    && !new.roles.is_empty()
+                    && new.password == old.password
+                    && new.pseudonym_seed == old.pseudonym_seed
+            });
+            if !keeps_sessions && !old.disabled {
+                self.sessions.lock().end_all_except(&old.name, kept_session.as_ref());
+            }
+        }
+        result
+    }
+
     fn account_set(&self) -> Arc<AccountSet> {
         self.account_set.read().clone()
     }
@@ -488,7 +501,12 @@ mod tests {
         let directory = tempfile::tempdir().unwrap();
         let file = directory.path().join("users.json");
         Accounts::create(&file, vec![Account::new("ana", [Role::Admin].into()).unwrap()]).unwrap();
-        let accounts = Accounts::open(&file, SessionLimits::default()).unwrap();
+        let accounts = Accounts::open(
+            &file,
+            MemberStore::open(directory.path(), None).unwrap(),
+            SessionLimits::default(),
+        )
+        .unwrap();
         let began = Instant::now().checked_sub(Duration::from_secs(1)).unwrap();
         let (token, _) = accounts.0.sessions.lock().begin("ana", began);
         for is_activity in [false, true] {

@@ -1,11 +1,11 @@
-//! Changes to the accounts file of a restored node, before the node first starts.
+//! Changes to the accounts of a restored node, before the node first starts.
 
-use std::{collections::BTreeMap, fs, path::Path};
+use std::{collections::BTreeMap, path::Path};
 
 use precinto_protocol::hash::Hash;
 
-use super::{AccountError, ApiToken, account_set::AccountSet};
-use crate::{clock::now_ms, json_file};
+use super::{AccountError, ApiToken, account_set::AccountSet, storage::Storage};
+use crate::{clock::now_ms, member::MemberStore};
 
 /// Result of [`restore_accounts`].
 #[derive(Default)]
@@ -21,21 +21,30 @@ pub struct RestoredAccounts {
 /// Disables the accounts in `accounts_to_disable`, and issues replacement tokens.
 ///
 /// `tokens_to_reissue` maps account names to token digests. For each of these tokens that is valid,
-/// the account gets an additional token named `token_name`, with the same roles and expiry. The
-/// file is rewritten only if an account changes.
+/// the account gets an additional token named `token_name`, with the same roles and expiry.
 ///
 /// # Errors
 /// If the file cannot be read or written, or an account to disable is unknown or the last admin.
 pub fn restore_accounts(
     path: &Path,
+    store: MemberStore,
     accounts_to_disable: &[String],
     tokens_to_reissue: &BTreeMap<String, Hash>,
     token_name: &str,
 ) -> Result<RestoredAccounts, AccountError> {
-    let text =
-        fs::read_to_string(path).map_err(|error| AccountError::Invalid(error.to_string()))?;
-    let mut account_set = AccountSet::from_json(&text)
-        .map_err(|problems| AccountError::Invalid(problems.join("; ")))?;
+    let storage = Storage::open(path, store);
+    let mut storage = storage.map_err(|error| AccountError::Invalid(error.to_string()))?;
+    storage.change(|account_set| {
+        disable_and_reissue(account_set, accounts_to_disable, tokens_to_reissue, token_name)
+    })
+}
+
+fn disable_and_reissue(
+    account_set: &mut AccountSet,
+    accounts_to_disable: &[String],
+    tokens_to_reissue: &BTreeMap<String, Hash>,
+    token_name: &str,
+) -> Result<RestoredAccounts, AccountError> {
     for name in accounts_to_disable {
         account_set.change(name, |account| {
             account.disabled = true;
@@ -58,14 +67,11 @@ pub fn restore_accounts(
         let mut updated_set = account_set.clone();
         match updated_set.change(name, |account| account.add_token(token)) {
             Ok(()) => {
-                account_set = updated_set;
+                *account_set = updated_set;
                 restored.tokens.insert(name.clone(), secret);
             }
             Err(error) => restored.warnings.push(format!("tokens/{name} was not issued: {error}")),
         }
-    }
-    if !accounts_to_disable.is_empty() || !restored.tokens.is_empty() {
-        json_file::replace(path, &account_set.to_json()).map_err(AccountError::File)?;
     }
     let enabled = account_set.iter().filter(|account| !account.is_disabled());
     restored.enabled = enabled.map(|account| account.name().to_owned()).collect();

@@ -4,7 +4,7 @@ use std::{net::IpAddr, sync::Arc, time::Instant};
 
 use serde::{Deserialize, Serialize};
 
-use super::{Account, AccountError, Accounts, NewSession, SessionsToEnd};
+use super::{Account, AccountError, Accounts, NewSession};
 use crate::access::sso::Person;
 
 /// Identifies a person at an identity provider. It stays the same if the person's name changes.
@@ -52,9 +52,7 @@ impl Accounts {
     ) -> Result<(), AccountError> {
         let identity = person.identity.clone();
         let new_account = Account::for_person(name, person)?;
-        let sessions_to_end =
-            person.roles.is_empty().then_some(SessionsToEnd { account: name, except: None });
-        self.change(sessions_to_end, move |account_set| {
+        self.change(None, move |account_set| {
             let Some(name) =
                 account_set.find_by_sso_identity(&identity).map(|account| account.name.clone())
             else {
@@ -82,7 +80,7 @@ impl Accounts {
 
     /// Returns an error if the account uses single sign-on. The identity provider manages such an
     /// account's credentials and roles.
-    pub(super) fn require_local(&self, name: &str) -> Result<(), AccountError> {
+    pub(super) fn refuse_sso_account(&self, name: &str) -> Result<(), AccountError> {
         match self.get(name)?.uses_sso() {
             true => Err(AccountError::NotLocal(name.to_owned())),
             false => Ok(()),

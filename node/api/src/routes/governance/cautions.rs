@@ -33,7 +33,7 @@ pub(super) struct NodeContext {
 impl NodeContext {
     pub(super) async fn read(app: &AppState) -> Result<NodeContext, ApiError> {
         let mut channels = Vec::new();
-        if app.siblings.main().is_some_and(|it| it.node.channel() == app.node.channel()) {
+        if app.channel_registry.main().is_some_and(|it| it.node.channel() == app.node.channel()) {
             for (name, channel) in app.additional_channels() {
                 // Skip a channel that cannot be read, so that it does not block the governance of
                 // `main`. `/v1/channels/differences` reports such channels.

@@ -25,6 +25,7 @@ use crate::{
         records::{PendingChange, PendingPage, ProposalRef, RecordsPort},
     },
     routes::{common::fields::read_limit, transactions::check_count},
+    state::AppState,
 };
 
 /// The pagination of the list of pending proposals.
@@ -47,6 +48,19 @@ pub(crate) struct WaitingAnswer {
     /// more results follow.
     #[serde(skip_serializing_if = "Option::is_none")]
     next: Option<String>,
+    /// The member's other nodes at which proposals of this type await approval.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    #[schema(required = false)]
+    other_nodes: Vec<ProposalsAtNode>,
+}
+
+/// The proposals at another node of the member. They can be approved only at that node.
+#[derive(Serialize, ToSchema)]
+struct ProposalsAtNode {
+    /// Id of the node.
+    node: u64,
+    /// The number of proposals that the node last reported. A node counts up to 1,000.
+    count: usize,
 }
 
 /// A filing or withdrawal that one person of the member proposed.
@@ -109,7 +123,7 @@ impl From<PendingChange> for WaitingProposal {
     responses((status = 200, description = "One page of results", body = WaitingAnswer)),
 )]
 pub(crate) async fn pending(
-    State(records_port): State<Arc<dyn RecordsPort>>,
+    State(state): State<AppState>,
     caller: Caller,
     audit: ReadAudit,
     ApiPath(record_type): ApiPath<String>,
@@ -120,10 +134,13 @@ pub(crate) async fn pending(
     let after = params.cursor.map(|it| it.parse()).transpose();
     let after = after.map_err(|error| ApiError::parameter("cursor", error))?;
     let limit = read_limit(params.limit)? as usize;
-    let PendingPage { pending, next } = records_port.pending(record_type, after, limit).await?;
+    let PendingPage { pending, next } = state.records.pending(record_type, after, limit).await?;
     audit.record(json!({ "type": record_type.name(), "pending": true }), None, pending.len())?;
     let pending = pending.into_iter().map(WaitingProposal::from).collect();
-    Ok(Json(WaitingAnswer { pending, next: next.map(|it| it.to_string()) }))
+    let counts = state.siblings.proposal_counts(record_type.name());
+    let other_nodes =
+        counts.into_iter().map(|(node, count)| ProposalsAtNode { node, count }).collect();
+    Ok(Json(WaitingAnswer { pending, next: next.map(|it| it.to_string()), other_nodes }))
 }
 
 /// A reference to the proposal that the caller reviewed.

@@ -86,7 +86,7 @@ pub(crate) async fn list(
         return Err(ApiError::parameter("limit", format!("must be between 0 and {MAX_BATCH}")));
     }
     let results =
-        open_results(&state, &caller, &state.watch_lists.read(caller.name())?, limit).await;
+        open_results(&state, &caller, &state.watch_lists.read(caller.name()), limit).await;
     let total_results = results.as_ref().map(|it| it.newest_versions.len());
     let results_digest = results.as_ref().map(OpenResults::digest);
     let total_findings = results.as_ref().map(|it| it.authorization_findings.len());

@@ -165,7 +165,7 @@ pub(crate) async fn dismiss(
     if let Some(until_ms) = until_ms.filter(|_| form.findings.is_none() || form.all_results) {
         // If the node cannot list the findings, the caller has not seen them, so none is dismissed.
         let undismissed =
-            open_results(&state, &caller, &state.watch_lists.read(caller.name())?, 0).await;
+            open_results(&state, &caller, &state.watch_lists.read(caller.name()), 0).await;
         let undismissed = undismissed.unwrap_or_default();
         if form.all_results {
             for (finding, is_awaited) in undismissed

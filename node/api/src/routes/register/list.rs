@@ -175,7 +175,7 @@ pub(crate) async fn list(
     let operator = operator.transpose().map_err(FieldError::into_parameter_error)?;
     let mut filter = params.filter().map_err(FieldError::into_parameter_error)?;
     check_member(&*state.node, "member", filter.member).await?;
-    let watched = watch::watched_tags(&state.watch_lists.read(caller.name())?);
+    let watched = watch::watched_tags(&state.watch_lists.read(caller.name()));
     let party = state.node.member();
 
     let name_requirement = if cursor.as_ref().is_some_and(|it| it.has_names) {

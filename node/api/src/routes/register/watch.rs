@@ -60,13 +60,13 @@ pub(crate) async fn show(
     State(state): State<AppState>,
     caller: Caller,
 ) -> Result<Json<WatchAnswer>, ApiError> {
-    answer(&state, state.watch_lists.read(caller.name())?).await
+    answer(&state, state.watch_lists.read(caller.name())).await
 }
 
 /// Adds operators to the caller's watch list, and removes others.
 ///
 /// The list holds up to 20,000 operators, of which up to 1,000 can be added by identifier. Watching
-/// an operator also covers its future authorizations. Only this node stores the list.
+/// an operator also covers its future authorizations. Only this member's nodes store the list.
 #[utoipa::path(
     post, path = "/v1/aeo/watch", operation_id = "change_watch_list", tag = "aeo", request_body = WatchForm,
     responses((status = 200, description = "The changed watch list", body = WatchAnswer)),

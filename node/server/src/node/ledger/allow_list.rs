@@ -75,6 +75,10 @@ impl Contacts {
         }
     }
 
+    pub(in crate::node) fn nodes(&self) -> impl Iterator<Item = &Node> {
+        self.0.values()
+    }
+
     /// The node with this id.
     pub(in crate::node) fn node(&self, id: NodeId) -> Option<&Node> {
         self.0.get(&id)

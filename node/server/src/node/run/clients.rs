@@ -89,16 +89,22 @@ impl Shared {
         let search = Indexes::start(exchange.clone(), controls.clone());
         let analytics = Analytics::start(exchange.clone(), controls, search.clone(), lookup_key);
         let library = Library::start(exchange.clone());
-        let records = Arc::new(RecordService::open(config, node.clone(), exchange, arrivals)?);
+        let records = Arc::new(RecordService::open(
+            config,
+            node.clone(),
+            self.host.accounts.clone(),
+            exchange,
+            arrivals,
+        )?);
         Ok(precinto_api::router(ApiConfig {
             decoder: &crate::decoding::UPLOAD_DECODER,
-            webhooks: Webhooks::open_with(
-                &config.webhooks,
-                config.secrets.key()?.cloned(),
+            webhooks: Webhooks::new(
+                self.siblings.clone(),
                 node.clone(),
                 records.clone(),
                 self.host.outbound.clone(),
-            )?,
+            ),
+            siblings: self.siblings.clone(),
             saved_data_directory: config.saved_dir.clone(),
             node,
             tlog,
@@ -123,7 +129,7 @@ impl Shared {
             sso: self.host.sso.clone(),
             trail: self.host.audit_trail.clone(),
             channels: self.host.channels.clone(),
-            siblings: self.host.siblings.clone(),
+            channel_registry: self.host.channel_registry.clone(),
             trusted_proxy: config.trusted_proxy,
             registry,
             metrics,

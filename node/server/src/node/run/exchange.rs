@@ -58,6 +58,7 @@ impl Shared {
             id_key_store: IdStore::open(&vault, &config.vault_key, self.node.id)?,
             node: self.node.id,
             member: self.node.member.clone(),
+            siblings: self.siblings.clone(),
             created_ms: self.genesis.created_ms,
             vault: Arc::new(vault),
             ledger: self.ledger.clone(),

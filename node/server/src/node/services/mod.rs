@@ -12,6 +12,7 @@ pub(super) mod follower;
 pub(super) mod ledger_state;
 pub(super) mod library;
 pub(super) mod loading;
+pub(super) mod member;
 pub(super) mod offline;
 pub(super) mod projection;
 pub(super) mod record_map;

@@ -193,7 +193,7 @@ async fn finish_decision(
 /// Erases the grounds of the member's decisions on an operator's benefits.
 ///
 /// The node permanently erases the reasons, the references and the links to control results. The
-/// decisions stay in force. Erase the grounds at the node that recorded them. Requires the role
+/// decisions stay in force. The erasure reaches all nodes of this member. Requires the role
 /// `supervisor`. The audit trail records the erasure.
 #[utoipa::path(
     post, path = "/v1/aeo/withholdings/erase-grounds", operation_id = "erase_withholding_grounds", tag = "aeo", request_body = GroundsForm,

@@ -3,6 +3,7 @@
 use std::{sync::Arc, time::Duration};
 
 use minicbor::bytes::ByteVec;
+use precinto_api::member::Siblings;
 use precinto_execution::{SimulatedTransaction, Simulation, SimulationError};
 use precinto_protocol::{
     keys::SigningKey,
@@ -39,6 +40,8 @@ pub(in crate::node) struct Endorser {
     simulator: Simulator,
     key: Arc<SigningKey>,
     rules: Rules,
+    /// The member's other nodes, whose rules apply too.
+    siblings: Siblings,
     heights: watch::Receiver<u64>,
     raft: RaftHandle,
     halt: Halt,
@@ -51,13 +54,24 @@ impl Endorser {
     pub(in crate::node) fn new(
         simulator: Simulator,
         (key, rules): (SigningKey, Rules),
+        siblings: Siblings,
         (heights, raft): (watch::Receiver<u64>, RaftHandle),
         halt: Halt,
         metrics: Arc<Metrics>,
     ) -> Endorser {
         let key = Arc::new(key);
-        let simulation_slots = Arc::new(Semaphore::new(SIMULATION_SLOTS));
-        Endorser { simulator, key, rules, heights, raft, halt, simulation_slots, metrics }
+        let slots = Arc::new(Semaphore::new(SIMULATION_SLOTS));
+        Endorser {
+            simulator,
+            key,
+            rules,
+            siblings,
+            heights,
+            raft,
+            halt,
+            simulation_slots: slots,
+            metrics,
+        }
     }
 
     /// Returns the semaphore of simulation slots, which the collector shares. The collector
@@ -129,7 +143,8 @@ impl Endorser {
         let statement = &simulated.transaction.statement;
         let call = statement.call();
         let author = &simulated.signers[0].member;
-        if let Some(rule) = self.rules.refusing_rule(&call.contract, &call.method, author) {
+        let rules = self.rules.with_sibling_rules(&self.siblings.safeguards().refuse);
+        if let Some(rule) = rules.refusing_rule(&call.contract, &call.method, author) {
             let message = format!("this member does not endorse {rule}");
             return EndorseReply::refused(REFUSED_BY_RULE, &message);
         }

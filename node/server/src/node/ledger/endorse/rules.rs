@@ -1,6 +1,6 @@
 //! A member's own rules for refusing endorsements, in addition to the checks of contracts.
 
-use std::{fmt, str::FromStr};
+use std::{collections::BTreeSet, fmt, str::FromStr};
 
 use toml::Table;
 
@@ -40,6 +40,17 @@ impl Rules {
         let refuse = fields.parsed_list("refuse");
         fields.finish();
         Rules { refuse }
+    }
+
+    /// Returns the rules as they are written in the configuration.
+    pub(crate) fn texts(&self) -> BTreeSet<String> {
+        self.refuse.iter().map(Rule::to_string).collect()
+    }
+
+    /// Returns these rules together with those of the member's other nodes.
+    pub(super) fn with_sibling_rules(&self, texts: &BTreeSet<String>) -> Rules {
+        let sibling_rules = texts.iter().filter_map(|text| text.parse().ok());
+        Rules { refuse: self.refuse.iter().cloned().chain(sibling_rules).collect() }
     }
 
     /// Whether these rules refuse every call that `other` refuses.

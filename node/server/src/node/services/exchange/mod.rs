@@ -114,6 +114,8 @@ pub(in crate::node) struct Exchange {
     pub node: NodeId,
     /// The member that this node belongs to.
     pub member: MemberId,
+    /// The member's other nodes, and the store that they share with this one.
+    pub siblings: precinto_api::member::Siblings,
     /// Creation time of the channel, as Unix time in milliseconds.
     pub created_ms: u64,
     /// The store of private records and their files.

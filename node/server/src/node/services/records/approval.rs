@@ -31,6 +31,25 @@ use crate::node::{
 };
 
 impl Inner {
+    /// Whether a change needs approval, because this node or one of its siblings requires it.
+    ///
+    /// Fails while a sibling does not know of the requirement. If this node accepted the proposal,
+    /// a client could repeat its request at that sibling, which would file it unapproved.
+    pub(super) fn needs_approval(&self, record_type: RecordType) -> Result<bool, NodeError> {
+        let siblings = &self.exchange.siblings;
+        let name = record_type.name();
+        if !self.types_needing_approval.contains(&record_type)
+            && !siblings.safeguards().approval.contains(name)
+        {
+            return Ok(false);
+        }
+        let Some(node) = siblings.unaware_of_approval(name) else { return Ok(true) };
+        let message =
+            format!("node {node} does not know yet that records of type {name} need approval");
+        let hint = Some(format!("Start node {node}, or retire it if it is lost."));
+        Err(NodeError { hint, ..NodeError::new(codes::NOT_CAUGHT_UP, message).retryable() })
+    }
+
     /// Drafts a withdrawal, or stores it as a proposal if the record type needs approval. `follows`
     /// is the version that the client expects to be the newest.
     pub(super) fn withdraw(
@@ -51,7 +70,7 @@ impl Inner {
             check_not_withdrawn(&current)?;
         }
         check_follows(follows, current.number)?;
-        let step = if self.types_needing_approval.contains(&record_type) {
+        let step = if self.needs_approval(record_type)? {
             let _guard = self.proposal_lock.lock();
             self.check_no_approval_in_flight(&ledger, record_type, &id)?;
             let replacing_officer = Some(officer).filter(|_| follows.is_some());
@@ -281,7 +300,10 @@ impl Inner {
         let _guard = self.proposal_lock.lock();
         let proposal = self.matching_proposal(record_type, proposed)?;
         let Proposal { record, withdrawal, proposer: author, .. } = proposal.clone();
-        if author.pseudonym == approver.pseudonym {
+        if self
+            .accounts
+            .is_same_person(&self.node.channel(), [author.pseudonym, approver.pseudonym])
+        {
             let message = "the person who made a proposal cannot approve it; another person of the member must approve";
             return Err(NodeError::new("same-person", message).into());
         }

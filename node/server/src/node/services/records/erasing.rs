@@ -64,7 +64,7 @@ impl Inner {
         ledger.check_erasure_method(EraseReplaced::METHOD)?;
         let step = if ledger.erase_replaced_order(&record)?.is_some_and(|it| it.before >= before) {
             Step::Nothing
-        } else if self.types_needing_approval.contains(&record_type) {
+        } else if self.needs_approval(record_type)? {
             let _guard = self.proposal_lock.lock();
             self.check_no_approval_in_flight(ledger, record_type, &id)?;
             // Derive a separate identifier for this proposal. The document's commitment was already

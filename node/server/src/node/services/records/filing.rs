@@ -121,6 +121,8 @@ pub(super) struct FilingOptions {
 /// The documents and proposals to store in the vault before any call is submitted.
 #[derive(Default)]
 struct PendingWrites {
+    /// Whether the changes become proposals. It is decided once for the whole request.
+    needs_approval: bool,
     entries: Vec<Entry>,
     proposals: Vec<Proposal>,
 }
@@ -153,9 +155,12 @@ impl Inner {
             };
             return validation_results.into_iter().map(refused).collect();
         }
-        let _guard =
-            self.types_needing_approval.contains(&record_type).then(|| self.proposal_lock.lock());
-        let mut writes = PendingWrites::default();
+        let needs_approval = match self.needs_approval(record_type) {
+            Ok(needs_approval) => needs_approval,
+            Err(error) => return refuse_all(error),
+        };
+        let _guard = needs_approval.then(|| self.proposal_lock.lock());
+        let mut writes = PendingWrites { needs_approval, ..PendingWrites::default() };
         let drafts = validation_results.into_iter().zip(documents).zip(pending).map(
             |((record, document), pending)| {
                 let record = record?;
@@ -266,7 +271,7 @@ impl Inner {
             _ => {}
         }
         current.as_ref().map_or(Ok(()), |it| self.check_label_meanings(ledger, record, it))?;
-        let needs_approval = self.types_needing_approval.contains(&record_type);
+        let needs_approval = writes.needs_approval;
         if needs_approval {
             if writes.proposals.iter().any(|it| it.record.id == id) {
                 let message = "another document of this request already changes the record";
@@ -381,7 +386,10 @@ impl Inner {
     }
 
     /// Stores the documents before the proposals, so that an approver always finds the document.
-    fn store(&self, PendingWrites { entries, proposals }: &PendingWrites) -> Result<(), NodeError> {
+    fn store(
+        &self,
+        PendingWrites { entries, proposals, .. }: &PendingWrites,
+    ) -> Result<(), NodeError> {
         self.exchange.vault.put(entries).map_err(|error| internal(&error.into()))?;
         if proposals.is_empty() { Ok(()) } else { self.propose(proposals) }
     }

@@ -41,7 +41,7 @@ use std::{collections::BTreeSet, sync::Arc};
 use futures::{StreamExt, stream};
 use parking_lot::Mutex;
 use precinto_api::{
-    AcceptedChange, AccessReport, BoxFuture, ChangesQuery, CheckResult, Coverage, Cursor,
+    AcceptedChange, AccessReport, Accounts, BoxFuture, ChangesQuery, CheckResult, Coverage, Cursor,
     EventView, ExchangeStatus, FileState, FilingError, Holder, Mentions, NodeError, NodePort,
     OfficerCall, PendingPage, PortFuture, ProposalRef, ReadContext, RecordChanges, RecordOpening,
     RecordPage, RecordSearch, RecordsPort, StoredRecord, Submission, TableReceivers, Upload, codes,
@@ -91,6 +91,7 @@ type VersionLookup = (Version<Facts>, RecordedVersion, Option<Access>);
 pub(in crate::node) struct RecordService(Arc<Inner>);
 
 struct Inner {
+    accounts: Accounts,
     node: Arc<dyn NodePort>,
     /// The exchange service, which holds the vault and the ledger.
     exchange: Arc<Exchange>,
@@ -105,7 +106,7 @@ struct Inner {
     code_tables: tables::PublishedTables,
     /// The channel's lookup key.
     lookup_key: Zeroizing<[u8; 32]>,
-    /// Record types whose changes need four-eyes approval.
+    /// The record types for which this node's own configuration requires four-eyes approval.
     types_needing_approval: BTreeSet<RecordType>,
     /// Held while a proposal is approved, declined or replaced.
     proposal_lock: Mutex<()>,
@@ -119,11 +120,13 @@ impl RecordService {
     pub(in crate::node) fn open(
         config: &NodeConfig,
         node: Arc<dyn NodePort>,
+        accounts: Accounts,
         exchange: Arc<Exchange>,
         newest_arrival: watch::Receiver<u64>,
     ) -> anyhow::Result<RecordService> {
         Ok(RecordService(Arc::new(Inner {
             node,
+            accounts,
             status: super::exchange::Status::start(exchange.clone()),
             changes: Live::new(exchange.clone()),
             code_tables: tables::PublishedTables::new(&exchange.member),

@@ -1,0 +1,71 @@
+//! Turns local accounts into shared ones, and applies the changes that siblings make.
+//!
+//! Release 0.5 recorded no revocations. Merging two nodes' versions of an account could therefore
+//! revive a token, so an admin chooses one version.
+
+use precinto_protocol::{hash::Hash, identity::Role};
+
+use super::{
+    Account, AccountError, Accounts,
+    shared::{Claim, EMERGENCY_ACCOUNT},
+};
+use crate::clock::now_ms;
+
+impl Accounts {
+    /// Makes this node's version of an account the member's. Sharing it again has no effect.
+    pub(crate) async fn share(&self, name: &str) -> Result<(), AccountError> {
+        self.change_account(name, None, claim_name).await
+    }
+
+    /// Shares all accounts except the initial ones. The caller must know that this node has no
+    /// sibling, which could hold other versions.
+    ///
+    /// # Errors
+    /// If the accounts cannot be written.
+    pub fn share_all(&self) -> Result<(), AccountError> {
+        let names = self.unshared_names();
+        if names.is_empty() {
+            return Ok(());
+        }
+        self.0.change(None, |account_set| {
+            names.iter().try_for_each(|name| account_set.change(name, claim_name))
+        })
+    }
+
+    /// Returns the names of the local accounts, except the initial ones, which are named after
+    /// their roles and are local on purpose.
+    pub(crate) fn unshared_names(&self) -> Vec<String> {
+        let mut accounts = self.list();
+        accounts.retain(|account| !account.is_shared() && account.name.parse::<Role>().is_err());
+        accounts.iter().map(|account| account.name.clone()).collect()
+    }
+
+    /// Applies the changes that a sibling has made to the member store.
+    pub(crate) fn reload(&self) -> Result<(), AccountError> {
+        self.0.change(None, |_| Ok(()))
+    }
+
+    /// Whether two pseudonyms in a channel belong to one person. A person has several pseudonyms if
+    /// a shared account has replaced their account at another node.
+    pub fn is_same_person(&self, channel: &Hash, pseudonyms: [[u8; 16]; 2]) -> bool {
+        let has_both = |account: &Account| {
+            !account.former_seeds.is_empty()
+                && pseudonyms
+                    .iter()
+                    .all(|pseudonym| account.all_pseudonyms(channel).contains(pseudonym))
+        };
+        pseudonyms[0] == pseudonyms[1] || self.0.account_set().iter().any(|it| has_both(it))
+    }
+}
+
+fn claim_name(account: &mut Account) -> Result<(), AccountError> {
+    if account.name == EMERGENCY_ACCOUNT {
+        return Err(AccountError::Invalid(format!(
+            "each node keeps its own account {EMERGENCY_ACCOUNT:?} for emergencies: add a personal account with that role"
+        )));
+    }
+    if account.claim.is_none_or(|claim| !claim.replaces_local) {
+        account.claim = Some(Claim { replaces_local: true, time_ms: now_ms() });
+    }
+    Ok(())
+}

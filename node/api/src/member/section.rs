@@ -1,0 +1,156 @@
+//! One section of the store in memory, and the rule that decides between two writes of a key.
+
+use std::{cmp::Ordering, collections::BTreeMap, ops::Bound, sync::Arc};
+
+use precinto_protocol::{aeo::DAY_MS, hash::tagged};
+use serde::{Deserialize, Serialize, de::DeserializeOwned};
+use serde_json::Value;
+
+/// A section keeps this many deletion markers permanently. In practice, only dismissed notices
+/// leave more.
+const PERMANENT_MARKERS: usize = 10_000;
+
+/// Lifetime of the deletion markers in a section that has more than [`PERMANENT_MARKERS`]. A
+/// sibling or a backup that is older than this can bring a deleted key back.
+const MARKER_LIFETIME_MS: u64 = 90 * DAY_MS;
+
+/// The keys and values of a section.
+pub(crate) type Values = BTreeMap<String, Value>;
+
+/// The newest write of one key, as files and updates contain it.
+#[derive(Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(super) struct Entry {
+    /// A hash of the key. A key can be personal data, so a deletion marker must not contain it.
+    pub(super) id: String,
+    /// Time of the write by its node's clock, but always later than the write that it replaced.
+    pub(super) time_ms: u64,
+    /// The key and its value; `None` in a deletion marker.
+    pub(super) content: Option<(String, Value)>,
+}
+
+impl Entry {
+    pub(super) fn new(key: &str, value: Option<&Value>, time_ms: u64) -> Entry {
+        Entry { id: id_of(key), time_ms, content: value.map(|it| (key.to_owned(), it.clone())) }
+    }
+
+    /// Whether the id belongs to the key, and a later write remains possible.
+    pub(super) fn is_valid(&self) -> bool {
+        self.time_ms < u64::MAX / 2
+            && self.content.as_ref().is_none_or(|(key, _)| id_of(key) == self.id)
+    }
+}
+
+fn id_of(key: &str) -> String {
+    hex::encode(&tagged("precinto/member-key", &[key.as_bytes()]).0[..16])
+}
+
+/// An entry without its value.
+#[derive(Clone)]
+struct Version {
+    key: Option<String>,
+    time_ms: u64,
+    /// The position of the entry among all that this process has loaded, written or received.
+    sequence: u64,
+}
+
+#[derive(Clone, Default)]
+pub(super) struct Section {
+    pub(super) values: Arc<Values>,
+    /// The version of each entry, by id.
+    versions: BTreeMap<String, Version>,
+    newest_sequence: u64,
+    /// Size of the section's file before encryption.
+    pub(super) bytes: usize,
+}
+
+impl Section {
+    /// Returns the entries that turn this section's values into `changed`.
+    pub(super) fn entries_for_change(&self, changed: &Values, now_ms: u64) -> Vec<Entry> {
+        let deleted = self.values.keys().filter(|key| !changed.contains_key(*key));
+        let written = changed.keys().filter(|key| self.values.get(*key) != changed.get(*key));
+        let to_entry = |key: &String| {
+            let earliest_ms = self.versions.get(&id_of(key)).map_or(0, |it| it.time_ms + 1);
+            Entry::new(key, changed.get(key), now_ms.max(earliest_ms))
+        };
+        deleted.chain(written).map(to_entry).collect()
+    }
+
+    /// Whether `entry` replaces this section's version of its key. The later write wins. At equal
+    /// times, a deletion wins, or else the value with the smaller JSON text.
+    pub(super) fn is_superseded_by(&self, entry: &Entry) -> bool {
+        let Some(stored) = self.versions.get(&entry.id) else { return true };
+        let compare_values = || {
+            let stored_text = stored.key.as_ref().map(|key| self.values[key].to_string());
+            stored_text.cmp(&entry.content.as_ref().map(|(_, value)| value.to_string()))
+        };
+        entry.time_ms.cmp(&stored.time_ms).then_with(compare_values) == Ordering::Greater
+    }
+
+    /// Returns the key that an entry writes or deletes, if it is known.
+    pub(super) fn key_of<'a>(&'a self, entry: &'a Entry) -> Option<&'a String> {
+        let written_key = entry.content.as_ref().map(|(key, _)| key);
+        written_key.or_else(|| self.versions.get(&entry.id)?.key.as_ref())
+    }
+
+    pub(super) fn insert(&mut self, Entry { id, time_ms, content }: Entry, sequence: u64) {
+        let values = Arc::make_mut(&mut self.values);
+        let key = content.as_ref().map(|(key, _)| key.clone());
+        let replaced = self.versions.insert(id, Version { key, time_ms, sequence });
+        if let Some(key) = replaced.and_then(|it| it.key) {
+            values.remove(&key);
+        }
+        values.extend(content);
+        self.newest_sequence = sequence;
+    }
+
+    pub(super) fn remove_expired_markers(&mut self, now_ms: u64) {
+        if self.versions.len() - self.values.len() > PERMANENT_MARKERS {
+            self.versions.retain(|_, version| {
+                version.key.is_some() || version.time_ms + MARKER_LIFETIME_MS > now_ms
+            });
+        }
+    }
+
+    /// Returns the sequence number and the id of each entry that was inserted after `sequence`.
+    pub(super) fn ids_after(&self, sequence: u64) -> impl Iterator<Item = (u64, &String)> {
+        let versions = (self.newest_sequence > sequence).then_some(&self.versions);
+        let ids = versions.into_iter().flatten().map(|(id, version)| (version.sequence, id));
+        ids.filter(move |(inserted_at, _)| *inserted_at > sequence)
+    }
+
+    /// Returns the entry for an id from [`Section::ids_after`].
+    pub(super) fn entry(&self, id: &str) -> Entry {
+        let Version { key, time_ms, .. } = &self.versions[id];
+        let content = key.as_ref().map(|key| (key.clone(), self.values[key].clone()));
+        Entry { id: id.to_owned(), time_ms: *time_ms, content }
+    }
+}
+
+/// Returns the value of a key as a `T`. A value of another type is logged, and counts as absent.
+pub(crate) fn decode<T: DeserializeOwned>(values: &Values, key: &str) -> Option<T> {
+    let decoded = T::deserialize(values.get(key)?);
+    if decoded.is_err() {
+        // The key and serde's message can contain secrets, so the log gets only the entry's id.
+        tracing::error!(id = id_of(key), "failed to decode an entry of the member store");
+    }
+    decoded.ok()
+}
+
+/// Returns the keys that begin with `prefix`, without that prefix, and their values.
+pub(crate) fn with_prefix<T: DeserializeOwned>(
+    values: &Values,
+    prefix: &str,
+) -> BTreeMap<String, T> {
+    let candidates = values.range::<str, _>((Bound::Included(prefix), Bound::Unbounded));
+    let matching = candidates.map_while(|(key, _)| Some((key, key.strip_prefix(prefix)?)));
+    matching.filter_map(|(key, rest)| Some((rest.to_owned(), decode(values, key)?))).collect()
+}
+
+/// Replaces the keys of `before` with those of `after`, and leaves all other keys unchanged.
+pub(crate) fn apply_difference(values: &mut Values, before: &Values, after: Values) {
+    for key in before.keys() {
+        values.remove(key);
+    }
+    values.extend(after);
+}

@@ -1,0 +1,182 @@
+//! The member's other nodes, and the progress of the replication with each of them.
+
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    sync::Arc,
+    time::Duration,
+};
+
+use precinto_protocol::identity::NodeId;
+use tokio::{
+    sync::watch,
+    time::{Instant, timeout},
+};
+
+use super::MemberStore;
+use crate::{Accounts, access::accounts::random_bytes, audit::Trail};
+
+/// Maximum time for which a starting node waits for its siblings' changes.
+const START_WAIT: Duration = Duration::from_secs(10);
+
+/// Maximum time for which a write waits until the siblings have stored it.
+const CONFIRMATION_WAIT: Duration = Duration::from_secs(2);
+
+/// A sibling that has not been ready for this long loses its work to another node.
+const TAKEOVER_AFTER: Duration = Duration::from_secs(30);
+
+/// The replication of one channel's [`MemberStore`]. Clones share the same state.
+#[derive(Clone)]
+pub struct Siblings {
+    pub(crate) node: NodeId,
+    pub(crate) store: MemberStore,
+    /// A random number that identifies this process. Sequence numbers are valid within one run.
+    pub(super) run: u64,
+    /// The accounts, if this channel's store has them.
+    pub(super) accounts: Option<Accounts>,
+    pub(super) trail: Trail,
+    pub(super) state: Arc<watch::Sender<State>>,
+}
+
+#[derive(Default)]
+pub(super) struct State {
+    /// The active siblings.
+    pub(super) links: BTreeMap<NodeId, Link>,
+    /// The member's retired nodes.
+    pub(super) retired: BTreeSet<NodeId>,
+    /// Whether this node is up to date with the ledger.
+    pub(super) is_ready: bool,
+    /// Whether [`Siblings::await_first_exchange`] has returned.
+    has_started: bool,
+}
+
+/// The progress of the replication with one sibling.
+#[derive(Clone, Copy)]
+pub(super) struct Link {
+    /// The sibling's run, to which `received` and `confirmed` refer.
+    pub(super) run: u64,
+    /// This node has the sibling's entries up to this sequence number of the sibling.
+    pub(super) received: u64,
+    /// The sibling has this node's entries up to this sequence number of this node.
+    pub(super) confirmed: u64,
+    /// The newest sequence number that this node has failed to send since the last contact.
+    pub(super) failed: Option<u64>,
+    /// Whether the sibling has refused an update of this run, because it is outdated.
+    pub(super) has_refused: bool,
+    /// The last time at which this node had all of the sibling's entries.
+    pub(super) complete_at: Option<Instant>,
+    /// The last time at which the sibling reported being ready, or else the creation of the link.
+    pub(super) ready_at: Instant,
+}
+
+impl Siblings {
+    /// Creates the replication for `node`, initially without siblings. `accounts` must have been
+    /// opened with `store`. Received changes are recorded in `trail`.
+    pub fn new(
+        node: NodeId,
+        store: MemberStore,
+        accounts: Option<Accounts>,
+        trail: Trail,
+    ) -> Siblings {
+        let run = u64::from_le_bytes(random_bytes());
+        Siblings { node, store, run, accounts, trail, state: Arc::default() }
+    }
+
+    /// Returns the store that is replicated.
+    pub fn store(&self) -> &MemberStore {
+        &self.store
+    }
+
+    /// Sets the member's other nodes, and whether this node is up to date with the ledger.
+    pub fn set_nodes(&self, active: &BTreeSet<NodeId>, retired: BTreeSet<NodeId>, is_ready: bool) {
+        let new_link = Link {
+            run: 0,
+            received: 0,
+            confirmed: 0,
+            failed: None,
+            has_refused: false,
+            complete_at: None,
+            ready_at: Instant::now(),
+        };
+        self.state.send_modify(|state| {
+            state.links.retain(|node, _| active.contains(node));
+            for node in active {
+                state.links.entry(*node).or_insert(new_link);
+            }
+            state.retired = retired;
+            state.is_ready = is_ready;
+        });
+    }
+
+    /// Returns the ids of the active siblings.
+    pub fn active(&self) -> Vec<NodeId> {
+        self.state.borrow().links.keys().copied().collect()
+    }
+
+    pub(crate) fn is_retired(&self, node: NodeId) -> bool {
+        self.state.borrow().retired.contains(&node)
+    }
+
+    /// Records that `node` did not receive this node's changes up to `sequence`. Writes up to that
+    /// number then stop waiting for it.
+    pub fn record_failure(&self, node: NodeId, sequence: u64) {
+        self.state.send_modify(|state| {
+            if let Some(link) = state.links.get_mut(&node) {
+                link.failed = link.failed.max(Some(sequence));
+            }
+        });
+    }
+
+    /// Waits for a limited time until this node has the changes of the `expected` siblings. A node
+    /// calls this before it serves clients, so that it knows of the tokens revoked in its absence.
+    pub async fn await_first_exchange(&self, expected: &[NodeId]) {
+        let is_settled = |state: &State| {
+            expected.iter().all(|node| {
+                // An outdated sibling may have been upgraded since, so it must refuse again.
+                let is_done = |link: &Link| link.complete_at.is_some() || link.has_refused;
+                state.retired.contains(node) || state.links.get(node).is_some_and(is_done)
+            })
+        };
+        if timeout(START_WAIT, self.state.subscribe().wait_for(is_settled)).await.is_err() {
+            tracing::warn!(nodes = ?expected, "starting without the latest decisions of the member's other nodes");
+        }
+        self.state.send_modify(|state| state.has_started = true);
+    }
+
+    /// Whether this node is still waiting for its first exchange with a sibling.
+    pub(crate) fn is_starting(&self) -> bool {
+        let state = self.state.borrow();
+        !state.has_started && !state.links.is_empty()
+    }
+
+    /// Waits briefly until the siblings have stored all changes so far. Returns the siblings that
+    /// have not.
+    pub(crate) async fn await_confirmation(&self) -> Vec<NodeId> {
+        let sequence = self.store.sequence();
+        let is_settled = |state: &State| {
+            state.links.iter().all(|(node, link)| {
+                link.confirmed >= sequence
+                    || link.failed >= Some(sequence)
+                    || self.is_outdated(*node)
+            })
+        };
+        timeout(CONFIRMATION_WAIT, self.state.subscribe().wait_for(is_settled)).await.ok();
+        let mut links = self.state.borrow().links.clone();
+        links.retain(|_, link| link.confirmed < sequence);
+        links.keys().for_each(|node| self.record_failure(*node, sequence));
+        links.into_keys().collect()
+    }
+
+    /// Returns the node that does the work of `owner` now. That is `owner` itself while it is
+    /// available, and otherwise the available node with the lowest id.
+    pub(crate) fn acting_node(&self, owner: NodeId) -> NodeId {
+        let state = self.state.borrow();
+        let is_available = |node: &NodeId| {
+            state.links.get(node).is_some_and(|link| link.ready_at.elapsed() < TAKEOVER_AFTER)
+        };
+        if owner == self.node || is_available(&owner) {
+            return owner;
+        }
+        let available = state.links.keys().copied().filter(is_available);
+        available.chain(state.is_ready.then_some(self.node)).min().unwrap_or(owner)
+    }
+}

@@ -1,0 +1,129 @@
+//! The update that siblings send each other, as a request and as its reply.
+//!
+//! Each process numbers the entries of its store in the order in which it got them. An update
+//! carries the next page of entries that the receiver has not confirmed, and confirms the
+//! receiver's own entries. After a restart of either node, both start again at 0. Updates can
+//! therefore be lost, repeated or reordered, and a node can be restored from any backup.
+
+use precinto_protocol::identity::{NodeId, Role};
+use serde::{Deserialize, Serialize};
+use serde_json::{Value, json};
+use tokio::time::Instant;
+
+use super::{Siblings, profile, section::Entry, store::Page};
+use crate::{
+    access::accounts,
+    audit::{Act, Kind},
+    clock::now_ms,
+    webhooks,
+};
+
+/// Maximum number of changes in one line of the audit trail, whose lines have a limited length.
+const CHANGES_PER_LINE: usize = 10;
+
+#[derive(Serialize, Deserialize)]
+struct Update {
+    sender_run: u64,
+    /// Whether the sender is up to date with the ledger.
+    is_ready: bool,
+    /// The run of the receiver to which `received` refers.
+    receiver_run: u64,
+    /// The sender has the receiver's entries up to this sequence number.
+    received: u64,
+    page: Page,
+}
+
+type UpdateError = Box<dyn std::error::Error + Send + Sync>;
+
+impl Siblings {
+    /// Returns the next update for a node; `None` unless that node is an active sibling.
+    pub fn update_for(&self, node: NodeId) -> Option<Vec<u8>> {
+        let link = *self.state.borrow().links.get(&node)?;
+        let is_ready = self.state.borrow().is_ready;
+        let update = Update {
+            sender_run: self.run,
+            is_ready,
+            receiver_run: link.run,
+            received: link.received,
+            page: self.store.page(link.confirmed),
+        };
+        Some(serde_json::to_vec(&update).expect("an update serializes to JSON"))
+    }
+
+    /// Applies a sibling's update. Returns whether both nodes now have all of each other's entries.
+    ///
+    /// # Errors
+    /// If the sender is no active sibling, the update is malformed, or it cannot be stored.
+    pub fn receive(&self, sender: NodeId, update: &[u8]) -> Result<bool, UpdateError> {
+        if !self.active().contains(&sender) {
+            return Err("the sender is not an active node of this member".into());
+        }
+        let update: Update = serde_json::from_slice(update)?;
+        let Page { after, until, is_last, sections } = update.page;
+        for (name, entries) in sections {
+            self.audit(sender, &name, &entries)?;
+            self.store.merge(&name, entries)?;
+            if let Some(accounts) = self.accounts.as_ref().filter(|_| name == accounts::SECTION) {
+                accounts.reload()?;
+            }
+        }
+        let mut is_equal = false;
+        self.state.send_modify(|state| {
+            let Some(link) = state.links.get_mut(&sender) else { return };
+            if link.run != update.sender_run {
+                link.run = update.sender_run;
+                link.received = 0;
+                link.confirmed = 0;
+            }
+            if update.receiver_run == self.run {
+                link.confirmed = link.confirmed.max(update.received);
+            }
+            // The page leaves a gap if the sender does not know yet that this node has restarted.
+            let is_contiguous = after <= link.received;
+            if is_contiguous {
+                link.received = link.received.max(until);
+            }
+            if is_contiguous && is_last {
+                link.complete_at = Some(Instant::now());
+                is_equal = link.confirmed >= self.store.sequence();
+            }
+            if update.is_ready {
+                link.ready_at = Instant::now();
+            }
+            link.failed = None;
+        });
+        Ok(is_equal)
+    }
+
+    /// Records the decisions that `entries` would change at this node. Accounts and webhooks grant
+    /// access, so each of their changes is described. Other keys can be personal data, and are only
+    /// counted.
+    fn audit(&self, sender: NodeId, name: &str, entries: &[Entry]) -> Result<(), UpdateError> {
+        let section = self.store.section(name);
+        let new_entries = entries.iter().filter(|entry| section.is_superseded_by(entry));
+        let changes = Vec::from_iter(new_entries.filter_map(|entry| {
+            Some((section.key_of(entry)?.as_str(), entry.content.as_ref().map(|(_, value)| value)))
+        }));
+        let descriptions: Vec<Value> = match name {
+            _ if changes.is_empty() => return Ok(()),
+            accounts::SECTION => accounts::describe_changes(&section.values, &changes),
+            webhooks::SECTION => webhooks::describe_changes(&changes),
+            profile::SECTION => profile::describe_changes(&changes),
+            _ => vec![json!({ "entries": changes.len() })],
+        };
+        for line in descriptions.chunks(CHANGES_PER_LINE) {
+            self.trail.record(Act {
+                time_ms: now_ms(),
+                request: String::new(),
+                kind: Kind::Account,
+                account: format!("node {sender}"),
+                roles: [Role::Node].into(),
+                route: "replication".into(),
+                asked: json!({ "section": name, "changes": line }),
+                height: None,
+                results: None,
+            })?;
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,155 @@
+//! Decides which node delivers each webhook, and runs a task for each of this node's webhooks.
+
+use std::{
+    collections::BTreeMap,
+    sync::{Arc, OnceLock},
+    time::Duration,
+};
+
+use parking_lot::Mutex;
+use precinto_protocol::identity::NodeId;
+use tokio::{task::AbortHandle, time::timeout};
+
+use super::{
+    Webhook,
+    delivery::{Delivery, DeliveryState, Progress},
+    store::Store,
+};
+use crate::{
+    access::audit::Trail,
+    event_source::EventSource,
+    feed::StateFeed,
+    http::outbound::Outbound,
+    member::{Siblings, StoreError},
+    ports::{port::NodePort, records::RecordsPort},
+};
+
+/// Interval at which the node checks whether it must take over a webhook, or hand one back.
+const CHECK_INTERVAL: Duration = Duration::from_secs(1);
+
+pub(super) struct Tasks {
+    pub(super) store: Store,
+    siblings: Siblings,
+    node: Arc<dyn NodePort>,
+    records: Arc<dyn RecordsPort>,
+    client: Outbound,
+    /// The tasks by the id of their webhook.
+    running: Mutex<BTreeMap<String, DeliveryTask>>,
+    /// The feed and the audit trail, once [`Tasks::supervise`] has supplied them.
+    feed_and_trail: OnceLock<(Arc<StateFeed>, Trail)>,
+}
+
+struct DeliveryTask {
+    progress: Arc<Progress>,
+    task: AbortHandle,
+}
+
+impl Drop for DeliveryTask {
+    fn drop(&mut self) {
+        self.task.abort();
+    }
+}
+
+impl Tasks {
+    pub(super) fn new(
+        siblings: Siblings,
+        node: Arc<dyn NodePort>,
+        records: Arc<dyn RecordsPort>,
+        client: Outbound,
+    ) -> Tasks {
+        let store = Store { member_store: siblings.store.clone(), node: siblings.node };
+        Tasks {
+            store,
+            siblings,
+            node,
+            records,
+            client,
+            running: Mutex::default(),
+            feed_and_trail: OnceLock::new(),
+        }
+    }
+
+    /// Keeps the tasks in step with the stored webhooks, until this value is dropped.
+    pub(super) fn supervise(self: &Arc<Self>, feed: Arc<StateFeed>, trail: Trail) {
+        self.feed_and_trail.get_or_init(|| (feed, trail));
+        let weak_tasks = Arc::downgrade(self);
+        let mut changes = self.siblings.store.subscribe();
+        tokio::spawn(async move {
+            while let Some(tasks) = weak_tasks.upgrade() {
+                tasks.reconcile();
+                drop(tasks);
+                timeout(CHECK_INTERVAL, changes.changed()).await.ok();
+            }
+        });
+    }
+
+    /// Returns the node that delivers a webhook now.
+    ///
+    /// Any node can continue with the ledger's events. The feed moves only once its node is
+    /// retired, because two senders would interleave their resets. Arrivals never move, because
+    /// each node numbers its own.
+    pub(super) fn sender_of(&self, webhook: &Webhook) -> Option<NodeId> {
+        let acting_node = self.siblings.acting_node(webhook.owner);
+        let is_orphaned_feed = webhook.feed.is_some() && self.siblings.is_retired(webhook.owner);
+        let allowed_node = match is_orphaned_feed {
+            true => self.siblings.active().into_iter().fold(self.store.node, NodeId::min),
+            false if webhook.has_ledger_events() => acting_node,
+            false => webhook.owner,
+        };
+        (acting_node == allowed_node && webhook.gone_ms.is_none()).then_some(acting_node)
+    }
+
+    /// Stores a new webhook and starts it. Returns `false` if there are already `max` webhooks.
+    pub(super) fn add(&self, webhook: &Webhook, max: usize) -> Result<bool, StoreError> {
+        // The lock keeps `reconcile` from resuming the webhook as if it had been interrupted.
+        let mut running = self.running.lock();
+        let is_added = self.store.add(webhook, max)?;
+        if is_added {
+            running.insert(webhook.id.clone(), self.spawn(webhook));
+        }
+        Ok(is_added)
+    }
+
+    /// Starts the deliveries that are this node's, and stops all others.
+    pub(super) fn reconcile(&self) {
+        // A sibling may have removed or continued a webhook while this node was stopped.
+        if self.siblings.is_starting() {
+            return;
+        }
+        let mut running = self.running.lock();
+        let mut webhooks = self.store.all();
+        webhooks.retain(|webhook| self.sender_of(webhook) == Some(self.store.node));
+        running.retain(|id, _| webhooks.iter().any(|webhook| webhook.id == *id));
+        for mut webhook in webhooks {
+            // An interrupted delivery must be repeated with the same events. If no end position is
+            // stored, that delivery had only one event, so limit the first delivery to one event.
+            webhook.sending_until.get_or_insert(webhook.cursor);
+            running.entry(webhook.id.clone()).or_insert_with(|| self.spawn(&webhook));
+        }
+    }
+
+    /// Returns the state of this node's deliveries to a webhook.
+    pub(super) fn delivery_state(&self, id: &str) -> DeliveryState {
+        self.running.lock().get(id).map(|it| it.progress.state()).unwrap_or_default()
+    }
+
+    fn spawn(&self, webhook: &Webhook) -> DeliveryTask {
+        let progress = Arc::new(Progress::default());
+        let delivery = Delivery::new(
+            webhook,
+            (self.node.channel(), self.event_source(webhook.received)),
+            self.client.clone(),
+            self.store.clone(),
+            progress.clone(),
+        );
+        let feed_and_trail = self.feed_and_trail.get().filter(|_| webhook.feed.is_some()).cloned();
+        DeliveryTask { progress, task: tokio::spawn(delivery.run(feed_and_trail)).abort_handle() }
+    }
+
+    pub(super) fn event_source(&self, received: bool) -> EventSource {
+        match received {
+            true => EventSource::Received(self.records.clone()),
+            false => EventSource::Ledger(self.node.clone()),
+        }
+    }
+}

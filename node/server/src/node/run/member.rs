@@ -1,0 +1,53 @@
+//! Sets up the replication of the member store for a running channel.
+
+use std::sync::Arc;
+
+use precinto_api::{Accounts, member::Siblings};
+use precinto_protocol::identity::NodeId;
+
+use super::Shared;
+use crate::{
+    node::{
+        host::Host,
+        services::{exchange::Exchange, member::MemberService},
+        start::KnownNodes,
+    },
+    node_config::NodeConfig,
+};
+
+/// Returns the accounts if the starting channel is `main`, which replicates them.
+fn replicated_accounts(host: &Host) -> Option<Accounts> {
+    host.main.is_none().then(|| host.accounts.clone())
+}
+
+pub(super) fn open_siblings(host: &Host, config: &NodeConfig) -> anyhow::Result<Siblings> {
+    let store = match host.main {
+        None => host.main_store.clone(),
+        Some(_) => config.open_member_store(config.node)?,
+    };
+    Ok(Siblings::new(config.node, store, replicated_accounts(host), host.audit_trail.clone()))
+}
+
+/// Returns the siblings for which a starting node waits. A joining node's ledger is not current
+/// yet, so that node takes them from its initial contacts.
+pub(super) fn expected_siblings(
+    KnownNodes { node, nodes, contacts }: &KnownNodes<'_>,
+) -> Vec<NodeId> {
+    let is_joining = nodes.iter().all(|it| it.id != node.id);
+    let mut known =
+        if is_joining { Vec::from_iter(contacts.nodes()) } else { Vec::from_iter(*nodes) };
+    known.retain(|other| other.is_active() && other.member == node.member && other.id != node.id);
+    known.iter().map(|it| it.id).collect()
+}
+
+impl Shared {
+    pub(super) fn start_replication(
+        &self,
+        config: &NodeConfig,
+        exchange: Arc<Exchange>,
+    ) -> anyhow::Result<()> {
+        let accounts = replicated_accounts(&self.host);
+        MemberService { exchange, profile: config.profile(accounts.is_some())?, accounts }.start();
+        Ok(())
+    }
+}
