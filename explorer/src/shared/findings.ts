@@ -28,3 +28,12 @@ export function useNotPermittedText(response: Schemas["Unpermitted"] | undefined
   const partners = response?.findings_not_permitted?.map(members.name) ?? [];
   return partners.length > 0 ? t("notPermitted", { partners: format.list(partners) }) : undefined;
 }
+
+/** Returns a warning that lists the members whose findings the node lacks, or undefined if it lacks none. */
+export function useIncompleteText(response: Schemas["Unpermitted"] | undefined): string | undefined {
+  const t = useText("watch");
+  const format = useFormat();
+  const members = useMembers();
+  const owners = response?.findings_incomplete?.map(members.name) ?? [];
+  return owners.length > 0 ? t("findingsIncomplete", { members: format.list(owners) }) : undefined;
+}

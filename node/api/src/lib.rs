@@ -95,7 +95,7 @@ pub use ports::{
         AccessReport, Deliveries, ExchangeStatus, Holder, LostRecord, LostRecords,
         OutstandingErasures, Partner, Recovery, ReplacedErasure, ReportedReads, UnerasedRecord,
     },
-    feed::{ChangesQuery, RecordChanges, ShownRecord},
+    feed::{AwaitedQuery, ChangesQuery, RecordChanges, ShownRecord},
     governance::{
         AppliedStatement, GovernancePort, GovernanceState, PendingSeal, ProposalPage, ProposalQuery,
     },

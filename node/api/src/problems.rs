@@ -158,6 +158,9 @@ codes! {
     RecordsOutstanding, "records-outstanding", Warning,
         "Records have been undelivered for over an hour",
         "Run `precinto exchange status`. Check the links and both disks: a node with less than twice its reserve receives no records";
+    FeedWaiting, "feed-waiting", Warning,
+        "The feed cannot complete a consumer's list, because this node lacks records that another node of its member may hold",
+        "Start the member's other nodes, or replace a lost one. Check this node's free disk space";
     WitnessMissing, "witness-missing", Warning,
         "A configured witness has not cosigned for 15 minutes",
         "Find the cause in the log, and check `tlog.witnesses`";

@@ -29,6 +29,8 @@
 //! * No content of a record is on the disk in plaintext, not even its search terms.
 //! * Sender and receiver both check a delivery against the agreements, each in its own copy of the
 //!   ledger.
+//! * A member's nodes pass a copy on to each other only while it is readable at both, and with its
+//!   withheld fields and its retention period ([`CopiesRequest`]).
 //! * After [`Vault::erase_all`] and [`Vault::wipe`], no vault file contains the record's key or
 //!   its entries in the search index.
 //!
@@ -54,8 +56,8 @@ pub use messages::{
 pub use ports::{Ledger, Store};
 pub use round::{FetchRound, RoundResult};
 pub use rules::{
-    Delivery, ExchangeRules, LastConfirmation, ReceiveOutcome, Reclaim, ReclaimReply,
-    RequiredAction, VerifiedContent,
+    CopiesOutcome, CopiesRequest, CopyReply, Delivery, ExchangeRules, LastConfirmation,
+    ReceiveOutcome, Reclaim, ReclaimReply, RequiredAction, VerifiedContent,
 };
 pub use vault::{
     Arrival, CHUNK_BYTES, Defect, DefectKind, Entry, FileState, IndexPosition, MAX_FILE_BYTES,

@@ -88,6 +88,14 @@ impl Store for MemoryStore {
         Ok(self.0.lock().contents.entries.get(commitment).map(|entry| entry.withheld.clone()))
     }
 
+    fn deliveries_of(
+        &self,
+        record_type: RecordType,
+        id: &RecordId,
+    ) -> Result<Vec<DeliveryEntry>, VaultError> {
+        Ok(self.holders(record_type, id))
+    }
+
     fn record_deliveries(&self, deliveries: &[DeliveryEntry]) -> Result<(), VaultError> {
         let stored = &mut self.lock_and_sync().contents.deliveries;
         for delivery in deliveries {
@@ -107,9 +115,10 @@ impl Store for MemoryStore {
         acks: Vec<DeliveryAck>,
         received_ms: u64,
     ) -> Result<Vec<DeliveryAck>, VaultError> {
-        let Disk { contents, unsynced } = &mut *self.0.lock();
         let mut unmatched_acks = Vec::new();
         for DeliveryAck { record, error_code } in acks {
+            let holders = self.holders(record.record_type, &record.id);
+            let Disk { contents, unsynced } = &mut *self.0.lock();
             let key = (record.record_type, record.id, member.clone(), node);
             let stored = contents.deliveries.get_mut(&key).filter(|it| it.record == record);
             let Some(delivery) = stored else {
@@ -117,6 +126,9 @@ impl Store for MemoryStore {
                 continue;
             };
             unsynced.push(Undo::Delivery(key, delivery.clone()));
+            if delivery.ack.is_some() {
+                delivery.renew_from(&holders);
+            }
             delivery.ack = Some(ReceivedAck { error_code, received_ms });
         }
         Ok(unmatched_acks)
@@ -145,8 +157,11 @@ impl Store for MemoryStore {
 
     fn remove_acks(&self, owner: &MemberId, confirmed: &[DeliveryAck]) -> Result<(), VaultError> {
         let Disk { contents, unsynced } = &mut *self.0.lock();
-        for key in confirmed.iter().map(|it| ack_key(owner, it)) {
-            if let Some(ack) = contents.pending_acks.remove(&key) {
+        for sent in confirmed {
+            let key = ack_key(owner, sent);
+            if contents.pending_acks.get(&key) == Some(sent)
+                && let Some(ack) = contents.pending_acks.remove(&key)
+            {
                 unsynced.push(Undo::Ack(key, ack));
             }
         }

@@ -178,6 +178,15 @@ pub struct DeliveryEntry {
 }
 
 impl DeliveryEntry {
+    /// Adopts the time of the last delivery of this version to the same member. A node that
+    /// acknowledges a version again may have erased it, and then copied it from that delivery's
+    /// receiver. Its earlier declaration of erasure must not count for the new copy.
+    pub(crate) fn renew_from(&mut self, deliveries: &[DeliveryEntry]) {
+        let same =
+            deliveries.iter().filter(|it| it.member == self.member && it.record == self.record);
+        self.delivered_ms = same.map(|it| it.delivered_ms).fold(self.delivered_ms, u64::max);
+    }
+
     /// Whether the receiver has acknowledged that the delivery matches the notarized record.
     pub fn is_verified(&self) -> bool {
         self.ack.as_ref().is_some_and(|ack| ack.error_code.is_none())

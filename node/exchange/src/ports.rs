@@ -6,7 +6,7 @@ use precinto_protocol::{
     commitment::RecordType,
     hash::Hash,
     identity::{MemberId, NodeId},
-    records::Version,
+    records::{RecordId, Version},
 };
 
 use crate::{DeliveryAck, DeliveryEntry, Entry, Vault, VaultError};
@@ -74,6 +74,13 @@ pub trait Store {
     /// agreements. Returns `None` if no usable copy is stored.
     fn withheld_if_stored(&self, commitment: &Hash) -> Result<Option<Vec<String>>, VaultError>;
 
+    /// See [`Vault::deliveries_of`].
+    fn deliveries_of(
+        &self,
+        record_type: RecordType,
+        id: &RecordId,
+    ) -> Result<Vec<DeliveryEntry>, VaultError>;
+
     /// See [`Vault::record_deliveries`].
     fn record_deliveries(&self, deliveries: &[DeliveryEntry]) -> Result<(), VaultError>;
 
@@ -109,6 +116,14 @@ impl Store for Vault {
     fn withheld_if_stored(&self, commitment: &Hash) -> Result<Option<Vec<String>>, VaultError> {
         let is_stored = self.has(commitment)? && !self.is_damaged(commitment);
         is_stored.then(|| self.withheld_fields(commitment)).transpose()
+    }
+
+    fn deliveries_of(
+        &self,
+        record_type: RecordType,
+        id: &RecordId,
+    ) -> Result<Vec<DeliveryEntry>, VaultError> {
+        Vault::deliveries_of(self, record_type, id)
     }
 
     fn record_deliveries(&self, deliveries: &[DeliveryEntry]) -> Result<(), VaultError> {

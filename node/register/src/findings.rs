@@ -155,11 +155,23 @@ pub struct Revision {
     pub replaced_findings: Vec<(Arc<Finding>, u64)>,
 }
 
+/// The reason why a node lacks a finding that a consumer may have from another node of the member.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum Absence {
+    /// The other node may hold the finding's newest version.
+    Awaited,
+    /// The member may no longer use the finding.
+    Ended,
+}
+
 /// The findings that the member may use now, and the recent revisions.
 #[derive(Default)]
 pub struct Findings {
     all: BTreeMap<FindingKey, Arc<Finding>>,
     revisions: BTreeMap<FindingKey, Arc<Revision>>,
+    absences: BTreeMap<FindingKey, Absence>,
+    /// The recent findings that the member may use, but whose documents the node lacks, by owner.
+    missing: BTreeMap<MemberId, BTreeSet<RecordId>>,
     journal: Journal<FindingKey>,
 }
 
@@ -186,9 +198,46 @@ impl Findings {
         self.record_change(key);
     }
 
+    /// Whether the node has a usable finding of this result.
+    pub fn contains(&self, key: &FindingKey) -> bool {
+        self.all.contains_key(key)
+    }
+
+    /// Records whether the node lacks the document of a recent finding that the member may use.
+    pub fn set_missing(&mut self, (owner, id): FindingKey, is_missing: bool) {
+        let ids = self.missing.entry(owner).or_default();
+        if is_missing {
+            ids.insert(id);
+        } else {
+            ids.remove(&id);
+        }
+    }
+
+    /// Returns the owners of the missing findings.
+    pub fn incomplete_owners(&self) -> Vec<MemberId> {
+        let incomplete = self.missing.iter().filter(|(_, ids)| !ids.is_empty());
+        incomplete.map(|(owner, _)| owner.clone()).collect()
+    }
+
+    /// Returns the reason for a finding's absence, if one is recorded.
+    pub fn absence(&self, key: &FindingKey) -> Option<Absence> {
+        self.absences.get(key).copied()
+    }
+
+    /// Sets or removes the reason for a finding's absence.
+    pub fn set_absence(&mut self, key: FindingKey, absence: Option<Absence>) {
+        let previous = match absence {
+            Some(absence) => self.absences.insert(key.clone(), absence),
+            None => self.absences.remove(&key),
+        };
+        if previous != absence {
+            self.record_change(key);
+        }
+    }
+
     fn record_change(&mut self, key: FindingKey) {
-        let content = (self.all.get(&key), self.revisions.get(&key));
-        let content = (content != (None, None)).then(|| fingerprint(&content));
+        let content = (self.all.get(&key), self.revisions.get(&key), self.absence(&key));
+        let content = (content != (None, None, None)).then(|| fingerprint(&content));
         self.journal.set(key, content);
     }
 }

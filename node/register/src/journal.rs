@@ -54,6 +54,11 @@ impl<K: Ord + Clone> Journal<K> {
         self.by_sequence.insert(sequence, key);
     }
 
+    /// Returns a key's current content.
+    pub fn content(&self, key: &K) -> Option<Fingerprint> {
+        self.by_key.get(key)?.content
+    }
+
     /// Whether a key has changed only once, so that no consumer can have an earlier content.
     pub fn is_new(&self, key: &K) -> bool {
         self.by_key.get(key).is_some_and(|change| change.is_first)

@@ -52,7 +52,7 @@ pub use eligibility::{ArrangementChange, Benefits, Rows, View};
 pub use entry::Entry;
 pub use extensions::{ExtendedWithholdings, Extensions, without_repetitions};
 pub use findings::{
-    Audience, Concern, Finding, FindingKey, FindingLinks, FindingMatch, Findings, Holder,
+    Absence, Audience, Concern, Finding, FindingKey, FindingLinks, FindingMatch, Findings, Holder,
     LinkedFinding, Measure, NOTIFICATION_PERIOD_MS, NamedAuthorization, Notice, ResultChange,
     Revision, Shipment,
 };

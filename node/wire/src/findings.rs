@@ -169,7 +169,7 @@ pub struct MeasuredAuthorization {
     pub number: String,
 }
 
-/// The partners whose agreements do not permit using their control results as findings.
+/// The members whose control results are not all among the findings.
 #[derive(Clone, Debug, Default, Serialize, Deserialize, ToSchema)]
 pub struct Unpermitted {
     /// Ids of the partners that share control results, but neither for `mutual-recognition` nor for
@@ -177,4 +177,9 @@ pub struct Unpermitted {
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schema(required = false)]
     pub findings_not_permitted: Vec<String>,
+    /// Ids of the members, possibly including this node's, with findings of the last 90 days that
+    /// this node may use but does not hold. A count of findings may be too low.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[schema(required = false)]
+    pub findings_incomplete: Vec<String>,
 }

@@ -58,7 +58,8 @@ pub struct AsKnown {
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize, ToSchema)]
 pub struct LoadProgress {
     /// The index: `control-results` (counts, and rates for scoring), `deliveries` (exchange
-    /// status), `feed`, `findings`, `names`, `register` or `scans`. Later releases may add indexes.
+    /// status), `feed`, `findings`, `missing-records`, `names`, `register` or `scans`. Later
+    /// releases may add indexes.
     pub index: String,
     /// Number of records that the node has examined.
     pub done: u64,

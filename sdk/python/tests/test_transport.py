@@ -182,6 +182,13 @@ def test_the_feed_waits_for_a_node_that_is_behind(node: Make) -> None:
     assert [it.url.params["after"] for it in seen.requests] == ["a", "a"]
 
 
+def test_an_incomplete_page_of_the_feed_warns(node: Make) -> None:
+    page = {"items": [], "next": "b", "more": True, "channel": "ab" * 32, **AS_OF}
+    client, _ = node([httpx.Response(200, json={**page, "incomplete": ["pe-sunat"]})])
+    with pytest.warns(UserWarning, match="lacks records of pe-sunat"):
+        assert next(client.feed()).incomplete == ("pe-sunat",)
+
+
 def test_an_import_with_a_pending_record_fails(
     node: Make, tmp_path: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:

@@ -124,8 +124,13 @@ impl Network {
     /// Creates the network of `network-configs/<name>.toml`. `name` may also be the path of another
     /// network file. No node is started.
     pub async fn make_of(name: &str) -> Network {
+        Self::make_of_with_parameters(name, &[]).await
+    }
+
+    /// Like [`Network::make_of`], with additional channel parameters.
+    pub async fn make_of_with_parameters(name: &str, parameters: &[(&str, u64)]) -> Network {
         let address = own_address();
-        Self::make_with(name, &[], |_| address).await
+        Self::make_with(name, parameters, |_| address).await
     }
 
     /// Creates the development network with a separate address for each node. No node is started.

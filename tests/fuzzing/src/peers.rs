@@ -4,7 +4,7 @@
 mod replica;
 
 use precinto_core::{intake::ForwardReply, introduction};
-use precinto_exchange::{IdKeys, ReclaimReply};
+use precinto_exchange::{CopyReply, IdKeys, ReclaimReply};
 use precinto_network::Lane;
 use precinto_protocol::{
     agreements::ToldList,
@@ -45,6 +45,7 @@ pub(crate) fn peer_messages(bytes: &[u8]) {
     decoded::<ForwardReply>(bytes);
     decoded::<Vec<EndorseReply>>(bytes);
     decoded::<Vec<ReclaimReply>>(bytes);
+    decoded::<Vec<CopyReply>>(bytes);
     decoded::<Option<ToldList>>(bytes);
     for executed in decoded::<Vec<ExecutedBlock>>(bytes).unwrap_or_default() {
         let _ = Block::decode(&executed.block);

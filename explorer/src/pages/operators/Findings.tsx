@@ -6,7 +6,7 @@ import { api, ok, type Schemas } from "../../api/client";
 import { useSession } from "../../api/session";
 import { READERS } from "../../records/paths";
 import { pathOf } from "../../records/results";
-import { useControlDateText, useCategoriesText, useNotPermittedText } from "../../shared/findings";
+import { useControlDateText, useCategoriesText, useIncompleteText, useNotPermittedText } from "../../shared/findings";
 import { useText } from "../../text";
 import { ErrorNote, Note } from "../../ui/feedback";
 import { Button } from "../../ui/fields";
@@ -41,6 +41,7 @@ export function Findings(props: { query: FindingsQuery; onWithhold?: (result: st
   const findingText = useCategoriesText();
   const { findings = [], total = 0 } = query.data ?? {};
   const notPermittedText = useNotPermittedText(query.data);
+  const incompleteText = useIncompleteText(query.data);
   return (
     <div className={css.findings}>
       {query.error && (
@@ -65,6 +66,7 @@ export function Findings(props: { query: FindingsQuery; onWithhold?: (result: st
           ))}
         </Note>
       )}
+      {incompleteText && <Note tone="suspended">{incompleteText}</Note>}
       {notPermittedText && <small>{notPermittedText}</small>}
     </div>
   );

@@ -6,7 +6,7 @@ import { type ReactElement, type ReactNode, useRef, useState } from "react";
 import { Link } from "wouter";
 import { useSession } from "../../api/session";
 import { READERS } from "../../records/paths";
-import { useNotPermittedText } from "../../shared/findings";
+import { useIncompleteText, useNotPermittedText } from "../../shared/findings";
 import { countNotices, type Notices } from "../../shared/watching";
 import { useText } from "../../text";
 import { announce, Empty, ErrorNote, Loaded, Note } from "../../ui/feedback";
@@ -38,6 +38,7 @@ export function StatusChanges({ children }: { children: (hasNotices: boolean) =>
   const [limit, setLimit] = useState(ROW_LIMITS[0] ?? 0);
   const query = useNotices(limit);
   const notPermittedText = useNotPermittedText(query.data);
+  const incompleteText = useIncompleteText(query.data);
   const [dismiss, error] = useDismiss(() => {
     announce(t("dismissed"));
     // Move the focus to the section, because the pressed button no longer exists.
@@ -76,7 +77,11 @@ export function StatusChanges({ children }: { children: (hasNotices: boolean) =>
       <>
         {count === 0 && (
           <Empty>
-            {t(areResultsPending || notPermittedText || !hasAnyRole(...READERS) ? "noStatusChanges" : "noChanges")}
+            {t(
+              areResultsPending || notPermittedText || incompleteText || !hasAnyRole(...READERS)
+                ? "noStatusChanges"
+                : "noChanges",
+            )}
           </Empty>
         )}
         {extensions.length > 0 && <WithholdingTable kind="extensions" rows={extensions} dismiss={dismiss} />}
@@ -92,6 +97,7 @@ export function StatusChanges({ children }: { children: (hasNotices: boolean) =>
         {results.length > 0 && <ResultTable rows={results} dismiss={dismiss} />}
         {moreButton(results.length, total_results ?? 0)}
         {areResultsPending && <Note tone="suspended">{t("findingsPending")}</Note>}
+        {incompleteText && <Note tone="suspended">{incompleteText}</Note>}
         {notPermittedText && <Note>{notPermittedText}</Note>}
         {count > 1 && (
           <Actions>

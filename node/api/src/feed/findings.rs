@@ -9,12 +9,12 @@ use precinto_protocol::{
     aeo::{self, Scheme},
     agreements::{RecordRef, reading::Content},
     hash::Hash,
-    identity::Role,
+    identity::{MemberId, Role},
 };
 use precinto_records::RecordType;
 use precinto_register::{
-    CheckedEntry, Checker, Finding, FindingLinks, Holder, LinkedFinding, NamedAuthorization,
-    RegisterState, View,
+    CheckedEntry, Checker, Finding, FindingLinks, Findings, Holder, LinkedFinding,
+    NamedAuthorization, RegisterState, View,
 };
 use precinto_wire::findings::{FindingAnswer, Measures, Unpermitted};
 
@@ -65,6 +65,7 @@ pub(crate) struct FindingLinker {
 /// The links at one state of the ledger.
 pub(crate) struct LinkSnapshot<'a> {
     pub(crate) links: &'a FindingLinks,
+    pub(crate) findings: &'a Findings,
     pub(crate) checker: &'a Checker<'a>,
     /// This node's member.
     pub(crate) party: &'a str,
@@ -133,16 +134,22 @@ impl FindingLinker {
         };
         let mut links = self.links.lock();
         links.update(&findings, &checker, &party);
-        Ok(read(&LinkSnapshot { links: &links, checker: &checker, party: &party, now }))
+        Ok(read(&LinkSnapshot {
+            links: &links,
+            findings: &findings,
+            checker: &checker,
+            party: &party,
+            now,
+        }))
     }
 
     /// Counts the recent serious findings about each entry's firm. Each counted finding is reported
-    /// to its owner as read.
+    /// to its owner as read. Also returns the owners of the findings that the node lacks.
     pub(crate) async fn count_serious_findings(
         &self,
         caller: &Caller,
         entries: &[CheckedEntry],
-    ) -> Result<Vec<Option<usize>>, ApiError> {
+    ) -> Result<(Vec<Option<usize>>, Vec<MemberId>), ApiError> {
         check_reader(caller, RecordType::ControlResult)?;
         let mut counted_findings = Vec::new();
         let counts = self.with_links(INDEX_WAIT, |snapshot| {
@@ -161,22 +168,25 @@ impl FindingLinker {
                 counted_findings.extend(firm_findings.iter().copied().cloned());
                 (!tags.is_empty()).then_some(firm_findings.len())
             };
-            entries.iter().map(count).collect()
+            (entries.iter().map(count).collect(), snapshot.findings.incomplete_owners())
         });
         let counts = counts.await?;
         self.report_reads(caller.roles().iter().copied().collect(), counted_findings).await?;
         Ok(counts)
     }
 
-    /// Returns the partners that do not permit this member to use their control results for alerts.
-    /// The list is empty unless `has_findings` is set.
-    pub(crate) async fn unpermitted_partners(
+    /// Returns the members whose findings a response omits; none unless `has_findings` is set.
+    /// `findings_incomplete` must come from the same [`LinkSnapshot`] as the response's findings.
+    pub(crate) async fn omitted_owners(
         &self,
         has_findings: bool,
+        findings_incomplete: Vec<MemberId>,
     ) -> Result<Unpermitted, ApiError> {
-        let findings_not_permitted =
-            if has_findings { self.search.partners_without_alerts().await? } else { Vec::new() };
-        Ok(Unpermitted { findings_not_permitted })
+        if !has_findings {
+            return Ok(Unpermitted::default());
+        }
+        let findings_not_permitted = self.search.partners_without_alerts().await?;
+        Ok(Unpermitted { findings_not_permitted, findings_incomplete })
     }
 
     /// Records that a user with `roles` has read each finding. The reads appear in the access

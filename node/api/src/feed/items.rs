@@ -30,6 +30,11 @@ pub(crate) struct FeedPage {
     /// Whether more changes follow. If `false`, a copy that has applied these items equals the
     /// node's state.
     pub(super) more: bool,
+    /// The owners of selected records that this node lacks, and that another node of its member may
+    /// hold. The feed withholds `synced` meanwhile, so a copy keeps those records.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    #[schema(required = false)]
+    pub(super) incomplete: Vec<String>,
     /// Genesis hash of the channel.
     pub(super) channel: String,
     #[serde(flatten)]

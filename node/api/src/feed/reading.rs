@@ -1,6 +1,7 @@
 //! Builds a page of the feed from the journals of authorizations, findings and records.
 
 use std::{
+    collections::BTreeSet,
     hash::{BuildHasher, RandomState},
     sync::Arc,
     time::Duration,
@@ -8,17 +9,27 @@ use std::{
 
 use minicbor::{Decode, Encode};
 use parking_lot::Mutex;
-use precinto_protocol::cbor;
-use precinto_register::{Audience, RegisterState, ResultChange, View, fingerprint};
+use precinto_protocol::{cbor, identity::MemberId};
+use precinto_register::{Absence, Audience, RegisterState, ResultChange, View, fingerprint};
 use tokio::time::{Instant, sleep};
 
-use super::{FINDING, FeedPage, Selection, findings::FindingLinker, items::FeedItem};
+use super::{
+    FINDING, FeedPage, Selection,
+    findings::FindingLinker,
+    items::FeedItem,
+    waiting::{Waits, describe_wait},
+};
 use crate::{
     codes,
     error::ApiError,
     extender::{Extender, NameRequirement, Snapshot},
     model::{AsOf, AsOfExt},
-    ports::{feed::ChangesQuery, port::NodePort, records::RecordsPort, search::SearchPort},
+    ports::{
+        feed::{AwaitedQuery, ChangesQuery},
+        port::NodePort,
+        records::RecordsPort,
+        search::SearchPort,
+    },
     routes::{aeo::names::Names, register::rows::RowBuilder},
 };
 
@@ -29,6 +40,11 @@ const POLL_INTERVAL: Duration = Duration::from_millis(200);
 /// A consumer may have seen a newer state at another node. A request waits at most this long for
 /// this node to catch up.
 const CATCH_UP_TIMEOUT: Duration = Duration::from_secs(2);
+
+/// Time for which a request without a wait of its own waits for records from another node of the
+/// member. The request then fails, because its client repeats it without a pause while `more` is
+/// true, and takes the list for complete once `more` is false.
+const SIBLING_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// The feed of one channel.
 pub(crate) struct StateFeed {
@@ -41,12 +57,16 @@ pub(crate) struct StateFeed {
     /// Computes [`FeedCursor::feed_id`]. Its key is random, so a cursor from another node or from
     /// before a restart does not match. The consumer then gets a `reset` marker and all items.
     cursor_hasher: RandomState,
+    started: Instant,
+    waits: Mutex<Waits>,
 }
 
 /// A consumer's position: for each journal, the number of the last change that it received.
 #[derive(Clone, Copy, Default, Encode, Decode)]
 struct FeedCursor {
-    /// Identifies the journals and the selection.
+    /// The hash that identifies the journals and the selection, plus the milliseconds from
+    /// [`StateFeed::started`] to the reset. The time has no field of its own, because a node of an
+    /// earlier release refuses a cursor with more fields.
     #[n(0)]
     feed_id: u64,
     /// Whether the consumer has received the `synced` marker, which ends the initial full list.
@@ -91,6 +111,8 @@ struct PageBuilder<'a> {
     /// Number of items that the page can still take. Markers do not count.
     free_slots: usize,
     has_more: bool,
+    /// Whether `synced` is withheld, so that each removal needs its own `gone`.
+    lists_removed: bool,
 }
 
 impl PageBuilder<'_> {
@@ -120,7 +142,22 @@ impl StateFeed {
             FindingLinker::new(node.clone(), search.clone(), records.clone(), extender.clone());
         let authorizations = Mutex::default();
         let cursor_hasher = RandomState::new();
-        StateFeed { node, search, records, extender, findings, authorizations, cursor_hasher }
+        StateFeed {
+            node,
+            search,
+            records,
+            extender,
+            findings,
+            authorizations,
+            cursor_hasher,
+            started: Instant::now(),
+            waits: Mutex::default(),
+        }
+    }
+
+    /// Describes the records for which consumers have been waiting, if there are any.
+    pub(crate) fn problem(&self) -> Option<String> {
+        self.waits.lock().problem(Instant::now().into_std())
     }
 
     /// Returns up to `limit` items after the cursor `after`. If there are none yet, waits for at
@@ -144,20 +181,52 @@ impl StateFeed {
             return Err(ApiError::new(codes::NOT_CAUGHT_UP, detail).retryable());
         }
         let mut newest_seen = self.catch_up_to(cursor.and_then(|it| it.newest_seen)).await?;
-        let feed_id = self.cursor_hasher.hash_one(fingerprint(selection));
-        let cursor = cursor.filter(|it| it.feed_id == feed_id);
+        let selection_hash = self.cursor_hasher.hash_one(fingerprint(selection));
+        let uptime_ms = self.started.elapsed().as_millis() as u64;
+        let feed_id = selection_hash.wrapping_add(uptime_ms);
+        let cursor = cursor.filter(|it| it.feed_id.wrapping_sub(selection_hash) <= uptime_ms);
         let items = Vec::from_iter(cursor.is_none().then(|| FeedItem::marker("reset")));
         let cursor = cursor.unwrap_or(FeedCursor { feed_id, ..FeedCursor::default() });
-        let mut page = PageBuilder { selection, cursor, items, free_slots: limit, has_more: false };
+        let mut page = PageBuilder {
+            selection,
+            cursor,
+            items,
+            free_slots: limit,
+            has_more: false,
+            lists_removed: false,
+        };
+        let reset_at =
+            self.started + Duration::from_millis(cursor.feed_id.wrapping_sub(selection_hash));
         let deadline = Instant::now() + wait;
         let heights = self.node.watch_height();
         loop {
             // Read `as_of` before the items, so that no item is older than `as_of`.
             let as_of = AsOf::newest(&*self.node).await?;
+            // Ask before reading the journals, so that they have every record that is not awaited.
+            let listing_began = (!page.cursor.is_synced).then_some(reset_at);
+            let awaited = self.awaited_owners(selection, listing_began).await?;
+            page.lists_removed =
+                !page.cursor.is_synced && awaited.as_ref().is_none_or(|it| !it.is_empty());
+            let awaited = awaited.unwrap_or_default();
+            if !page.cursor.is_synced {
+                self.waits.lock().set(selection_hash, &awaited, Instant::now().into_std());
+            }
             page.has_more = false;
             self.add_authorizations(&mut page, &mut newest_seen.scheduled_change_ms).await?;
             self.add_findings(&mut page).await?;
             self.add_records(&mut page).await?;
+            page.has_more |= page.lists_removed;
+            if page.lists_removed && page.items.is_empty() && wait.is_zero() {
+                if Instant::now() < deadline + SIBLING_TIMEOUT && heights.has_changed().is_ok() {
+                    sleep(POLL_INTERVAL).await;
+                    continue;
+                }
+                if !awaited.is_empty() {
+                    return Err(
+                        ApiError::new(codes::NOT_CAUGHT_UP, describe_wait(&awaited)).retryable()
+                    );
+                }
+            }
             if !page.has_more && !std::mem::replace(&mut page.cursor.is_synced, true) {
                 page.items.push(FeedItem::marker("synced"));
             }
@@ -171,12 +240,32 @@ impl StateFeed {
                     items: page.items,
                     next,
                     more: page.has_more,
+                    incomplete: awaited.into_iter().collect(),
                     channel,
                     as_of,
                 });
             }
             sleep(time_left.min(POLL_INTERVAL)).await;
         }
+    }
+
+    /// Returns the owners of the selected records that may still come from another node of the
+    /// member; `None` while the node cannot determine them yet.
+    async fn awaited_owners(
+        &self,
+        selection: &Selection,
+        listing_began: Option<Instant>,
+    ) -> Result<Option<BTreeSet<MemberId>>, ApiError> {
+        if selection.record_types.is_empty() && !selection.includes_findings {
+            return Ok(Some(BTreeSet::new()));
+        }
+        let query = AwaitedQuery {
+            types: selection.record_types.clone(),
+            includes_findings: selection.includes_findings,
+            listing_began: listing_began.map(Instant::into_std),
+            timeout: POLL_INTERVAL,
+        };
+        Ok(self.search.awaited_owners(query).await?)
     }
 
     /// Waits until the node has reached the position `newest_seen`, and returns that position.
@@ -268,6 +357,13 @@ impl StateFeed {
             };
             let mut sent_findings = Vec::new();
             for (change_number, key, linked) in linking.links.changes_after(page.cursor.findings) {
+                let absence = linking.findings.absence(key);
+                if absence == Some(Absence::Awaited) {
+                    // The finding may arrive at any moment, so this page must not end a listing.
+                    page.has_more = true;
+                    page.cursor.findings = change_number;
+                    continue;
+                }
                 // The consumer can hold an earlier version only if there is one, and if this change
                 // came after the consumer's first read.
                 let consumer_may_have_key =
@@ -292,7 +388,10 @@ impl StateFeed {
                 let relevant_finding = linked.filter(|candidate| {
                     !authorizations.is_empty() || candidate.mentions_any(&audience.watched)
                 });
-                let must_send = relevant_finding.is_some() || is_retracted || consumer_may_have_key;
+                let must_send = relevant_finding.is_some()
+                    || is_retracted
+                    || consumer_may_have_key
+                    || (page.lists_removed && absence == Some(Absence::Ended));
                 let fits = !must_send
                     || page.try_add(|| {
                         sent_findings.extend(relevant_finding.map(|it| it.finding.clone()));
@@ -333,6 +432,7 @@ impl StateFeed {
             after: page.cursor.records,
             types: page.selection.record_types.clone(),
             purpose: page.selection.purpose,
+            lists_removed: page.lists_removed,
             limit: page.free_slots,
             timeout: POLL_INTERVAL,
         };

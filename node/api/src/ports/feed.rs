@@ -1,7 +1,6 @@
-//! The query and the result of `RecordsPort::changes`, from which the feed reads the changes of
-//! records.
+//! The queries and results through which the feed reads the changes of records.
 
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use precinto_protocol::{
     agreements::{Purpose, RecordRef},
@@ -21,9 +20,25 @@ pub struct ChangesQuery {
     pub types: Vec<RecordType>,
     /// The purpose for which [`ShownRecord::permitted_use`] is decided.
     pub purpose: Option<Purpose>,
+    /// Whether to include the erased and expired records that this node has never listed.
+    pub lists_removed: bool,
     /// Maximum number of changes.
     pub limit: usize,
     /// Maximum time to wait for the node to finish checking its records for changes.
+    pub timeout: Duration,
+}
+
+/// A query for the *awaited* records: this node lacks them, but another node of the member may hold
+/// them, so a consumer of the feed must not delete them.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct AwaitedQuery {
+    /// The selected record types.
+    pub types: Vec<RecordType>,
+    /// Whether partners' findings are selected.
+    pub includes_findings: bool,
+    /// The time of the consumer's reset; `None` once the consumer has the full list.
+    pub listing_began: Option<Instant>,
+    /// Maximum time to wait for the node to find the records that it lacks.
     pub timeout: Duration,
 }
 

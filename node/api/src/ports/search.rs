@@ -1,7 +1,7 @@
 //! The port for lookups across records: operators' names, counts of control results, and recent
 //! transactions.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::{
     ops::{Deref, RangeInclusive},
     sync::Arc,
@@ -24,6 +24,7 @@ use serde_json::Value;
 use utoipa::ToSchema;
 
 use crate::ports::{
+    feed::AwaitedQuery,
     loading::LoadProgress,
     port::{BoxFuture, Cursor, PortFuture},
 };
@@ -62,6 +63,9 @@ pub trait SearchPort: Send + Sync + 'static {
 
     /// Returns the partners that share control results only for purposes that do not permit alerts.
     fn partners_without_alerts(&self) -> PortFuture<'_, Vec<MemberId>>;
+
+    /// Returns the owners of the awaited records; `None` while the node cannot determine them yet.
+    fn awaited_owners(&self, query: AwaitedQuery) -> PortFuture<'_, Option<BTreeSet<MemberId>>>;
 
     /// Finds up to `limit` operators whose name matches `text`, and up to `limit` whose name is
     /// similar.

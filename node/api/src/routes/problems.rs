@@ -152,6 +152,9 @@ pub(super) fn detect_without_ledger(channel: &Shared) -> BTreeMap<Code, String> 
     }
     let differences = channel.siblings.differences();
     add(Code::MemberDiffers, !differences.is_empty(), differences.join("; "));
+    if let Some(detail) = channel.feed.problem() {
+        add(Code::FeedWaiting, true, detail);
+    }
     if let Some(seal) = channel.governance.pending_seal() {
         add(
             Code::Seal,

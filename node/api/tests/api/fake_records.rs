@@ -530,6 +530,13 @@ impl SearchPort for FakeRecords {
         Box::pin(async { Ok(Vec::new()) })
     }
 
+    fn awaited_owners(
+        &self,
+        _: precinto_api::AwaitedQuery,
+    ) -> PortFuture<'_, Option<std::collections::BTreeSet<String>>> {
+        Box::pin(async { Ok(Some([].into())) })
+    }
+
     fn find_names(&self, _: String, _: usize) -> PortFuture<'_, NameMatches> {
         Box::pin(async { Ok(NameMatches::default()) })
     }

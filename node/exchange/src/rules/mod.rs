@@ -4,12 +4,14 @@
 mod receiver;
 mod returning;
 mod sender;
+mod siblings;
 #[cfg(test)]
 mod tests;
 
 pub use receiver::{ReceiveOutcome, RequiredAction, VerifiedContent};
 pub use returning::{Reclaim, ReclaimReply};
 pub use sender::{Delivery, LastConfirmation};
+pub use siblings::{CopiesOutcome, CopiesRequest, CopyReply};
 
 use precinto_protocol::{
     agreements::{CopyState, Grant, Obstacle, RecordRef},

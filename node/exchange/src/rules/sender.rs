@@ -25,7 +25,7 @@ const MAX_CONFIRMATION_AGE: Duration = Duration::from_secs(1);
 pub(super) const FULL_REPLY_BYTES: usize = 512 * 1024;
 
 /// Maximum size of a record inside a reply, in bytes. A larger record is delivered in chunks.
-const MAX_INLINE_BYTES: usize = 1400 * 1024;
+pub(super) const MAX_INLINE_BYTES: usize = 1400 * 1024;
 
 /// Prefix of the fields that link a control result to the partner's result that prompted the
 /// control. Only that partner receives these fields. Its id is in the field `LINKED_MEMBER`.
@@ -133,10 +133,10 @@ impl<'a, L: Ledger, S: Store> ExchangeRules<'a, L, S> {
         Ok(delivery)
     }
 
-    /// Builds delivery log entries for acknowledged records that this node did not deliver. Either
-    /// another node of the owner delivered them, or the receiver inherited them with the vault of a
-    /// node that it replaced. Skips records that the receiver is not currently entitled to, so that
-    /// it cannot fill this node's disk.
+    /// Builds log entries for acknowledged records that this node did not deliver. Either another
+    /// node of the owner delivered them, or the receiver has them from another node of its member.
+    /// Skips records that the member neither is entitled to nor has received earlier, so that it
+    /// cannot fill this node's disk.
     fn entries_for_acks(
         &self,
         (member, node): (&MemberId, NodeId),
@@ -144,15 +144,37 @@ impl<'a, L: Ledger, S: Store> ExchangeRules<'a, L, S> {
     ) -> Result<Vec<DeliveryEntry>, L::Error> {
         let mut log_entries = Vec::new();
         for DeliveryAck { record, error_code } in acks {
-            let Ok(grant) = self.grant_for(member, &record)? else { continue };
+            let entry = match self.grant_for(member, &record)? {
+                Ok(grant) => Some(self.delivery_entry(record, (member, node), grant)),
+                Err(_) => self.entry_for_passed_copy(record, (member, node))?,
+            };
             let ack = Some(ReceivedAck { error_code, received_ms: self.now_ms });
-            log_entries
-                .push(DeliveryEntry { ack, ..self.delivery_entry(record, (member, node), grant) });
+            log_entries.extend(entry.map(|it| DeliveryEntry { ack, ..it }));
         }
         Ok(log_entries)
     }
 
-    /// Builds a record's entry in the vault's delivery log.
+    /// Builds the log entry for a copy that came from another node of the receiver's member. The
+    /// entry has the time of the original delivery, because the receiver may have declared an
+    /// erasure before its acknowledgement arrives, and only a declaration after that time counts.
+    fn entry_for_passed_copy(
+        &self,
+        record: VersionRef,
+        (member, node): (&MemberId, NodeId),
+    ) -> Result<Option<DeliveryEntry>, L::Error> {
+        let mut deliveries = self.store.deliveries_of(record.record_type, &record.id)?;
+        deliveries.retain(|it| it.member == *member);
+        // A late acknowledgement must not replace the entry of a newer version.
+        if deliveries.iter().any(|it| it.node == node)
+            && self.version_if_newest(self.member, &record)?.is_none()
+        {
+            return Ok(None);
+        }
+        let original = deliveries.into_iter().max_by_key(|it| it.record == record);
+        Ok(original.map(|it| DeliveryEntry { record, node, ..it }))
+    }
+
+    /// Builds the log entry for the delivery of a record.
     pub fn delivery_entry(
         &self,
         record: VersionRef,

@@ -1,3 +1,5 @@
+mod siblings;
+
 use precinto_protocol::{
     aeo::Date,
     agreements::{Agreement, Asked, Party, Purpose, RecordRef, ScopeFacts, Share, Terms, granted},
@@ -399,6 +401,7 @@ fn check_delivery_bookkeeping(
     );
     assert_eq!(store.get(&version(1).commitment).unwrap(), Some(part));
     store.store_received(&owner, &[], &[ack(version(2))], 5).unwrap();
+    store.remove_acks(&owner, &[ack(version(1))]).unwrap();
     assert_eq!(
         store.pending_acks(&owner, 9).unwrap(),
         [ack(version(2))],

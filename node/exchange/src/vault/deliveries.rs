@@ -59,10 +59,13 @@ impl Vault {
         let mut unmatched_acks = Vec::new();
         for DeliveryAck { record, error_code } in acks {
             let key = delivery_key(record.record_type, &record.id, node);
-            let Some(delivery) = self.find_delivery(&key, &record)? else {
+            let Some(mut delivery) = self.find_delivery(&key, &record)? else {
                 unmatched_acks.push(DeliveryAck { record, error_code });
                 continue;
             };
+            if delivery.ack.is_some() {
+                delivery.renew_from(&self.deliveries_of(record.record_type, &record.id)?);
+            }
             let delivery =
                 DeliveryEntry { ack: Some(ReceivedAck { error_code, received_ms }), ..delivery };
             batch.put_cf(self.table(DELIVERIES), key, cbor::encode(&delivery));
@@ -158,7 +161,7 @@ impl Vault {
         Ok(self.db.put_opt(ACKS_QUEUED_BY, node_bytes, Synced)?)
     }
 
-    /// Deletes acknowledgements that the owner has received.
+    /// Deletes acknowledgements that the owner has received, unless newer ones have replaced them.
     ///
     /// # Errors
     /// [`VaultError::Storage`].
@@ -169,7 +172,10 @@ impl Vault {
     ) -> Result<(), VaultError> {
         let mut batch = WriteBatch::default();
         for ack in confirmed {
-            batch.delete_cf(self.table(PENDING_ACKS), ack_key(owner, ack));
+            let key = ack_key(owner, ack);
+            if self.read::<DeliveryAck>(PENDING_ACKS, &key)?.as_ref() == Some(ack) {
+                batch.delete_cf(self.table(PENDING_ACKS), key);
+            }
         }
         // No sync is needed: sending an acknowledgement twice is harmless.
         Ok(self.db.write(batch)?)

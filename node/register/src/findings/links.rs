@@ -155,9 +155,13 @@ impl FindingLinks {
                     .collect();
                 LinkedRevision { revision: revision.clone(), replaced_findings }
             });
-            let is_partner_result = key.0 != party && (linked.is_some() || revised.is_some());
-            self.journal
-                .set(key.clone(), is_partner_result.then(|| fingerprint(&(&linked, &revised))));
+            let absence = findings.absence(key);
+            let is_partner_result =
+                key.0 != party && (linked.is_some() || revised.is_some() || absence.is_some());
+            self.journal.set(
+                key.clone(),
+                is_partner_result.then(|| fingerprint(&(&linked, &revised, absence))),
+            );
             self.revised.extend(revised.map(|it| (key.clone(), it)));
             linked.into_iter().for_each(|it| self.insert(it, party));
         }

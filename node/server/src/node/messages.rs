@@ -3,7 +3,7 @@
 
 use minicbor::{Decode, Encode, bytes::ByteVec};
 use precinto_core::attest::Dispute;
-use precinto_exchange::{ChunkRequest, FetchRequest, IdKeys, Reclaim};
+use precinto_exchange::{ChunkRequest, CopiesRequest, FetchRequest, IdKeys, Reclaim};
 use precinto_protocol::{
     block::SignedHeader,
     checkpoint::SignedCheckpoint,
@@ -86,6 +86,11 @@ pub enum PeerRequest {
     /// node's update, or null if it cannot apply this one.
     #[n(14)]
     Member(#[n(0)] ByteVec),
+    /// Requests copies of records from another node of the same member. The reply is an array of
+    /// [`precinto_exchange::CopyReply`] in request order, and may omit records at the end. For a
+    /// chunk, the reply is a [`precinto_exchange::ChunkReply`], or null.
+    #[n(15)]
+    Copies(#[n(0)] CopiesRequest),
 }
 
 /// Transactions to be endorsed.

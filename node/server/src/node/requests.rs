@@ -94,6 +94,13 @@ pub(super) async fn serve_requests(
                     }
                 });
             }
+            Ok(PeerRequest::Copies(payload)) => {
+                tokio::spawn(async move {
+                    if let Some(reply) = exchange.supply_copies(request.from, payload).await {
+                        let _ = request.responder.respond(reply);
+                    }
+                });
+            }
             Ok(PeerRequest::AccessReport(until_ms)) => {
                 if let Ok(report) = exchange.serve_report(request.from, until_ms) {
                     let _ = request.responder.respond(cbor::encode(&report));

@@ -247,7 +247,8 @@ class Client:
         may read. If `purpose` is set, each record states whether it may be used for that purpose. If
         nothing is new, the node waits up to `wait` seconds (at most 30), and the only page is empty. To get
         later changes, call this method again with the last page's `next`. Raises `node-outdated` if the
-        node is too old to have a feed.
+        node is too old to have a feed. Warns of a page that is `incomplete`, and raises `not-caught-up` if
+        the missing records keep the node from completing a listing.
         """
         return feed.pages(
             self._transport, after=after, types=types, purpose=purpose, limit=limit, wait=wait

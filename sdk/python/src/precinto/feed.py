@@ -6,6 +6,7 @@ everything, and at `Synced` the consumer deletes what was not listed. Items are 
 
 from __future__ import annotations
 
+import warnings
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field, replace
 from datetime import date, datetime
@@ -160,6 +161,8 @@ class FeedPage:
     """Ledger time of `height`."""
     cut_off: CutOff | None = None
     """Present if the node is cut off. The copy may then lack later changes."""
+    incomplete: tuple[str, ...] = ()
+    """The owners of records that the node lacks, and that another node of its member may hold."""
 
 
 def pages(
@@ -182,6 +185,9 @@ def pages(
         with needs_release("0.4.0", "the node has no feed"):
             response = transport.get("v1", "feed", query={**query, "after": after})
         page = read(FeedPage, response)
+        if page.incomplete:
+            owners = ", ".join(page.incomplete)
+            warnings.warn(f"the feed is incomplete: the node lacks records of {owners}", stacklevel=2)
         yield replace(page, items=tuple(it for it in map(_read_item, page.items) if it is not None))
         if not page.more:
             return

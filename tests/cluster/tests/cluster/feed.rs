@@ -296,7 +296,7 @@ impl History {
 
 /// Returns a seizure from `exporter` whose details depend on `variant`. Its local date is two days
 /// ago, but its UTC date is yesterday.
-fn seizure(reference: &str, variant: usize, exporter: &str) -> Value {
+pub(crate) fn seizure(reference: &str, variant: usize, exporter: &str) -> Value {
     let mut result: Value = serde_json::from_str(COCAINE).unwrap();
     let time = format!("{}T23:30:00-03:00", Date::of_ms(now_ms() - 2 * DAY_MS));
     result["controlled"] = time.clone().into();

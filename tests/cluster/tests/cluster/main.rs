@@ -66,6 +66,7 @@ mod security;
 mod seizures;
 mod setbacks;
 mod sharing;
+mod sibling_records;
 mod stopping;
 mod tables;
 mod tlog;

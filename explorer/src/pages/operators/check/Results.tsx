@@ -2,7 +2,7 @@
 import { useMutation, useQuery } from "@tanstack/react-query";
 import { type ReactElement, type ReactNode, useEffect, useMemo, useRef, useState } from "react";
 import { useSession } from "../../../api/session";
-import { useNotPermittedText } from "../../../shared/findings";
+import { useIncompleteText, useNotPermittedText } from "../../../shared/findings";
 import { type Authorization, identifierText, OperatorLink, Standing, useStandingText } from "../../../shared/operators";
 import { changeWatchList } from "../../../shared/watching";
 import { isoDay, useFormat, useText } from "../../../text";
@@ -136,6 +136,7 @@ function ResultActions({ checkResult, columnsRead }: { checkResult: CheckResult;
   });
   const standingText = useStandingText();
   const notPermittedText = useNotPermittedText(checkResult);
+  const incompleteText = useIncompleteText(checkResult);
   function exportRows(): Cell[][] {
     const day = isoDay(effective_ms);
     const time = new Date(checkResult.cut_off?.now_ms ?? known_ms).toISOString();
@@ -145,10 +146,11 @@ function ResultActions({ checkResult, columnsRead }: { checkResult: CheckResult;
     const inputColumns = inputHeadings().map((title, index): Column => [title, (it) => it.cells[index]]);
     const findings: Column = [
       t("findingsExport"),
-      (it) =>
-        it.findings === 0 && notPermittedText
-          ? `${t("noneOfPermitted")} ${notPermittedText}`
-          : (it.findings ?? t("notCounted")),
+      (it) => {
+        if (typeof it.findings !== "number") return t("notCounted");
+        if (incompleteText) return [`${it.findings}.`, incompleteText, notPermittedText].filter(Boolean).join(" ");
+        return it.findings === 0 && notPermittedText ? `${t("noneOfPermitted")} ${notPermittedText}` : it.findings;
+      },
     ];
     const columns: Column[] = [
       [t("line"), (it) => it.line],
@@ -211,6 +213,7 @@ function Rows({ checkResult }: { checkResult: CheckResult }): ReactElement {
   const evidenceOf = useEvidenceText();
   const containerRef = useRef<HTMLDivElement>(null);
   const notPermittedText = useNotPermittedText(checkResult);
+  const incompleteText = useIncompleteText(checkResult);
   const rowsWith = (outcome?: string): Row[] => checkResult.rows.filter((it) => !outcome || it.outcome === outcome);
   const rows = rowsWith(filters.value.outcome);
   const firstRowByGroup = new Map<string, Row>();
@@ -267,6 +270,7 @@ function Rows({ checkResult }: { checkResult: CheckResult }): ReactElement {
   const referenceColumn = inputHeadings().findIndex((it) => checkState.preview?.unread.includes(it));
   return (
     <div ref={containerRef} className={css.rows} tabIndex={-1}>
+      {incompleteText && <Note tone="suspended">{incompleteText}</Note>}
       <div className={css.totals} role="group" aria-label={t("totals")}>
         {[undefined, ...OUTCOMES].map((outcome) => (
           <button
@@ -338,7 +342,9 @@ function Rows({ checkResult }: { checkResult: CheckResult }): ReactElement {
           },
           checkResult.findings === "counted" && {
             title: t("findings"),
-            cell: (it) => <Findings row={it} notPermittedText={notPermittedText} />,
+            cell: (it) => (
+              <Findings row={it} notPermittedText={notPermittedText} isIncomplete={Boolean(incompleteText)} />
+            ),
           },
           { title: t("match"), cell: (it) => it.authorization && evidenceOf(it) },
           {

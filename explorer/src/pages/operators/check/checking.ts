@@ -155,8 +155,12 @@ export type Decision = { candidate: Authorization; country?: string; remember: b
 export async function decide(checkResult: CheckResult, row: Row, decision: Decision): Promise<boolean> {
   const { request } = checkState;
   const { group, parts } = row;
-  const recheck = async (rows: Parts[]) =>
-    (await sendCheck(pinnedCriteria(checkResult), rows, checkResult.findings === "counted")).rows;
+  const incompleteOwners = new Set(checkResult.findings_incomplete);
+  const recheck = async (rows: Parts[]) => {
+    const response = await sendCheck(pinnedCriteria(checkResult), rows, checkResult.findings === "counted");
+    for (const owner of response.findings_incomplete ?? []) incompleteOwners.add(owner);
+    return response.rows;
+  };
   let result: Schemas["CheckRow"] | undefined = row;
   let groupDecision: GroupDecision | undefined;
   if (decision === "reject") groupDecision = { group, isRejected: true };
@@ -185,7 +189,10 @@ export async function decide(checkResult: CheckResult, row: Row, decision: Decis
   }
   queries.setQueryData<CheckResult>(CHECK_QUERY.queryKey, (cached) => {
     const rows = cached?.rows.map((it) => (it.group === group ? rowOf(result, it, it.position, groupDecision) : it));
-    return cached && rows && { ...cached, rows, eligible: rows.filter((it) => it.eligible).length };
+    const findings_incomplete = [...incompleteOwners];
+    return (
+      cached && rows && { ...cached, rows, findings_incomplete, eligible: rows.filter((it) => it.eligible).length }
+    );
   });
   return true;
 }

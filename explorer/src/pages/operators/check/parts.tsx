@@ -48,13 +48,16 @@ export function Company({ authorization }: { authorization: Authorization }): Re
 export function Findings({
   row: { findings, read_as, authorization },
   notPermittedText,
+  isIncomplete,
 }: {
   row: Row;
   notPermittedText?: string;
+  isIncomplete: boolean;
 }): ReactElement {
   const t = useText("listCheck");
   const format = useFormat();
   if (typeof findings !== "number") return <small>{t("notCounted")}</small>;
+  if (findings === 0 && isIncomplete) return <small>{t("noneOfReceived")}</small>;
   if (findings === 0) return notPermittedText ? <small>{t("noneOfPermitted")}</small> : <>{format.number(0)}</>;
   const identifiers = [read_as, authorization?.identifier].flatMap((it) => (it ? `${it.scheme} ${it.value}` : []));
   const operator = [...new Set(identifiers)].join(",");

@@ -90,8 +90,13 @@ pub(crate) async fn list(
     let total_results = results.as_ref().map(|it| it.newest_versions.len());
     let results_digest = results.as_ref().map(OpenResults::digest);
     let total_findings = results.as_ref().map(|it| it.authorization_findings.len());
-    let OpenResults { detailed: results, authorization_findings: findings, own_findings, .. } =
-        results.unwrap_or_default();
+    let OpenResults {
+        detailed: results,
+        authorization_findings: findings,
+        own_findings,
+        incomplete_owners,
+        ..
+    } = results.unwrap_or_default();
     let total_own_findings = own_findings.len();
     let signed_agreements = state.search.agreements().await?;
     let naming = if limit == 0 { NameRequirement::Unneeded } else { NameRequirement::Preferred };
@@ -212,7 +217,7 @@ pub(crate) async fn list(
     )?;
     record_shown_findings(&state, &caller, read_versions).await?;
     let has_findings = total_findings.is_some() && limit > 0;
-    let unpermitted = state.feed.findings.unpermitted_partners(has_findings).await?;
+    let unpermitted = state.feed.findings.omitted_owners(has_findings, incomplete_owners).await?;
     let rows = RowBuilder {
         names: names.report_reads_or_clear(&state, &caller).await,
         removals,

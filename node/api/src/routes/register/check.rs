@@ -197,9 +197,9 @@ pub(crate) async fn check(
     let unnamed = reader.register.count_unnamed(reader.name_index());
     let (names, removals) = reader.finish(results.iter().flat_map(authorizations_in_result));
     audit.record(names.extend_audit_params(audit_details), height, results.len())?;
-    let finding_counts = match params.findings {
+    let (finding_counts, incomplete_owners) = match params.findings {
         true => state.feed.findings.count_serious_findings(&caller, &results).await?,
-        false => vec![None; results.len()],
+        false => (vec![None; results.len()], Vec::new()),
     };
     let rows = RowBuilder {
         names: names.report_reads(&state, &caller).await?,
@@ -222,7 +222,8 @@ pub(crate) async fn check(
         .map(row)
         .collect();
     let role = inquiry.role.map(|it| it.name().to_owned());
-    let unpermitted = state.feed.findings.unpermitted_partners(params.findings).await?;
+    let unpermitted =
+        state.feed.findings.omitted_owners(params.findings, incomplete_owners).await?;
     let answer =
         CheckAnswer { rows, eligible, role, names: has_names, unnamed, unpermitted, as_of };
     // Serializing a long list makes many small writes, which are faster into a `Vec` than into the

@@ -143,6 +143,8 @@ pub(crate) async fn check(
         true => Some(matching_findings(&state, &caller, &parsed).await?),
         false => None,
     };
+    let (matches, incomplete_owners) = matches.unzip();
+    let incomplete_owners = incomplete_owners.unwrap_or_default();
     let party = state.node.member();
     // Repeat the check if it reveals a new link between operators, because a withholding may extend
     // to the linked operator.
@@ -221,7 +223,7 @@ pub(crate) async fn check(
     Ok(Json(DeclarationsEligibility {
         declarations,
         refused,
-        unpermitted: state.feed.findings.unpermitted_partners(params.findings).await?,
+        unpermitted: state.feed.findings.omitted_owners(params.findings, incomplete_owners).await?,
         as_of: AsOf::new(&*state.node, height, time_ms),
     }))
 }
@@ -246,12 +248,12 @@ fn parse(text: &str) -> (Result<Value, Vec<Fault>>, Vec<Fault>) {
 }
 
 /// Returns, for each declaration, the number of matching findings and the first [`MAX_FINDINGS`] of
-/// them.
+/// them. Also returns the owners of the findings that the node lacks.
 async fn matching_findings(
     state: &AppState,
     caller: &Caller,
     declarations: &[Result<Value, Vec<Fault>>],
-) -> Result<Vec<(usize, Vec<FindingMatch>)>, ApiError> {
+) -> Result<(Vec<(usize, Vec<FindingMatch>)>, Vec<String>), ApiError> {
     check_reader(caller, RecordType::ControlResult)?;
     let lookup = state.feed.findings.with_links(INDEX_WAIT, |index| {
         let match_declaration = |declaration: &Result<Value, _>| {
@@ -260,7 +262,7 @@ async fn matching_findings(
                 index.links.matching(&shipment, index.checker, index.party, index.now);
             (finding_matches.len(), finding_matches.into_iter().take(MAX_FINDINGS).collect())
         };
-        declarations.iter().map(match_declaration).collect()
+        (declarations.iter().map(match_declaration).collect(), index.findings.incomplete_owners())
     });
     lookup.await
 }

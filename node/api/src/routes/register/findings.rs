@@ -67,9 +67,13 @@ pub(crate) async fn list(
             &index.checker.firm_of(operator, index.party).tags,
             index.now.effective_ms,
         );
-        (Vec::from_iter(firm_findings.into_iter().cloned()), index.checker.register.state().height)
+        (
+            Vec::from_iter(firm_findings.into_iter().cloned()),
+            index.checker.register.state().height,
+            index.findings.incomplete_owners(),
+        )
     });
-    let (mut firm_findings, height) = lookup.await?;
+    let (mut firm_findings, height, incomplete_owners) = lookup.await?;
     let total = firm_findings.len();
     firm_findings.sort_by_key(|it| Reverse(it.controlled_ms));
     firm_findings.truncate(MAX_LISTED);
@@ -79,6 +83,6 @@ pub(crate) async fn list(
     Ok(Json(FindingsAnswer {
         findings,
         total,
-        unpermitted: findings_index.unpermitted_partners(true).await?,
+        unpermitted: findings_index.omitted_owners(true, incomplete_owners).await?,
     }))
 }

@@ -147,6 +147,8 @@ impl OpenResult {
 /// The results that an account has not dismissed.
 #[derive(Default)]
 pub(super) struct OpenResults {
+    /// The owners of the findings that the node lacks.
+    pub(super) incomplete_owners: Vec<String>,
     /// The details of the first results, up to the requested limit.
     pub(super) detailed: Vec<OpenResult>,
     /// The newest version of every result, and whether its document has yet to arrive.
@@ -248,6 +250,7 @@ pub(super) async fn open_results(
             audience.dismissed.get(&finding.key).is_none_or(|it| *it < finding.recorded_ms)
         });
         OpenResults {
+            incomplete_owners: index.findings.incomplete_owners(),
             own_findings,
             detailed: notices
                 .iter()

@@ -101,6 +101,12 @@ pub(super) fn partners_without_alerts(unpermitted: &Unpermitted) -> Option<Strin
 }
 
 pub(super) fn warn_of_missing_findings(unpermitted: &Unpermitted) {
+    if !unpermitted.findings_incomplete.is_empty() {
+        output::notice(format_args!(
+            "warning: findings may be missing: this node lacks control results of {}. See `precinto exchange status`",
+            unpermitted.findings_incomplete.join(", ")
+        ));
+    }
     if let Some(partners) = partners_without_alerts(unpermitted) {
         output::notice(format_args!(
             "warning: findings of {partners} may be missing, or may not name their firms. Alerts \

@@ -54,8 +54,11 @@ pub(super) async fn run(
             .await?;
         let batch_unpermitted: Unpermitted = response.decode()?;
         if !batch_unpermitted.findings_not_permitted.is_empty() {
-            unpermitted = batch_unpermitted;
+            unpermitted.findings_not_permitted = batch_unpermitted.findings_not_permitted;
         }
+        unpermitted.findings_incomplete.extend(batch_unpermitted.findings_incomplete);
+        unpermitted.findings_incomplete.sort_unstable();
+        unpermitted.findings_incomplete.dedup();
         checked.append_page(response, "declarations", |it| &mut it.declarations);
     }
     for (document, result) in

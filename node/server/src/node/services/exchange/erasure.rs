@@ -68,6 +68,21 @@ impl Exchange {
         Ok(())
     }
 
+    /// Applies the ledger's erasures to records that were just stored, because an erasure may have
+    /// run during their transfer.
+    pub(super) fn repeat_erasures(&self, records: &[RecordRef]) -> Result<(), NodeError> {
+        let agreement_view = AgreementView::newest(&self.ledger, &self.member)?;
+        for record in records {
+            let Some(newest) = agreement_view.version(record)? else { continue };
+            let newest = (record.record_type, &newest);
+            let state = agreement_view.copy_terms(&self.member, newest.into(), None)?.state;
+            if !state.is_readable() || self.erase_replaced(&agreement_view, newest)? {
+                self.erase(&agreement_view.ledger, std::slice::from_ref(record))?;
+            }
+        }
+        Ok(())
+    }
+
     /// Returns the commitments of all stored documents of a record.
     pub(super) fn stored_commitments(&self, record: &RecordRef) -> Result<Vec<Hash>, NodeError> {
         let RecordRef { owner, record_type, id } = record;

@@ -15,6 +15,7 @@
 //!
 //! Files, such as images, are fetched on demand, and replicated between a member's nodes
 //! ([`copying`]). Those nodes share all records and the keys that derive record ids ([`id_keys`]).
+//! They also supply each other with the copies that an owner does not deliver ([`gap_filler`]).
 //! The files of common reference tables need no agreement ([`tables`]). Owners learn how their
 //! records are read ([`access_reports`]), can have all copies erased ([`erasure`]), and get lost
 //! records back from partners ([`recovery`]).
@@ -30,6 +31,8 @@ mod details;
 mod erasure;
 mod events;
 mod files;
+mod gap_filler;
+mod gaps;
 mod holders;
 mod id_keys;
 mod indexing;
@@ -43,6 +46,7 @@ mod removed;
 mod replaced;
 mod returning;
 mod sender;
+mod sibling_copies;
 mod state;
 mod status;
 mod tables;
@@ -54,6 +58,7 @@ pub(in crate::node) use access::Access;
 pub(in crate::node) use agreement_view::AgreementView;
 pub(in crate::node) use details::DetailsIndex;
 pub(in crate::node) use events::EventReader;
+pub(in crate::node) use gap_filler::GapFiller;
 pub(in crate::node) use id_keys::IdStore;
 pub(in crate::node) use indexing::terms_of;
 pub use inventory::{COPIED_WITHIN_MS, ExpectedRecord, each_expected_record};
@@ -149,6 +154,13 @@ pub(in crate::node) struct Exchange {
     pub recovery_needed: Notify,
     /// The result of the last pass of the [`recovery`]; `None` before the first has ended.
     pub recovery: watch::Sender<Option<Recovery>>,
+    /// The records that this node lacks, and that another node of the member may hold.
+    pub gaps: parking_lot::Mutex<gaps::Gaps>,
+    /// Shared while an owner's deliveries are stored, and exclusive while a sibling's copies are,
+    /// so that a version arrives only once.
+    pub storing: parking_lot::RwLock<()>,
+    /// Signals that the vault has new acknowledgements, for copies from a sibling.
+    pub acks_queued: watch::Sender<()>,
     /// Files of this member's records that no other node could return.
     pub lost_files: parking_lot::Mutex<BTreeSet<(VersionRef, Hash)>>,
     /// The in-memory state for the erasure of replaced versions.

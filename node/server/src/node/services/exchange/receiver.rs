@@ -431,7 +431,11 @@ impl Exchange {
         // Caches all pending acknowledgements for the owner, once they are known. Reading them from
         // the vault is slow, because the scan must skip the recently confirmed acknowledgements.
         let mut pending_acks = None;
+        let mut acks_queued = self.acks_queued.subscribe();
         loop {
+            if acks_queued.borrow_and_update().has_changed() {
+                pending_acks = None;
+            }
             if self.check_space_for(&owner).is_err() {
                 sleep(MAX_PAUSE).await;
                 continue;
@@ -445,7 +449,10 @@ impl Exchange {
                 }
             };
             if request.records.is_empty() && request.acks.is_empty() {
-                queue.added.notified().await;
+                tokio::select! {
+                    () = queue.added.notified() => {}
+                    _ = acks_queued.changed() => pending_acks = None,
+                }
                 continue;
             }
             let Some(round_result) = self.request_from(&owner, request).await else {
@@ -526,8 +533,9 @@ impl Exchange {
         &self,
         owner: &MemberId,
         queue: &OwnerQueue,
-        round_result: RoundResult,
+        mut round_result: RoundResult,
     ) -> Result<ReceiveOutcome, NodeError> {
+        let _storing = self.storing.read();
         let agreement_view = AgreementView::newest(&self.ledger, &self.member)?;
         let rules = self.rules(&agreement_view);
         let [lost, not_held] = [LOST, NOT_HELD].map(|reason| {
@@ -538,6 +546,9 @@ impl Exchange {
                 .collect::<Vec<_>>()
         });
         self.mark_lost(owner, &lost)?;
+        if !self.supplying_siblings().is_empty() {
+            rules.drop_supplied(&mut round_result).map_err(rules_error)?;
+        }
         let outcome = rules.receive(owner, round_result, |wanted, version, verified| {
             validation::validated_entry(&self.checker, (wanted, version), verified, rules.now_ms)
         });

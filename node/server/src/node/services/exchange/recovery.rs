@@ -389,18 +389,7 @@ impl Exchange {
         if !entries.is_empty() {
             self.vault.put(&entries).map_err(vault_error)?;
             tracing::info!(node, versions = entries.len(), "recovered own records");
-            // An erasure may have run before these versions were stored, so apply it again.
-            let agreement_view = AgreementView::newest(&self.ledger, &self.member)?;
-            for record in &affected_records {
-                let Some(newest) = agreement_view.version(record)? else { continue };
-                let newest = (record.record_type, &newest);
-                if agreement_view.copy_terms(&self.member, newest.into(), None)?.state.is_readable()
-                {
-                    self.erase_replaced(&agreement_view, newest)?;
-                } else {
-                    self.erase(&agreement_view.ledger, std::slice::from_ref(record))?;
-                }
-            }
+            self.repeat_erasures(&affected_records)?;
             self.newest_arrival.send_replace(self.vault.newest_arrival());
         }
         self.notify_changed(affected_records);

@@ -24,7 +24,7 @@ impl Exchange {
         let reply = move |this: &Exchange, agreement_view: &AgreementView, owner: &MemberId| {
             this.rules(agreement_view).return_copies(owner, &requested).map_err(rules_error)
         };
-        self.reply_to_owner(from, reply).await
+        self.reply_when_current(from, reply).await
     }
 
     /// Returns a chunk of a file to the member that delivered the file. Returns `Some(None)` if
@@ -62,12 +62,12 @@ impl Exchange {
                 }
             }
         };
-        self.reply_to_owner(from, reply).await
+        self.reply_when_current(from, reply).await
     }
 
     /// Runs `reply` for the member of the active node `from`. First waits for that member's earlier
     /// requests, and confirms that the ledger is up to date.
-    async fn reply_to_owner<T: Send + 'static>(
+    pub(super) async fn reply_when_current<T: Send + 'static>(
         self: &Arc<Self>,
         from: NodeId,
         reply: impl FnOnce(&Exchange, &AgreementView, &MemberId) -> Result<T, NodeError>

@@ -22,6 +22,12 @@ use crate::node::{
     },
 };
 
+/// The journal's content for a record whose replacement may still come from a sibling.
+const AWAITED: Fingerprint = [0; 16];
+
+/// The journal's content for an erased or expired record that a consumer may have from a sibling.
+const REMOVED: Fingerprint = [1; 16];
+
 /// The change journal of all records whose document is or was visible at this node.
 #[derive(Default)]
 pub(super) struct Changes {
@@ -55,6 +61,25 @@ impl Exchange {
     ) -> Result<Option<Access>, NodeError> {
         let Some(entry) = self.copy_of(version)? else { return Ok(None) };
         self.access(agreement_view, newest.into(), entry, purpose)
+    }
+
+    /// Returns the journal's content for a record that this node does not show, and the time at
+    /// which the record expires. Both matter only if a sibling may have shown the record.
+    fn absent_state(
+        &self,
+        agreement_view: &AgreementView,
+        newest @ (_, version): (RecordType, &Version<Facts>),
+    ) -> Result<(Option<Fingerprint>, Option<u64>), NodeError> {
+        if self.supplying_siblings().is_empty() {
+            return Ok((None, None));
+        }
+        let terms = agreement_view.copy_terms(&self.member, newest.into(), None)?;
+        if terms.state.is_readable() {
+            let is_awaited = self.awaits_replacement(agreement_view, newest)?;
+            return Ok((is_awaited.then_some(AWAITED), terms.ends_ms));
+        }
+        let may_be_copied = version.number > 1 || self.may_have_received(agreement_view, newest)?;
+        Ok((may_be_copied.then_some(REMOVED), None))
     }
 
     fn visible_state(
@@ -98,14 +123,19 @@ impl Tracker for Changes {
         let mut schedule = Schedule::new();
         for (index, version) in versions.iter().enumerate() {
             let visible = exchange.visible_state(agreement_view, (record_type, version))?;
-            let recheck = match &visible {
-                Some(visible) => visible.ends_ms.map(Recheck::At),
-                None => (version.member == exchange.member && version.withdrawn.is_none())
-                    .then_some(Recheck::OnDelivery),
+            let (content, ends_ms) = match &visible {
+                Some(visible) => (Some(visible.content), visible.ends_ms),
+                None => exchange.absent_state(agreement_view, (record_type, version))?,
             };
-            schedule.extend(recheck.map(|it| (index, it)));
+            schedule.extend(ends_ms.map(|it| (index, Recheck::At(it))));
+            let lacks_own = visible.is_none()
+                && version.member == exchange.member
+                && version.withdrawn.is_none();
+            if lacks_own || content == Some(AWAITED) {
+                schedule.push((index, Recheck::OnDelivery));
+            }
             let record = RecordKey::of(version).into_record_ref(record_type);
-            self.journal.lock().set(record, visible.map(|it| it.content));
+            self.journal.lock().set(record, content);
         }
         Ok(schedule)
     }
@@ -131,8 +161,15 @@ impl Inner {
     ) -> Result<RecordChanges, NodeError> {
         let mut page = RecordChanges { next_after: query.after, is_current, changes: Vec::new() };
         let mut records = Vec::new();
-        for (number, record) in changes.journal.lock().changes_after(query.after) {
-            if query.types.contains(&record.record_type) {
+        let journal = changes.journal.lock();
+        // This node has never listed such a record, so the marker `synced` normally deletes it.
+        let is_left_to_marker = |record: &RecordRef| {
+            !query.lists_removed
+                && journal.is_new(record)
+                && journal.content(record) == Some(REMOVED)
+        };
+        for (number, record) in journal.changes_after(query.after) {
+            if query.types.contains(&record.record_type) && !is_left_to_marker(record) {
                 if records.len() == query.limit {
                     page.is_current = false;
                     break;
@@ -141,6 +178,7 @@ impl Inner {
             }
             page.next_after = number;
         }
+        drop(journal);
         let exchange = &self.exchange;
         let agreement_view = AgreementView::newest(&self.exchange.ledger, &self.exchange.member)?;
         for record in records {
@@ -149,9 +187,18 @@ impl Inner {
             };
             let (version, _) = &recorded;
             let visible = exchange.visible_state(&agreement_view, (record.record_type, version))?;
+            let content = match &visible {
+                Some(visible) => Some(visible.content),
+                None => exchange.absent_state(&agreement_view, (record.record_type, version))?.0,
+            };
             // Write this state to the journal, because the tracker may not have seen it. If the
             // record later reverts to its earlier state, that then counts as a change.
-            changes.journal.lock().set(record.clone(), visible.as_ref().map(|it| it.content));
+            changes.journal.lock().set(record.clone(), content);
+            if content == Some(AWAITED) {
+                // The record may arrive at any moment, so this page must not end a listing.
+                page.is_current = false;
+                continue;
+            }
             let shown = match visible {
                 Some(state) => Ok(self.feed_record(
                     &agreement_view,

@@ -8,7 +8,7 @@ use std::sync::Arc;
 use precinto_api::NodeError;
 use precinto_protocol::records::{RecordId, Version};
 use precinto_records::{Facts, RecordType};
-use precinto_register::{Finding, Findings, NOTIFICATION_PERIOD_MS, Revision};
+use precinto_register::{Absence, Finding, Findings, NOTIFICATION_PERIOD_MS, Revision};
 use serde_json::Value;
 
 use crate::node::{
@@ -37,7 +37,32 @@ impl Tracker for Alerts {
         records @ (_, versions): (RecordType, &[Version<Facts>]),
     ) -> Result<Schedule, NodeError> {
         let mut schedule = self.0.reconsider(exchange, agreements, records)?;
+        let has_siblings = !exchange.supplying_siblings().is_empty();
+        let recent_from_ms = wall_clock_ms().saturating_sub(NOTIFICATION_PERIOD_MS);
         for (index, newest) in versions.iter().enumerate() {
+            if has_finding(newest) || newest.number > 1 {
+                let key = (newest.member.clone(), newest.id);
+                let is_absent = has_finding(newest) && !self.0.contains(&key);
+                let basis =
+                    if is_absent { exchange.alert_basis(agreements, newest)? } else { None };
+                self.0.set_missing(
+                    key.clone(),
+                    basis.is_some() && newest.recorded_ms >= recent_from_ms,
+                );
+                let ends_ms = basis.and_then(|it| it.keep_until_ms(newest));
+                schedule.extend(ends_ms.map(|it| (index, Recheck::At(it))));
+                let absence = if !is_absent || !has_siblings || newest.member == exchange.member {
+                    None
+                } else if basis.is_none() {
+                    exchange.former_alert_basis(agreements, newest).map(|_| Absence::Ended)
+                } else if exchange.awaits_replacement(agreements, (Findings::TYPE, newest))? {
+                    schedule.push((index, Recheck::OnDelivery));
+                    Some(Absence::Awaited)
+                } else {
+                    None
+                };
+                self.0.set_absence(key, absence);
+            }
             if newest.number > 1 && newest.member != exchange.member {
                 let (revision, retention_end_ms) = revision(exchange, agreements, newest)?.unzip();
                 self.0.set_revision((newest.member.clone(), newest.id), revision);

@@ -8,11 +8,16 @@ mod seizures;
 mod summary;
 mod transactions;
 
-use std::{collections::BTreeMap, sync::Arc, time::Duration};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    sync::Arc,
+    time::Duration,
+};
 
 use precinto_api::{
-    BoxFuture, ControlSummary, IndexGuard, LoadProgress, NameMatches, NodeError, PortFuture,
-    SearchPort, SummaryScope, TransactionFilter, TransactionPage, codes, limits::INDEX_WAIT,
+    AwaitedQuery, BoxFuture, ControlSummary, IndexGuard, LoadProgress, NameMatches, NodeError,
+    PortFuture, SearchPort, SummaryScope, TransactionFilter, TransactionPage, codes,
+    limits::INDEX_WAIT,
 };
 use precinto_exchange::Search;
 use precinto_protocol::{
@@ -38,7 +43,7 @@ pub(in crate::node) use self::{
 use super::{
     controls::Controls,
     cursor::RecordKey,
-    exchange::{AgreementView, Exchange, vault_error},
+    exchange::{AgreementView, Exchange, GapFiller, vault_error},
     follower,
     projection::{Live, Projection},
 };
@@ -62,6 +67,7 @@ pub(in crate::node) struct Indexes {
     /// The projection of findings, built at the first request.
     findings: follower::Live<Alerts>,
     register: LiveRegister,
+    gap_filler: Arc<GapFiller>,
 }
 
 impl Indexes {
@@ -73,6 +79,7 @@ impl Indexes {
         let names = Live::new(exchange.clone());
         let findings = follower::Live::new(exchange.clone());
         let indexes = Arc::new(Indexes {
+            gap_filler: GapFiller::start(exchange.clone()),
             exchange,
             names,
             controls,
@@ -209,6 +216,10 @@ impl SearchPort for Indexes {
 
     fn partners_without_alerts(&self) -> PortFuture<'_, Vec<MemberId>> {
         Box::pin(self.read(|exchange, agreements| Ok(exchange.partners_without_alerts(agreements))))
+    }
+
+    fn awaited_owners(&self, query: AwaitedQuery) -> PortFuture<'_, Option<BTreeSet<MemberId>>> {
+        Box::pin(self.gap_filler.awaited_owners(query))
     }
 
     fn find_names(&self, text: String, limit: usize) -> PortFuture<'_, NameMatches> {

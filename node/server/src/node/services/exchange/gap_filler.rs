@@ -1,0 +1,244 @@
+//! Finds the vault's [gaps](super::gaps) as the ledger changes, and fills them from the member's
+//! other nodes. A *sweep* asks those siblings for every open gap.
+
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    sync::Arc,
+    time::{Duration, Instant},
+};
+
+use parking_lot::Mutex;
+use precinto_api::{AwaitedQuery, NodeError};
+use precinto_exchange::VersionRef;
+use precinto_protocol::{
+    agreements::RecordRef,
+    identity::{MemberId, NodeId},
+    records::{RecordId, Version},
+};
+use precinto_records::{Facts, NOTARIZED_TYPES, RecordType};
+use tokio::{
+    sync::Notify,
+    time::{sleep, timeout},
+};
+
+use super::{AgreementView, Exchange};
+use crate::node::{
+    owner,
+    services::follower::{Live, Schedule, Tracker},
+};
+
+/// Time that an owner has to deliver a version before the siblings are asked for it.
+const OWNER_HEAD_START: Duration = Duration::from_secs(1);
+
+/// Pause after a sweep, as a multiple of its duration. A waiting feed ends the pause.
+const PAUSE_FACTOR: u32 = 19;
+const MAX_PAUSE: Duration = Duration::from_secs(300);
+
+/// Pause after a failed sweep, so that a damaged vault does not flood the log.
+const RETRY_AFTER: Duration = Duration::from_secs(15);
+
+/// Keeps [`Exchange::gaps`] up to date.
+#[derive(Default)]
+struct GapFinder;
+
+impl Tracker for GapFinder {
+    const NAME: &str = "missing-records";
+    const TYPES: &[RecordType] = &NOTARIZED_TYPES;
+    const FOLLOWS_DELIVERIES: bool = false;
+
+    fn reconsider(
+        &mut self,
+        exchange: &Exchange,
+        agreement_view: &AgreementView,
+        (record_type, versions): (RecordType, &[Version<Facts>]),
+    ) -> Result<Schedule, NodeError> {
+        for version in versions {
+            exchange.review_gap(agreement_view, (record_type, version))?;
+        }
+        Ok(Schedule::new())
+    }
+}
+
+/// The task that fills one channel's gaps.
+pub(in crate::node) struct GapFiller {
+    exchange: Arc<Exchange>,
+    finder: Live<GapFinder>,
+    /// The siblings to which the recorded denials refer.
+    asked_siblings: Mutex<Vec<NodeId>>,
+    sweep_needed: Notify,
+}
+
+impl GapFiller {
+    /// Starts sweeping in the background.
+    pub(in crate::node) fn start(exchange: Arc<Exchange>) -> Arc<GapFiller> {
+        let filler = Arc::new(GapFiller {
+            finder: Live::new(exchange.clone()),
+            exchange,
+            asked_siblings: Mutex::default(),
+            sweep_needed: Notify::new(),
+        });
+        owner::spawn_task("siblings' copies", filler.clone().sweep_forever());
+        filler
+    }
+
+    /// Returns the owners of the awaited records; `None` while the node is still finding its gaps.
+    pub(in crate::node) async fn awaited_owners(
+        &self,
+        query: AwaitedQuery,
+    ) -> Result<Option<BTreeSet<MemberId>>, NodeError> {
+        let siblings = self.exchange.supplying_siblings();
+        if siblings.is_empty() {
+            return Ok(Some(BTreeSet::new()));
+        }
+        if query.listing_began.is_some() {
+            let has_same_siblings = *self.asked_siblings.lock() == siblings;
+            let update = timeout(query.timeout, self.finder.current()).await;
+            if update.ok().transpose()?.is_none() || !has_same_siblings {
+                self.sweep_needed.notify_one();
+                return Ok(None);
+            }
+        }
+        let mut owners = BTreeSet::new();
+        for ((owner, record_type), group) in self.exchange.gaps.lock().iter() {
+            let may_have_findings =
+                *record_type == RecordType::ControlResult && *owner != self.exchange.member;
+            let is_selected =
+                query.types.contains(record_type) || (query.includes_findings && may_have_findings);
+            if is_selected && group.is_awaited(query.listing_began) {
+                owners.insert(owner.clone());
+                self.sweep_needed.notify_one();
+            }
+        }
+        Ok(Some(owners))
+    }
+
+    async fn sweep_forever(self: Arc<Self>) {
+        self.exchange.wait_until_caught_up().await;
+        loop {
+            match self.sweep().await {
+                Ok(duration) => {
+                    let pause = MAX_PAUSE.min(duration * PAUSE_FACTOR);
+                    let _ = timeout(pause, self.sweep_needed.notified()).await;
+                }
+                Err(error) => {
+                    tracing::error!(%error, "failed to copy records from the member's other nodes");
+                    sleep(RETRY_AFTER).await;
+                }
+            }
+        }
+    }
+
+    /// Runs one sweep. Returns the time spent on gaps that the siblings denied.
+    async fn sweep(&self) -> Result<Duration, NodeError> {
+        let began = Instant::now();
+        let siblings = self.exchange.supplying_siblings();
+        let has_same_siblings = *self.asked_siblings.lock() == siblings;
+        if !has_same_siblings {
+            let exchange = self.exchange.clone();
+            let forget_denials = move |_: &mut GapFinder| {
+                exchange.gaps.lock().clear();
+                exchange.wake_followers();
+                true
+            };
+            self.finder.change(forget_denials).await;
+            self.asked_siblings.lock().clone_from(&siblings);
+        }
+        if siblings.is_empty() {
+            // The last sibling may have left during a pass of the finder.
+            self.exchange.loading.set(GapFinder::NAME, None);
+            sleep(OWNER_HEAD_START).await;
+            return Ok(Duration::ZERO);
+        }
+        drop(self.finder.current().await?);
+        let known_at = Instant::now();
+        sleep(OWNER_HEAD_START).await;
+        let keys: Vec<_> = self.exchange.gaps.lock().keys().cloned().collect();
+        let mut denial_time = Duration::ZERO;
+        for key in keys {
+            if self.sweep_group(&key, &siblings, known_at, &mut denial_time).await? {
+                self.exchange.gaps.lock().entry(key).or_default().swept = Some(began);
+            }
+        }
+        Ok(denial_time)
+    }
+
+    /// Asks for one group's gaps. Returns whether each was filled, or denied by all siblings.
+    async fn sweep_group(
+        &self,
+        key: &(MemberId, RecordType),
+        siblings: &[NodeId],
+        known_at: Instant,
+        denial_time: &mut Duration,
+    ) -> Result<bool, NodeError> {
+        let (owner, _) = key;
+        let mut responsive = siblings.to_vec();
+        let mut is_complete = true;
+        let mut after = None;
+        while !responsive.is_empty() {
+            let start = Instant::now();
+            let ids = self.exchange.gaps.lock().get(key).map(|it| it.page(after, known_at));
+            let ids = ids.unwrap_or_default();
+            let Some(last) = ids.last() else { return Ok(is_complete) };
+            after = Some(*last);
+            let mut missing = self.still_missing(key, ids).await?;
+            let mut denials = BTreeMap::<VersionRef, usize>::new();
+            for sibling in responsive.clone() {
+                let wanted = missing.keys().copied().collect();
+                let Some(denied) = self.exchange.fetch_copies(sibling, owner, wanted).await? else {
+                    responsive.retain(|it| *it != sibling);
+                    continue;
+                };
+                for record in &denied {
+                    *denials.entry(*record).or_default() += 1;
+                }
+                if denied.len() < missing.len() {
+                    let ids = missing.keys().map(|it| it.id).collect();
+                    missing = self.still_missing(key, ids).await?;
+                }
+            }
+            if !denials.is_empty() {
+                *denial_time += start.elapsed();
+            }
+            let missing_count = missing.len();
+            missing.retain(|record, _| denials.get(record) == Some(&siblings.len()));
+            is_complete &= missing.len() == missing_count;
+            self.record_denials(key, missing);
+        }
+        Ok(false)
+    }
+
+    fn record_denials(&self, key: &(MemberId, RecordType), denied: BTreeMap<VersionRef, u32>) {
+        let mut gaps = self.exchange.gaps.lock();
+        let group = gaps.entry(key.clone()).or_default();
+        for (record, number) in denied {
+            if group.deny(record.id, number) {
+                self.exchange.wake_followers();
+            }
+        }
+    }
+
+    /// Reviews gaps, and returns the versions that are still missing, with their numbers.
+    async fn still_missing(
+        &self,
+        key: &(MemberId, RecordType),
+        ids: Vec<RecordId>,
+    ) -> Result<BTreeMap<VersionRef, u32>, NodeError> {
+        let (owner, record_type) = key.clone();
+        let exchange = self.exchange.clone();
+        owner::blocking(move || {
+            let agreement_view = AgreementView::newest(&exchange.ledger, &exchange.member)?;
+            let mut missing = BTreeMap::new();
+            for id in ids {
+                let record = RecordRef { owner: owner.clone(), record_type, id };
+                if let Some(version) = agreement_view.version(&record)?
+                    && exchange.review_gap(&agreement_view, (record_type, &version))?
+                {
+                    let commitment = version.commitment;
+                    missing.insert(VersionRef { record_type, id, commitment }, version.number);
+                }
+            }
+            Ok(missing)
+        })
+        .await
+    }
+}
