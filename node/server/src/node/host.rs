@@ -184,7 +184,7 @@ impl Host {
             boot::create_execution_tools(precinto_execution::Runtime::new, code, &config.data)?;
         let main_store = config.open_member_store(config.node)?;
         let accounts = Accounts::open(&config.users, main_store.clone(), config.sessions)?;
-        let (trail, writer) =
+        let (audit_trail, writer) =
             Trail::open(&config.audit, config.data.join(CONFIGURATION_FILE).exists())?;
         owner::spawn("audit", move || writer.run());
         let channel_registry = ChannelRegistry::default();
