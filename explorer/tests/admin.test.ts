@@ -87,6 +87,19 @@ story("an administrator manages an account, its token and a webhook", async ({ o
     assert.equal((await tryToken()).status, 401);
   });
 
+  await step("a change that other nodes lack leaves a warning", async () => {
+    // The sample members have one node each, so the response is scripted.
+    const headers = { "Precinto-Unconfirmed-Nodes": "4, 7;outdated" };
+    await page.route("**/disable", (route) => route.fulfill({ headers, json: {} }), { times: 1 });
+    await page.getByRole("link", { name: "Accounts" }).click();
+    await press(row, "Disable");
+    await confirm("Disable");
+    const warning = page.getByRole("alert").filter({ hasText: "Node 4 lacks your change until" });
+    await see(warning, "Node 7 lacks your change, because");
+    await press(warning, "Close");
+    await warning.waitFor({ state: "detached" });
+  });
+
   await step("a webhook shows its failures and deliveries, and is removed", async () => {
     let status = 503;
     let signed = "";

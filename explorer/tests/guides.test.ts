@@ -244,7 +244,7 @@ story("each guide's page shows what the guide promises", async ({ open, step }) 
   await guide("withhold-benefits", supervisor, "/operators/br-rfb/BR-OEA-0001", async () => {
     await press(supervisor, "Withhold benefits");
     await dialog(supervisor).getByLabel("Reason", { exact: true }).selectOption("security");
-    await see(dialog(supervisor), "The reason, the reference and the control result stay at your node.");
+    await see(dialog(supervisor), "The reason, the reference and the control result stay with your administration.");
   });
 
   await guide("share-records", supervisor, "/sharing", async () => {

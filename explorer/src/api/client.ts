@@ -36,6 +36,9 @@ const IDLE_MS = 10_000;
 let lastInputMs = Date.now();
 for (const type of ["keydown", "pointerdown"]) addEventListener(type, () => (lastInputMs = Date.now()), true);
 
+/** The event for a write that other nodes of the member lack. Its detail is a header such as `4, 7;outdated`. */
+export const UNCONFIRMED_EVENT = "precinto:unconfirmed";
+
 export const api = createClient<paths>({ baseUrl, fetch: (request) => fetchIdempotent(request, baseUrl) });
 api.use({
   onRequest({ request }) {
@@ -44,6 +47,8 @@ api.use({
   onResponse({ response }) {
     const since = response.headers.get("Precinto-Cut-Off");
     if (response.ok) cutOffSince = since === null ? undefined : parseInt(since);
+    const unconfirmedNodes = response.headers.get("Precinto-Unconfirmed-Nodes");
+    if (unconfirmedNodes) dispatchEvent(new CustomEvent(UNCONFIRMED_EVENT, { detail: unconfirmedNodes }));
   },
 });
 

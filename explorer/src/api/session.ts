@@ -28,8 +28,8 @@ export function useSession(): Session {
 }
 
 /**
- * Returns a function that resolves a pseudonym to an account name. The name is undefined if the account belongs to
- * another node, or if the user's role does not permit the lookup.
+ * Returns a function that resolves a pseudonym to an account name. The name is undefined if this node lacks the
+ * account, or if the user's role does not permit the lookup.
  */
 export function usePerson(): (pseudonym: string | null | undefined) => string | undefined {
   const { data } = useQuery({

@@ -1,4 +1,5 @@
 /** Four-eyes approval of filings, withdrawals and erasures, on nodes that require it. */
+import { skipToken, useQuery } from "@tanstack/react-query";
 import { type ComponentType, type ReactElement, useState } from "react";
 import { useRouter } from "wouter";
 import { api, requireFiled, ok, queries, type Schemas, WAIT } from "../api/client";
@@ -13,6 +14,7 @@ import { type Column, List } from "../ui/tables";
 import { type JsonObject, textAt } from "./json";
 import { recordPath } from "./paths";
 import { erasesReplaced, fetchPendingPage, type RecordKind } from "./proposals";
+import { ProposalsElsewhere } from "./ProposalsElsewhere";
 import { documentOf } from "./record";
 
 type Proposal = Schemas["WaitingProposal"];
@@ -36,16 +38,23 @@ export function Approvals(props: Props): ReactElement {
   const person = usePerson();
   const { account, hasAnyRole } = useSession();
   const [openDialog, setOpenDialog] = useState<{ dialog: typeof Review; entry: Proposal }>();
+  // The list stores these counts in the cache, so that they also appear when its rows come from the cache.
+  const countsKey = ["record-proposals", "elsewhere", subject.type];
+  const otherNodes =
+    useQuery<Schemas["ProposalsAtNode"][]>({ queryKey: countsKey, queryFn: skipToken, gcTime: Infinity }).data ?? [];
   return (
     <>
+      <ProposalsElsewhere counts={otherNodes} />
       <List<Proposal>
         label={c("approvals")}
         queryKey={[subject.section, "proposals"]}
         rowKey={(it) => it.id}
-        empty={t("noApprovals")}
-        load={(cursor) =>
-          fetchPendingPage(subject.type, { cursor }).then((page) => ({ rows: page.pending, next: page.next }))
-        }
+        empty={t(otherNodes.length > 0 ? "noApprovalsHere" : "noApprovals")}
+        load={async (cursor) => {
+          const page = await fetchPendingPage(subject.type, { cursor });
+          queries.setQueryData(countsKey, page.other_nodes ?? []);
+          return { rows: page.pending, next: page.next };
+        }}
         columns={[
           { title: t("field.reference"), text: referenceOf },
           {

@@ -45,7 +45,10 @@ export function useHasProposals({ type, section, authors }: RecordKind): boolean
   const { hasAnyRole } = useSession();
   const { data } = useQuery({
     queryKey: [section, "has-proposals"],
-    queryFn: () => fetchPendingPage(type, { limit: 1 }).then((page) => page.pending.length > 0 || Boolean(page.next)),
+    queryFn: () =>
+      fetchPendingPage(type, { limit: 1 }).then(
+        (page) => page.pending.length > 0 || Boolean(page.next ?? page.other_nodes),
+      ),
     enabled: hasAnyRole("supervisor", ...authors),
     staleTime: 60_000,
   });

@@ -20,6 +20,7 @@ import { SEARCH, type Section, SECTIONS } from "./sections";
 import css from "./shell.module.css";
 import { type PendingSeal, StuckSeal } from "./StuckSeal";
 import { topicOf } from "./topics";
+import { UnconfirmedNodes } from "./UnconfirmedNodes";
 import { WatchCount } from "./WatchCount";
 
 const POLL_MS = 5_000;
@@ -126,6 +127,7 @@ export function Frame(): ReactElement {
           </p>
         )}
         {hasAnyRole("admin") && path !== "/ledger/nodes" && <ProblemCount />}
+        <UnconfirmedNodes />
         {seal?.stuck && <StuckSeal seal={seal} />}
         <ErrorBoundary key={path}>
           <Suspense fallback={<Loading />}>

@@ -33,6 +33,7 @@ pub mod remedy;
 pub mod statement;
 pub mod suggest;
 pub mod target;
+mod unconfirmed;
 
 use std::time::Duration;
 
@@ -152,13 +153,13 @@ enum Command {
     Login(login::LoginArgs),
     /// Log out of a node
     Logout,
-    /// Manage the accounts of a node
+    /// Manage your member's accounts
     #[command(subcommand)]
     User(user::UserCommand),
     /// Re-execute a whole ledger and compare the result with what its members signed, or inspect a
     /// node's audit trail of reads
     Audit(audit::AuditArgs),
-    /// Manage the webhooks to which the node posts events
+    /// Manage the webhooks to which your member's nodes post events
     #[command(subcommand)]
     Webhook(webhook::WebhookCommand),
     /// Print a shell completion script
@@ -183,8 +184,9 @@ impl Cli {
                 self.dispatch().await
             }
             _ => {
-                cut_off::run_and_warn(self.target.max_age.is_some(), Box::pin(self.dispatch()))
-                    .await
+                let has_max_age = self.target.max_age.is_some();
+                let command = unconfirmed::run_and_warn(Box::pin(self.dispatch()));
+                cut_off::run_and_warn(has_max_age, command).await
             }
         }
     }

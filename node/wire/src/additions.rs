@@ -250,4 +250,48 @@ pub struct User {
     pub sso: bool,
     /// Time of the last recorded use, Unix time in milliseconds.
     pub last_used_ms: Option<u64>,
+    /// Whether the member has other nodes, with which the account is not shared.
+    pub unshared: bool,
+}
+
+/// A new API token.
+#[derive(Debug, Default, Serialize, Deserialize)]
+#[serde(default)]
+pub struct NewToken {
+    /// Whether the member has other nodes, with which the token's account is not shared.
+    pub unshared: bool,
+}
+
+/// A page of the proposals that await four-eyes approval.
+#[derive(Debug, Default, Serialize, Deserialize)]
+#[serde(default)]
+pub struct PendingRecords {
+    /// The member's other nodes that hold such proposals.
+    pub other_nodes: Vec<ProposalsAtNode>,
+}
+
+/// The proposals at another node of the member.
+#[derive(Debug, Default, Serialize, Deserialize)]
+#[serde(default)]
+pub struct ProposalsAtNode {
+    /// Id of the node.
+    pub node: u64,
+    /// The number of proposals that the node last reported.
+    pub count: usize,
+}
+
+/// The member's webhooks.
+#[derive(Debug, Default, Serialize, Deserialize)]
+#[serde(default)]
+pub struct Webhooks {
+    /// The webhooks.
+    pub webhooks: Vec<Webhook>,
+}
+
+/// A webhook.
+#[derive(Debug, Default, Serialize, Deserialize)]
+#[serde(default)]
+pub struct Webhook {
+    /// The node that delivers the webhook now.
+    pub node: Option<u64>,
 }

@@ -446,6 +446,7 @@ pub(crate) async fn check_status(response: Response) -> Result<Response, ClientE
         crate::condition::report_if_cut_off(response.headers());
     }
     if status.is_success() {
+        crate::condition::report_unconfirmed_nodes(response.headers());
         return Ok(response);
     }
     let retry_after = response.headers().get(RETRY_AFTER).and_then(|value| value.to_str().ok());

@@ -9,6 +9,7 @@ use crate::{Client, ClientError};
 
 tokio::task_local! {
     static OBSERVER: Box<dyn Fn(CutOff) + Send>;
+    static UNCONFIRMED_OBSERVER: fn(&str);
 }
 
 /// The marker on a response from a node that is cut off from its quorum. The response may lack
@@ -64,6 +65,20 @@ pub(crate) fn report_if_cut_off(headers: &HeaderMap) {
     let now_ms = parts.find_map(|part| part.strip_prefix("now=")?.parse().ok()).unwrap_or(0);
     let _ = OBSERVER
         .try_with(|observer| observer(CutOff { since_ms: since_ms.unwrap_or(0), now_ms, stale }));
+}
+
+/// Runs the future `calls`, and passes each header `Precinto-Unconfirmed-Nodes` that a [`Client`]
+/// inside it receives to `observer`. Tasks that the future spawns are not observed.
+#[doc(hidden)]
+pub async fn on_unconfirmed_nodes<F: Future>(observer: fn(&str), calls: F) -> F::Output {
+    UNCONFIRMED_OBSERVER.scope(observer, calls).await
+}
+
+/// Reports the nodes that lack a change, if the caller is within [`on_unconfirmed_nodes`].
+pub(crate) fn report_unconfirmed_nodes(headers: &HeaderMap) {
+    if let Some(nodes) = headers.get("precinto-unconfirmed-nodes").and_then(|it| it.to_str().ok()) {
+        let _ = UNCONFIRMED_OBSERVER.try_with(|observer| observer(nodes));
+    }
 }
 
 impl Client {

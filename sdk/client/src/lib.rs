@@ -60,6 +60,8 @@ mod webhooks;
 mod writing;
 
 pub use client::{Client, Consistency};
+#[doc(hidden)]
+pub use condition::on_unconfirmed_nodes;
 pub use condition::{CutOff, NodeProblem, on_cut_off};
 pub use error::{ClientError, Problem, Retry};
 pub use events::{EventFilter, EventStream};

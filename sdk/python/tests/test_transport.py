@@ -268,3 +268,22 @@ def test_a_result_of_a_node_that_is_cut_off_says_so_and_the_accepted_age_reaches
         cut_off = client.members().cut_off
     assert cut_off
     assert (cut_off.since, cut_off.stale) == (from_ms(60_000), True)
+
+
+def test_a_write_warns_of_each_node_that_lacks_the_change():
+    headers = {"precinto-unconfirmed-nodes": "4, 7;outdated"}
+    response = httpx.Response(200, json={"operators": []}, headers=headers)
+    client = Client("http://node", "t", http=httpx.MockTransport(lambda _: response))
+    with pytest.warns(UserWarning, match="does not apply") as caught:
+        client.register.watch(remove=["00"])
+    assert [str(it.message) for it in caught] == [
+        "the change does not apply at node 4, until that node reaches this one",
+        "the change does not apply at node 7, until that node is upgraded",
+    ]
+
+
+def test_the_pending_proposals_warn_of_those_at_other_nodes():
+    response = httpx.Response(200, json={"pending": [], "other_nodes": [{"node": 4, "count": 2}]})
+    client = Client("http://node", "t", http=httpx.MockTransport(lambda _: response))
+    with pytest.warns(UserWarning, match="at node 4: 2"):
+        assert list(client.control_results.pending()) == []

@@ -1,4 +1,4 @@
-/** The accounts of this node. */
+/** The member's accounts. */
 import { useQuery } from "@tanstack/react-query";
 import { type ReactElement, useState } from "react";
 import { api, ok, type Schemas } from "../../api/client";
@@ -14,7 +14,10 @@ import css from "./admin.module.css";
 import { NAME_CONSTRAINTS, reloadUsers, RolesField, useRoleNames, USERS_QUERY } from "./parts";
 
 type User = Schemas["UserAnswer"];
-type Action = "roles" | "password" | "disable" | "enable";
+type Action = "roles" | "password" | "disable" | "enable" | "share";
+
+/** Whether an account can become shared. Each node keeps its own account `admin`. */
+const isShareable = (user: User): boolean => Boolean(user.unshared) && user.name !== "admin";
 
 export function Accounts(): ReactElement {
   const t = useText("admin");
@@ -46,7 +49,7 @@ export function Accounts(): ReactElement {
                     <b>{user.name}</b>{" "}
                     <small>
                       {user.name === account.name && t("you")}{" "}
-                      {user.sso ? t("sso") : !user.has_password && t("tokensOnly")}
+                      {user.sso ? t("sso") : !user.has_password && t("tokensOnly")} {user.unshared && t("unshared")}
                     </small>
                   </>
                 ),
@@ -62,11 +65,13 @@ export function Accounts(): ReactElement {
                 title: commonText("actions"),
                 cell: (user) => (
                   <div className={css.links}>
-                    {actions(user).map((action, index) => (
-                      <Button key={index} kind="link" onClick={() => setDialog({ user, action })}>
-                        {t(`do.${action}`)}
-                      </Button>
-                    ))}
+                    {actions(user)
+                      .concat(isShareable(user) ? ["share"] : [])
+                      .map((action, index) => (
+                        <Button key={index} kind="link" onClick={() => setDialog({ user, action })}>
+                          {t(`do.${action}`)}
+                        </Button>
+                      ))}
                   </div>
                 ),
               },
@@ -151,7 +156,8 @@ function ChangeAccount({ user, action, onClose }: { user: User; action: Action; 
   const label = t(`do.${action}`);
   return (
     <FormDialog title={`${label}: ${user.name}`} submit={label} onSubmit={submit} onClose={onClose}>
-      <p>{t.code(user.sso ? "ssoEffect" : "effect", action)}</p>
+      <p>{t.code(user.sso && action !== "share" ? "ssoEffect" : "effect", action)}</p>
+      {user.unshared && action !== "share" && <Note tone="suspended">{t("unsharedEffect")}</Note>}
       {action === "roles" && <RolesField value={roles} onChange={setRoles} />}
       {action === "password" && password.fields}
     </FormDialog>

@@ -3,7 +3,7 @@ import { useQuery } from "@tanstack/react-query";
 import { type ReactElement, useState } from "react";
 import { api, ok, type Schemas } from "../../api/client";
 import { useText } from "../../text";
-import { announce, Loaded } from "../../ui/feedback";
+import { announce, Loaded, Note } from "../../ui/feedback";
 import { Button, Input, Select } from "../../ui/fields";
 import { Dialog, discardDraftThen, Form, FormDialog } from "../../ui/forms";
 import { Day, Status } from "../../ui/marks";
@@ -80,7 +80,8 @@ export function CreateToken({ onClose }: { onClose: () => void }): ReactElement 
   const draft = useDraft("token", { account: "", name: "", roles: [] as string[], days: "365" });
   const [secret, setSecret] = useState<string>();
   const { account, name, days } = draft.value;
-  const accountRoles = users.find((it) => it.name === account)?.roles;
+  const user = users.find((it) => it.name === account);
+  const accountRoles = user?.roles;
   const roles = draft.value.roles.filter((it) => accountRoles?.includes(it));
   async function submit(): Promise<void> {
     const body = { name, roles, days: days ? Number(days) : undefined };
@@ -101,6 +102,7 @@ export function CreateToken({ onClose }: { onClose: () => void }): ReactElement 
           required
           {...draft.bind("account")}
         />
+        {user?.unshared && <Note tone="suspended">{t("unsharedEffect")}</Note>}
         {accountRoles && <RolesField availableRoles={accountRoles} {...draft.bind("roles")} value={roles} />}
         <Input
           type="number"

@@ -1,4 +1,4 @@
-/** The webhooks to which this node posts events. */
+/** The webhooks to which the member's nodes post events. */
 import { useQuery } from "@tanstack/react-query";
 import { type ReactElement, useState } from "react";
 import { api, ok, queries, type Schemas } from "../../api/client";
@@ -17,6 +17,11 @@ type Webhook = Schemas["WebhookAnswer"];
 
 /** The page polls, because the state of deliveries changes without a ledger event. */
 const POLL_MS = 2_000;
+
+const OWN_NODE_QUERY = {
+  queryKey: ["webhooks", "own-node"],
+  queryFn: async (): Promise<number> => (await ok(api.GET("/v1/status"))).node,
+};
 
 const reload = (): Promise<void> => queries.invalidateQueries({ queryKey: ["webhooks"] });
 
@@ -87,8 +92,11 @@ function kindOf({ feed: isFeed, received }: Webhook): string {
   return received ? "received" : "ledger";
 }
 
-function DeliveryStatus({ webhook: { failures, problem, delivered_ms } }: { webhook: Webhook }): ReactElement {
+function DeliveryStatus({ webhook: { failures, problem, delivered_ms, node } }: { webhook: Webhook }): ReactElement {
   const t = useText("admin");
+  const ownNode = useQuery(OWN_NODE_QUERY).data;
+  // Only the delivering node knows whether the receiver accepts the deliveries.
+  if (node && ownNode && node !== ownNode) return <Status tone="neutral">{t("deliveredBy", { node })}</Status>;
   if (failures > 0) {
     return (
       <>

@@ -22,6 +22,8 @@ const ACTION_PATTERNS = Object.entries({
   roles: /\/roles$/,
   disable: /\/disable$/,
   enable: /\/enable$/,
+  share: /\/users\/.*\/share$/,
+  replication: /^replication$/,
   newToken: /\/tokens$/,
   endToken: /\/tokens\//,
   newAccount: /\/users$/,
@@ -62,6 +64,8 @@ export function Trail({ kind }: { kind: "reads" | "accounts" }): ReactElement {
   // The sequence number and hash of the trail's newest entry.
   const [head, setHead] = useState<{ seq: number; hash: string }>();
   const accounts = useQuery({ queryKey: ["trail-accounts"], queryFn: () => ok(api.GET("/v1/pseudonyms")) }).data;
+  // An account is listed once for each of its pseudonyms.
+  const accountNames = new Set(accounts?.accounts.map((it) => it.name));
   const [gaps, setGaps] = useState<Schemas["AuditGap"][]>([]);
   const format = useFormat();
   const { from, until, ...otherFilters } = filters.value;
@@ -86,7 +90,7 @@ export function Trail({ kind }: { kind: "reads" | "accounts" }): ReactElement {
         <Select
           label={c("account")}
           blank={c("all")}
-          options={accounts?.accounts.map(({ name }) => [name, name] as const) ?? []}
+          options={[...accountNames].map((name) => [name, name] as const)}
           {...filters.bind("account")}
         />
         {kind === "reads" && <TextFilter label={t("subject")} placeholder="uy-dna/UY-1" {...filters.bind("subject")} />}
@@ -139,7 +143,8 @@ export function Trail({ kind }: { kind: "reads" | "accounts" }): ReactElement {
           {
             title: c("details"),
             text: (it) => JSON.stringify(it.asked),
-            cell: (it) => <Details parameters={it.asked} />,
+            cell: (it) =>
+              it.route === "replication" ? <ReceivedChanges entry={it} /> : <Details parameters={it.asked} />,
           },
           kind === "reads" && { title: t("results"), sort: "results", numeric: true, text: (it) => it.results },
           { title: t("seq"), numeric: true, text: (it) => it.seq },
@@ -150,6 +155,20 @@ export function Trail({ kind }: { kind: "reads" | "accounts" }): ReactElement {
           {t("head", { seq: head.seq })} <Hash value={head.hash} />
         </small>
       )}
+    </>
+  );
+}
+
+/** Shows the changes that another node of the member has sent, one in each line. */
+function ReceivedChanges({ entry: { asked } }: { entry: Entry }): ReactElement {
+  return (
+    <>
+      <Details parameters={{ section: asked.section }} />
+      {((asked.changes ?? []) as Record<string, unknown>[]).map((change, index) => (
+        <div key={index}>
+          <Details parameters={{ ...change, safeguards: JSON.stringify(change.safeguards) }} />
+        </div>
+      ))}
     </>
   );
 }

@@ -2,6 +2,7 @@
 import { useQuery } from "@tanstack/react-query";
 import { type ReactElement, useState } from "react";
 import { useSession } from "../../api/session";
+import { ProposalsElsewhere } from "../../records/ProposalsElsewhere";
 import { AGREEMENTS } from "../../shared/agreements";
 import { ARRANGEMENTS, nextStep } from "../../shared/arrangements";
 import { Approvals } from "../../shared/AuthorizationApprovals";
@@ -91,7 +92,7 @@ export function Awaiting({ hasNotices }: { hasNotices: boolean }): ReactElement 
       });
       return { id: `agreement-${id}`, text, target: `/sharing/agreements/${encodeURIComponent(id)}` };
     }),
-    ...(recordProposals.data ?? [])
+    ...(recordProposals.data?.pending ?? [])
       .filter((it) => it.proposed_by !== account.pseudonym)
       .map((proposal) => ({
         id: `proposal-${proposal.type}-${proposal.id}`,
@@ -120,6 +121,8 @@ export function Awaiting({ hasNotices }: { hasNotices: boolean }): ReactElement 
     (it) => isSupervisor && !it.expired && it.proposed_by.pseudonym !== account.pseudonym,
   );
   const count = items.length + (approvable?.length ?? 0);
+  const otherNodes = recordProposals.data?.otherNodes ?? [];
+  const showsVerdict = count > 0 || (!hasNotices && otherNodes.length === 0);
   const allQueries = [aeoProposals, arrangements, agreements, recordProposals, models, keys, governanceProposals];
   const error = allQueries.find((it) => it.error)?.error;
   if (allQueries.some((it) => it.isLoading)) return <Loading />;
@@ -128,8 +131,9 @@ export function Awaiting({ hasNotices }: { hasNotices: boolean }): ReactElement 
       {error ? (
         <ErrorNote error={error} retry={() => allQueries.forEach((it) => it.error && void it.refetch())} />
       ) : (
-        (count > 0 || !hasNotices) && <Verdict tone={count > 0 ? "neutral" : "valid"}>{t("awaits", { count })}</Verdict>
+        showsVerdict && <Verdict tone={count > 0 ? "neutral" : "valid"}>{t("awaits", { count })}</Verdict>
       )}
+      <ProposalsElsewhere counts={otherNodes} />
       {items.length > 0 && (
         <ul className={css.matters}>
           {items.map(({ id, text, target }) => (

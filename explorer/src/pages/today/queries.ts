@@ -45,12 +45,13 @@ const PROPOSED_TYPES = ["control-result", "aeo", "document", "reference-data", "
 export const RECORD_PROPOSALS = {
   queryKey: ["record-proposals", "today"],
   gcTime: 0,
-  async queryFn(): Promise<RecordProposal[]> {
-    const pages = PROPOSED_TYPES.map(async (type) => {
-      const { pending } = await ok(api.GET("/v1/records/{type}/pending", { params: { path: { type } } }));
-      return pending.map((it) => ({ ...it, type }));
+  async queryFn(): Promise<{ pending: RecordProposal[]; otherNodes: Schemas["ProposalsAtNode"][] }> {
+    const requests = PROPOSED_TYPES.map(async (type) => {
+      const page = await ok(api.GET("/v1/records/{type}/pending", { params: { path: { type } } }));
+      return { ...page, pending: page.pending.map((it) => ({ ...it, type })) };
     });
-    return (await Promise.all(pages)).flat();
+    const pages = await Promise.all(requests);
+    return { pending: pages.flatMap((it) => it.pending), otherNodes: pages.flatMap((it) => it.other_nodes ?? []) };
   },
 };
 

@@ -1,10 +1,10 @@
-//! `precinto user`: the accounts of a node.
+//! `precinto user`: a member's accounts.
 
 use std::path::PathBuf;
 
 use anyhow::Context;
 use clap::{Args, Subcommand};
-use precinto_client::{Client, Request, types::User};
+use precinto_client::{Request, types::User};
 use precinto_protocol::aeo::Date;
 use precinto_server::keyfile;
 use precinto_wire::additions;
@@ -18,6 +18,7 @@ use crate::{
         received::{Receive, Received},
     },
     target::Target,
+    unconfirmed::{self, Change},
 };
 
 /// Maximum size of an exported account. A real file is several times smaller.
@@ -69,8 +70,16 @@ pub enum UserCommand {
         #[allow(missing_docs, reason = "a doc comment here would become the command's help")]
         from: PasswordInput,
     },
-    /// Write a copy of an application's account, so that another node of your member accepts its
-    /// tokens
+    /// Share initial accounts, or accounts from before release 0.6, with your member's other nodes.
+    /// This node's version replaces theirs, including the password and the tokens
+    Share {
+        /// Names of the accounts
+        #[arg(required = true, value_name = "NAME")]
+        names: Vec<String>,
+    },
+    /// Deprecated: use `user share`. Write a copy of an application's account for a node of
+    /// release 0.5
+    #[command(hide = crate::help::hides_deprecated())]
     Export {
         /// Name of the account
         name: String,
@@ -79,8 +88,9 @@ pub enum UserCommand {
         #[arg(long, short, value_name = "FILE")]
         output: PathBuf,
     },
-    /// Add an account that `user export` wrote at another node of your member. If it was imported
-    /// before, replace its roles and tokens
+    /// Deprecated: use `user share`. Add an account that `user export` wrote, or replace the roles
+    /// and tokens of an earlier copy
+    #[command(hide = crate::help::hides_deprecated())]
     Import {
         /// File of the copy; - for standard input
         file: PathBuf,
@@ -134,16 +144,13 @@ pub struct PasswordInput {
 /// Runs a `user` subcommand.
 pub async fn run(command: UserCommand, target: &Target, json: bool) -> anyhow::Result<()> {
     let client = target.client()?;
-    let may_restrict_access = matches!(
-        command,
-        UserCommand::SetRoles { .. }
-            | UserCommand::Disable { .. }
-            | UserCommand::Import { .. }
-            | UserCommand::Token(TokenCommand::Revoke { .. })
-    );
-    // List the other nodes first, because the change may end the caller's own session.
-    let other_node_ids = if may_restrict_access { other_nodes(&client).await? } else { Vec::new() };
-    let user = match command {
+    let change = match &command {
+        UserCommand::Token(TokenCommand::Revoke { .. }) => Change::TokenRevoked,
+        UserCommand::Disable { .. } => Change::AccountDisabled,
+        _ => Change::Other,
+    };
+    unconfirmed::set_change(change);
+    let user: Received<User> = match command {
         UserCommand::List => {
             let response = client.users().keep_json().await?;
             return print_users(&response.part("users", |it| it.users.clone()), json);
@@ -178,6 +185,18 @@ pub async fn run(command: UserCommand, target: &Target, json: bool) -> anyhow::R
             let text = format_args!("Password changed; your other sessions have ended");
             output::result(json, &serde_json::json!({ "password_changed": true }), text);
             return Ok(());
+        }
+        UserCommand::Share { names } => {
+            let mut users = Received::<Vec<User>>::empty_list();
+            for (index, name) in names.iter().enumerate() {
+                let path = ["v1", "users", name.as_str(), "share"];
+                let result = client.call(Request::Post(&()), &path, &()).keep_json().await;
+                if result.is_err() && index > 0 {
+                    output::notice(format_args!("Shared only {}", names[..index].join(", ")));
+                }
+                users.push(result?);
+            }
+            return print_users(&users, json);
         }
         UserCommand::Export { name, output: file } => {
             let path = ["v1", "users", &name, "export"];
@@ -218,31 +237,41 @@ pub async fn run(command: UserCommand, target: &Target, json: bool) -> anyhow::R
             } else {
                 output::line(format_args!("{}", created.token));
             }
+            if created.decode::<additions::NewToken>()?.unshared {
+                unconfirmed::set_change(Change::Unshared);
+                // Restore and monitoring tokens are meant for one node.
+                if !restore && !monitoring {
+                    warn_of_unshared_account(&user, "the token works only at this node");
+                }
+            }
             return Ok(());
         }
         UserCommand::Token(TokenCommand::Revoke { user, name }) => {
             client.revoke_user_token(&user, &name).keep_json().await?
         }
     };
-    if !other_node_ids.is_empty() {
-        output::notice(format_args!(
-            "Each node has its own accounts. Repeat every revocation, change of roles and disabling of a copied account at \
-             your member's other nodes: {}",
-            other_node_ids.join(", ")
-        ));
+    // A revocation reaches the other nodes even if its account is unshared.
+    if change != Change::TokenRevoked && user.decode::<additions::User>()?.unshared {
+        unconfirmed::set_change(Change::Unshared);
+        let consequence = match change {
+            Change::AccountDisabled => {
+                "an account of that name still works at your member's other nodes"
+            }
+            _ => "the change applies only at this node",
+        };
+        warn_of_unshared_account(&user.name, consequence);
     }
     let mut users = Received::empty_list();
     users.push(user);
     print_users(&users, json)
 }
 
-/// Returns the ids of the member's other nodes.
-async fn other_nodes(client: &Client) -> anyhow::Result<Vec<String>> {
-    let status = client.status().await?;
-    let nodes = client.nodes().await?.nodes;
-    let sibling_nodes =
-        nodes.iter().filter(|it| it.member == status.member && it.id != status.node);
-    Ok(sibling_nodes.map(|it| it.id.to_string()).collect())
+fn warn_of_unshared_account(name: &str, consequence: &str) {
+    let advice = match name {
+        "admin" => "Each node keeps its own account admin".to_owned(),
+        _ => format!("To use this version at all nodes, run: precinto user share {name}"),
+    };
+    output::notice(format_args!("warning: account {name} is unshared, so {consequence}. {advice}"));
 }
 
 fn print_users(users: &Received<Vec<User>>, json: bool) -> anyhow::Result<()> {
@@ -254,10 +283,11 @@ fn print_users(users: &Received<Vec<User>>, json: bool) -> anyhow::Result<()> {
     let extra_fields: Vec<additions::User> = users.decode()?;
     for (user, extra_fields) in users.iter().zip(extra_fields) {
         let tokens: Vec<_> = user.tokens.iter().map(|token| token.name.as_str()).collect();
+        let status = if user.disabled { "disabled" } else { "enabled" };
         table.row([
             user.name.clone(),
             user.roles.join(", "),
-            if user.disabled { "disabled" } else { "enabled" }.to_owned(),
+            if extra_fields.unshared { format!("{status}, unshared") } else { status.to_owned() },
             match user.has_password {
                 true => "yes",
                 false if extra_fields.sso => "sso",

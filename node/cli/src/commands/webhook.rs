@@ -1,7 +1,8 @@
 //! `precinto webhook`.
 
 use clap::Subcommand;
-use precinto_client::types::WebhookFilter;
+use precinto_client::{Client, types::WebhookFilter};
+use precinto_wire::additions;
 
 use crate::{
     output::{self, Table, received::Receive},
@@ -84,26 +85,31 @@ pub async fn run(command: WebhookCommand, target: &Target, json: bool) -> anyhow
                 output::json(&response);
                 return Ok(());
             }
-            let mut table = Table::new([
-                "WEBHOOK",
-                "URL",
-                "TOPICS",
-                "NEXT EVENT",
-                "DELIVERED (UTC)",
-                "PROBLEM",
-            ]);
-            for webhook in response.value.webhooks {
+            let extra_fields: additions::Webhooks = response.decode()?;
+            let shows_node = has_siblings(&client).await?;
+            let headings = ["WEBHOOK", "URL", "TOPICS", "NEXT EVENT", "DELIVERED (UTC)", "PROBLEM"];
+            let mut table = Table::new(headings.into_iter().chain(shows_node.then_some("NODE")));
+            for (webhook, extra_fields) in
+                response.value.webhooks.into_iter().zip(extra_fields.webhooks)
+            {
                 let problem = webhook.problem.map(|it| format!("{it} ({}x)", webhook.failures));
-                table.row([
+                let cells = [
                     webhook.id,
                     webhook.url,
                     webhook.topics.join(" "),
                     webhook.cursor,
                     webhook.delivered_ms.map(output::time).unwrap_or_default(),
                     problem.unwrap_or_default(),
-                ]);
+                ];
+                let node = extra_fields.node.map(|it| it.to_string()).unwrap_or_default();
+                table.row(cells.into_iter().chain(shows_node.then_some(node)));
             }
             output::table(&table);
+            if shows_node && !table.is_empty() {
+                output::notice(format_args!(
+                    "Only the delivering node shows a webhook's last delivery and its receiver's failures."
+                ));
+            }
         }
         WebhookCommand::Rotate { id, overlap_hours } => {
             let rotated = client.rotate_webhook_secret(&id, overlap_hours).keep_json().await?;
@@ -127,4 +133,13 @@ pub async fn run(command: WebhookCommand, target: &Target, json: bool) -> anyhow
         }
     }
     Ok(())
+}
+
+/// Whether the node's member has other nodes.
+async fn has_siblings(client: &Client) -> anyhow::Result<bool> {
+    let status = client.status().await?;
+    let nodes = client.nodes().await?.nodes;
+    Ok(nodes
+        .iter()
+        .any(|it| it.member == status.member && it.id != status.node && it.retired_ms.is_none()))
 }

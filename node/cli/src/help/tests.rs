@@ -130,3 +130,14 @@ fn deprecated_options_work_but_are_not_in_the_help() {
         assert!(!page.contains(flag), "{page}");
     }
 }
+
+#[test]
+fn deprecated_commands_work_but_are_not_in_the_help() {
+    parse("precinto user export risk --output risk.json");
+    parse("precinto user import risk.json");
+    let page = all_subcommands().get_mut("precinto user").unwrap().render_long_help().to_string();
+    assert!(
+        page.contains("share") && !page.contains("export") && !page.contains("import"),
+        "{page}"
+    );
+}

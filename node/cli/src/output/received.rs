@@ -202,6 +202,11 @@ mod tests {
             ("LibraryReport", json!(additions::LibraryReport::default())),
             ("LabelCount", json!(additions::Label::default())),
             ("UserAnswer", json!(additions::User::default())),
+            ("NewTokenAnswer", json!(additions::NewToken::default())),
+            ("WaitingAnswer", json!(additions::PendingRecords::default())),
+            ("ProposalsAtNode", json!(additions::ProposalsAtNode::default())),
+            ("WebhooksAnswer", json!(additions::Webhooks::default())),
+            ("WebhookAnswer", json!(additions::Webhook::default())),
         ];
         for (name, view) in views {
             let schema = &document["components"]["schemas"][name];

@@ -284,6 +284,7 @@ class Transport:
         _warn_of_outage(response)
         if not response.is_success:
             raise _response_error(response)
+        _warn_of_unconfirmed_nodes(response)
         return response
 
     @contextmanager
@@ -315,6 +316,15 @@ def _warn_of_outage(response: httpx.Response) -> None:
         # Record the outage even if its start cannot be parsed.
         record_outage(from_ms(int(since) if since.isdecimal() else 0))
         warnings.warn(message, CutOffWarning, stacklevel=1)
+
+
+def _warn_of_unconfirmed_nodes(response: httpx.Response) -> None:
+    for item in response.headers.get_list("precinto-unconfirmed-nodes", split_commas=True):
+        node, _, marks = item.partition(";")
+        condition = "is upgraded" if "outdated" in marks else "reaches this one"
+        warnings.warn(
+            f"the change does not apply at node {node}, until that node {condition}", stacklevel=1
+        )
 
 
 def _timed_out(error: PrecintoError) -> bool:

@@ -34,7 +34,7 @@ const PATH: [&str; 3] = ["v1", "aeo", "withholdings"];
 
 /// The warning about disclosure that `aeo withhold --help` prints.
 pub(super) const DISCLOSURE_WARNING: &str = "Every member, auditor and recipient of the operator's proofs permanently learns the \
-    operator, your member and the times. The reason, the reference and the control result stay at your node. The authorization's status stays the issuer's.";
+    operator, your member and the times. The reason, the reference and the control result stay with your member. The authorization's status stays the issuer's.";
 
 /// The arguments of `aeo withhold` and `aeo lift`.
 #[derive(Debug, Args)]
@@ -176,7 +176,7 @@ impl EraseGrounds {
         let response: Received<GroundsErased> =
             OPERATOR_INDEX.with_progress(client, request).await?;
         let erased = output::count_with_noun(response.erased, "decision");
-        output::result(json, &response, format_args!("This node erased the grounds of {erased}"));
+        output::result(json, &response, format_args!("Erased the grounds of {erased}"));
         if response.permanent > 0 {
             output::notice(format_args!(
                 "warning: the grounds of {} stay on the ledger, where release 0.5 recorded them",

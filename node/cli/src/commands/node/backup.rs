@@ -309,7 +309,8 @@ pub fn restore(args: &RestoreArgs, json: bool) -> anyhow::Result<()> {
     let time = created.backup_ms.map_or_else(|| "the time of the backup".into(), output::time);
     if let Some(enabled_accounts) = &created.enabled_accounts {
         created.warnings.push(format!(
-            "accounts, passwords and tokens are as of {time}, so any that were disabled or revoked later work again. \
+            "accounts, passwords and tokens are as of {time}, so any that were disabled or revoked later work again, \
+             unless another node of your member supplies those changes. \
              Enabled accounts: {}. To disable some before the node starts, remove {} and repeat the command with \
              --disable NAME",
             enabled_accounts.join(", "),

@@ -4,6 +4,7 @@ use clap::Args;
 use precinto_client::{Client, types::PendingRecord};
 use precinto_protocol::commitment::RecordType;
 use precinto_records::FILEABLE_TYPES;
+use precinto_wire::additions::{self, ProposalsAtNode};
 
 use super::find::reference;
 use crate::{
@@ -37,7 +38,7 @@ pub(super) async fn show_pending(
     proposal: Option<String>,
     json: bool,
 ) -> anyhow::Result<()> {
-    let pending_records = fetch_pending(client, record_type).await?;
+    let (pending_records, other_nodes) = fetch_pending(client, record_type).await?;
     if let Some(proposal) = proposal {
         let chosen = find_by_prefixes(&pending_records, &[proposal])?.remove(0);
         if chosen.withdrawal.is_some() {
@@ -49,7 +50,11 @@ pub(super) async fn show_pending(
         let document = chosen.record.as_ref().map_or("", |it| it.get());
         output::line(format_args!("{document}"));
     } else if json {
-        output::json(&serde_json::json!({ "pending": pending_records }));
+        let mut result = serde_json::json!({ "pending": pending_records });
+        if !other_nodes.is_empty() {
+            result["other_nodes"] = serde_json::json!(other_nodes);
+        }
+        output::json(&result);
     } else {
         output::table(&table(&pending_records));
     }
@@ -59,7 +64,7 @@ pub(super) async fn show_pending(
 impl Decision {
     /// Approves the selected proposals.
     pub(super) async fn approve(self, client: &Client, json: bool) -> anyhow::Result<()> {
-        let pending_records = fetch_pending(client, self.record_type).await?;
+        let (pending_records, _) = fetch_pending(client, self.record_type).await?;
         let chosen = find_by_prefixes(&pending_records, &self.proposals)?;
         let mut results = Received::empty_list();
         for batch in chosen.chunks(MAX_BATCH_PROPOSALS) {
@@ -102,7 +107,7 @@ impl Decision {
 
     /// Declines the selected proposals.
     pub(super) async fn decline(self, client: &Client, json: bool) -> anyhow::Result<()> {
-        let pending_records = fetch_pending(client, self.record_type).await?;
+        let (pending_records, _) = fetch_pending(client, self.record_type).await?;
         let chosen = find_by_prefixes(&pending_records, &self.proposals)?;
         for declined in &chosen {
             client.decline_record(self.record_type.name(), id_and_proposal(declined)).await?;
@@ -118,18 +123,27 @@ impl Decision {
     }
 }
 
+/// Returns this node's proposals and the counts at the member's other nodes, and warns of the
+/// latter.
 async fn fetch_pending(
     client: &Client,
     record_type: RecordType,
-) -> anyhow::Result<Received<Vec<PendingRecord>>> {
+) -> anyhow::Result<(Received<Vec<PendingRecord>>, Vec<ProposalsAtNode>)> {
     let mut pending_records = Received::empty_list();
     let mut cursor = None;
     loop {
         let page =
             client.pending_records(record_type.name(), cursor.as_deref()).keep_json().await?;
+        let other_nodes = page.decode::<additions::PendingRecords>()?.other_nodes;
         cursor = pending_records.append_page(page, "pending", |it| &mut it.pending).next;
         if cursor.is_none() {
-            return Ok(pending_records);
+            for ProposalsAtNode { node, count } in &other_nodes {
+                let proposals = output::count_with_noun(*count, "pending proposal");
+                output::notice(format_args!(
+                    "warning: node {node} has {proposals}, which only that node can list and decide"
+                ));
+            }
+            return Ok((pending_records, other_nodes));
         }
     }
 }

@@ -321,10 +321,17 @@ class Records(Generic[R]):
         return read(Filing, response)
 
     def pending(self) -> Iterator[Pending]:
-        """Yields the proposals that await four-eyes approval (the node's setting `records.approval`)."""
+        """Yields the proposals that await four-eyes approval (the setting `records.approval`).
+
+        Warns if other nodes of the member hold further proposals.
+        """
         query: dict[str, Any] = {"limit": MAX_PAGE}
         while True:
             page = self._transport.get(*self._path, "pending", query=query)
+            if "cursor" not in query:
+                for other in page.get("other_nodes", ()):
+                    message = f"the list omits the proposals at node {other['node']}: {other['count']}"
+                    warnings.warn(message, stacklevel=2)
             yield from (read(Pending, it) for it in page["pending"])
             if page.get("next") is None:
                 return

@@ -21,7 +21,7 @@ const PATH: [&str; 3] = ["v1", "aeo", "spellings"];
 #[derive(Debug, Subcommand)]
 pub enum SpellingCommand {
     /// Confirm that a similar or ambiguous name means one of its candidates, for all later checks
-    /// at this node
+    /// by your member
     Confirm {
         /// Name, spelled as in the checked list
         name: String,

@@ -1,0 +1,21 @@
+/** The proposals that await approval at the member's other nodes. */
+import type { ReactElement } from "react";
+import type { Schemas } from "../api/client";
+import { useText } from "../text";
+import { Note } from "../ui/feedback";
+
+/** Shows one note for each node. `counts` can name a node once for each record type. */
+export function ProposalsElsewhere({ counts }: { counts: Schemas["ProposalsAtNode"][] }): ReactElement {
+  const t = useText("records");
+  const totals = new Map<number, number>();
+  for (const { node, count } of counts) totals.set(node, (totals.get(node) ?? 0) + count);
+  return (
+    <>
+      {[...totals].map(([node, count]) => (
+        <Note key={node} tone="suspended">
+          {t("proposalsElsewhere", { node, count })}
+        </Note>
+      ))}
+    </>
+  );
+}
