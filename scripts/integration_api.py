@@ -19,7 +19,28 @@ OPERATIONS = (
     *("certify", "amend", "suspend", "reinstate", "revoke", "authorization_batch", "show_transaction"),
     *("file_records", "withdraw_record", "show_record", "list_record_versions", "read_feed", "status"),
     *("find_operator_proof", "check_list_proof", "show_record_proof"),
+    *("show_watch_list", "change_watch_list", "score_declarations"),
 )
+# The queries that use POST. Like every GET except the status, they honour MAX_AGE.
+POSTED_QUERIES = ("check_list", "check_list_proof", "check_declarations", "score_declarations")
+MAX_AGE = {
+    "name": "Precinto-Max-Age",
+    "in": "header",
+    "description": "The longest outage that the caller accepts: a number of seconds, or `configured` for "
+    "the node's own limit. A node that has been cut off for that long responds with `cut-off` (503). "
+    "If absent, the node responds from its last state, however old.",
+    "required": False,
+    "schema": {"type": "string", "pattern": "^([0-9]+|configured)$"},
+}
+# A generated client sends a default as if the caller had chosen it. Only these request fields may have one,
+# because they replace no stored value.
+HARMLESS_DEFAULTS = {
+    "BatchForm": ("mode",),
+    "CertifyForm": ("accept_irregular_rfc", "consent", "publish"),
+    "ChangeForm": ("suspend",),
+    "EntryForm": ("country", "identifier", "name", "number"),
+    "RecordsForm": ("mode",),
+}
 CONTROL_RESULT = "records/control-result/2.json"
 # The fields that are free-form objects in the source, with the name and the file of their type.
 DOCUMENTS = {
@@ -34,7 +55,7 @@ DESCRIPTION = (
 )
 COMMITTED = "A transaction is done only if its `status` is `committed`. Otherwise poll `showTransaction`."
 # The ways in which a description states a default.
-DEFAULT = re.compile(r"`([\w-]+)` \(default\)|[Dd]efault:? `?(\d+)\b|(\d+), which is the default")
+DEFAULT = re.compile(r"`([\w-]+)` \(default\)|[Dd]efault:? `?(\d+(?:\.\d+)?)\b|(\d+), which is the default")
 # Generated date types write fractions of a second, which the node refuses.
 TIME = r"^[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}:[0-9]{2}(Z|[+-][0-9]{2}:[0-9]{2})$"
 LIMITS = ("pattern", "minLength", "maxLength", "minimum", "maximum", "minItems", "maxItems")
@@ -175,6 +196,11 @@ class Types:
             else:
                 field = self.convert(source, scope, name + pascal(key))
             fields[key] = field if key in required else optional(field, source, scope)
+            if scope.request and "default" in fields[key] and key not in HARMLESS_DEFAULTS.get(name, ()):
+                raise ValueError(
+                    f"{name}.{key} has a default, which generated clients send: make the field an Option, "
+                    "or list it in HARMLESS_DEFAULTS if it replaces no stored value"
+                )
         result = with_keywords({"type": "object"}, description=schema.get("description"), required=required)
         return result | {"properties": fields} | ({"additionalProperties": False} if scope.request else {})
 
@@ -213,7 +239,7 @@ def parameter(source: Json, operation: Json, types: Types) -> Json:
         schema.setdefault("default", False)
     elif found := DEFAULT.search(text):
         value = found[found.lastindex or 0]
-        schema.setdefault("default", int(value) if schema["type"] == "integer" else value)
+        schema.setdefault("default", json.loads(value) if schema["type"] in ("integer", "number") else value)
     return source | {"schema": types.add(pascal(source["name"]), schema) if "enum" in schema else schema}
 
 
@@ -255,6 +281,8 @@ def derive() -> str:
     paths: Json = {}
     for path, method, it in (found[name] for name in OPERATIONS):
         converted = operation(it, source["components"]["schemas"], types)
+        if (method == "get" and path != "/v1/status") or it["operationId"] in POSTED_QUERIES:
+            converted["parameters"].append(MAX_AGE)
         paths.setdefault(path.replace("{type}", "control-result"), {})[method] = converted
     info = source["info"] | {"title": "Precinto integration API", "description": DESCRIPTION}
     document = {

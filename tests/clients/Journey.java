@@ -31,7 +31,7 @@ public class Journey {
     var filed = api.fileControlResults(WAIT, form, null, null, "java-filing").getResults().get(0);
     expect(filed.getOutcome(), "filed");
     var id = filed.getId();
-    var stored = api.showControlResult(id, null, null, null, null).getRecord();
+    var stored = api.showControlResult(id, null, null, null, null, null).getRecord();
     expect(stored.getControlled(), NOW);
     expect(stored.getSeals(), null);
 
@@ -41,11 +41,11 @@ public class Journey {
     var checked = api.fileControlResults(WAIT, form.mode(BatchMode.CHECK), null, null, null).getResults().get(0);
     expect(checked.getComparison().getVerdict(), "correction");
     expect(api.fileControlResults(WAIT, form.mode(BatchMode.STRICT), null, null, null).getResults().get(0).getVersion(), 2);
-    expect(api.showControlResult(id, null, null, null, null).getRecord().getIrregularities().get(0).getLine(), null);
-    var versions = api.listControlResultVersions(id, null, null).getVersions();
+    expect(api.showControlResult(id, null, null, null, null, null).getRecord().getIrregularities().get(0).getLine(), null);
+    var versions = api.listControlResultVersions(id, null, null, null).getVersions();
     expect(versions.size(), 2);
     expect(versions.get(1).getChanges().stream().anyMatch(it -> List.of("seized").equals(it.getAfter())), true);
-    save(api.showControlResultProof(id, null, null, null, null, "/result"), "record");
+    save(api.showControlResultProof(id, null, null, null, null, "/result", null), "record");
 
     var withdrawal = new WithdrawalForm().reason("mistake");
     var withdrawn = connect("SUPERVISOR_TOKEN").withdrawControlResult(id, WAIT, withdrawal, null, null);
@@ -60,26 +60,26 @@ public class Journey {
     for (var role : List.of("exporter", "consignee", "manufacturer", "forwarder")) {
       declaration.addOperatorsItem(new DeclarationOperator().role(role).scheme("uy-rut").value(AEO));
     }
-    var checked = api.checkDeclarations(new ScoreForm().addDeclarationsItem(declaration), true).getDeclarations().get(0);
+    var checked = api.checkDeclarations(new ScoreForm().addDeclarationsItem(declaration), true, null).getDeclarations().get(0);
     expect(checked.getWarnings().size(), 1);
     expect(checked.getOperators().get(0).getResult().getAuthorization().getNumber(), "UY-OEA-0001");
     expect(checked.getOperators().get(1).getResult(), null);
 
     var list = new CheckForm().addEntriesItem("RUT " + AEO);
-    expect(api.checkList(list, true, true).getRows().get(0).getAuthorization().getNumber(), "UY-OEA-0001");
-    expect(api.findOperator("uy-rut", AEO, null, null, Consistency.LINEARIZABLE, true).getOperators().size(), 1);
+    expect(api.checkList(list, true, true, null).getRows().get(0).getAuthorization().getNumber(), "UY-OEA-0001");
+    expect(api.findOperator("uy-rut", AEO, null, null, Consistency.LINEARIZABLE, true, null).getOperators().size(), 1);
     var tags = new TagsForm().addIdentifiersItem(new IdentifierForm().scheme("uy-rut").identifier(AEO));
     expect(api.lookupTags(tags).getLookups().size(), 1);
-    save(api.checkListProof(list, null, null, null), "list");
-    save(api.findOperatorProof("uy-rut", AEO, null, null, null, null, null), "operator");
+    save(api.checkListProof(list, null, null, null, null), "list");
+    save(api.findOperatorProof("uy-rut", AEO, null, null, null, null, null, null), "operator");
   }
 
   static void authorizations() throws Exception {
     var today = LocalDate.now(ZoneOffset.UTC);
     List<String> types = List.of("AEOS"), roles = List.of("exporter");
     var grant = new CertifyForm().scheme("duns").identifier("410000011").number(NUMBER).types(types).roles(roles);
-    var granted = api.certify(WAIT, grant.validFrom(today), null, "java-grant");
-    expect(api.showTransaction(granted.getId(), WAIT, null, true).getEvents().get(0).getTopic(), "aeo.certified");
+    var granted = api.certify(WAIT, grant.validFrom(today).consent(true), null, "java-grant");
+    expect(api.showTransaction(granted.getId(), WAIT, null, true, null).getEvents().get(0).getTopic(), "aeo.certified");
     var terms = new AmendForm().number(NUMBER).types(types).roles(roles).validUntil(today.plusYears(1));
     expect(api.amend(WAIT, terms, null, null).getStatus(), "committed");
     var change = new ChangeForm().number(NUMBER).propertyClass("examination");
@@ -92,8 +92,9 @@ public class Journey {
             .types(types).roles(roles).validFrom(today));
     var done = api.authorizationBatch(WAIT, batch, null, "java-batch");
     expect(List.of(done.getAccepted(), done.getPending(), done.getRefused()), List.of(2, 0, 0));
-    var shown = api.showAuthorization("uy-dna", NUMBER, null, null, null, null);
+    var shown = api.showAuthorization("uy-dna", NUMBER, null, null, null, null, null);
     expect(shown.getAuthorization().getStanding(), "suspended");
+    expect(shown.getAuthorization().getConsent(), true);
 
     // The check of a valid and an invalid row has a null and an error as its results.
     batch.getRows().get(0).action("reinstate");
@@ -108,12 +109,12 @@ public class Journey {
     var seen = new HashMap<String, FeedItem>();
     String cursor = null;
     while (!seen.keySet().containsAll(List.of("authorization", "record", "finding", "synced"))) {
-      var page = api.readFeed(cursor, null, null, null, 5000L);
+      var page = api.readFeed(cursor, null, null, null, 5000L, null);
       page.getItems().forEach(it -> seen.put(it.getKind(), it));
       cursor = page.getNext();
     }
     var finding = seen.get("finding").getFinding();
-    var copy = api.showControlResult(finding.getId(), finding.getMember(), null, null, null);
+    var copy = api.showControlResult(finding.getId(), finding.getMember(), null, null, null, null);
     expect(copy.getPartial(), true);
     expect(copy.getRecord().getAuthor(), null);
   }

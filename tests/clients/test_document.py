@@ -78,6 +78,19 @@ class Document(unittest.TestCase):
         # Each action refuses the fields of the others.
         self.none(path for path, it, _ in fields({"BatchRow": TYPES["BatchRow"]}) if "default" in it)
 
+    def test_a_field_that_replaces_a_stored_value_has_no_default(self) -> None:
+        names = ("AmendForm", "BatchRow", "ControlResult", "WatchForm")
+        replacing = reachable([f"#/components/schemas/{it}" for it in names], {})
+        self.none(path for path, it, _ in fields(replacing) if "default" in it)
+
+    def test_queries_can_limit_their_age(self) -> None:
+        for name in ("checkList", "checkDeclarations", "findOperator", "readFeed", "scoreDeclarations"):
+            self.assertIn("Precinto-Max-Age", [it["name"] for it in OPERATIONS[name]["parameters"]], name)
+
+    def test_a_default_can_be_a_fraction(self) -> None:
+        schemas = {it["name"]: it["schema"] for it in OPERATIONS["scoreDeclarations"]["parameters"]}
+        self.assertEqual(schemas["random_share"]["default"], 0.05)
+
     def test_parameters_state_their_defaults(self) -> None:
         for name, operation in OPERATIONS.items():
             for it in operation["parameters"]:

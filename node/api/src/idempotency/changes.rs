@@ -47,6 +47,16 @@ impl Change {
         }
     }
 
+    /// Decodes a change of an authorization whose arguments have no `Guard`.
+    pub(super) fn from_unguarded_call(call: &OfficerCall) -> Option<Change> {
+        let guard = Guard::default();
+        match (call.contract.as_str(), call.method.as_str()) {
+            (CONTRACT, "amend") => Some(Change::Amendment((cbor::decode(&call.args).ok()?, guard))),
+            (CONTRACT, _) => Some(Change::Status((cbor::decode(&call.args).ok()?, guard))),
+            _ => None,
+        }
+    }
+
     /// Returns the operator, and the last component of the log's key.
     pub(super) fn record_log_id(&self) -> (Hash, &[u8]) {
         match self {

@@ -58,6 +58,7 @@ use precinto_protocol::{
 use tokio::time::Instant;
 use tracing::Instrument;
 
+pub(crate) use self::rounds::PreparedCall;
 use self::{
     journal::{Entry, Journal},
     nonces::{COMMAND_POSITION, Nonces},
@@ -75,7 +76,7 @@ use crate::{
     keyed_lock::{KeyGuard, KeyedLock},
     model::WaitParams,
     ports::{
-        port::{NodeError, NodePort, OfficerCall, Wait},
+        port::{NodeError, NodePort, Wait},
         records::{AcceptedChange, FilingError},
     },
     routes::command_outcome,
@@ -327,10 +328,15 @@ pub(crate) enum Reply {
 pub(crate) async fn submit(
     node: &dyn NodePort,
     officer: OnBehalf,
-    calls: Vec<Result<OfficerCall, ApiError>>,
+    calls: Vec<Result<impl Into<PreparedCall>, ApiError>>,
     reply: Reply,
 ) -> Vec<Result<TransactionId, ApiError>> {
+    let calls: Vec<Result<PreparedCall, ApiError>> =
+        calls.into_iter().map(|call| call.map(Into::into)).collect();
     let Ok(attempt) = ATTEMPT.try_with(Arc::clone) else {
+        if calls.iter().flatten().any(|call| call.keeps_consent) {
+            return Box::pin(rounds::run_without_key(node, officer, calls)).await;
+        }
         return submit_valid_calls(node, officer, calls).await;
     };
     let count = calls.len();
@@ -345,7 +351,7 @@ pub(crate) async fn submit(
 pub(crate) async fn submit_one(
     node: &dyn NodePort,
     officer: OnBehalf,
-    call: OfficerCall,
+    call: impl Into<PreparedCall>,
     reply: Reply,
 ) -> Result<TransactionId, ApiError> {
     let result = submit(node, officer, vec![Ok(call)], reply).await.pop();
@@ -397,7 +403,7 @@ impl Attempt {
         &self,
         mut entry: Entry,
         officer: OnBehalf,
-        calls: Vec<Result<OfficerCall, ApiError>>,
+        calls: Vec<Result<PreparedCall, ApiError>>,
         reply: Reply,
     ) -> Result<Vec<Result<TransactionId, ApiError>>, NodeError> {
         entry.is_command = reply == Reply::Transaction;
@@ -432,7 +438,7 @@ impl Attempt {
             async move { drop(self.state.idempotency_keys.store(entry).await) }
         };
         let node = &*self.state.node;
-        let nonces = self.nonces;
+        let nonces = Some(self.nonces);
         let started_at = Instant::now();
         let deadline = started_at + self.wait.unwrap_or(DEFAULT_WAIT);
         let rounds = Rounds { node, officer, nonces, deadline, client_waits: self.wait.is_some() };
@@ -468,11 +474,11 @@ impl Attempt {
 async fn submit_valid_calls(
     node: &dyn NodePort,
     officer: OnBehalf,
-    calls: Vec<Result<OfficerCall, ApiError>>,
+    calls: Vec<Result<PreparedCall, ApiError>>,
 ) -> Vec<Result<TransactionId, ApiError>> {
     let mut valid_calls = Vec::with_capacity(calls.len());
     let validations: Vec<_> =
-        calls.into_iter().map(|result| result.map(|call| valid_calls.push(call))).collect();
+        calls.into_iter().map(|result| result.map(|it| valid_calls.push(it.call))).collect();
     let sent =
         if valid_calls.is_empty() { Vec::new() } else { node.call_as(officer, valid_calls).await };
     let mut sent = sent.into_iter();

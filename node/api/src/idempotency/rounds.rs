@@ -1,5 +1,6 @@
-//! Sends the calls of a request that has an idempotency key. The calls go out in rounds, because a
-//! call's expected version can depend on the outcome of an earlier call.
+//! Sends the calls of a request that has an idempotency key, or that keeps a stored consent. The
+//! calls go out in rounds, because a call's expected version and consent can depend on the outcome
+//! of an earlier call.
 //!
 //! Each round first reads the current versions, and then searches the ledger for the idempotency
 //! key. If another attempt has been executed by then, the lookup finds it. Otherwise both attempts
@@ -10,26 +11,43 @@ use std::collections::{BTreeMap, BTreeSet};
 use precinto_protocol::{outcome::Status, statement::OnBehalf, transaction::TransactionId};
 use tokio::time::Instant;
 
-use super::{changes::Change, missing_result_error, nonces::Nonces};
+use super::{changes::Change, missing_result_error, nonces::Nonces, submit_valid_calls};
 use crate::{
     codes,
     error::ApiError,
+    http::limits::DEFAULT_WAIT,
     ports::port::{NodePort, OfficerCall, TransactionView, Wait},
+    routes::aeo::consent::encode_with_stored_consent,
 };
 
 /// The result of each call, by its position.
 pub(super) type Results = BTreeMap<u16, Result<TransactionId, ApiError>>;
+
+/// A validated call, which the node may have to complete before it signs.
+pub(crate) struct PreparedCall {
+    pub(crate) call: OfficerCall,
+    /// Whether the call is an amendment whose request omitted `consent`.
+    pub(crate) keeps_consent: bool,
+}
+
+impl From<OfficerCall> for PreparedCall {
+    fn from(call: OfficerCall) -> PreparedCall {
+        PreparedCall { call, keeps_consent: false }
+    }
+}
 
 /// A call that has no transaction yet.
 pub(super) struct UnsentCall {
     position: u16,
     call: OfficerCall,
     change: Option<Change>,
+    keeps_consent: bool,
 }
 
 impl UnsentCall {
-    pub(super) fn new(position: u16, call: OfficerCall) -> UnsentCall {
-        UnsentCall { position, change: Change::from_call(&call), call }
+    pub(super) fn new(position: u16, prepared: PreparedCall) -> UnsentCall {
+        let PreparedCall { call, keeps_consent } = prepared;
+        UnsentCall { position, change: Change::from_call(&call), call, keeps_consent }
     }
 
     /// Whether the contract commits at most one attempt of the call.
@@ -48,7 +66,8 @@ impl UnsentCall {
 pub(super) struct Rounds<'a> {
     pub(super) node: &'a dyn NodePort,
     pub(super) officer: OnBehalf,
-    pub(super) nonces: Nonces,
+    /// `None` if the request has no idempotency key.
+    pub(super) nonces: Option<Nonces>,
     /// The deadline for all waits for outcomes.
     pub(super) deadline: Instant,
     /// Whether the client asked to wait for the outcomes.
@@ -100,9 +119,21 @@ impl Rounds<'_> {
             if let Some(change) = unsent.change_needing_version() {
                 call.args = change.encode_with_newest_version(self.node).await?;
             }
-            calls.push((unsent, call));
+            // Read the consent after the version, so that it is never the older of the two.
+            if unsent.keeps_consent {
+                let args = encode_with_stored_consent(self.node, &call.args).await;
+                calls.push((unsent, args.map(|args| OfficerCall { args, ..call })));
+            } else {
+                calls.push((unsent, Ok(call)));
+            }
         }
-        let executed = self.nonces.find_executed_calls(self.node).await?;
+        let Some(nonces) = self.nonces else {
+            let calls = calls.into_iter().map(|(_, call)| call.map(PreparedCall::from)).collect();
+            let submissions = submit_valid_calls(self.node, self.officer, calls).await;
+            results.extend(round.iter().map(|call| call.position).zip(submissions));
+            return Ok(());
+        };
+        let executed = nonces.find_executed_calls(self.node).await?;
         let mut positions = Vec::new();
         let mut to_submit = Vec::new();
         for (unsent, call) in calls {
@@ -113,15 +144,20 @@ impl Rounds<'_> {
                 && let Err(error) = change
                     .check_not_in_missing_blocks(
                         self.node,
-                        (self.officer, &call.method),
+                        (self.officer, &unsent.call.method),
                         unsearched_period,
                     )
                     .await
             {
                 results.insert(unsent.position, Err(error));
             } else {
-                positions.push(unsent.position);
-                to_submit.push((self.nonces.at(unsent.position), call));
+                match call {
+                    Ok(call) => {
+                        positions.push(unsent.position);
+                        to_submit.push((nonces.at(unsent.position), call));
+                    }
+                    Err(error) => drop(results.insert(unsent.position, Err(error))),
+                }
             }
         }
         if !to_submit.is_empty() {
@@ -150,13 +186,11 @@ impl Rounds<'_> {
         // After a rejection, look up the key again: the conflicting transaction might be another
         // attempt of this request.
         let mut executed = BTreeMap::new();
-        if views.values().any(|view| view.status == Status::Rejected) {
-            executed = self
-                .nonces
-                .find_executed_calls(self.node)
-                .await
-                .map(|it| it.calls)
-                .unwrap_or_default();
+        if views.values().any(|view| view.status == Status::Rejected)
+            && let Some(nonces) = self.nonces
+        {
+            executed =
+                nonces.find_executed_calls(self.node).await.map(|it| it.calls).unwrap_or_default();
         }
         let mut to_retry = Vec::new();
         for call in round {
@@ -177,6 +211,26 @@ impl Rounds<'_> {
     }
 }
 
+/// Sends the valid calls of a request without an idempotency key. Returns one result for each call.
+pub(super) async fn run_without_key(
+    node: &dyn NodePort,
+    officer: OnBehalf,
+    calls: Vec<Result<PreparedCall, ApiError>>,
+) -> Vec<Result<TransactionId, ApiError>> {
+    let mut results = Results::new();
+    let mut unsent = Vec::new();
+    for (position, call) in (0..).zip(calls) {
+        match call {
+            Ok(call) => unsent.push(UnsentCall::new(position, call)),
+            Err(error) => drop(results.insert(position, Err(error))),
+        }
+    }
+    let deadline = Instant::now() + DEFAULT_WAIT;
+    let rounds = Rounds { node, officer, nonces: None, deadline, client_waits: false };
+    results.extend(rounds.run(unsent, |_: &Results| std::future::ready(())).await);
+    results.into_values().collect()
+}
+
 /// Whether the contract has rejected a transaction because another change came first.
 pub(super) fn is_version_conflict(view: &TransactionView) -> bool {
     ApiError::from_failed_transaction(view)
@@ -184,18 +238,21 @@ pub(super) fn is_version_conflict(view: &TransactionView) -> bool {
 }
 
 /// Splits the calls into the next round and the deferred calls. A call is deferred if the node must
-/// supply its version and an earlier call changes the same record log (the history of one
-/// authorization or withholding). All later calls on that log are deferred too, to keep their
+/// supply its version or consent and an earlier call changes the same record log (the history of
+/// one authorization or withholding). All later calls on that log are deferred too, to keep their
 /// order.
 fn split_next_round(unsent: Vec<UnsentCall>) -> (Vec<UnsentCall>, Vec<UnsentCall>) {
     let mut changed_logs = BTreeSet::new();
     let mut blocked_logs = BTreeSet::new();
     unsent.into_iter().partition(|call| {
-        let Some((operator, name)) = call.change.as_ref().map(Change::record_log_id) else {
+        let unguarded_change = Change::from_unguarded_call(&call.call);
+        let change = call.change.as_ref().or(unguarded_change.as_ref());
+        let Some((operator, name)) = change.map(Change::record_log_id) else {
             return true;
         };
         let log = (operator, name.to_vec());
-        if !changed_logs.insert(log.clone()) && call.change_needing_version().is_some() {
+        let reads_log = call.keeps_consent || call.change_needing_version().is_some();
+        if !changed_logs.insert(log.clone()) && reads_log {
             blocked_logs.insert(log.clone());
         }
         !blocked_logs.contains(&log)

@@ -163,6 +163,7 @@ async fn an_amendment_states_all_terms() {
     form.as_object_mut().unwrap().remove("valid_from");
     form["effective"] = json!("2026-11-22T03:00:00+03:00");
     form["record"] = json!("ab".repeat(32));
+    form["consent"] = json!(false);
     api.post(&format!("{PATH}/amend"), form).await;
     let args: Amend = last(&api, "amend", Role::Officer);
     assert_eq!((args.operator, args.effective_ms), (tag(), Some(1_795_305_600_000)));

@@ -118,5 +118,5 @@ async fn the_node_checks_guards_only_for_a_contract_that_does_not() {
     api.post(&format!("{PATH}/suspend"), urgent).await.problem(409, "contract-outdated");
     assert!(api.node.seen().calls.is_empty());
     api.post(&amend, amendment(3, &["valid_until"])).await;
-    assert!(!last::<Amend>(&api, "amend", Role::Officer).terms.consent);
+    assert!(last::<Amend>(&api, "amend", Role::Officer).terms.consent);
 }

@@ -4,6 +4,7 @@
 
 mod aeo;
 mod aeo_changes;
+mod aeo_consent;
 mod aeo_declarations;
 mod aeo_expiry;
 mod aeo_list;

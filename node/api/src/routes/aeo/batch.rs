@@ -16,9 +16,9 @@ use crate::{
     codes,
     error::ApiError,
     http::extract::{ApiJson, ApiQuery},
-    idempotency::{Reply, is_repetition, submit},
+    idempotency::{PreparedCall, Reply, is_repetition, submit},
     model::{TransactionAnswer, WaitParams},
-    ports::port::{NodePort, OfficerCall},
+    ports::port::NodePort,
     routes::transactions::{ItemAnswer, check_count, wait_for_each},
 };
 
@@ -126,7 +126,7 @@ impl BatchAnswer {
 }
 
 fn unsubmitted_row_result(
-    row: Result<OfficerCall, ApiError>,
+    row: Result<PreparedCall, ApiError>,
     mode: BatchMode,
 ) -> Option<ItemAnswer> {
     match row {

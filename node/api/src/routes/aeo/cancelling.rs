@@ -85,6 +85,7 @@ impl CancelScheduledForm {
                     node,
                     Amend { operator, number, effective_ms, terms },
                     guard,
+                    false,
                 )
                 .await;
             }

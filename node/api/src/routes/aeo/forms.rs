@@ -13,12 +13,15 @@ use serde_json::{Map, Value};
 use utoipa::ToSchema;
 
 use super::{
+    consent::fill_in_stored_consent,
     fields::{self, Operator},
     guarding,
     queries::find_by_number,
 };
 use crate::{
+    codes,
     error::{ApiError, Cause},
+    idempotency::PreparedCall,
     model::ConsistencyParam,
     ports::port::{NodePort, OfficerCall},
     routes::common::{
@@ -98,7 +101,8 @@ impl CertifyForm {
     }
 }
 
-/// New terms for an authorization. Specify all terms, including those that do not change.
+/// New terms for an authorization. Specify all terms, including those that do not change. Only
+/// `consent` always stays unchanged if it is omitted.
 #[derive(Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct AmendForm {
@@ -122,8 +126,9 @@ pub(crate) struct AmendForm {
     #[schema(format = Date, example = "2030-12-31")]
     valid_until: Option<String>,
     /// Whether the holder consents to benefits abroad, and therefore to being identified there.
-    #[serde(default)]
-    consent: bool,
+    /// If absent, the consent stays unchanged. If the amendment cannot keep a later change of the
+    /// consent, the request then fails with `later-amendment`.
+    consent: Option<bool>,
     /// Whether the member's law makes the identifier public. Default: false; without `scheme` and
     /// `identifier`, the published identifier stays unchanged.
     publish: Option<bool>,
@@ -152,12 +157,16 @@ pub(crate) struct AmendForm {
 
 impl AmendForm {
     /// Validates the request body, and builds the contract call `amend`.
-    pub(super) async fn into_call(self, node: &dyn NodePort) -> Result<OfficerCall, ApiError> {
+    pub(super) async fn into_call(self, node: &dyn NodePort) -> Result<PreparedCall, ApiError> {
         let operator = specified_operator(node, self.scheme, self.identifier)?;
         let number = fields::parse_number(&self.number)?;
         let effective_ms = times::parse_effective_ms(self.effective.as_ref())?;
+        let keeps_consent = self.consent.is_none();
         let (operator, identifier) = match operator {
             Some(operator) => {
+                if keeps_consent {
+                    catch_up(node, &number).await?;
+                }
                 (operator.tag, operator.into_public_identifier(self.publish == Some(true)))
             }
             None => {
@@ -180,10 +189,10 @@ impl AmendForm {
             types: self.types,
             roles: self.roles,
             valid_until: self.valid_until,
-            consent: self.consent,
+            consent: self.consent.unwrap_or_default(),
             record: self.record,
         };
-        let args = Amend { operator, number, effective_ms, terms: raw_terms.read(identifier)? };
+        let mut args = Amend { operator, number, effective_ms, terms: raw_terms.read(identifier)? };
         let mut guard = guarding::guard_for_version(self.follows);
         guard.renews_from = self.renew_from.map(|it| date("renew_from", &it)).transpose()?;
         guard.corrected_from = self.correct_from.map(|it| date("correct_from", &it)).transpose()?;
@@ -202,7 +211,19 @@ impl AmendForm {
         if !self.overwrite.is_empty() {
             guard.overwrite = parse_enum_set("overwrite", &self.overwrite)?;
         }
-        guarding::amendment_call(node, args, guard).await
+        if keeps_consent {
+            fill_in_stored_consent(node, &mut args, &guard).await?;
+        }
+        let call = guarding::amendment_call(node, args, guard, keeps_consent).await?;
+        Ok(PreparedCall { call, keeps_consent })
+    }
+}
+
+/// Waits until this node has every committed change of an authorization, which need not exist.
+async fn catch_up(node: &dyn NodePort, number: &str) -> Result<(), ApiError> {
+    match own_authorization(node, number, None, ConsistencyParam::Linearizable).await {
+        Err(error) if error.problem().code != codes::UNKNOWN_AUTHORIZATION => Err(error),
+        _ => Ok(()),
     }
 }
 
@@ -355,7 +376,7 @@ pub(crate) enum BatchRow {
 pub(in crate::routes) async fn read_row(
     node: &dyn NodePort,
     row: Value,
-) -> Result<OfficerCall, ApiError> {
+) -> Result<PreparedCall, ApiError> {
     let Value::Object(mut row) = row else {
         return Err(FieldError::new("row", "expected an object").into());
     };
@@ -365,10 +386,10 @@ pub(in crate::routes) async fn read_row(
         Some(_) => return Err(FieldError::new("action", "expected a string").into()),
     };
     match action {
-        Action::Certify => parse_form::<CertifyForm>(row)?.into_call(node),
+        Action::Certify => parse_form::<CertifyForm>(row)?.into_call(node).map(Into::into),
         Action::Amend => parse_form::<AmendForm>(row)?.into_call(node).await,
         Action::Suspend | Action::Reinstate | Action::Revoke | Action::Withdraw | Action::Annul => {
-            parse_form::<ChangeForm>(row)?.into_call(node, action).await
+            parse_form::<ChangeForm>(row)?.into_call(node, action).await.map(Into::into)
         }
     }
 }

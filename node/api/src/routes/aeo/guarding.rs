@@ -34,18 +34,23 @@ pub(super) fn guard_for_version(version: Option<u32>) -> Guard {
     guard
 }
 
-/// Builds the contract call for an amendment.
+/// Builds the contract call for an amendment. With `needs_version`, the call has a guard even if
+/// that is empty, so that the node can write the version into it.
 pub(super) async fn amendment_call(
     node: &dyn NodePort,
     args: Amend,
     guard: Guard,
+    needs_version: bool,
 ) -> Result<OfficerCall, ApiError> {
     let revision = contract_revision(node).await?;
     if revision < RENEWING_REVISION {
         refuse_unsupported_amendment(node, &args, &guard).await?;
     }
     if revision >= GUARDED_REVISION {
-        return Ok(guarded_call(Action::Amend, args, guard));
+        return Ok(match needs_version {
+            true => aeo_call(Action::Amend.name(), &(args, guard)),
+            false => guarded_call(Action::Amend, args, guard),
+        });
     }
     if let Some((history, effective_ms)) =
         checked_history(node, args.operator, &args.number, args.effective_ms, &guard).await?

@@ -7,6 +7,7 @@ pub(super) mod batch;
 pub(super) mod benefit;
 pub(super) mod cancelling;
 pub(super) mod commands;
+pub(crate) mod consent;
 pub(super) mod eligibility;
 pub(super) mod expiry;
 pub(super) mod fields;

@@ -11,9 +11,9 @@ use utoipa::{
 
 use crate::{
     error::ApiError,
-    idempotency::{Reply, submit_one},
+    idempotency::{PreparedCall, Reply, submit_one},
     model::{AsOf, AsOfExt, ConsistencyParam, TransactionAnswer, WaitParams},
-    ports::port::{NodePort, OfficerCall, QueryCall, Wait},
+    ports::port::{NodePort, QueryCall, Wait},
     routes::transactions::{missing_result_error, wait_for_each},
 };
 
@@ -80,7 +80,7 @@ pub(in crate::routes) async fn submit_and_wait(
     node: &dyn NodePort,
     officer: OnBehalf,
     wait: &WaitParams,
-    call: OfficerCall,
+    call: impl Into<PreparedCall>,
 ) -> CommandResult {
     let wait_condition = wait.to_wait()?;
     let id = submit_one(node, officer, call, Reply::Transaction).await?;

@@ -216,7 +216,7 @@ impl Planner<'_> {
         for plan_result in plans {
             results.push(match plan_result.as_ref().ok().and_then(Plan::first_request) {
                 Some(request) => {
-                    Some(read_row(self.node, request.clone()).await.map(|it| calls.push(it)))
+                    Some(read_row(self.node, request.clone()).await.map(|it| calls.push(it.call)))
                 }
                 None => None,
             });

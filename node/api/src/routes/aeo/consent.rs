@@ -1,0 +1,70 @@
+//! Keeps the holder's consent unchanged in an amendment that omits it.
+//!
+//! The contract's `amend` takes all terms, so the node fills in the stored consent. It does so
+//! again just before it signs, and the call names the version that the node has read. A concurrent
+//! change therefore makes the node sign again, and is never undone.
+
+use precinto_protocol::{
+    aeo::{
+        Amend,
+        schedule::{Guard, Guarded, amendments_after, deciding_at, first_day},
+    },
+    cbor,
+};
+
+use super::versions::History;
+use crate::{codes, error::ApiError, ports::port::NodePort};
+
+/// Sets the consent in `args` to the value that changes it at no time. Returns the version of the
+/// authorization, or 0 if it is unknown: an earlier row of the same batch may grant it.
+pub(super) async fn fill_in_stored_consent(
+    node: &dyn NodePort,
+    args: &mut Amend,
+    guard: &Guard,
+) -> Result<usize, ApiError> {
+    let history = History::read(node, args.operator, &node.member(), &args.number).await?;
+    let moments = &history.moments;
+    if moments.is_empty() {
+        return Ok(0);
+    }
+    let from_ms =
+        args.effective_ms.unwrap_or(history.read_at.time_ms).max(first_day(moments).start_ms());
+    let mut consent = history.terms(deciding_at(moments, from_ms).terms).consent;
+    let mut changes_later = false;
+    for index in amendments_after(moments, from_ms) {
+        changes_later |= history.terms(index).consent != consent;
+        consent = history.terms(index).consent;
+    }
+    // A correction and a renewal build on the last terms. But a renewal without consent withdraws
+    // it immediately, which would bring a scheduled withdrawal forward.
+    let keeps_later_changes =
+        guard.corrected_from.is_some() || (guard.renews_from.is_some() && consent);
+    if changes_later && !keeps_later_changes {
+        let detail = "another amendment changes the holder's consent at a later time, so this one must specify `consent`";
+        return Err(ApiError::new("later-amendment", detail));
+    }
+    args.terms.consent = consent;
+    Ok(moments.len())
+}
+
+/// Returns the encoded arguments of an amendment, with the consent that is stored now.
+pub(crate) async fn encode_with_stored_consent(
+    node: &dyn NodePort,
+    encoded_args: &[u8],
+) -> Result<Vec<u8>, ApiError> {
+    // The earliest contract module takes no guard.
+    let unguarded_args = cbor::decode::<Amend>(encoded_args).ok();
+    if let Some(mut args) = unguarded_args {
+        fill_in_stored_consent(node, &mut args, &Guard::default()).await?;
+        return Ok(cbor::encode(&args));
+    }
+    let (mut args, guard): Guarded<Amend> =
+        cbor::decode(encoded_args).map_err(|error| ApiError::undecodable("an amendment", error))?;
+    let version = fill_in_stored_consent(node, &mut args, &guard).await?;
+    // The contract refuses an older version itself. A newer one could exist by then, with a consent
+    // that this node has not read.
+    if guard.follows.is_some_and(|expected| expected as usize > version) {
+        guard.check_version(version).map_err(|detail| ApiError::new(codes::NOT_NEWEST, detail))?;
+    }
+    Ok(cbor::encode(&(args, guard)))
+}
