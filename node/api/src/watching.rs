@@ -60,7 +60,8 @@ impl Watch {
         Watch {
             operators: operators.keys().cloned().collect(),
             firms: operators.into_iter().filter_map(|(tag, firm)| Some((tag, firm?))).collect(),
-            seen_ms: decode(values, "seen"),
+            seen_ms: decode(values, "seen")
+                .or_else(|| with_prefix(values, "first-seen/").into_values().min()),
             dismissed: with_prefix(values, "dismissed/"),
             findings: with_prefix(values, "finding/"),
             told: with_prefix(values, "shown/"),
@@ -114,7 +115,14 @@ impl WatchLists {
             let mut watch = before.clone();
             change(&mut watch)?;
             if watch != before {
+                let is_first_time = !values.contains_key("seen")
+                    && before.seen_ms.is_none_or(|seen_ms| Some(seen_ms) == watch.seen_ms);
                 apply_difference(values, &before.to_values(), watch.to_values());
+                // The first value of `seen_ms` is only a default. It gets a key of its own, so that
+                // it cannot replace an earlier value at a sibling, and hide notices there.
+                if is_first_time && let Some(seen_ms) = values.remove("seen") {
+                    values.insert(format!("first-seen/{seen_ms}"), seen_ms);
+                }
             }
             Ok(watch)
         })

@@ -315,7 +315,9 @@ fn create_successor(
     let config = NodeConfig::read(&file)?;
     reencrypt(config.secret_files(), &old.secrets, &config.secrets)
         .context("the new node needs the key that encrypted the old node's keys: --key-source can name another source of it")?;
-    transfer_webhooks(&config.open_member_store(old.node)?, old.node, new.node)?;
+    let store = config.open_member_store()?;
+    store.migrate_webhooks(&config.webhooks, old.node)?;
+    transfer_webhooks(&store, old.node, new.node)?;
     let addresses = match new.address.is_empty() {
         true => vec![config.p2p.to_string()],
         false => new.address.clone(),
@@ -372,7 +374,7 @@ fn restore_accounts_and_tokens(
         .iter()
         .filter_map(|(name, digest)| Some((name.clone(), digest.parse().ok()?)))
         .collect();
-    let store = NodeConfig::read(&staging_dir.join(NODE_FILE))?.open_member_store(node)?;
+    let store = NodeConfig::read(&staging_dir.join(NODE_FILE))?.open_member_store()?;
     let restored = restore_accounts(&users, store, disable, &digests, &format!("restored-{node}"))
         .context("failed to restore the accounts")?;
     for (account, token) in &restored.tokens {

@@ -128,6 +128,11 @@ impl<S: Send + Sync> FromRequestParts<S> for Caller {
 pub(crate) fn require_account(state: &AppState, request: &mut Request) -> Result<(), ApiError> {
     let caller = authenticate_request(state, request)?;
     scope::check_route(&caller, request)?;
+    // A sibling may have revoked this credential. The operator's initial accounts keep working.
+    if !caller.login().account.is_initial() && state.account_siblings().is_starting() {
+        let detail = "this node has not received the accounts from its member's other nodes yet";
+        return Err(ApiError::new(codes::NOT_CAUGHT_UP, detail).retryable());
+    }
     request.extensions_mut().insert(caller);
     Ok(())
 }

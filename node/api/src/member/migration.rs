@@ -42,15 +42,23 @@ impl MemberStore {
         self.import_json(&saved_dir.join("grounds.json"), grounds::SECTION, |values: Values| {
             values
         })?;
+        for directory in ["watch", "mappings"] {
+            // The removal fails if the directory is absent or has other files, which is harmless.
+            fs::remove_dir(saved_dir.join(directory)).ok();
+        }
+        self.migrate_webhooks(webhooks_file, node)
+    }
+
+    /// Imports only the webhooks of `node`.
+    ///
+    /// # Errors
+    /// See [`MemberStore::migrate`].
+    pub fn migrate_webhooks(&self, webhooks_file: &Path, node: NodeId) -> Result<(), StoreError> {
         if webhooks_file.exists() {
             let text = read_secret(webhooks_file, self.file_key())?;
             let values = webhooks::convert_old_file(&text, node);
             let values = values.map_err(|problem| StoreError::new(webhooks_file, problem))?;
             self.import(webhooks_file, webhooks::SECTION, &values)?;
-        }
-        for directory in ["watch", "mappings"] {
-            // The removal fails if the directory is absent or has other files, which is harmless.
-            fs::remove_dir(saved_dir.join(directory)).ok();
         }
         Ok(())
     }

@@ -87,7 +87,7 @@ impl Siblings {
     /// If the store cannot be written.
     pub fn mark_outdated(&self, node: NodeId) -> Result<(), StoreError> {
         self.state.send_modify(|state| {
-            state.links.entry(node).and_modify(|link| link.has_refused = true);
+            state.awaited.remove(&node);
         });
         self.store.change(SECTION, |values| {
             values.insert(format!("outdated/{node}"), true.into());

@@ -45,8 +45,8 @@ pub(super) struct State {
     pub(super) retired: BTreeSet<NodeId>,
     /// Whether this node is up to date with the ledger.
     pub(super) is_ready: bool,
-    /// Whether [`Siblings::await_first_exchange`] has returned.
-    has_started: bool,
+    /// The siblings whose changes this node has yet to request since its start.
+    pub(super) awaited: BTreeSet<NodeId>,
 }
 
 /// The progress of the replication with one sibling.
@@ -60,8 +60,6 @@ pub(super) struct Link {
     pub(super) confirmed: u64,
     /// The newest sequence number that this node has failed to send since the last contact.
     pub(super) failed: Option<u64>,
-    /// Whether the sibling has refused an update of this run, because it is outdated.
-    pub(super) has_refused: bool,
     /// The last time at which this node had all of the sibling's entries.
     pub(super) complete_at: Option<Instant>,
     /// The last time at which the sibling reported being ready, or else the creation of the link.
@@ -93,7 +91,7 @@ impl Siblings {
             received: 0,
             confirmed: 0,
             failed: None,
-            has_refused: false,
+
             complete_at: None,
             ready_at: Instant::now(),
         };
@@ -102,6 +100,10 @@ impl Siblings {
             for node in active {
                 state.links.entry(*node).or_insert(new_link);
             }
+            // Once this node is up to date, the list of active siblings is complete.
+            state
+                .awaited
+                .retain(|node| !retired.contains(node) && (!is_ready || active.contains(node)));
             state.retired = retired;
             state.is_ready = is_ready;
         });
@@ -122,30 +124,35 @@ impl Siblings {
         self.state.send_modify(|state| {
             if let Some(link) = state.links.get_mut(&node) {
                 link.failed = link.failed.max(Some(sequence));
+                if link.ready_at.elapsed() >= START_WAIT {
+                    state.awaited.remove(&node);
+                }
             }
         });
     }
 
-    /// Waits for a limited time until this node has the changes of the `expected` siblings. A node
-    /// calls this before it serves clients, so that it knows of the tokens revoked in its absence.
-    pub async fn await_first_exchange(&self, expected: &[NodeId]) {
-        let is_settled = |state: &State| {
-            expected.iter().all(|node| {
-                // An outdated sibling may have been upgraded since, so it must refuse again.
-                let is_done = |link: &Link| link.complete_at.is_some() || link.has_refused;
-                state.retired.contains(node) || state.links.get(node).is_some_and(is_done)
-            })
-        };
+    /// Sets the siblings whose changes a starting node needs, above all the tokens that were
+    /// revoked in its absence.
+    pub fn expect(&self, nodes: Vec<NodeId>) {
+        self.state.send_modify(|state| state.awaited = nodes.into_iter().collect());
+    }
+
+    /// Waits for a limited time until this node has the changes of the expected siblings.
+    pub async fn await_first_exchange(&self) {
+        let is_settled = |state: &State| state.awaited.is_empty();
         if timeout(START_WAIT, self.state.subscribe().wait_for(is_settled)).await.is_err() {
-            tracing::warn!(nodes = ?expected, "starting without the latest decisions of the member's other nodes");
+            tracing::warn!("starting without the latest decisions of the member's other nodes");
         }
-        self.state.send_modify(|state| state.has_started = true);
+        // A restored node can request nothing from a sibling that its ledger does not list yet.
+        // Such a sibling stays awaited.
+        self.state.send_modify(|State { awaited, links, .. }| {
+            awaited.retain(|node| !links.contains_key(node))
+        });
     }
 
     /// Whether this node is still waiting for its first exchange with a sibling.
     pub(crate) fn is_starting(&self) -> bool {
-        let state = self.state.borrow();
-        !state.has_started && !state.links.is_empty()
+        !self.state.borrow().awaited.is_empty()
     }
 
     /// Waits briefly until the siblings have stored all changes so far. Returns the siblings that
@@ -159,8 +166,11 @@ impl Siblings {
                     || self.is_outdated(*node)
             })
         };
-        timeout(CONFIRMATION_WAIT, self.state.subscribe().wait_for(is_settled)).await.ok();
-        let mut links = self.state.borrow().links.clone();
+        let mut states = self.state.subscribe();
+        let mut links = match timeout(CONFIRMATION_WAIT, states.wait_for(is_settled)).await {
+            Ok(Ok(state)) => state.links.clone(),
+            _ => self.state.borrow().links.clone(),
+        };
         links.retain(|_, link| link.confirmed < sequence);
         links.keys().for_each(|node| self.record_failure(*node, sequence));
         links.into_keys().collect()

@@ -357,3 +357,45 @@ fn the_files_of_two_old_nodes_add_up_and_undo_no_later_deletion() {
     let mappings = Vec::from_iter(mappings.iter().map(|it| format!("{} {}", it.name, it.mapping)));
     assert_eq!(mappings, [r#"daily {"sheet":1}"#, r#"daily (2) {"sheet":0}"#]);
 }
+
+#[test]
+fn a_first_visit_at_one_node_hides_no_notice_of_the_other() {
+    let [one, other] = [0, 1].map(|id| Node::new(id, &[]));
+    let lists_of = |node: &Node| WatchLists::new(node.siblings.store.clone());
+    let set_seen = |node, seen_ms| {
+        let change = |watch: &mut crate::watching::Watch| {
+            watch.seen_ms = Some(seen_ms);
+            Ok(())
+        };
+        assert!(lists_of(node).change("ana", change).is_ok());
+    };
+    set_seen(&one, 5);
+    for expected_ms in [5, 9] {
+        set_seen(&other, 9);
+        one.synchronize(&other);
+        assert_eq!(lists_of(&one).read("ana").seen_ms, Some(expected_ms));
+    }
+}
+
+#[tokio::test]
+async fn disabling_an_unshared_account_disables_its_copies() {
+    let (copy, token) = account("risk");
+    let [one, other] = [0, 1].map(|id| Node::new(id, std::slice::from_ref(&copy)));
+    one.accounts.set_disabled("risk", true).await.unwrap();
+    one.synchronize(&other);
+    other.accounts.share_all().unwrap();
+    assert!(!other.accepts(&token));
+}
+
+#[tokio::test]
+async fn a_sibling_cannot_delete_a_revocation() {
+    let (copy, token) = account("risk");
+    let [honest, compromised] = [0, 1].map(|id| Node::new(id, std::slice::from_ref(&copy)));
+    honest.accounts.revoke_token("risk", "0").await.unwrap();
+    honest.synchronize(&compromised);
+    let delete_all = |values: &mut Values| Ok::<_, StoreError>(std::mem::take(values));
+    compromised.siblings.store.change("accounts", delete_all).unwrap();
+    honest.synchronize(&compromised);
+    honest.accounts.import(copy).await.unwrap();
+    assert!(!honest.accepts(&token));
+}

@@ -5,12 +5,19 @@
 //! receiver's own entries. After a restart of either node, both start again at 0. Updates can
 //! therefore be lost, repeated or reordered, and a node can be restored from any backup.
 
-use precinto_protocol::identity::{NodeId, Role};
+use precinto_protocol::{
+    aeo::DAY_MS,
+    identity::{NodeId, Role},
+};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use tokio::time::Instant;
 
-use super::{Siblings, profile, section::Entry, store::Page};
+use super::{
+    Siblings, profile,
+    section::{Entry, Section},
+    store::Page,
+};
 use crate::{
     access::accounts,
     audit::{Act, Kind},
@@ -20,6 +27,10 @@ use crate::{
 
 /// Maximum number of changes in one line of the audit trail, whose lines have a limited length.
 const CHANGES_PER_LINE: usize = 10;
+
+/// A received entry may be a thousand years ahead. No wrong clock gets that far, and a later write
+/// of the key always remains possible.
+const MAX_TIME_AHEAD_MS: u64 = 1000 * 365 * DAY_MS;
 
 #[derive(Serialize, Deserialize)]
 struct Update {
@@ -60,12 +71,17 @@ impl Siblings {
         }
         let update: Update = serde_json::from_slice(update)?;
         let Page { after, until, is_last, sections } = update.page;
-        for (name, entries) in sections {
-            self.audit(sender, &name, &entries)?;
+        for (name, mut entries) in sections {
+            let section = self.store.section(&name);
+            entries.retain(|entry| is_acceptable(&section, entry));
+            // Nothing is applied unaudited, except revocations, which only take access away.
+            let audit_result = self.audit(sender, &name, &entries);
+            entries.retain(|entry| audit_result.is_ok() || is_revocation(&section, entry));
             self.store.merge(&name, entries)?;
             if let Some(accounts) = self.accounts.as_ref().filter(|_| name == accounts::SECTION) {
                 accounts.reload()?;
             }
+            audit_result?;
         }
         let mut is_equal = false;
         self.state.send_modify(|state| {
@@ -76,7 +92,7 @@ impl Siblings {
                 link.confirmed = 0;
             }
             if update.receiver_run == self.run {
-                link.confirmed = link.confirmed.max(update.received);
+                link.confirmed = update.received;
             }
             // The page leaves a gap if the sender does not know yet that this node has restarted.
             let is_contiguous = after <= link.received;
@@ -85,6 +101,7 @@ impl Siblings {
             }
             if is_contiguous && is_last {
                 link.complete_at = Some(Instant::now());
+                state.awaited.remove(&sender);
                 is_equal = link.confirmed >= self.store.sequence();
             }
             if update.is_ready {
@@ -126,4 +143,15 @@ impl Siblings {
         }
         Ok(())
     }
+}
+
+/// Rejects the entries that only a compromised sibling sends: the deletion of a revocation, and a
+/// write so late that nobody could replace it.
+fn is_acceptable(section: &Section, entry: &Entry) -> bool {
+    (entry.content.is_some() || !is_revocation(section, entry))
+        && entry.time_ms < now_ms() + MAX_TIME_AHEAD_MS
+}
+
+fn is_revocation(section: &Section, entry: &Entry) -> bool {
+    section.key_of(entry).is_some_and(|key| key.starts_with(accounts::REVOCATION_PREFIX))
 }

@@ -19,6 +19,7 @@ use crate::{
     event_source::{EventSource, matches_topic},
     feed::StateFeed,
     http::{limits::EVENT_PAGE_SIZE, outbound::Outbound},
+    member::Siblings,
     ports::port::{Cursor, EventView, NodeError},
     routes::EventData,
 };
@@ -117,6 +118,7 @@ pub(super) struct Delivery {
     source: EventSource,
     client: Outbound,
     store: Store,
+    siblings: Siblings,
     pub(super) progress: Arc<Progress>,
 }
 
@@ -126,9 +128,10 @@ impl Delivery {
         (channel, source): (Hash, EventSource),
         client: Outbound,
         store: Store,
+        siblings: Siblings,
         progress: Arc<Progress>,
     ) -> Delivery {
-        Delivery { webhook: webhook.clone(), channel, source, client, store, progress }
+        Delivery { webhook: webhook.clone(), channel, source, client, store, siblings, progress }
     }
 
     /// Delivers events, or the pages of a feed, until the node stops or the receiver is gone.
@@ -168,6 +171,14 @@ impl Delivery {
                 Err(error) if error.code == codes::HISTORY_NOT_HELD => {
                     match self.await_history().await {
                         Ok(None) => {}
+                        // The owner may have these events, and must not find them skipped.
+                        Ok(Some(_)) if self.siblings.active().contains(&self.webhook.owner) => {
+                            self.progress.record_receiver_failure(format!(
+                                "this node lacks the next events; start node {}",
+                                self.webhook.owner
+                            ));
+                            sleep(LONGEST_PAUSE).await;
+                        }
                         Ok(Some(first_available)) => self.report_missed(first_available).await?,
                         Err(error) => self.record_error_and_pause(&error).await,
                     }

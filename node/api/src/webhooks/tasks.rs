@@ -140,6 +140,7 @@ impl Tasks {
             (self.node.channel(), self.event_source(webhook.received)),
             self.client.clone(),
             self.store.clone(),
+            self.siblings.clone(),
             progress.clone(),
         );
         let feed_and_trail = self.feed_and_trail.get().filter(|_| webhook.feed.is_some()).cloned();

@@ -150,7 +150,7 @@ async fn the_number_of_decisions_is_bounded() {
 #[tokio::test]
 async fn a_sibling_that_lacks_the_name_keeps_the_decision_and_a_dispute_reopens_it() {
     let first = with_operators().await;
-    let second = sibling_of(&first).await;
+    let second = sibling_of(&first);
     let decision = confirm(&first, "Lanaz del Este", "N-0").await.json();
     synchronize(&first, &second);
     assert_eq!(second.get(PATH).await.json(), json!({ "spellings": [] }));

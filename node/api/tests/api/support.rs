@@ -100,11 +100,10 @@ pub(crate) fn restart_with(api: Api, sso: Option<Sso>) -> Api {
 }
 
 /// Returns node 2 of the member whose node 1 is `first`. Only [`synchronize`] carries their updates.
-pub(crate) async fn sibling_of(first: &Api) -> Api {
+pub(crate) fn sibling_of(first: &Api) -> Api {
     let second = restart_as(2, unaudited_api(false), None);
     for (api, other) in [(first, 2), (&second, 1)] {
         api.siblings.set_nodes(&[other].into(), [].into(), true);
-        api.siblings.await_first_exchange(&[]).await;
     }
     synchronize(first, &second);
     second

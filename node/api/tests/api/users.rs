@@ -139,7 +139,7 @@ async fn only_admins_manage_accounts() {
 #[tokio::test]
 async fn a_revocation_names_the_siblings_that_lack_it_and_is_audited_there() {
     let first = api();
-    let second = sibling_of(&first).await;
+    let second = sibling_of(&first);
     let status_at_second =
         async || second.call(Method::GET, OFFICER, "/v1/status", None).await.status;
     let olga = post(&first, "/v1/users/olga/enable", None).await.json();
@@ -152,6 +152,8 @@ async fn a_revocation_names_the_siblings_that_lack_it_and_is_audited_there() {
     let problems = first.call(Method::GET, ADMIN, "/v1/problems", None).await.json().to_string();
     assert!(problems.contains("member-differs") && problems.contains("release 0.5"), "{problems}");
     assert_eq!(status_at_second().await, 200);
+    second.siblings.expect(vec![1]);
+    assert_eq!(status_at_second().await, 503, "a starting node first asks its sibling");
 
     synchronize(&first, &second);
     assert_eq!(status_at_second().await, 401);
@@ -162,7 +164,7 @@ async fn a_revocation_names_the_siblings_that_lack_it_and_is_audited_there() {
 #[tokio::test]
 async fn a_password_works_at_the_sibling_until_the_account_is_disabled() {
     let first = api();
-    let second = sibling_of(&first).await;
+    let second = sibling_of(&first);
     post(
         &first,
         "/v1/users",

@@ -411,7 +411,7 @@ async fn a_sibling_continues_an_old_webhook_from_the_last_exchanged_cursor() {
     let first = restart(first);
     assert!(!old_file.exists());
     add(&first, json!({ "url": url, "received": true })).await;
-    let second = sibling_of(&first).await;
+    let second = sibling_of(&first);
     let cursor_at = async |api: &Api| {
         list(api).await.as_array().unwrap().iter().find(|it| it["id"] == "01").unwrap()["cursor"]
             .clone()

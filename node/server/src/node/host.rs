@@ -182,7 +182,7 @@ impl Host {
             Box::new(CancellableCode { code: CodeDirectory(config.code.clone()), cancelled });
         let (tools, engine_fingerprint) =
             boot::create_execution_tools(precinto_execution::Runtime::new, code, &config.data)?;
-        let main_store = config.open_member_store(config.node)?;
+        let main_store = config.open_member_store()?;
         let accounts = Accounts::open(&config.users, main_store.clone(), config.sessions)?;
         let (audit_trail, writer) =
             Trail::open(&config.audit, config.data.join(CONFIGURATION_FILE).exists())?;

@@ -115,7 +115,6 @@ impl RunningChannel {
         for key in ["identity.key", "network.key", "attestation.key", "lookup.key"] {
             config.key(key)?;
         }
-        let siblings = member::open_siblings(&host, &config)?;
         let halt = Halt::open(&config.data)?;
         let metrics = Metrics::register(&registry)?;
         let disk = health::open_disk(&config)?;
@@ -127,6 +126,8 @@ impl RunningChannel {
             tokio::task::spawn_blocking(move || boot::open(&data, &genesis, node, &tools)).await??
         };
         let Channel { directory, raft_log, ledger, executor } = opened;
+        // The ledger is locked now, so no process of an earlier release still uses the old files.
+        let siblings = member::open_siblings(&host, &config)?;
         let origin = origin(&config, &executor)?;
         let head = ledger.head().expect("an opened channel has a genesis");
         tracing::info!(height = head.block.height, "opened the ledger");
@@ -135,7 +136,7 @@ impl RunningChannel {
         let node = this_node(&config, &nodes, &contacts, &raft_log)?;
         metrics.set_info(&genesis.name, node.id, &node.member);
         let known_nodes = KnownNodes { node: &node, nodes: &nodes, contacts: &contacts };
-        let expected_siblings = member::expected_siblings(&known_nodes);
+        siblings.expect(member::expected_siblings(&known_nodes));
         let replica_config = replica_config(&config, known_nodes, origin, &executor)?;
         let replica =
             Replica::new(replica_config, LogPort(raft_log.clone()), applied_position(&head))?;
@@ -210,7 +211,7 @@ impl RunningChannel {
         housekeeping.start();
         owner::spawn_task("link", shared.link_watch().run());
         fetcher.start();
-        shared.siblings.await_first_exchange(&expected_siblings).await;
+        shared.siblings.await_first_exchange().await;
         let running = RunningChannel {
             node: shared.node.id,
             raft: shared.raft,

@@ -4,23 +4,18 @@ use std::{collections::BTreeMap, fmt::Debug};
 
 use anyhow::Context;
 use precinto_api::member::{MemberStore, Profile, Safeguards};
-use precinto_protocol::{hash::tagged, identity::NodeId};
+use precinto_protocol::hash::tagged;
 
 use super::{NodeConfig, SSO_KEY_FILE};
 
 impl NodeConfig {
-    /// Opens the channel's member store, and imports the files of earlier releases. `files_node` is
-    /// the node that wrote those files.
+    /// Opens the channel's member store.
     ///
     /// # Errors
     /// If a file is damaged, or cannot be decrypted.
-    pub fn open_member_store(&self, files_node: NodeId) -> anyhow::Result<MemberStore> {
+    pub fn open_member_store(&self) -> anyhow::Result<MemberStore> {
         let store = MemberStore::open(&self.saved_dir, self.secrets.key()?.cloned());
-        let store = store.context("failed to open the member store")?;
-        store
-            .migrate(&self.saved_dir, &self.webhooks, files_node)
-            .context("failed to move a file of an earlier release into the member store")?;
-        Ok(store)
+        store.context("failed to open the member store")
     }
 
     /// Returns the node's safeguards, and the settings that clients would notice if they differed

@@ -177,6 +177,11 @@ impl Account {
         seeds.map(|seed| derive_pseudonym(seed, channel)).collect()
     }
 
+    /// Whether the account was created together with its node. Such accounts are named after roles.
+    pub(crate) fn is_initial(&self) -> bool {
+        !self.is_shared() && self.name.parse::<Role>().is_ok()
+    }
+
     /// Whether all nodes of the member have the account.
     pub(crate) fn is_shared(&self) -> bool {
         self.claim.is_some()

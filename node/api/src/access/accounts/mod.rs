@@ -8,7 +8,7 @@
 //!
 //! A *shared* account is in the member store, and works at all nodes of the member. A *local*
 //! account is in this node's accounts file: it is an initial account, or dates from an earlier
-//! release. Sessions are always local.
+//! release. The manual calls it *unshared*. Sessions are always local.
 
 mod account;
 mod account_set;
@@ -43,7 +43,7 @@ use last_use::LastUse;
 use password::Hasher;
 pub use sessions::SessionLimits;
 use sessions::Sessions;
-pub(crate) use shared::{SECTION, describe_changes};
+pub(crate) use shared::{REVOCATION_PREFIX, SECTION, describe_changes};
 pub(crate) use sso::SsoIdentity;
 use storage::Storage;
 use throttle::Throttle;

@@ -29,6 +29,8 @@ use crate::member::{Values, apply_difference, decode, with_prefix};
 /// The section of the member store.
 pub(crate) const SECTION: &str = "accounts";
 
+pub(crate) const REVOCATION_PREFIX: &str = "revoked/";
+
 /// The initial account that no sibling can replace, so that each node's operator keeps access.
 pub(super) const EMERGENCY_ACCOUNT: &str = "admin";
 
@@ -84,7 +86,7 @@ fn to_values(account: &Account) -> Values {
     let mut values = Values::from([header_entry(account)]);
     values.insert(format!("roles/{seed}"), json!(Roles(account.roles.clone())));
     values.extend(account.password.as_ref().map(|hash| (format!("password/{seed}"), json!(hash))));
-    values.extend(account.disabled.then(|| (format!("disabled/{seed}"), true.into())));
+    values.extend(account.disabled.then(|| (disabled_key(account), true.into())));
     for token in &account.tokens {
         values.insert(format!("token/{seed}/{}", token.sha256.to_hex()), json!(token));
     }
@@ -112,8 +114,18 @@ pub(super) fn revoke(values: &mut Values, account: &Account, token: &ApiToken) {
     values.insert(revocation_key(token), json!({ "user": account.name, "revoked": token.name }));
 }
 
+/// Stores whether a local account is disabled, which also disables its copies at other nodes.
+pub(super) fn write_disabled(values: &mut Values, account: &Account) {
+    values.remove(&disabled_key(account));
+    values.extend(account.disabled.then(|| (disabled_key(account), true.into())));
+}
+
+fn disabled_key(account: &Account) -> String {
+    format!("disabled/{}", account.pseudonym_seed.to_hex())
+}
+
 fn revocation_key(token: &ApiToken) -> String {
-    format!("revoked/{}", token.sha256.to_hex())
+    format!("{REVOCATION_PREFIX}{}", token.sha256.to_hex())
 }
 
 /// Returns the accounts that are in force at a node with these local accounts.
@@ -140,6 +152,8 @@ pub(super) fn combine(local: &[Account], values: &Values) -> AccountSet {
                 winner.former_seeds.insert(account.pseudonym_seed);
             }
         } else if account.validate().is_ok() {
+            account.disabled |=
+                account.name != EMERGENCY_ACCOUNT && values.contains_key(&disabled_key(&account));
             account.tokens.retain(|token| !values.contains_key(&revocation_key(token)));
             names_by_identity.extend(account.sso.clone().map(|it| (it, account.name.clone())));
             winners.insert(account.name.clone(), account);

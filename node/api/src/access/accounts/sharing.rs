@@ -3,7 +3,7 @@
 //! Release 0.5 recorded no revocations. Merging two nodes' versions of an account could therefore
 //! revive a token, so an admin chooses one version.
 
-use precinto_protocol::{hash::Hash, identity::Role};
+use precinto_protocol::hash::Hash;
 
 use super::{
     Account, AccountError, Accounts,
@@ -32,11 +32,10 @@ impl Accounts {
         })
     }
 
-    /// Returns the names of the local accounts, except the initial ones, which are named after
-    /// their roles and are local on purpose.
+    /// Returns the names of the local accounts, except the initial ones, which are local on purpose.
     pub(crate) fn unshared_names(&self) -> Vec<String> {
         let mut accounts = self.list();
-        accounts.retain(|account| !account.is_shared() && account.name.parse::<Role>().is_err());
+        accounts.retain(|account| !account.is_shared() && !account.is_initial());
         accounts.iter().map(|account| account.name.clone()).collect()
     }
 

@@ -70,6 +70,9 @@ impl Storage {
                 for token in old.tokens.iter().filter(|it| after.find_token(&it.sha256).is_none()) {
                     shared::revoke(values, account, token);
                 }
+                if account.disabled != old.disabled {
+                    shared::write_disabled(values, account);
+                }
                 if !account.is_shared() {
                     local.push(Account::clone(account));
                 } else if !Arc::ptr_eq(old, account) {

@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use anyhow::Context;
 use precinto_api::{Accounts, member::Siblings};
 use precinto_protocol::identity::NodeId;
 
@@ -23,8 +24,9 @@ fn replicated_accounts(host: &Host) -> Option<Accounts> {
 pub(super) fn open_siblings(host: &Host, config: &NodeConfig) -> anyhow::Result<Siblings> {
     let store = match host.main {
         None => host.main_store.clone(),
-        Some(_) => config.open_member_store(config.node)?,
+        Some(_) => config.open_member_store()?,
     };
+    store.migrate(&config.saved_dir, &config.webhooks, config.node).context("failed to move a file of an earlier release into the member store; repair or remove that file")?;
     Ok(Siblings::new(config.node, store, replicated_accounts(host), host.audit_trail.clone()))
 }
 
