@@ -106,7 +106,7 @@ def history(api: Api, number: str) -> list[tuple[str, str, str]]:
 STATE = """
     SELECT number, height,
         (SELECT count(*) FROM aeo_transition t WHERE (t.member, t.number) = (s.member, s.number)), standing
-    FROM aeo_standing s
+    FROM aeo_standing s WHERE member = %s
 """
 
 
@@ -122,7 +122,7 @@ class Observer:
         before: dict[str, tuple[Any, ...]] = {}
         with psycopg.connect(self.database, autocommit=True) as connection:
             while not stop.wait(0.05):
-                now = {row[0]: row[1:] for row in connection.execute(STATE)}
+                now = {row[0]: row[1:] for row in connection.execute(STATE, [MEMBER])}
                 if now == before:
                     continue
                 self.progress.append(time.monotonic())

@@ -3,6 +3,10 @@ mirror.
 
 Each fault hits the node that the proxy uses. The run fails if a write is lost or applied twice, or if the
 mirror shows an older state or ends unlike the nodes. It reports the longest pauses, whose target is 10 s.
+
+Between the faults, every shared kind of decision changes, and both nodes must then give the same responses.
+A token is revoked during each fault. An event webhook must deliver every write.
+
 The script needs root, HAProxy and PostgreSQL. After a failure, it keeps its directory.
 """
 
@@ -24,7 +28,11 @@ import psycopg
 
 import rate
 from clients import Observer, Writer, history
-from network import PORT, PROXY, ROOT, Network, Node, isolate, until
+from decisions import Decisions
+from handshake import check_slow_handshakes
+from network import MEMBER, PORT, PROXY, ROOT, Network, Node, isolate, until
+from partners import Partners
+from receiver import EVENTS_PATH, URL, Receiver
 
 MIRROR = ROOT / "examples/postgres-mirror"
 KINDS = ["kill", "cut-off", "restore"]
@@ -46,11 +54,30 @@ def start_mirror(network: Network, cleanup: ExitStack) -> str:
     return database
 
 
+def replace_without_partners(network: Network, decisions: Decisions) -> None:
+    """Replaces the learner from a backup that predates all records and decisions, while no owner delivers.
+
+    Uruguay's node is stopped. Peru's node is needed for the quorum, but its agreement has ended.
+    """
+    uruguay = decisions.partners.uruguay
+    voter, learner = network.pair
+    network.kill(uruguay)
+    network.kill(learner)
+    network.catch_up(voter)
+    network.restore(learner)
+    decisions.compare(is_idle=True)
+    network.start(uruguay)
+    network.wait_ready(uruguay)
+    print("a replaced node got the decisions and the partners' records from its sibling alone", flush=True)
+
+
 class Run:
     """The faults, and the clients that must survive them."""
 
-    def __init__(self, network: Network, database: str, *, keyed: bool) -> None:
+    def __init__(self, network: Network, decisions: Decisions, database: str, *, keyed: bool) -> None:
         self.network = network
+        self.decisions = decisions
+        self.receiver = Receiver()
         self.database = database
         self.writers = [Writer(network.api(), keyed=keyed) for _ in range(WRITERS)]
         self.observer = Observer(database)
@@ -107,12 +134,14 @@ class Run:
         else:
             network.kill(node)
         self.wait_for_progress()
+        self.decisions.replace_token(next(it for it in network.pair if it is not node))
         if kind == "cut-off":
             network.link(node, up=True)
         elif kind == "kill":
             network.start(node)
         else:
             network.restore(node)
+        self.decisions.check_tokens(node)
         network.wait_ready(node)
         time.sleep(1.5)  # The proxy needs two good checks.
         self.wait_for_progress()
@@ -124,6 +153,19 @@ class Run:
         pauses = f"writes paused {max(writes):.1f} s, the mirror {mirror:.1f} s"
         print(f"{time.strftime('%X')} {kind} of node {number} ({role}): {pauses}", flush=True)
 
+    def outlast_takeover(self, owner: Node) -> None:
+        """Keeps the webhook's node down until its sibling, after 30 s, has delivered a later write."""
+        until("the first event", lambda: self.receiver.transactions)
+        self.network.kill(owner)
+        killed = time.monotonic()
+        self.wait_for_progress()
+        later = {it.writes[-1].transaction for it in self.writers}
+        until("the sibling to continue the webhook", lambda: later & self.receiver.transactions)
+        print(f"the sibling continued the webhook after {time.monotonic() - killed:.0f} s", flush=True)
+        self.network.start(owner)
+        self.network.wait_ready(owner)
+        self.decisions.compare()
+
     def cut_off_both(self) -> None:
         """Checks that marked reads stay available, and move to the first node that recovers."""
         api = self.network.api()
@@ -134,7 +176,7 @@ class Run:
             return api.send("/v1/aeo/authorizations?limit=1")[0] == 200 and api.is_cut_off == cut_off
 
         until("a marked read", lambda: reads(cut_off=True))
-        time.sleep(3)  # The proxy has now marked both nodes as down.
+        time.sleep(4)  # The proxy has now marked both nodes as down.
         until("a marked read at a node that is not ready", lambda: reads(cut_off=True))
         self.network.link(self.network.pair[1], up=True)
         until("a current read", lambda: reads(cut_off=False))
@@ -144,13 +186,20 @@ class Run:
         print("both nodes cut off: reads were available, and marked", flush=True)
 
     def run(self, faults: int) -> None:
+        pair = self.network.pair
+        webhook = {"url": URL + EVENTS_PATH, "topics": ["aeo."]}
+        self.network.initial_account(pair[0], "admin").call("/v1/webhooks", webhook)
         stop = Event()
         with ThreadPoolExecutor(len(self.clients)) as pool:
             self.tasks = [pool.submit(it.run, stop) for it in self.clients]
             try:
                 self.wait_for_progress()
+                self.outlast_takeover(pair[0])
                 for fault in range(faults):
                     self.inject(KINDS[fault % len(KINDS)], as_leader=fault < 2 * len(KINDS))
+                    self.decisions.compare()
+                    self.decisions.change_all(pair[fault % 2])
+                    self.decisions.compare()
                 self.cut_off_both()
             except BaseException:
                 for writer in self.writers:
@@ -160,9 +209,10 @@ class Run:
                 stop.set()
         for task in self.tasks:
             task.result()
+        self.decisions.compare(is_idle=True)
 
     def violations(self) -> list[str]:
-        """Compares what the writers sent with what both nodes and the mirror have stored."""
+        """Compares what the writers sent with what both nodes, the receiver and the mirror have stored."""
         found = [text for it in self.clients for text in it.violations]
         sent = defaultdict(list)
         for write in (write for it in self.writers for write in it.writes):
@@ -171,12 +221,18 @@ class Run:
             api = self.network.api(node.api)
             stored = {number: history(api, number) for number in sent}
             found += [f"node {node.number} has another history of {it}" for it in sent if stored[it] != sent[it]]
+        committed = {transaction for rows in stored.values() for _, _, transaction in rows}
+        with suppress(TimeoutError):
+            until("the last event", lambda: committed <= self.receiver.transactions)
+        found += [f"the webhook lost the event of {it}" for it in committed - self.receiver.transactions]
         expected = {it: ("suspended" if rows[-1][0] == "suspend" else "valid", rows) for it, rows in stored.items()}
 
         def mirrored() -> dict[str, tuple[str, list[tuple[str, ...]]]]:
             query = "SELECT action, reference, transaction FROM aeo_transition WHERE number = %s ORDER BY sequence"
             with psycopg.connect(self.database) as connection:
-                rows = connection.execute("SELECT number, standing FROM aeo_standing").fetchall()
+                rows = connection.execute(
+                    "SELECT number, standing FROM aeo_standing WHERE member = %s", [MEMBER]
+                ).fetchall()
                 return {it: (standing, connection.execute(query, [it]).fetchall()) for it, standing in rows}
 
         with suppress(TimeoutError):
@@ -215,15 +271,23 @@ def main() -> None:
             baseline.found()
             rate.compare(network, baseline)
         else:
-            network.start_proxy()
+            network.start_proxy("haproxy", [PROXY, *(it.api for it in network.pair)])
             for node in network.pair:
                 network.back_up(node)
-            run = Run(network, start_mirror(network, cleanup), keyed=not given.no_keys)
+            partners = Partners(network)
+            partners.set_up()
+            decisions = Decisions(network, partners)
+            decisions.change_all(network.pair[0])
+            decisions.compare(is_idle=True)
+            check_slow_handshakes(network)
+            replace_without_partners(network, decisions)
+            run = Run(network, decisions, start_mirror(network, cleanup), keyed=not given.no_keys)
             run.run(given.faults)
             run.report()
             if found := run.violations():
                 raise SystemExit("\n".join([f"{len(found)} violations:", *found[:5], *found[5:][-5:]]))
             print("every write was applied once, and the mirror never went back and equals the nodes")
+            print("both nodes gave the same responses, no revoked token worked, and the webhook lost no event")
     shutil.rmtree(directory)
 
 

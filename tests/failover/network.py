@@ -8,6 +8,7 @@ packets of that address then cuts the node off in both directions, while its API
 import ctypes
 import json
 import os
+import secrets
 import shutil
 import ssl
 import subprocess
@@ -21,6 +22,7 @@ from typing import Any
 ROOT = Path(__file__).resolve().parents[2]
 MEMBER = "br-rfb"
 PROXY = "127.0.78.3"
+SLOW_PROXY = "127.0.78.4"
 PORT = 8701
 PATIENCE_S = 120
 CLONE_NEWNET = 0x40000000
@@ -48,24 +50,40 @@ def until(what: str, holds: Callable[[], object]) -> None:
 
 
 class Api:
-    """One persistent connection, without retries."""
+    """One persistent connection. Only `call` retries."""
 
     def __init__(self, host: str, tls: ssl.SSLContext, token: str) -> None:
         self.connection = HTTPSConnection(host, PORT, context=tls, timeout=50)
         self.headers = {"authorization": f"Bearer {token}", "content-type": "application/json"}
         self.is_cut_off = False
 
-    def send(self, path: str, body: bytes | None = None, key: str | None = None) -> tuple[int, Any]:
+    def send(
+        self, path: str, body: bytes | None = None, key: str | None = None, method: str = ""
+    ) -> tuple[int, Any]:
         """Returns the status and the JSON of the response; the status is 0 for a lost connection."""
         headers = {**self.headers, "idempotency-key": key} if key else self.headers
         try:
-            self.connection.request("POST" if body else "GET", path, body, headers)
+            self.connection.request(method or ("POST" if body else "GET"), path, body, headers)
             response = self.connection.getresponse()
             self.is_cut_off = "precinto-cut-off" in response.headers
-            return response.status, json.loads(response.read())
+            return response.status, json.loads(response.read() or "{}")
         except (OSError, HTTPException):
             self.connection.close()
             return 0, {"code": "lost-connection"}
+
+    def call(self, path: str, body: object = None, method: str = "") -> Any:
+        """Returns the JSON of a request that must succeed. Repeats the request after a retryable error."""
+        encoded = None if body is None else json.dumps(body).encode()
+        key = secrets.token_hex(12) if "wait=committed" in path else None
+        deadline = time.monotonic() + PATIENCE_S
+        while True:
+            status, response = self.send(path, encoded, key, method)
+            self.connection.close()  # The node may close an idle connection before the next call.
+            if status in (200, 201, 204):
+                return response
+            is_open = status == 202 or response.get("retryable")
+            assert is_open and time.monotonic() < deadline, f"{self.connection.host}{path}: {status} {response}"
+            time.sleep(0.2)
 
 
 @dataclass
@@ -97,14 +115,14 @@ class Network:
         self.tls = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
         self.token = ""
 
-    def run(self, command: str, at: Node | None = None) -> subprocess.CompletedProcess[str]:
-        target = f"--url https://{at.api}:{PORT} --token-file {self.home(at)}/tokens/admin" if at else ""
+    def run(self, command: str, at: Node | None = None, account: str = "admin") -> subprocess.CompletedProcess[str]:
+        target = f"--url https://{at.api}:{PORT} --token-file {self.home(at)}/tokens/{account}" if at else ""
         words = [str(self.binary), "--json", "--ca-file", str(self.certificate), *f"{target} {command}".split()]
         return subprocess.run(words, cwd=self.directory, capture_output=True, text=True, timeout=PATIENCE_S)
 
-    def do(self, command: str, at: Node | None = None) -> Any:
+    def do(self, command: str, at: Node | None = None, account: str = "admin") -> Any:
         """Runs a command that must succeed, and returns its JSON."""
-        done = self.run(command, at)
+        done = self.run(command, at, account)
         assert done.returncode == 0, f"{command}: {done.stdout[-2000:]}{done.stderr[-2000:]}"
         return json.loads(done.stdout or "null")
 
@@ -113,6 +131,14 @@ class Network:
 
     def api(self, host: str = PROXY) -> Api:
         return Api(host, self.tls, self.token)
+
+    def initial_account(self, node: Node, name: str) -> Api:
+        """Connects with one of the accounts that only this node has."""
+        return Api(node.api, self.tls, (self.home(node) / "tokens" / name).read_text().strip())
+
+    def catch_up(self, node: Node) -> None:
+        """Waits until a node has executed everything that is committed."""
+        self.initial_account(node, "officer").call("/v1/aeo/authorizations?limit=1&consistency=linearizable")
 
     def spawn(self, name: str, *words: str | Path, **variables: str) -> None:
         with (self.directory / f"{name}.log").open("ab") as log:
@@ -127,7 +153,10 @@ class Network:
         self.spawn(f"node-{node.number}", *prefix, self.binary, "node", "run", self.home(node))
 
     def kill(self, node: Node) -> None:
-        process = self.processes.pop(f"node-{node.number}")
+        self.kill_process(f"node-{node.number}")
+
+    def kill_process(self, name: str) -> None:
+        process = self.processes.pop(name)
         process.kill()
         process.wait()
 
@@ -152,7 +181,7 @@ class Network:
         """Starts the nodes with TLS, and creates the application's account at the member's voter."""
         self.directory.mkdir(exist_ok=True)
         key = self.directory / "key.pem"
-        names = ",".join(f"IP:{it}" for it in [PROXY, *(node.api for node in self.nodes)])
+        names = ",".join(f"IP:{it}" for it in [PROXY, SLOW_PROXY, *(node.api for node in self.nodes)])
         request = "openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=failover"
         request += f" -addext subjectAltName=DNS:ledger.customs.example,{names}"
         request += " -addext basicConstraints=critical,CA:FALSE"
@@ -167,6 +196,7 @@ class Network:
             text += f'[[nodes]]\nid = {it.number}\nmember = "{it.member}"\np2p = "{it.peer}:7701"\n'
             text += f'api = "{it.api}:{PORT}"\nrole = "{"voter" if it.is_voter else "learner"}"\n'
         text += "[contracts.governance]\n[contracts.aeo]\n[contracts.agreements]\n[contracts.control-results]\n"
+        text += "[contracts.aeo-details]\n"
         text += "[parameters]\nattest-members = 2\ncall-fuel = 20000000\nmax-expiry-ms = 600000\n"
         (self.directory / "network.toml").write_text(text)
         self.do("network init --config network.toml")
@@ -183,17 +213,15 @@ class Network:
         self.do("user add customs --roles officer,auditor --no-password", self.pair[0])
         self.token = self.do("user token add customs clearance --roles officer,auditor", self.pair[0])["token"]
 
-    def start_proxy(self) -> None:
-        """Copies the account to the second node, and starts HAProxy with the addresses of this network."""
-        self.do("user export customs --output customs.json", self.pair[0])
-        self.do("user import customs.json", self.pair[1])
-        text = (ROOT / "ops/haproxy/haproxy.cfg").read_text()
-        for host, address in enumerate([PROXY, *(it.api for it in self.pair)], 10):
+    def start_proxy(self, name: str, addresses: list[str], further_sections: str = "") -> None:
+        """Starts HAProxy with the shipped file. `addresses` are its own, and those of its two servers."""
+        text = (ROOT / "ops/haproxy/haproxy.cfg").read_text() + further_sections
+        for host, address in enumerate(addresses, 10):
             text = text.replace(f"192.0.2.{host}", address)
-        path = self.directory / "haproxy.cfg"
+        path = self.directory / f"{name}.cfg"
         path.write_text(text.replace("/etc/haproxy/precinto-ca.pem", str(self.certificate)))
-        self.spawn("haproxy", "haproxy", "-db", "-f", path)
-        until("the proxy", self.status)
+        self.spawn(name, "haproxy", "-db", "-f", path)
+        until("the proxy", lambda: self.status(addresses[0]))
 
     def back_up(self, node: Node) -> None:
         self.do(f"node backup {self.home(node)} --output {node.number}.backup")

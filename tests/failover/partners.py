@@ -1,0 +1,79 @@
+"""The partners' authorizations, agreements and control results, which both of the member's nodes need."""
+
+import json
+from datetime import UTC, datetime, timedelta
+
+from network import MEMBER, Network, Node, until
+
+FIRM = "150000011"
+"""The DUNS number of the holder of UY-1."""
+
+AUTHORIZATIONS = f"""scheme,identifier,number,types,roles,valid_from,valid_until,consent,publish,name,city,country
+duns,{FIRM},UY-1,AEOS,exporter,2020-01-01,,yes,yes,Lanas del Este S.A.,Salto,UY
+duns,150000022,UY-2,AEOS,exporter,2020-01-01,,yes,yes,Cueros del Norte S.A.,Salto,UY
+"""
+
+
+class Partners:
+    """Uruguay, whose agreement is in force, and Peru, whose agreement has ended."""
+
+    def __init__(self, network: Network) -> None:
+        self.network = network
+        self.uruguay = network.nodes[2]
+        self.peru = network.nodes[3]
+        self.findings = 0
+
+    def conclude(self, partner: Node, command: str, acceptance: str, terms: str) -> None:
+        """Concludes an agreement or an arrangement whose id is that of the partner."""
+        network = self.network
+        parties = f"--party {partner.member} --party {MEMBER} --from 2026-01-01"
+        network.do(f"{command} propose {partner.member} {parties} {terms}", partner, "supervisor")
+        network.catch_up(network.pair[0])
+        network.do(f"{command} {acceptance} {partner.member}", network.pair[0], "supervisor")
+        network.catch_up(partner)
+
+    def set_up(self) -> None:
+        network = self.network
+        terms = "--share control-result --purpose mutual-recognition --keep 1000"
+        self.conclude(self.uruguay, "aeo mra", "accept", "--types AEOS --roles exporter")
+        self.conclude(self.uruguay, "agreement", "sign", f"--share aeo {terms}")
+        self.conclude(self.peru, "agreement", "sign", terms)
+        (network.directory / "list.csv").write_text(AUTHORIZATIONS)
+        network.do("aeo import list.csv", self.uruguay, "officer")
+        self.file_seizure(self.peru, "150000033")
+        self.add_finding()
+        network.do(f"agreement leave {self.peru.member}", network.pair[0], "supervisor")
+
+    def add_finding(self) -> str:
+        """Files one more seizure that names the holder of UY-1, and returns its id."""
+        self.findings += 1
+        return self.file_seizure(self.uruguay, FIRM)
+
+    def file_seizure(self, owner: Node, exporter: str) -> str:
+        """Files a serious finding, waits until both nodes have it, and returns its id."""
+        time = (datetime.now(UTC) - timedelta(hours=1)).strftime("%Y-%m-%dT%H:%M:%SZ")
+        drugs = {"drug": {"type": "cocaine", "form": "powder"}, "quantity": {"amount": "4", "unit": "KGM"}}
+        result = {
+            "reference": f"SZ-{self.findings}",
+            "kind": "control",
+            "controlled": time,
+            "entered": time,
+            "direction": "import",
+            "transport_mode": "3",
+            "hs_edition": "2022",
+            "operators": [{"role": "exporter", "scheme": "duns", "value": exporter}],
+            "selection": {"reason": "officer"},
+            "controls": ["40"],
+            "result": "B1",
+            "author": {"pseudonym": "c" * 32, "method": "goods"},
+            "lines": [{"line": 1, "hs": "090300"}],
+            "irregularities": [{"type": "drugs", "severity": "serious", **drugs}],
+        }
+        path = "/v1/records/control-result"
+        officer = self.network.initial_account(owner, "officer")
+        (filed,) = officer.call(f"{path}?wait=committed", {"records": [result]})["results"]
+        assert filed["outcome"] == "filed", json.dumps(filed)
+        path += f"/{filed['id']}?member={owner.member}"
+        apis = [self.network.api(it.api) for it in self.network.pair]
+        until(f"the delivery of {path}", lambda: all(it.send(path)[1].get("record") for it in apis))
+        return str(filed["id"])
