@@ -34,7 +34,7 @@ const directoryInput = requireElement("#directory", HTMLInputElement);
 const scannedTextInput = requireElement("#scanned", HTMLTextAreaElement);
 const result = requireElement("#result", HTMLElement);
 
-/** The read limit for a trust file. A larger file is truncated, and is therefore refused. */
+/** The read limit for a trust file, a genesis or a proof of the members. A larger file is truncated and refused. */
 const MAX_TRUST_BYTES = 8 * 1024 * 1024;
 
 /**
@@ -43,6 +43,7 @@ const MAX_TRUST_BYTES = 8 * 1024 * 1024;
 const views = new Map<HTMLElement, (words: Words) => HTMLElement[]>();
 let currentCheck = new AbortController();
 let messages = LOCALES.en;
+/** The present and former members whose names are known. */
 let members: Member[] = [];
 // Start with the input's files, because a browser may restore the selection after a reload.
 let chosenFiles: ChosenFile[] = [...(proofInput.files ?? [])].map(toChosenFile);
@@ -196,21 +197,21 @@ function setChosenFiles(files: ChosenFile[], source?: HTMLInputElement): void {
  */
 async function handleDrop(items: DataTransferItem[], signal: AbortSignal): Promise<void> {
   const acceptsTrustFile = items.length <= 2 || !trustInput.files?.length;
-  const proofFiles = [] as ChosenFile[];
+  const filesToCheck = [] as ChosenFile[];
   const trustFiles = [] as File[];
   // The items are readable only during the event, so all reads start immediately.
   await Promise.all(
     items.map(async (item) => {
-      if (item.webkitGetAsEntry()?.isDirectory) return addDirectory(item, proofFiles);
+      if (item.webkitGetAsEntry()?.isDirectory) return addDirectory(item, filesToCheck);
       const file = item.getAsFile();
       const bytes = file && acceptsTrustFile && (await readTrustBytes(file));
       if (bytes && unlessRefused(() => readTrust(bytes))) trustFiles.push(file);
-      else if (file) proofFiles.push(toChosenFile(file));
+      else if (file) filesToCheck.push(toChosenFile(file));
     }),
   );
   signal.throwIfAborted();
   if (trustFiles.length > 0) setInputFiles(trustFiles, trustInput);
-  if (proofFiles.length > 0) setChosenFiles(proofFiles);
+  if (filesToCheck.length > 0) setChosenFiles(filesToCheck);
 }
 
 /** Cancels the running check, and starts another after `prepare`. */

@@ -26,7 +26,8 @@ export const operatorKey = (trust: Trust, kind: "h" | "i", tag: string): Uint8Ar
 export class NewestState {
   readonly #listingsByPrefix = new Map<string, FileListing>();
   readonly #sortedPrefixes: string[];
-  readonly #removalPrefixes = new Map<string, Uint8Array>();
+  /** For each member, the prefix of the listing that shows whether the member was removed. */
+  readonly #memberStatusPrefixes = new Map<string, Uint8Array>();
   readonly #signers = new Map<string, Proven["signers"]["signers"][number]>();
   readonly #mergeCache = new Map<string, { listing: ProvenListing; file: string } | null>();
   readonly #timeMs: bigint;
@@ -40,7 +41,7 @@ export class NewestState {
       for (const it of proven.signers.signers) this.#signers.set(it.member, it);
       for (const { prefix, records, formerMember } of listingsOf(proven)) {
         this.#listingsByPrefix.set(toHex(prefix), { key: toHex(prefix), records, file, rank });
-        if (formerMember) this.#removalPrefixes.set(formerMember.member, prefix);
+        if (formerMember) this.#memberStatusPrefixes.set(formerMember.member, prefix);
       }
     });
     this.#sortedPrefixes = [...this.#listingsByPrefix.keys()].sort();
@@ -57,7 +58,7 @@ export class NewestState {
   ): { proven: Proven; files: Map<ProvenListing, string> } {
     const aliases = prefixes.flatMap((it) => this.#mergedListing(it)?.listing.aliases?.found ?? []);
     const aliasTargets = aliases.map((it) => operatorKey(this.trust, "h", it.operator));
-    const listings = [...prefixes, ...aliasTargets, ...this.#removalPrefixes.values()].flatMap(
+    const listings = [...prefixes, ...aliasTargets, ...this.#memberStatusPrefixes.values()].flatMap(
       (it) => this.#mergedListing(it) ?? [],
     );
     const files = new Map(listings.map((it) => [it.listing, it.file]));

@@ -105,7 +105,7 @@ function answerLine(
   const times = { effectiveMs, knownMs: data === original ? knownMs : data.timeMs };
   if (subject) return oneLineAnswer(words, data, { subject, ...times });
   const newestRecords = recordsOf(data, exported, trust);
-  const laterChanges = recordsOf(original, exported, trust).map(({ version }, index) => {
+  const recordStates = recordsOf(original, exported, trust).map(({ version }, index) => {
     return words.t(laterChangeOf(version, newestRecords[index]?.versions.at(-1) ?? version) ?? "notarized");
   });
   const claims = listingsOf(data).filter((it) => !it.versions);
@@ -113,7 +113,7 @@ function answerLine(
   const reasons = benefits(data, times).flatMap((it) =>
     it.reason === "due" ? [] : words.t(`reason.${it.reason}`),
   );
-  return joined([...laterChanges, ...sections.map((it) => it.verdict?.text), ...reasons], "; ");
+  return joined([...recordStates, ...sections.map((it) => it.verdict?.text), ...reasons], "; ");
 }
 
 /** The results that need the reader's attention, the most urgent first. */

@@ -7,7 +7,7 @@ import { Refused } from "./refused.js";
 import { parseKey } from "./state.js";
 
 export const DAY_MS = 86_400_000n;
-/** The first key component of an authorization's history. */
+/** The first key component of an authorization's history, and also of the `WITHHELD` and `JOINED` entries. */
 const HISTORY = "h";
 /**
  * The last key component of a party's withholdings. In the key of an authorization's history, this component is the
@@ -175,7 +175,7 @@ export function decidingWithholding(
 export class Authorization {
   /** Set if the issuer has left the network, or if the proof does not show whether it has. */
   issuerLeft?: Removal;
-  /** Set if the same listing has withholdings of the holder's benefits. */
+  /** The decisions to withhold or restore the holder's benefits, if the same listing has any. */
   withholdings?: readonly Withholding[];
 
   constructor(
@@ -243,7 +243,7 @@ export class Authorization {
 }
 
 /**
- * Returns the time at which the authorization expired. An amended end date has no effect before the
+ * Returns the time at which the authorization expired. An amended end date applies only from the
  * amendment's effective time.
  */
 function expiredSince(newestFirst: Transition[]): bigint {
@@ -289,8 +289,8 @@ export function authorizations(
   const found = records.flatMap((record) => readAuthorization(record) ?? []);
   const withholdings = records.flatMap(readWithholdings);
   for (const authorization of found) {
-    const operatorWithholdings = withholdings.filter((it) => it.operator === authorization.operator);
-    if (operatorWithholdings.length > 0) authorization.withholdings = operatorWithholdings;
+    const operatorDecisions = withholdings.filter((it) => it.operator === authorization.operator);
+    if (operatorDecisions.length > 0) authorization.withholdings = operatorDecisions;
   }
   return {
     operator: operator ? toHex(operator) : null,

@@ -126,6 +126,8 @@ export function benefits({ claims, timeMs, removals }: Proven, question: Benefit
         (it) => it.reason !== "due" || mayBeEligible,
       );
       const unprovenParties = mra.parties.filter((it) => removals.get(it) === "unproven");
+      // Keep a result if the status of both members is proven. Also keep it if the arrangement is not in force between
+      // them (the reasons up to "mra-ended"), because their status then makes no difference.
       const results = candidates.filter(
         (it) =>
           REASONS.indexOf(it.reason) <= REASONS.indexOf("mra-ended") ||
@@ -299,7 +301,7 @@ export function evaluate(
  * Returns the time since which a result has applied.
  *
  * If the query omits the type or role, it is taken from the authorization's terms. A refusal of that type or role
- * cannot predate those terms, because the operator may have been eligible under earlier ones.
+ * starts with those terms at the earliest, because the operator may have been eligible under earlier ones.
  */
 function sinceFor(
   query: ResolvedQuery,

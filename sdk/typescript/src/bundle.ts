@@ -85,7 +85,7 @@ interface Bundle {
 }
 
 /**
- * Verifies a `.precinto` file. The whole file is refused unless all of its claims are proven.
+ * Verifies a `.precinto` file. One unproven claim is enough to refuse the whole file.
  *
  * `options.lookupKey` is the channel's lookup key, which only members have. With it, the verifier can check
  * that the query's lookup tag belongs to an unpublished identifier.

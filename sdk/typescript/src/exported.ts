@@ -96,7 +96,7 @@ function rawProperties(json: string): Map<string, string> {
 /**
  * Verifies the text of a file from `precinto record export`. The trust file must list the record's contract.
  *
- * @throws {Refused} unless the document is complete and unchanged
+ * @throws {Refused} if the file or its proof is invalid, or the document is incomplete
  * @throws {AlteredRecord} with the changed fields, if the document was modified
  */
 export function verifyExported(json: string, trust: Trust): { proven: Proven; exported: Exported } {

@@ -11,7 +11,7 @@ import { GOVERNANCE, parseKey } from "./state.js";
  */
 export type Removal = bigint | "unproven";
 
-/** The registry's entry about one member's removal; `removedMs` is null if the member was not removed. */
+/** The proven answer to whether one member was removed. `removedMs` is null if the member was not removed. */
 export interface FormerMember {
   member: string;
   removedMs: bigint | null;
@@ -24,7 +24,7 @@ export function hasLeft(removal: Removal | undefined, ...times: bigint[]): remov
   return typeof removal === "bigint" && times.every((it) => removal <= it);
 }
 
-/** Reads the listing of one former member; null if the listing is of something else. */
+/** Reads the listing that shows whether one member was removed; null if the listing is of something else. */
 export function formerMember(prefix: Uint8Array, records: StateRecord[]): FormerMember | null {
   const key = parseKey(prefix);
   if (key?.contract !== GOVERNANCE) return null;
@@ -41,16 +41,19 @@ export function formerMember(prefix: Uint8Array, records: StateRecord[]): Former
   });
 }
 
-/** Sets `issuerLeft` of the listings' authorizations and documents, and returns all removals by member. */
+/**
+ * Sets `issuerLeft` of the listings' authorizations and documents. Returns the removal time of each removed member, and
+ * "unproven" for each issuer or party whose status the bundle does not show.
+ */
 export function applyRemovals(listings: ProvenListing[], { signers }: SignerSet): Map<string, Removal> {
   const removals = new Map<string, Removal>();
-  const provenMembers = new Set(signers.map((it) => it.member));
+  const membersWithProvenStatus = new Set(signers.map((it) => it.member));
   for (const { member, removedMs } of listings.flatMap((it) => it.formerMember ?? [])) {
-    provenMembers.add(member);
+    membersWithProvenStatus.add(member);
     if (removedMs !== null) removals.set(member, removedMs);
   }
   function applyRemoval(member: string, ...issued: ({ issuerLeft?: Removal } | undefined)[]): void {
-    if (!provenMembers.has(member)) removals.set(member, "unproven");
+    if (!membersWithProvenStatus.has(member)) removals.set(member, "unproven");
     const removal = removals.get(member);
     for (const it of issued) if (it && removal !== undefined) it.issuerLeft = removal;
   }

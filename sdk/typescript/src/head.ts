@@ -108,7 +108,7 @@ function cosigners({ cosignatures }: Head, { signers }: SignerSet): Signer[] {
  * and come from different members.
  */
 export function requireMembers({ block, cosignatures: { length } }: Head, required: number): void {
-  // The test uses `>=` so that the head is refused if `required` is NaN.
+  // Test for acceptance, not for refusal: if `required` is NaN, the comparison is false, and the head is refused.
   if (length >= required) return;
   throw new Refused(
     "signatures",

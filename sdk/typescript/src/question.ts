@@ -170,12 +170,13 @@ function isHistory({ prefix }: ProvenListing): boolean {
   return new TextDecoder().decode(parseKey(prefix)?.components[0]) === "h";
 }
 
-/** Selects the authorization that decides the answer. Valid ones come first, then the latest start of validity. */
+/** Selects the authorization that decides the answer. Prefers a valid one, and then the latest start of validity. */
 function bestAuthorization(all: Authorization[], { effectiveMs, knownMs }: Question): PartialAnswer {
   const candidates = all.flatMap((authorization) => {
     const status = authorization.standing(effectiveMs, knownMs);
     return status ? { authorization, ...status } : [];
   });
+  // The preferred candidate sorts last.
   candidates.sort(
     (a, b) =>
       Number(a.standing === "valid") - Number(b.standing === "valid") ||

@@ -60,6 +60,7 @@ export interface ProvenRow {
   entry: string;
   /** The node's claim about how the entry matched. It is not proven. */
   match: string;
+  /** Whether the file proves the row's result, which may be eligible or ineligible. */
   proven: boolean;
   reason: RowReason;
   /**

@@ -171,7 +171,7 @@ function hashToRoot(from: Uint8Array, steps: readonly Step[], key: Uint8Array): 
 function subtreeHash(leaves: readonly Leaf[]): Uint8Array {
   const first = leaves[0] as Leaf;
   if (leaves.length === 1) return leafHash(first);
-  // The keys are sorted, so no pair of keys differs at an earlier bit than the first and the last key.
+  // The keys are sorted, so all of them share the prefix that the first and the last key share.
   const bit = firstDifference(first.key, (leaves[leaves.length - 1] as Leaf).key);
   const middle = leaves.findIndex(({ key }) => bitOf(key, bit) === 1);
   return branchHash(

@@ -1,5 +1,5 @@
 //! Bulk reads, which share one database iterator among many records. The iterator reads the table
-//! `KEYS`, which maps each record's commitment to its wrapped encryption key.
+//! `KEYS`, which maps a record's commitment or a file's digest to its wrapped encryption key.
 
 use precinto_protocol::hash::Hash;
 use rocksdb::{

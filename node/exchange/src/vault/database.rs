@@ -17,7 +17,7 @@ use rustix::fs::statvfs;
 use super::{DELIVERIES, KEYS, RECORDS, TABLES, TERMS, VaultError, WITHHELD_FIELDS};
 
 /// Free disk space that must remain before a write starts, in bytes. It is far more than any write
-/// needs. A node stops accepting records while more space than this is free, so the vault can still
+/// needs. A node stops accepting records before free space falls this low, so the vault can still
 /// write its bookkeeping afterwards.
 const MIN_FREE_BYTES: u64 = 32 * 1024 * 1024;
 

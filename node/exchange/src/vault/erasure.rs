@@ -27,8 +27,8 @@ use super::{
     WITHHELD_FIELDS, expiry_key, index, reference_key,
 };
 
-/// A key in the default table. It is present while no database file contains an erased key or
-/// token.
+/// A key in the default table. Its presence means that every erased key and token has been wiped
+/// from the database files.
 const WIPED: &[u8] = b"wiped";
 
 /// A key in the default table. It is written only to make the next flush start a new write-ahead
@@ -164,7 +164,8 @@ impl Vault {
         self.flush()?;
         self.rewrite_secret_tables()?;
         // A new manifest starts with a copy of the previous state, so the current one may still
-        // contain erased keys. A second flush replaces it.
+        // contain erased keys. A second flush replaces it. `obsolete_files` also gets the table
+        // files that are still in use, which `wait_until_deleted` skips.
         obsolete_files
             .extend(self.files_named(|it| it.ends_with(".sst") || it.starts_with("MANIFEST"))?);
         self.flush()?;

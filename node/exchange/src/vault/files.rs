@@ -283,7 +283,7 @@ impl Vault {
         Ok(self.db.get([COMMON, digest.as_bytes()].concat())?.is_some())
     }
 
-    /// Whether any record other than those in `except` refers to a file.
+    /// Whether a record refers to a file. The records in `except` do not count.
     pub(super) fn is_referred_to(&self, file: &Hash, except: &[Hash]) -> Result<bool, VaultError> {
         for commitment in self.records_referring_to(file) {
             if !except.contains(&commitment?) {

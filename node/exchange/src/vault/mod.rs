@@ -368,7 +368,8 @@ impl Vault {
     }
 
     /// Calls `visit` for at most `limit` records whose retention period has ended. The caller must
-    /// erase them before it calls this method again.
+    /// erase them before it calls this method again. A damaged record cannot be passed to `visit`,
+    /// so this method erases it instead.
     ///
     /// # Errors
     /// [`VaultError::Storage`], [`VaultError::File`].
@@ -424,7 +425,8 @@ impl Vault {
         decrypt().map(Some).ok_or(VaultError::Damaged(*commitment))
     }
 
-    /// Whether a record was found damaged. It then counts as missing, and can be fetched again.
+    /// Whether a record or a file was found damaged. It then counts as missing, and can be fetched
+    /// again. For a file, `commitment` is the file's digest.
     pub(crate) fn is_damaged(&self, commitment: &Hash) -> bool {
         self.damaged.lock().contains(commitment)
     }

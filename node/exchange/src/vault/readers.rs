@@ -32,7 +32,8 @@ const USUAL_TRAINING_RUNS: u32 = 50;
 /// Progress in collecting access reports from one node of another member.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Encode, Decode)]
 pub struct ReportProgress {
-    /// Number of the node's notarized periods that need no further request.
+    /// Number of the node's notarized periods that need no further request: those already
+    /// requested, and those from before tracking started.
     #[n(0)]
     pub requested_periods: u64,
     /// Number of requested periods for which the node had no report, or a report that differs from

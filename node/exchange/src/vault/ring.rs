@@ -4,8 +4,8 @@
 //! the node's key --encrypts--> ring --wraps--> key of a record or file --encrypts--> its content
 //! ```
 //! Replacing the node's key takes one write ([`Vault::rotate_key`]), which also adds a new wrapping
-//! key to the ring. [`Vault::rewrap`] then re-wraps all keys with it. The old key and an old copy
-//! of the disk therefore cannot decrypt anything that is stored later.
+//! key to the ring. [`Vault::rewrap`] then re-wraps all keys with it. Data that is stored later is
+//! therefore safe even from somebody who has both the old key and an old copy of the disk.
 
 use precinto_protocol::hash::Hash;
 use rocksdb::{Direction, IteratorMode, WriteBatch};

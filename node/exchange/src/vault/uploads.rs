@@ -63,8 +63,8 @@ impl Vault {
         Ok(now_ms)
     }
 
-    /// Deletes a file unless a document refers to it, and returns whether it did. [`Vault::wipe`]
-    /// then removes the file's key.
+    /// Deletes a file if no document refers to it, and returns whether the file was deleted.
+    /// [`Vault::wipe`] then removes the file's key.
     ///
     /// # Errors
     /// [`VaultError::Storage`], [`VaultError::File`].

@@ -145,14 +145,14 @@ function describeProof(
 ): Description {
   const { question, answer, timeMs } = proven;
   const listings = proven.claims.filter((it) => it.kind === "listing");
-  const storedTimes = {
+  const defaultTimes = {
     effectiveMs: question?.effectiveMs ?? timeMs,
     knownMs: question?.knownMs ?? timeMs,
   };
   const limits: MessageKey[] = question ? ["limit.question"] : [];
   if (listings.some((it) => it.authorizations)) limits.push("limit.tag");
-  const head = describeHead(words, proven, storedTimes.effectiveMs, limits);
-  const sections = sectionsOf(words, proven, exported, trust, { ...question?.subject, ...storedTimes });
+  const head = describeHead(words, proven, defaultTimes.effectiveMs, limits);
+  const sections = sectionsOf(words, proven, exported, trust, { ...question?.subject, ...defaultTimes });
   const storedSummary =
     question && answer
       ? summarizeQuestion(words, proven, question, answer)
@@ -167,7 +167,7 @@ function describeProof(
     ...(proven.signersReplaced && { verdict: withoutValidTone(storedSummary.verdict) }),
     notices: [...head.notices, ...storedSummary.notices],
     // The parts of the query that the reader may change: the times (`asks`), and type and role (`asksScope`).
-    asks: hasTimes ? storedTimes : {},
+    asks: hasTimes ? defaultTimes : {},
     asksScope: listings.some((it) => it.arrangement),
     sections: sections.all,
   };
@@ -177,7 +177,7 @@ function describeProof(
     type: question.subject.type,
     role: question.subject.role,
   };
-  const changedQuery = { ...storedTimes, ...scope, ...asked };
+  const changedQuery = { ...defaultTimes, ...scope, ...asked };
   if (changedQuery.knownMs > timeMs) changedQuery.knownMs = timeMs;
   const { all, answers } = sectionsOf(words, proven, exported, trust, changedQuery);
   const changedQuestion = question && {
