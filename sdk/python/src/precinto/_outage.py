@@ -38,10 +38,10 @@ class Outage:
         """
         if self.since is None:
             return frame
-        marked = frame.assign(**{COLUMN: self.since}).astype({COLUMN: "datetime64[ms, UTC]"})
+        marked_frame = frame.assign(**{COLUMN: self.since}).astype({COLUMN: "datetime64[ms, UTC]"})
         # Parquet stores `attrs` as JSON.
-        marked.attrs[COLUMN] = self.fields()[COLUMN]
-        return marked
+        marked_frame.attrs[COLUMN] = self.fields()[COLUMN]
+        return marked_frame
 
 
 _CURRENT_OUTAGE: ContextVar[Outage | None] = ContextVar("outage", default=None)

@@ -64,10 +64,13 @@ class Aeo:
     """The AEO part of a node's API (`Client.aeo`).
 
     Queries take `effective` (effective time) and `known` (recorded time: later entries are ignored). Both
-    default to now. The node signs commands on behalf of the account. With `wait` (seconds; `None` does not
-    wait), a command that the contract rejects raises a `PrecintoError` that names its transaction. If a
-    failed command may have taken effect, the error has `maybe_done`. The client repeats such a command only
-    if the node still remembers its idempotency key.
+    default to now.
+
+    The node signs commands on behalf of the account. A command waits up to `wait` seconds for its commit,
+    or not at all if `wait` is `None`. If the contract rejects the command during that wait, the method
+    raises a `PrecintoError` that names the transaction. If a failed command may have taken effect, the
+    error has `maybe_done`. The client repeats such a command only if the node still remembers its
+    idempotency key.
     """
 
     def __init__(self, transport: Transport) -> None:
@@ -188,14 +191,14 @@ class Aeo:
     @marks_outage
     def frame(self, **question: Unpack[ListQuestion]) -> pd.DataFrame:
         """Returns `list` as a data frame, one row per authorization (needs `precinto[pandas]`)."""
-        from precinto.frames import authorizations_frame  # noqa: PLC0415, pandas is optional
+        from precinto.frames import authorizations_frame  # noqa: PLC0415 - pandas is optional
 
         return authorizations_frame(self.list(**question))
 
     @marks_outage
     def history_frame(self, member: str, number: str, *, known: When | None = None) -> pd.DataFrame:
         """Returns `history_of_number` as a data frame, one row per transition."""
-        from precinto.frames import history_frame  # noqa: PLC0415, pandas is optional
+        from precinto.frames import history_frame  # noqa: PLC0415 - pandas is optional
 
         return history_frame(self.history_of_number(member, number, known=known))
 
@@ -213,7 +216,11 @@ class Aeo:
         member: str | None = None,
         consistency: Consistency = Consistency.LOCAL,
     ) -> Benefit:
-        """Checks whether `member` (default: the node's) owes a benefit to an operator of `partner`."""
+        """Checks whether an operator is eligible for the benefits of the arrangement `mra`.
+
+        `partner` is the member that authorized the operator. `member` would grant the benefits, and is the
+        node's own member by default. `date` is the effective time, and `known` the recorded time.
+        """
         query: dict[str, str | int | None] = {
             "mra": mra,
             "partner": partner,
@@ -292,7 +299,7 @@ class Aeo:
         return self._send_command((*_AUTHORIZATIONS, "revoke"), form, wait)
 
     def annul(self, form: Change, *, wait: float | None = WAIT) -> Transaction:
-        """Proposes to declare an authorization void from the beginning: needs a second person."""
+        """Proposes to declare an authorization void from the beginning. A second person must approve."""
         return self._send_command((*_AUTHORIZATIONS, "annul"), form, wait)
 
     def approve(self, form: Decision, *, wait: float | None = WAIT) -> Transaction:
@@ -317,8 +324,8 @@ class Aeo:
         all rows are valid, run `BatchMode.CHECK` first.
         """
         send = self._transport.check if mode is BatchMode.CHECK else self._transport.write
-        remaining = iter(rows)
-        while batch := [_row_json(row) for row in islice(remaining, MAX_BATCH)]:
+        remaining_rows = iter(rows)
+        while batch := [_row_json(row) for row in islice(remaining_rows, MAX_BATCH)]:
             response = send(
                 *_AUTHORIZATIONS,
                 "batch",

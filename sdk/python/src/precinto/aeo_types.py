@@ -13,7 +13,7 @@ from precinto.types import Answer
 
 
 class Scheme(StrEnum):
-    """A register of identifiers."""
+    """A kind of identifier, such as a country's tax number."""
 
     EORI = "eori"
     TIN = "tin"
@@ -301,7 +301,7 @@ class HistoryEntry(Transition):
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Benefit(AsOf):
-    """Whether a benefit is due, and why."""
+    """Whether an operator is eligible for a benefit (the benefit is `due`), and the reason."""
 
     due: bool
     reason: str
@@ -405,7 +405,7 @@ class Acceptance:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Departure:
-    """A party that left."""
+    """A party's departure from an arrangement."""
 
     member: str
     effective: datetime

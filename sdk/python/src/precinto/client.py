@@ -136,7 +136,10 @@ class Client:
         return read(Contracts, self._transport.get("v1", "contracts"))
 
     def search(self, text: str, *, limit: int = 20) -> SearchResult:
-        """Searches operators, records, transactions, blocks and documents, for at most 50 of each."""
+        """Searches operators, records, transactions, blocks and documents.
+
+        `limit` is the maximum number of matches of each kind, and can be at most 50.
+        """
         return read(SearchResult, self._transport.get("v1", "search", query={"q": text, "limit": limit}))
 
     def trust_file(self) -> bytes:
@@ -195,7 +198,7 @@ class Client:
     def submit_many(
         self, statements: Sequence[Statement], *, wait: float | None = None
     ) -> list[ItemResult]:
-        """Submits up to 1000 statements in one request: one result each, in order."""
+        """Submits up to 1000 statements in one request, and returns their results in the same order."""
         items = [statement.transaction() for statement in statements]
         response = self._transport.request(
             "POST",
@@ -219,7 +222,11 @@ class Client:
         return fetch_proof(self._transport, "v1", "transactions", id, query={}, short=short)
 
     def wait(self, id: str, timeout: float = LONGEST_WAIT, *, attested: bool = False) -> Transaction:
-        """Returns a transaction once it is final (and `attested`, if set), or after `timeout` seconds."""
+        """Waits until a transaction has a final status, and returns the transaction.
+
+        If `attested` is set, also waits until enough members have attested the transaction. After `timeout`
+        seconds, the transaction is returned whatever its status.
+        """
         target_status = "attested" if attested else "committed"
         deadline = time.monotonic() + timeout
         while True:

@@ -11,7 +11,10 @@ from contextlib import suppress
 from precinto.errors import PrecintoError
 from precinto.table_text import fold, name_lines, read_lines
 
+# The lengths of HS codes. Here, "heading" and "subheading" are levels of the Harmonized System.
+_HEADING_DIGITS = 4
 _SUBHEADING_DIGITS = 6
+_USUAL_MAX_DIGITS = 10
 _MAX_DIGITS = 12
 _REPUBLISH_HINT = "Publish a corrected version; `precinto table publish --dry-run` shows the errors."
 
@@ -33,11 +36,11 @@ class Correlation:
             has_valid_width = row.width <= head.width <= len(row.cells)
             # Unwrap cells such as ="0305.10", a form that makes Excel keep the leading zero.
             cells = (re.sub(r'^=?"(.*)"$', r"\1", row.cells[index].strip()) for index in columns)
-            old, new = (it and _digits(it) for it in cells) if has_valid_width else (None, None)
-            if old is None or new is None:
+            old_code, new_code = (it and _digits(it) for it in cells) if has_valid_width else (None, None)
+            if old_code is None or new_code is None:
                 self._invalid_lines.append(row.number)
-            elif old or new:
-                self._successors.setdefault(old, set()).update({new} - {""})
+            elif old_code or new_code:
+                self._successors.setdefault(old_code, set()).update({new_code} - {""})
         if not self._successors and not self._invalid_lines:
             raise PrecintoError("no-codes", "the correlation table has no codes", _REPUBLISH_HINT)
         self._successors.pop("", None)
@@ -80,7 +83,10 @@ def _digits(text: str) -> str | None:
         return None
     # A hyphen may precede the national digits (0803.90-1000); elsewhere it marks a range.
     is_range = "-" in text and sum(map(str.isdigit, text.partition("-")[0])) < _SUBHEADING_DIGITS
-    if is_range or (len(code) > 10 and any(len(it) >= 4 for it in groups[1:])):  # noqa: PLR2004
+    may_be_two_codes = len(code) > _USUAL_MAX_DIGITS and any(
+        len(it) >= _HEADING_DIGITS for it in groups[1:]
+    )
+    if is_range or may_be_two_codes:
         return None
     # The first six digits come in pairs, so an odd length suggests a lost leading zero. The national digits
     # can have an odd length, which is accepted only if the code has a separator or a leading zero.

@@ -1,9 +1,11 @@
 """Converts between a node's JSON and the data classes of this package.
 
-A field's type decides how it is read: a `datetime` named `since` reads the milliseconds in
-`since_ms`, a `timedelta` likewise, `bytes` reads hex, `date` reads `YYYY-MM-DD`, a `PrecintoError` a
-problem document. Fields that this package does not know are ignored; an enumeration's unknown name is
-refused, because an unknown status must not be mistaken for a known one.
+A field's type decides how the field is read. A `datetime` or a `timedelta` is read from milliseconds, in a
+JSON field with the suffix `_ms`: `since` comes from `since_ms`. `bytes` are read from hex, a `date` from
+`YYYY-MM-DD`, and a `PrecintoError` from a problem document.
+
+Fields that this package does not know are ignored. An unknown value of an enumeration is refused, because
+an unknown status must not be mistaken for a known one.
 """
 
 from __future__ import annotations

@@ -54,7 +54,7 @@ class DocumentStanding(StrEnum):
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Title:
-    """The title to a document, which identifies its holder."""
+    """The legal title to a transferable document: the right of ownership, and its holder."""
 
     holder: str | None
     """The holder's Ed25519 public key; `None` once the title was surrendered to the issuer."""

@@ -93,8 +93,9 @@ _CHECKED_LIST_COLUMNS = {
 def checked_frame(checked: CheckedList) -> pd.DataFrame:
     """Returns one row for each entry of a checked list.
 
-    The columns from `member` to `valid_until` describe the deciding authorization, and are missing unless
-    the entry names one operator. `arrangements` has the ids under which benefits are due, joined by `+`.
+    The columns from `member` to `valid_until` describe the deciding authorization, and are empty unless the
+    entry matches exactly one operator. `arrangements` has the ids of the arrangements under which the
+    operator is eligible, joined by `+`.
     """
 
     def values(row: CheckedRow) -> tuple[object, ...]:
@@ -161,11 +162,15 @@ def history_frame(entries: Iterable[HistoryEntry]) -> pd.DataFrame:
 def control_results_frame(results: Iterable[ControlResult], *, lines: bool = False) -> pd.DataFrame:
     """Returns one row per control result; with `lines`, one per line of its declaration.
 
-    docs/using/EXPORT.md describes the columns. If the goods were not inspected, `finding` and
-    `category_...` are missing values, not negative ones. The same applies to the verdict on an unchecked
-    field (`hs_verdict`). A result without lines has one row with empty line columns. A withdrawn result has
-    one row, which shows only the `reference` of its document. If `partial` is true, an empty cell can be a
-    field that the owner withholds.
+    docs/using/EXPORT.md describes the columns.
+
+    If the goods were not inspected, the cells `finding` and `category_...` are empty (NA). An empty cell
+    means that the outcome is unknown. It does not mean that an inspection found nothing. Likewise, a
+    verdict such as `hs_verdict` is empty if nobody checked that field.
+
+    A result without lines has one row with empty line columns. A withdrawn result has one row, which shows
+    only the `reference` of its document. If `partial` is true, an empty cell can be a field that the owner
+    withholds.
     """
     rows = [row for it in results for row in result_columns.rows(it, lines=lines)]
     kinds = result_columns.kinds(lines=lines)

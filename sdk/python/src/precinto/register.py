@@ -111,7 +111,10 @@ class Register:
         return tuple(self._get("watch", {})["operators"])
 
     def watch(self, add: Iterable[str] = (), *, remove: Iterable[str] = ()) -> Sequence[str]:
-        """Changes the account's watch list by lookup tags (`AuthorizationRow.operator`), and returns it."""
+        """Adds operators to the account's watch list or removes them, and returns the new list.
+
+        Each operator is specified by its lookup tag (`AuthorizationRow.operator`).
+        """
         body = {"add": _require_strings(add), "remove": _require_strings(remove)}
         return tuple(self._post("watch", body)["operators"])
 

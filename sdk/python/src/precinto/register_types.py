@@ -170,7 +170,7 @@ class CheckedList(AsOf):
 
     def frame(self) -> pd.DataFrame:
         """Returns one row for each entry (needs `precinto[pandas]`)."""
-        from precinto.frames import checked_frame  # noqa: PLC0415, pandas is optional
+        from precinto.frames import checked_frame  # noqa: PLC0415 - pandas is optional
 
         return checked_frame(self)
 

@@ -73,7 +73,7 @@ class Signer:
 
     def sign(self, call: Call) -> Statement:
         """Signs a call, and returns the statement."""
-        protected = protected_header(self.key_id, call.contract)
+        header = protected_header(self.key_id, call.contract)
         payload = encode(
             [
                 self._channel,
@@ -85,13 +85,13 @@ class Signer:
                 call.expires_ms,
             ]
         )
-        structure = signed_structure(protected, payload)
+        structure = signed_structure(header, payload)
         signature = self._key.sign(structure)
-        encoded = _COSE_SIGN1 + encode([protected, {}, payload, signature])
-        if len(encoded) > MAX_STATEMENT_BYTES:
-            message = f"the statement has {len(encoded)} bytes; the limit is {MAX_STATEMENT_BYTES}"
+        cose_message = _COSE_SIGN1 + encode([header, {}, payload, signature])
+        if len(cose_message) > MAX_STATEMENT_BYTES:
+            message = f"the statement has {len(cose_message)} bytes; the limit is {MAX_STATEMENT_BYTES}"
             raise ValueError(message)
-        return Statement(encoded, tagged("precinto/transaction", structure).hex())
+        return Statement(cose_message, tagged("precinto/transaction", structure).hex())
 
 
 def protected_header(key_id: bytes, contract: str) -> bytes:

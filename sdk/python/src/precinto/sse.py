@@ -12,7 +12,7 @@ MAX_MESSAGE_BYTES = 1 << 20
 
 @dataclass(slots=True)
 class Message:
-    """A message: its id, its type, its data."""
+    """One message of an event stream. `kind` is its event type, and `data` has its data lines."""
 
     id: str | None = None
     kind: str | None = None

@@ -124,7 +124,11 @@ class TableRows:
 
 
 class Tables:
-    """Reference tables of all members (`Client.tables`). `owner` is a member's id, or `common`."""
+    """Reference tables of all members (`Client.tables`).
+
+    In all methods, `owner` is a member's id, or `common`. `known` is the recorded time, by default now: a
+    query ignores what the ledger recorded later.
+    """
 
     def __init__(self, transport: Transport) -> None:
         self._transport = transport
@@ -144,9 +148,9 @@ class Tables:
     def in_force(
         self, owner: str, name: str, *, day: date | None = None, known: When | None = None
     ) -> TableVersion:
-        """Returns the version in force on `day` (default: today), as recorded by `known` (default: now).
+        """Returns the version of a table that is in force on `day`, by default today.
 
-        Raises `unknown-table` if there is none.
+        Raises `unknown-table` if there is no such version.
         """
         query = {"day": to_parameter(day), "known": to_parameter(known)}
         return read(TableVersion, self._transport.get(*_TABLES, owner, name, query=query))
@@ -204,7 +208,7 @@ class Tables:
         `encoding` applies only to a CSV file that was published without a layout. Raises `bad-file` for an
         unreadable file, and `bad-rows` for rows with more cells than headings.
         """
-        import pandas as pd  # noqa: PLC0415, pandas is optional
+        import pandas as pd  # noqa: PLC0415 - pandas is optional
 
         version = self.in_force(owner, name, day=day, known=known)
         if encoding == "utf-8" or _has_layout(version):
@@ -227,8 +231,8 @@ class Tables:
         that a code is unchanged, the call raises `bad-code` if the code is malformed, and `bad-codes` if a
         line of the table is unreadable.
         """
-        older, newer = sorted((since, to))
-        owner, name = table or (COMMON, f"hs-{older}-{newer}")
+        older_edition, newer_edition = sorted((since, to))
+        owner, name = table or (COMMON, f"hs-{older_edition}-{newer_edition}")
         version = self.in_force(owner, name)
         unique_codes = list(dict.fromkeys(codes))
         path = (*_TABLES, owner, name, "versions", str(version.number), "correlate")
@@ -244,13 +248,15 @@ class Tables:
             except PrecintoError as error:
                 with _fallback(version, error):
                     correlation = Correlation(
-                        self.read_version(owner, name, version), backwards=since != older
+                        self.read_version(owner, name, version), backwards=since != older_edition
                     )
                 return {code: correlation.of(code) for code in unique_codes}
             successors += (tuple(it.get("became", [it["code"]])) for it in response["codes"])
-            if start == 0 and (unread := response["unread_lines"]):
+            if start == 0 and (unreadable_lines := response["unread_lines"]):
                 _log.warning(
-                    "cannot read %s of %s, so the result may be incomplete", name_lines(unread), name
+                    "cannot read %s of %s, so the result may be incomplete",
+                    name_lines(unreadable_lines),
+                    name,
                 )
         return dict(zip(unique_codes, successors, strict=True))
 
@@ -424,8 +430,10 @@ def _fallback(version: TableVersion, error: PrecintoError) -> Iterator[None]:
 def _csv_rows(content: bytes, encoding: str) -> TableRows:
     head, lines = read_lines(content, encoding, _is_heading)
     width = len(head.cells)
-    if too_wide := [it.number for it in lines if it.width > width]:
-        detail = f"the table has more cells than the headings on line {head.number}: {name_lines(too_wide)}"
+    if wide_rows := [it.number for it in lines if it.width > width]:
+        detail = (
+            f"the table has more cells than the headings on line {head.number}: {name_lines(wide_rows)}"
+        )
         raise PrecintoError("bad-rows", detail, "Publish the table with one cell for each heading.")
     codes = (head.cells.index("code"),) if "code" in head.cells else ()
     rows = [(it.cells + [""] * width)[:width] for it in lines]

@@ -55,7 +55,7 @@ class Retries:
         """Returns the seconds to wait after this number of failures (from 1)."""
         bound = min(self.longest_pause, self.first_pause * 2 ** min(failures - 1, 64))
         # The jitter only keeps clients from retrying together, so it needs no secure randomness.
-        return (error.retry_after or 0.0) + random.uniform(bound / 2, bound)  # noqa: S311
+        return (error.retry_after or 0.0) + random.uniform(bound / 2, bound)  # noqa: S311 - not a secret
 
 
 class Transport:
@@ -210,7 +210,11 @@ class Transport:
         raise first_error
 
     def post_long(self, *path: str, form: object, seconds: float) -> Any:
-        """Sends a query that may take `seconds`. A timeout is final: a repetition only adds load."""
+        """Sends a slow query, with a read timeout of `seconds`.
+
+        If `seconds` exceeds `READ_SECONDS`, a query that times out is not repeated, because that would only
+        add load to the node.
+        """
         return _json(self._send("POST", path, form=form, repeatable=True, seconds=seconds))
 
     def request(

@@ -15,7 +15,7 @@ class Consistency(StrEnum):
     """The consistency level of a read."""
 
     LOCAL = "local"
-    """The node's applied state, however old."""
+    """The state that the node has now, which may lack recent writes."""
     LINEARIZABLE = "linearizable"
     """A state with every write that was committed before the request, as confirmed by a quorum."""
 
@@ -26,11 +26,11 @@ class Status(StrEnum):
     UNKNOWN = "unknown"
     """The node has never seen the transaction."""
     PENDING = "pending"
-    """Accepted, not yet final."""
+    """The node has accepted the transaction, whose outcome is not final yet."""
     COMMITTED = "committed"
-    """Executed; its writes are in the state."""
+    """The transaction was executed, and its writes are in the state."""
     REJECTED = "rejected"
-    """Executed and refused, with a code."""
+    """The transaction was executed and refused. `Transaction.code` has the reason."""
     EXPIRED = "expired"
     """The transaction expired, by ledger time, before it was executed."""
 
@@ -125,7 +125,7 @@ class NodeStatus(Answer):
     channel: str
     """Genesis hash of the channel. Signed transactions include it."""
     epoch: int
-    """Quorum-loss recoveries so far."""
+    """Number of times that the channel was recovered after the loss of its quorum."""
     node: int
     """The node's id."""
     member: str

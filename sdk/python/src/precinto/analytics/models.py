@@ -20,7 +20,7 @@ class Models:
     def __init__(self, transport: Transport) -> None:
         self._transport = transport
         self.records = Records(transport, "model", Model)
-        """The models as records, addressed by id: for proofs and withdrawals."""
+        """The models' records. Use them to prove or withdraw a model by its record id."""
 
     def list(self) -> Iterator[Model]:
         """Lists the member's models, the newest first."""
@@ -34,7 +34,10 @@ class Models:
         raise PrecintoError("unknown-model", f"model {name!r} not found", hint)
 
     def history(self, name: str) -> tuple[Model, ...]:
-        """Returns a model's versions, the oldest first, each with `status`, `recorded`, `approved_by`."""
+        """Returns a model's versions, the oldest first.
+
+        The fields `status`, `recorded` and `approved_by` show each change, its time and its approver.
+        """
         newest = self.get(name)
         return (*(self.records.show(newest.id, version=it) for it in range(1, newest.version)), newest)
 

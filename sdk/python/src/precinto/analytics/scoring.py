@@ -101,7 +101,7 @@ class Analytics:
         `found_codes`, `absent`, `unchecked`, `later_results` and `warnings` (the codes). Spaces separate
         the items of a list. The row of an invalid declaration has only `faults`, its validation errors.
         """
-        import pandas as pd  # noqa: PLC0415, pandas is optional
+        import pandas as pd  # noqa: PLC0415 - pandas is optional
 
         scores = self.score_many(declarations, batch_size=batch_size, **options)
         return pd.DataFrame(map(_frame_row, scores), columns=list(_COLUMNS)).astype(_COLUMNS)
@@ -155,11 +155,11 @@ def _encode(declaration: Declaration, number: int) -> bytes:
         message = f"declaration {number} cannot be written as JSON: {error}"
         raise ValueError(message) from error
     # Escape lone surrogates, so that the node rejects only this declaration, not the whole batch.
-    encoded = text.encode(errors="backslashreplace")
-    if len(_ENVELOPE) + len(encoded) > MAX_BODY_BYTES:
-        message = f"declaration {number} has {len(encoded)} bytes; a request holds at most 4 MiB"
+    declaration_json = text.encode(errors="backslashreplace")
+    if len(_ENVELOPE) + len(declaration_json) > MAX_BODY_BYTES:
+        message = f"declaration {number} has {len(declaration_json)} bytes; a request holds at most 4 MiB"
         raise ValueError(message)
-    return encoded
+    return declaration_json
 
 
 def request_bodies(declarations: Iterable[Declaration], batch_size: int = MAX_BATCH) -> Iterator[bytes]:
@@ -167,12 +167,12 @@ def request_bodies(declarations: Iterable[Declaration], batch_size: int = MAX_BA
     batch: list[bytes] = []
     body_bytes = len(_ENVELOPE)
     for number, declaration in enumerate(declarations, 1):
-        encoded = _encode(declaration, number)
-        if len(batch) == batch_size or body_bytes + len(encoded) > MAX_BODY_BYTES:
+        declaration_json = _encode(declaration, number)
+        if len(batch) == batch_size or body_bytes + len(declaration_json) > MAX_BODY_BYTES:
             yield _ENVELOPE % b",".join(batch)
             batch = []
             body_bytes = len(_ENVELOPE)
-        batch.append(encoded)
-        body_bytes += len(encoded) + 1
+        batch.append(declaration_json)
+        body_bytes += len(declaration_json) + 1
     if batch:
         yield _ENVELOPE % b",".join(batch)

@@ -84,15 +84,15 @@ class FeatureTable:
                 },
             )
             digests = ((csv, table.sha256), (table.weights_csv, weights_sha256))
-            altered = [path for path, digest in digests if path and _digest(path) != digest]
+            altered_files = [path for path, digest in digests if path and _digest(path) != digest]
         except OSError as error:
             raise FeatureTableError(
                 f"failed to read {error.filename}: {error.strerror}; {_HINT}"
             ) from error
         except (AttributeError, KeyError, TypeError, ValueError) as error:
             raise FeatureTableError(f"{metadata_path} is malformed ({error!r}); {_HINT}") from error
-        if altered:
-            message = f"{altered[0]} does not match the SHA-256 digest in table.json; {_HINT}"
+        if altered_files:
+            message = f"{altered_files[0]} does not match the SHA-256 digest in table.json; {_HINT}"
             raise FeatureTableError(message)
         return table
 
@@ -105,7 +105,7 @@ class FeatureTable:
 
     def frame(self) -> pd.DataFrame:
         """Loads all rows (extra `precinto[pandas]`). Features are `float32`; NaN means missing."""
-        import pandas as pd  # noqa: PLC0415, pandas is optional
+        import pandas as pd  # noqa: PLC0415 - pandas is optional
 
         frame: pd.DataFrame = pd.read_csv(self.csv, **self.csv_options)
         return frame.astype({"day": "datetime64[ms]"})
@@ -115,7 +115,7 @@ class FeatureTable:
 
         With these weights, each control result counts once, and the members' hit rates are evened out.
         """
-        import pandas as pd  # noqa: PLC0415, pandas is optional
+        import pandas as pd  # noqa: PLC0415 - pandas is optional
 
         if self.weights_csv is None:
             return pd.Series(1.0, index=range(self.rows), name="weight")

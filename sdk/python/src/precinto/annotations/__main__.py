@@ -149,8 +149,10 @@ def _finish_import(args: Namespace, annotation_set: AnnotationSet) -> str:
         annotation_set = annotation_set.boxes()
     if args.taxonomy:
         annotation_set = with_labels_of(read_file(args.taxonomy, read_taxonomy), annotation_set)
-    attributed = (replace(it, author=args.author or it.author) for it in annotation_set.annotations)
-    annotation_set = replace(annotation_set, annotations=tuple(attributed))
+    annotations_with_author = (
+        replace(it, author=args.author or it.author) for it in annotation_set.annotations
+    )
+    annotation_set = replace(annotation_set, annotations=tuple(annotations_with_author))
     args.target.write_text(to_json(annotation_set), encoding="utf-8")
     return _summary(annotation_set, args.target)
 
@@ -201,19 +203,19 @@ def _with_orientations(images: tuple[Image, ...], folder: Path) -> tuple[Image, 
     names = list(digests)
     by_digest = {digest: name for name, digest in digests.items()}
     index = NameIndex(names)
-    oriented = []
+    oriented_images = []
     for image in images:
         position = index.find(image.name)
         name = by_digest.get(Path(image.name).stem) if position is None else names[position]
-        measured = measure_image(folder / name) if name else None
-        if measured and (measured.width, measured.height) == (image.width, image.height):
-            oriented.append(replace(image, orientation=measured.orientation))
+        measured_image = measure_image(folder / name) if name else None
+        if measured_image and (measured_image.width, measured_image.height) == (image.width, image.height):
+            oriented_images.append(replace(image, orientation=measured_image.orientation))
         else:
             LOG.warning(
                 "%s: %s has no such image of this size; its orientation is unchecked", image.name, folder
             )
-            oriented.append(image)
-    return tuple(oriented)
+            oriented_images.append(image)
+    return tuple(oriented_images)
 
 
 def _summary(annotation_set: AnnotationSet, target: Path) -> str:
@@ -271,18 +273,18 @@ def _warn_of_orientations(sets: list[AnnotationSet], folder: Path, names: list[s
         {it.name for annotation_set in sets for it in annotation_set.images if it.orientation == 1}
     ):
         position = index.find(name)
-        measured = None if position is None else measure_image(folder / names[position])
-        if measured and measured.orientation != 1:
+        measured_image = None if position is None else measure_image(folder / names[position])
+        if measured_image and measured_image.orientation != 1:
             LOG.warning(
                 "%s: has EXIF orientation %d; if the tool applied it, import the annotations with --images",
                 name,
-                measured.orientation,
+                measured_image.orientation,
             )
 
 
 def _adjudicate(args: Namespace) -> str:
-    decided = datetime.now().astimezone()
-    adjudicator = Adjudicator(pseudonym=args.by, role=args.role, decided=decided, reason=args.reason)
+    decision_time = datetime.now().astimezone()
+    adjudicator = Adjudicator(pseudonym=args.by, role=args.role, decided=decision_time, reason=args.reason)
     # `holds` lists the annotations to accept, and `nothing` those that mark a position with no object.
     record = read_file(args.record, lambda text: adjudicate(text, adjudicator, args.holds, args.nothing))
     args.record.write_text(record, encoding="utf-8")

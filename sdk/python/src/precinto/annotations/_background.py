@@ -34,12 +34,12 @@ def without_doubtful_images(
         and _has_only_unaccepted_answers(root)
     ):
         LOG.warning("an empty answer that no second person has reviewed is included")
-    remaining = (
+    remaining_annotations = (
         replace(it, image=new_positions[it.image])
         for it in consensus.annotations
         if it.image in new_positions
     )
-    return AnnotationSet(tuple(consensus.images[it] for it in new_positions), tuple(remaining))
+    return AnnotationSet(tuple(consensus.images[it] for it in new_positions), tuple(remaining_annotations))
 
 
 def _reason_to_doubt(root: Value, consensus: AnnotationSet, annotator_count: int) -> str | None:

@@ -45,11 +45,13 @@ class ScanObject:
             return []
         if consensus_ids is not None:
             by_label = {it.label: it for it in reversed(candidates) if it.id in consensus_ids}
-            listed = [it for it in candidates if it in by_label.values()]
-            return listed if listed or most_saw_nothing else None
-        if accepted := [it for it in candidates if it.review is Review.ACCEPTED]:
-            labels = [it.label for it in accepted]
-            return [it for it in accepted if 2 * labels.count(it.label) > len(labels)][:1] or None
+            listed_annotations = [it for it in candidates if it in by_label.values()]
+            return listed_annotations if listed_annotations or most_saw_nothing else None
+        if accepted_annotations := [it for it in candidates if it.review is Review.ACCEPTED]:
+            labels = [it.label for it in accepted_annotations]
+            return [it for it in accepted_annotations if 2 * labels.count(it.label) > len(labels)][
+                :1
+            ] or None
         if self.annotators > 1 and self.majority is not None and self.majority in candidates:
             return [self.majority]
         return [] if most_saw_nothing else None

@@ -45,26 +45,26 @@ def adjudicate(
     root = read_json(record)
     annotation_set = from_json(record)
     scan_objects = objects_of(root, annotation_set, least)
-    contested = [it for it in scan_objects if not it.is_unanimous]
+    contested_objects = [it for it in scan_objects if not it.is_unanimous]
     problems = [
         *_unknown_id_errors(annotation_set, {*holds, *nothing}),
-        *_self_review_errors(contested, adjudicator.pseudonym),
+        *_self_review_errors(contested_objects, adjudicator.pseudonym),
     ]
     consensus = [it.majority for it in scan_objects if it.is_unanimous]
     reviews = {it.id: Review.ACCEPTED for scan_object in scan_objects for it in scan_object.members}
-    for scan_object in contested:
+    for scan_object in contested_objects:
         ids = [it.id for it in scan_object.members]
-        accepted = [it for it in scan_object.members if it.id in holds]
-        if len(accepted) + any(it in nothing for it in ids) != 1:
+        accepted_annotations = [it for it in scan_object.members if it.id in holds]
+        if len(accepted_annotations) + any(it in nothing for it in ids) != 1:
             candidates = ", ".join(f"{it.id} ({it.label})" for it in scan_object.members)
             problems.append(
                 f"accept exactly one of these (--holds) or reject all (--nothing): {candidates}"
             )
-        label = accepted[0].label if accepted else None
-        rejected = [it.id for it in scan_object.members if it.label != label]
-        reviews.update(dict.fromkeys(rejected, Review.REJECTED))
-        consensus += accepted
-    if not contested:
+        label = accepted_annotations[0].label if accepted_annotations else None
+        rejected_ids = [it.id for it in scan_object.members if it.label != label]
+        reviews.update(dict.fromkeys(rejected_ids, Review.REJECTED))
+        consensus += accepted_annotations
+    if not contested_objects:
         problems.append("the annotators agree on everything: there is nothing to decide")
     if problems:
         raise AnnotationError(problems)
@@ -75,7 +75,7 @@ def adjudicate(
         "by": adjudicator.pseudonym,
         "role": adjudicator.role,
         "decided": adjudicator.decided.isoformat(timespec="seconds"),
-        "contested": [it.id for scan_object in contested for it in scan_object.members],
+        "contested": [it.id for scan_object in contested_objects for it in scan_object.members],
         "reason": adjudicator.reason,
     }
     document["adjudication"] = {name: it for name, it in decision.items() if it is not None}
@@ -102,20 +102,22 @@ def standing(text: str | bytes) -> AnnotationSet:
     contested_images: set[int] = set()
     undecided_count = disagreement_count = unreviewed_count = 0
     for scan_object in objects_of(root, annotation_set):
-        accepted = scan_object.consensus_annotations(consensus_ids)
+        accepted_annotations = scan_object.consensus_annotations(consensus_ids)
         candidates = [it for it in scan_object.members if it.review is not Review.REJECTED]
         if consensus_ids is not None and not is_record:
             # `compare` writes one agreed shape for each object, so overlapping shapes are distinct objects.
-            accepted = [it for it in candidates if it.id in consensus_ids] or accepted
-        elif accepted is None and consensus_ids is None and scan_object.annotators == 1:
-            accepted = candidates
+            accepted_annotations = [
+                it for it in candidates if it.id in consensus_ids
+            ] or accepted_annotations
+        elif accepted_annotations is None and consensus_ids is None and scan_object.annotators == 1:
+            accepted_annotations = candidates
             unreviewed_count += 1
-        included_ids.update(it.id for it in accepted or [])
-        if accepted or not candidates:
+        included_ids.update(it.id for it in accepted_annotations or [])
+        if accepted_annotations or not candidates:
             continue
         image = annotation_set.images[candidates[0].image].name
         candidate_list = ", ".join(f"{it.id} ({it.label})" for it in candidates)
-        if accepted is None:
+        if accepted_annotations is None:
             undecided_count += 1
             contested_images.add(candidates[0].image)
             disagreement_count += not scan_object.is_unanimous
@@ -148,11 +150,13 @@ def standing(text: str | bytes) -> AnnotationSet:
 
 
 def _unknown_id_errors(annotation_set: AnnotationSet, ids: Iterable[str]) -> list[str]:
-    known = {it.id for it in annotation_set.annotations}
-    return [f"{it}: the record has no such annotation" for it in sorted(set(ids) - known)]
+    known_ids = {it.id for it in annotation_set.annotations}
+    return [f"{it}: the record has no such annotation" for it in sorted(set(ids) - known_ids)]
 
 
-def _self_review_errors(contested: Iterable[ScanObject], pseudonym: str) -> list[str]:
+def _self_review_errors(contested_objects: Iterable[ScanObject], pseudonym: str) -> list[str]:
     """Returns an error for each contested annotation that the adjudicator drew."""
-    own_ids = [it.id for scan_object in contested for it in scan_object.members if it.author == pseudonym]
+    own_ids = [
+        it.id for scan_object in contested_objects for it in scan_object.members if it.author == pseudonym
+    ]
     return [f"{it}: is the adjudicator's own annotation: another person must decide" for it in own_ids]

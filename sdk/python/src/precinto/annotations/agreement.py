@@ -21,6 +21,8 @@ from precinto.annotations.shapes import Image
 
 HALF = Fraction(1, 2)
 """The minimum overlap (IoU) at which two shapes count as one object, as in detection benchmarks."""
+_COHEN_ANNOTATORS = 2
+"""The number of annotators for which Cohen's kappa is defined."""
 
 
 def cohen_kappa(first: Sequence[str], second: Sequence[str]) -> Fraction | None:
@@ -33,12 +35,12 @@ def cohen_kappa(first: Sequence[str], second: Sequence[str]) -> Fraction | None:
     image_count = len(first)
     if not image_count:
         return None
-    observed = Fraction(sum(a == b for a, b in zip(first, second, strict=True)), image_count)
+    observed_agreement = Fraction(sum(a == b for a, b in zip(first, second, strict=True)), image_count)
     counts = Counter(first), Counter(second)
-    by_chance = sum(
+    chance_agreement = sum(
         (Fraction(counts[0][it] * counts[1][it], image_count**2) for it in counts[0]), Fraction(0)
     )
-    return _kappa(observed, by_chance)
+    return _kappa(observed_agreement, chance_agreement)
 
 
 def fleiss_kappa(images: Sequence[Sequence[str]]) -> Fraction | None:
@@ -50,17 +52,21 @@ def fleiss_kappa(images: Sequence[Sequence[str]]) -> Fraction | None:
     if not images:
         return None
     annotator_count = len(images[0])
-    if annotator_count < 2 or any(len(it) != annotator_count for it in images):  # noqa: PLR2004
+    if annotator_count <= 1 or any(len(it) != annotator_count for it in images):
         message = "every image needs the labels of the same two or more annotators"
         raise ValueError(message)
     agreeing_pairs = sum(count * (count - 1) for it in images for count in Counter(it).values())
-    observed = Fraction(agreeing_pairs, len(images) * annotator_count * (annotator_count - 1))
+    observed_agreement = Fraction(agreeing_pairs, len(images) * annotator_count * (annotator_count - 1))
     totals = Counter(label for it in images for label in it).values()
-    return _kappa(observed, Fraction(sum(it**2 for it in totals), (len(images) * annotator_count) ** 2))
+    return _kappa(
+        observed_agreement, Fraction(sum(it**2 for it in totals), (len(images) * annotator_count) ** 2)
+    )
 
 
-def _kappa(observed: Fraction, by_chance: Fraction) -> Fraction | None:
-    return None if by_chance == 1 else (observed - by_chance) / (1 - by_chance)
+def _kappa(observed_agreement: Fraction, chance_agreement: Fraction) -> Fraction | None:
+    return (
+        None if chance_agreement == 1 else (observed_agreement - chance_agreement) / (1 - chance_agreement)
+    )
 
 
 @dataclass(frozen=True, slots=True)
@@ -102,10 +108,10 @@ class Comparison:
 
     def consensus(self) -> AnnotationSet:
         """Returns the proposed annotations, renumbered from 1."""
-        proposed = [(it.image, it.proposed) for it in self.findings if it.proposed]
+        majority_choices = [(it.image, it.proposed) for it in self.findings if it.proposed]
         return AnnotationSet(
             self.images,
-            tuple(replace(it, id=str(n), image=image) for n, (image, it) in enumerate(proposed, 1)),
+            tuple(replace(it, id=str(n), image=image) for n, (image, it) in enumerate(majority_choices, 1)),
         )
 
 
@@ -142,19 +148,21 @@ def compare(sets: Sequence[AnnotationSet], least: Fraction = HALF) -> Comparison
     images = tuple(it for it in by_annotator[0] if all(it in other for other in by_annotator))
     findings = []
     for position, image in enumerate(images):
-        drawn = [(annotator, it) for annotator, images in enumerate(by_annotator) for it in images[image]]
-        findings += _findings(position, drawn, len(sets), least)
+        authored_shapes = [
+            (annotator, it) for annotator, images in enumerate(by_annotator) for it in images[image]
+        ]
+        findings += _findings(position, authored_shapes, len(sets), least)
     return Comparison(
         images, tuple(findings), _kappas([[it[image] for it in by_annotator] for image in images])
     )
 
 
 def _kappas(images: Sequence[Sequence[Sequence[Annotation]]]) -> dict[str, Fraction | None]:
-    label_sets = [[{it.label for it in drawn} for drawn in image] for image in images]
+    label_sets = [[{it.label for it in annotations} for annotations in image] for image in images]
     kappas = {}
     for label in sorted({label for image in label_sets for labels in image for label in labels}):
         answers = [[str(label in labels) for labels in image] for image in label_sets]
-        has_two_annotators = len(answers[0]) == 2  # noqa: PLR2004
+        has_two_annotators = len(answers[0]) == _COHEN_ANNOTATORS
         kappas[label] = (
             cohen_kappa(*zip(*answers, strict=True)) if has_two_annotators else fleiss_kappa(answers)
         )
@@ -162,17 +170,17 @@ def _kappas(images: Sequence[Sequence[Sequence[Annotation]]]) -> dict[str, Fract
 
 
 def _findings(
-    image: int, drawn: Sequence[tuple[int, Annotation]], annotators: int, least: Fraction
+    image: int, authored_shapes: Sequence[tuple[int, Annotation]], annotators: int, min_overlap: Fraction
 ) -> list[Finding]:
-    """The findings of an image; `drawn` has each annotation with its annotator."""
-    groups, overlaps = match_shapes(drawn, least)
-    return [_finding(image, drawn, it, annotators, overlaps) for it in groups]
+    """Returns the findings of an image. `authored_shapes` has pairs of annotator and annotation."""
+    groups, overlaps = match_shapes(authored_shapes, min_overlap)
+    return [_finding(image, authored_shapes, it, annotators, overlaps) for it in groups]
 
 
 def match_shapes(
     drawn: Sequence[tuple[object, Annotation]], least: Fraction
 ) -> tuple[list[list[int]], dict[tuple[int, int], Fraction]]:
-    """Groups an image's annotations, each with its annotator, into objects.
+    """Groups an image's annotations into objects. `drawn` has pairs of annotator and annotation.
 
     Returns the positions in `drawn` of each object's annotations, and the IoU of each matching pair.
 
@@ -215,15 +223,15 @@ def majority(
 
 def _finding(
     image: int,
-    drawn: Sequence[tuple[int, Annotation]],
+    authored_shapes: Sequence[tuple[int, Annotation]],
     group: Sequence[int],
     annotators: int,
     overlaps: Mapping[tuple[int, int], Fraction],
 ) -> Finding:
-    by_annotator = dict(drawn[it] for it in group)
+    by_annotator = dict(authored_shapes[it] for it in group)
     return Finding(
         image,
         tuple(by_annotator.get(it) for it in range(annotators)),
         sum((overlaps[pair] for pair in combinations(group, 2)), Fraction(0)) / comb(annotators, 2),
-        majority(drawn, group, annotators, overlaps),
+        majority(authored_shapes, group, annotators, overlaps),
     )

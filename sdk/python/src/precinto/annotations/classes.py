@@ -33,7 +33,10 @@ class Classes:
 
 
 def read_class_list(text: str, place: str, problems: list[str]) -> dict[int, str]:
-    """Reads one name per line; blank lines at the end do not count."""
+    """Reads one class name per line, and ignores blank lines at the end.
+
+    `place` names the file at the start of each message that is added to `problems`.
+    """
     lines = enumerate(text.rstrip().splitlines())
     names = {n: Value(it.strip(), f"{place}line {n + 1}", problems).text() for n, it in lines}
     return {number: it for number, it in names.items() if it}
@@ -73,7 +76,7 @@ def _from_list(text: str) -> Classes:
 
 
 def _from_yaml(text: str) -> Classes:
-    import yaml  # noqa: PLC0415 - few commands need it
+    import yaml  # noqa: PLC0415 - loaded on demand, for a faster start
 
     try:
         # Unlike `load`, `compose` preserves duplicate keys, and leaves names such as `no` and `010` as

@@ -1,4 +1,7 @@
-"""COCO: one JSON file for all images; boxes are [x, y, width, height] from the top left edge."""
+"""Reads and writes the COCO format, which has one JSON file for all images.
+
+A box is `[x, y, width, height]`, in pixels from the image's top left corner.
+"""
 
 from __future__ import annotations
 
@@ -25,7 +28,7 @@ _UNSUPPORTED_FIELDS = {
 
 
 def to_coco(annotations: AnnotationSet, *, labels: Sequence[str] | None = None) -> str:
-    """Writes a COCO file; `labels` fixes the categories and their order.
+    """Writes a COCO file; `labels` specifies the categories and their order.
 
     The field `record` holds what COCO has no field for: id, author, tool, review and confidence.
     """
@@ -63,18 +66,19 @@ def coco_annotation(
 
     With `outline`, a box also gets a `segmentation`, because pycocotools fails if that field is empty.
     """
-    bounds = it.shape.bounds
-    corners = [_json_number(number) for point in it.shape.points for number in (point.x, point.y)]
-    metadata = told_json(it)
+    annotation = it  # The parameter keeps its name for compatibility.
+    bounds = annotation.shape.bounds
+    corners = [_json_number(number) for point in annotation.shape.points for number in (point.x, point.y)]
+    metadata = told_json(annotation)
     return {
         "id": id,
-        "category_id": classes[it.label] + 1,
-        "image_id": it.image + 1,
+        "category_id": classes[annotation.label] + 1,
+        "image_id": annotation.image + 1,
         "bbox": [_json_number(number) for number in (bounds.x, bounds.y, bounds.width, bounds.height)],
         "segmentation": [corners] if outline else [],
-        "area": _json_number(area(it.shape)),
+        "area": _json_number(area(annotation.shape)),
         "iscrowd": 0,
-        "record": metadata | ({"shape": "box"} if outline and isinstance(it.shape, Box) else {}),
+        "record": metadata | ({"shape": "box"} if outline and isinstance(annotation.shape, Box) else {}),
     }
 
 
@@ -102,7 +106,10 @@ def from_coco(
     clip: bool = False,
     skip_invalid: bool = False,
 ) -> AnnotationSet:
-    """Reads a COCO file. An outline that is not one polygon becomes its box; with `boxes`, all do.
+    """Reads a COCO file.
+
+    An outline that is not a single polygon is replaced by its bounding box. If `boxes` is set, every
+    outline is replaced.
 
     `images` are the measured files, which supply missing sizes and the orientation. `tool` names the
     detector. `clip` cuts shapes at the image's edges, and `skip_invalid` omits invalid images and
@@ -239,7 +246,8 @@ def _is_rotated_rectangle(source: Value) -> bool:
         return False
     parts = _polygons(Value(source["segmentation"].value, "", []))
     corners = numbers(it for part in parts for it in part.items()) or []
-    return len(corners) == 2 * _BOX_NUMBERS and len({*corners[::2]}) == len({*corners[1::2]}) == 2  # noqa: PLR2004
+    # An unrotated box has four corners, with two distinct values of x and two of y.
+    return len(corners) == 2 * _BOX_NUMBERS and (len({*corners[::2]}), len({*corners[1::2]})) == (2, 2)
 
 
 def _read_bbox(source: Value, image: Image, *, clip: bool, rotate: bool = True) -> Shape | None:

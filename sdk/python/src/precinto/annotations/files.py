@@ -91,8 +91,8 @@ def read_digests(folder: Path) -> dict[str, str]:
 
 def _measure_with_pillow(path: Path) -> tuple[int, int, int] | None:
     """Returns the stored width, the stored height and the EXIF orientation; `None` if unreadable."""
-    import PIL.Image  # noqa: PLC0415 - few commands need it
-    from PIL import (  # noqa: PLC0415
+    import PIL.Image  # noqa: PLC0415 - loaded on demand, for a faster start
+    from PIL import (  # noqa: PLC0415 - loaded on demand, for a faster start
         BmpImagePlugin,
         ImageFile,
         Jpeg2KImagePlugin,
@@ -133,7 +133,7 @@ def _measure_with_pillow(path: Path) -> tuple[int, int, int] | None:
 
 def _measure_from_header(path: Path) -> tuple[int, int, int] | None:
     """Measures the PNG and JPEG files that Pillow refuses, such as a scanner's 12-bit JPEG."""
-    import PIL.Image  # noqa: PLC0415
+    import PIL.Image  # noqa: PLC0415 - loaded on demand, for a faster start
 
     with path.open("rb") as file:
         head = file.read(_HEAD_BYTES)

@@ -61,25 +61,28 @@ class Importer:
         position = self._index.find(name.value.strip()) if isinstance(name.value, str) else None
         lacks_size = any(str(size[it].value or 0) in ("0", "0.0") for it in ("width", "height"))
         if position is None:
-            declared = read_image(size, name)
-            if declared and self._measured_images:
-                LOG.warning("%s: no single image file has this name; its size is unchecked", declared.name)
-            return declared
-        stored = self._measured_images[position]
-        displayed = turned(stored)
+            declared_image = read_image(size, name)
+            if declared_image and self._measured_images:
+                LOG.warning(
+                    "%s: no single image file has this name; its size is unchecked", declared_image.name
+                )
+            return declared_image
+        stored_image = self._measured_images[position]
+        displayed_image = turned(stored_image)
         if lacks_size:
             text = name.text()
-            return None if text is None else replace(displayed, name=text)
-        declared = read_image(size, name)
-        if declared is None:
+            return None if text is None else replace(displayed_image, name=text)
+        declared_image = read_image(size, name)
+        if declared_image is None:
             return None
-        if (declared.width, declared.height) == (displayed.width, displayed.height):
-            return replace(displayed, name=declared.name)
-        if (declared.width, declared.height) == (stored.width, stored.height):
-            return declared  # The tool ignored the orientation.
+        if (declared_image.width, declared_image.height) == (displayed_image.width, displayed_image.height):
+            return replace(displayed_image, name=declared_image.name)
+        if (declared_image.width, declared_image.height) == (stored_image.width, stored_image.height):
+            return declared_image  # The tool ignored the orientation.
         size.refuse(
-            f"{declared.name} was annotated with {declared.width} x {declared.height} pixels,"
-            f" but the file has {displayed.width} x {displayed.height}"
+            f"{declared_image.name} was annotated with"
+            f" {declared_image.width} x {declared_image.height} pixels,"
+            f" but the file has {displayed_image.width} x {displayed_image.height}"
         )
         return None
 

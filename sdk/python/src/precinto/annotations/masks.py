@@ -12,7 +12,11 @@ _MAX_BITS = 45
 
 
 def mask_corners(mask: Value, image: Image) -> list[Decimal] | None:
-    """Returns left, top, right and bottom of a mask. Runs go down the columns, background first."""
+    """Returns the left, top, right and bottom edge of a mask's bounding box.
+
+    The mask lists the lengths of alternating runs of background and object pixels, starting with the
+    background. The pixels are ordered column by column.
+    """
     counts = mask["counts"].value
     runs = _decompress(counts) if isinstance(counts, str) else counts
     if (

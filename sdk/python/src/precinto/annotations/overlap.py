@@ -87,11 +87,11 @@ def _widths(edges: list[_Edge], top: int | Fraction, bottom: int | Fraction) -> 
         for edge in edges
         if edge.top <= top and bottom <= edge.bottom
     )
-    inside = [False, False]
+    is_inside = [False, False]
     intersection = Fraction(0)
     union = Fraction(0)
     for (x, shape_index), (next_x, _) in pairwise(sides):
-        inside[shape_index] = not inside[shape_index]
-        intersection += (next_x - x) * all(inside)
-        union += (next_x - x) * any(inside)
+        is_inside[shape_index] = not is_inside[shape_index]
+        intersection += (next_x - x) * all(is_inside)
+        union += (next_x - x) * any(is_inside)
     return intersection, union

@@ -102,9 +102,9 @@ class Value:
 
 def numbers(values: Iterable[Value]) -> list[Decimal] | None:
     """Reads all values as numbers; returns `None` if any value is not a number."""
-    parsed = [it.number() for it in values]
-    valid = [it for it in parsed if it is not None]
-    return valid if len(valid) == len(parsed) else None
+    results = [it.number() for it in values]
+    valid_numbers = [it for it in results if it is not None]
+    return valid_numbers if len(valid_numbers) == len(results) else None
 
 
 def decode(data: bytes, encoding: str = "UTF-8") -> str:

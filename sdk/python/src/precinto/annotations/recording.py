@@ -47,22 +47,22 @@ def annotate(
     root.problems.extend(_duplicate_author_errors(mapped_sets))
     if root.problems:
         raise AnnotationError(root.problems)
-    numbered: list[AnnotationSet] = []
+    renumbered_sets: list[AnnotationSet] = []
     annotations: list[dict[str, Any]] = []
     for annotation_set in mapped_sets:
-        renumbered = [
+        renumbered_annotations = [
             replace(it, id=str(n)) for n, it in enumerate(annotation_set.annotations, len(annotations) + 1)
         ]
-        numbered.append(replace(annotation_set, annotations=tuple(renumbered)))
+        renumbered_sets.append(replace(annotation_set, annotations=tuple(renumbered_annotations)))
         annotations += (
             {**annotation_json(it), "image": images.index(annotation_set.images[it.image])}
-            for it in renumbered
+            for it in renumbered_annotations
         )
     document = {name: it for name, it in root.value.items() if name not in _REPLACED_FIELDS}
     if annotations:
         document["annotations"] = annotations
         if len(sets) > 1:
-            document |= _agreement(numbered)
+            document |= _agreement(renumbered_sets)
     # `default=str` writes decimals as strings, which is how records store them.
     return json.dumps(document, ensure_ascii=False, indent=1, default=str) + "\n"
 
@@ -126,24 +126,26 @@ def _map_to_record_images(
             partial=partial,
         )
     new_positions = {position: number for number, position in enumerate(source_positions.values())}
-    mapped = [
+    mapped_annotations = [
         replace(it, image=new_positions[it.image])
         for it in annotations.annotations
         if it.image in new_positions
     ]
-    for label in sorted({it.label for it in mapped if not _LABEL.fullmatch(it.label)}):
+    for label in sorted({it.label for it in mapped_annotations if not _LABEL.fullmatch(it.label)}):
         problems.append(
             f"label {label}: a record's labels must have at most 64 letters, digits and . / _ : -"
         )
-    for author in sorted({it.author or "" for it in mapped if not _PSEUDONYM.fullmatch(it.author or "")}):
+    for author in sorted(
+        {it.author or "" for it in mapped_annotations if not _PSEUDONYM.fullmatch(it.author or "")}
+    ):
         problems.append(
             f"author {author or '(none)'}: a record requires a pseudonym of 32 hexadecimal characters"
         )
-    return AnnotationSet(tuple(source_positions), tuple(mapped))
+    return AnnotationSet(tuple(source_positions), tuple(mapped_annotations))
 
 
 def _report_unmatched(
-    unmatched: list[Image], left_out: list[str], problems: list[str], *, partial: bool
+    unmatched_images: list[Image], omission_messages: list[str], problems: list[str], *, partial: bool
 ) -> None:
     """Logs the omitted annotations, and the record's images that match no annotated image.
 
@@ -151,10 +153,10 @@ def _report_unmatched(
     `problems` instead, unless `partial` is set.
     """
     lines = [
-        *left_out,
-        *(f"{it.name}: no annotated image matches this image of the record" for it in unmatched),
+        *omission_messages,
+        *(f"{it.name}: no annotated image matches this image of the record" for it in unmatched_images),
     ]
-    if unmatched and left_out and not partial:
+    if unmatched_images and omission_messages and not partial:
         problems += [*lines, "correct the names or the files, or accept the omission with --partial"]
     else:
         for it in lines:

@@ -79,10 +79,10 @@ class AnnotationSet:
 
     def class_numbers(self, labels: Sequence[str] | None = None) -> dict[str, int]:
         """Maps each of `labels` to its index. The default is the labels of this set, sorted."""
-        used = sorted({it.label for it in self.annotations})
-        classes = {it: n for n, it in enumerate(used if labels is None else dict.fromkeys(labels))}
-        if unknown := [it for it in used if it not in classes]:
-            raise AnnotationError([f"label {it} is not in the list of classes" for it in unknown])
+        used_labels = sorted({it.label for it in self.annotations})
+        classes = {it: n for n, it in enumerate(used_labels if labels is None else dict.fromkeys(labels))}
+        if unknown_labels := [it for it in used_labels if it not in classes]:
+            raise AnnotationError([f"label {it} is not in the list of classes" for it in unknown_labels])
         return classes
 
     def stems(self) -> list[str]:
@@ -116,12 +116,12 @@ def _image_json(image: Image) -> dict[str, Any]:
 
 
 def annotation_json(it: Annotation) -> dict[str, Any]:
-    """Returns an annotation in the format of records, with decimals as strings."""
+    """Returns the annotation `it` in the format of records, with decimals as strings."""
     return {"image": it.image, "label": it.label, "shape": _shape_json(it.shape), **told_json(it)}
 
 
 def told_json(it: Annotation) -> dict[str, Any]:
-    """Returns an annotation's metadata: all fields except image, label and shape."""
+    """Returns the metadata of the annotation `it`: all fields except image, label and shape."""
     fields = {
         "id": it.id,
         "author": it.author,
@@ -218,10 +218,10 @@ def finish(
     """Returns the set that was read; raises `AnnotationError` if there were problems."""
     valid_images = {position: it for position, it in enumerate(images) if it}
     new_positions = {position: number for number, position in enumerate(valid_images)}
-    remapped = (
+    valid_annotations = (
         replace(it, image=new_positions[it.image]) for it in annotations if it and it.image in new_positions
     )
-    annotation_set = AnnotationSet(tuple(valid_images.values()), tuple(remapped))
+    annotation_set = AnnotationSet(tuple(valid_images.values()), tuple(valid_annotations))
     for kind, names in (
         ("image", [it.name for it in annotation_set.images]),
         ("annotation", [it.id for it in annotation_set.annotations]),

@@ -17,28 +17,31 @@ from precinto.annotations.shapes import Image
 def report(comparison: Comparison, annotators: Mapping[str, AnnotationSet]) -> str:
     """Returns a report of the agreement, and of each contested object with each annotator's label."""
     omitted_count = len(omitted(comparison, annotators))
-    contested = [it for it in comparison.findings if it.is_contested]
+    contested_objects = [it for it in comparison.findings if it.is_contested]
     majority_count = sum(it.proposed is not None for it in comparison.findings)
     lines = [
         f"images common to all annotators: {len(comparison.images)}; omitted: {omitted_count}",
         f"objects: {len(comparison.findings)}; with a majority label: {majority_count}; "
-        f"contested: {len(contested)}",
+        f"contested: {len(contested_objects)}",
         f"shape overlap (mean IoU; 0 where an annotator drew nothing): {_rounded(comparison.overlap)}",
         "agreement on which images show each label (kappa: 1 is full agreement, 0 is chance):",
         *(f"  {label}: {_rounded(kappa)}" for label, kappa in comparison.kappas.items()),
-        *(["contested:"] if contested else []),
-        *(f"  {_location(it, comparison)}: {_labels_by_annotator(it, annotators)}" for it in contested),
+        *(["contested:"] if contested_objects else []),
+        *(
+            f"  {_location(it, comparison)}: {_labels_by_annotator(it, annotators)}"
+            for it in contested_objects
+        ),
     ]
     return "\n".join(lines)
 
 
 def omitted(comparison: Comparison, annotators: Mapping[str, AnnotationSet]) -> dict[Image, list[str]]:
     """Maps each image that was not compared to the annotators whose sets contain it."""
-    compared = set(comparison.images)
+    compared_images = set(comparison.images)
     annotators_by_image: dict[Image, list[str]] = {}
     for name, annotation_set in zip(annotators, aligned(list(annotators.values())), strict=True):
         for image in annotation_set.images:
-            if image not in compared:
+            if image not in compared_images:
                 annotators_by_image.setdefault(image, []).append(name)
     return annotators_by_image
 

@@ -100,10 +100,12 @@ def read_box(source: Value, image: Image, corners: Sequence[Decimal], *, clip: b
     """Reads a box from left, top, right, bottom. Reports a problem at `source` if the box is invalid."""
     if clip and _exceeds_image(image, corners):
         sides = (image.width, image.height) * 2
-        clipped = [min(max(it, Decimal(0)), Decimal(side)) for it, side in zip(corners, sides, strict=True)]
-        if clipped[0] < clipped[2] and clipped[1] < clipped[3]:
+        clipped_corners = [
+            min(max(it, Decimal(0)), Decimal(side)) for it, side in zip(corners, sides, strict=True)
+        ]
+        if clipped_corners[0] < clipped_corners[2] and clipped_corners[1] < clipped_corners[3]:
             LOG.warning("%s: clipped to the image", source.place)
-            corners = clipped
+            corners = clipped_corners
     edges = _round_and_clip(source, image, corners)
     if edges is None:
         return None
@@ -125,14 +127,16 @@ def read_polygon(
         )
         return None
     if clip and _exceeds_image(image, coordinates):
-        inside = _clip_polygon(image, coordinates)
-        if _MIN_CORNERS <= len(inside) // 2 <= MAX_POINTS:
+        visible_part = _clip_polygon(image, coordinates)
+        if _MIN_CORNERS <= len(visible_part) // 2 <= MAX_POINTS:
             LOG.warning("%s: clipped to the image", source.place)
-            coordinates = inside
-    clipped = _round_and_clip(source, image, coordinates)
-    if clipped is None:
+            coordinates = visible_part
+    rounded_values = _round_and_clip(source, image, coordinates)
+    if rounded_values is None:
         return None
-    polygon = Polygon(tuple(Point(x, y) for x, y in zip(clipped[::2], clipped[1::2], strict=True)))
+    polygon = Polygon(
+        tuple(Point(x, y) for x, y in zip(rounded_values[::2], rounded_values[1::2], strict=True))
+    )
     if not polygon.bounds.width or not polygon.bounds.height:
         source.refuse("the polygon has no area")
         return None
@@ -171,18 +175,18 @@ def _clip_polygon(image: Image, coordinates: Sequence[Decimal]) -> list[Decimal]
     """Returns the part of a polygon that is on the image (Sutherland-Hodgman)."""
     points = list(zip(coordinates[::2], coordinates[1::2], strict=True))
     for axis, limit, sign in ((0, 0, 1), (1, 0, 1), (0, image.width, -1), (1, image.height, -1)):
-        clipped = []
+        clipped_points = []
         for start, end in zip(points, points[1:] + points[:1], strict=True):
             # The distance from the image's edge is positive inside the image, and negative outside.
             start_distance, end_distance = ((it[axis] - limit) * sign for it in (start, end))
             if start_distance >= 0:
-                clipped.append(start)
+                clipped_points.append(start)
             if start_distance * end_distance < 0:
                 fraction = start_distance / (start_distance - end_distance)
-                clipped.append(
+                clipped_points.append(
                     (start[0] + (end[0] - start[0]) * fraction, start[1] + (end[1] - start[1]) * fraction)
                 )
-        points = clipped
+        points = clipped_points
     return [number for it in points for number in it]
 
 
@@ -191,7 +195,7 @@ def _round_and_clip(source: Value, image: Image, coordinates: Sequence[Decimal])
 
     Returns `None` if a coordinate is more than `SLACK` pixels outside the image.
     """
-    clipped = []
+    rounded_values = []
     for index, coordinate in enumerate(coordinates):
         side = image.height if index % 2 else image.width
         if not -SLACK <= coordinate <= side + SLACK:
@@ -199,5 +203,5 @@ def _round_and_clip(source: Value, image: Image, coordinates: Sequence[Decimal])
             size = f"{image.width} x {image.height}"
             source.refuse(f"{axis} = {coordinate:.12g} is outside {image.name}, which has {size} pixels")
             return None
-        clipped.append(min(max(coordinate, Decimal(0)), Decimal(side)).quantize(MICROPIXEL))
-    return clipped
+        rounded_values.append(min(max(coordinate, Decimal(0)), Decimal(side)).quantize(MICROPIXEL))
+    return rounded_values

@@ -68,5 +68,7 @@ def with_labels_of(taxonomy: Taxonomy, annotations: AnnotationSet) -> Annotation
             problems.append(f"label {label} ({count} times) is not in the taxonomy{hint}")
     if problems:
         raise AnnotationError(problems)
-    agreed = (replace(it, label=taxonomy[label_form(it.label)]) for it in annotations.annotations)
-    return replace(annotations, annotations=tuple(agreed))
+    relabelled_annotations = (
+        replace(it, label=taxonomy[label_form(it.label)]) for it in annotations.annotations
+    )
+    return replace(annotations, annotations=tuple(relabelled_annotations))

@@ -31,7 +31,10 @@ _UNSUPPORTED_ELEMENTS = {
 
 
 def to_voc(annotations: AnnotationSet, *, edges: bool = False) -> dict[str, str]:
-    """Returns the files by name, with labels and boxes only. Raises `AnnotationError` for polygons."""
+    """Returns the content of each Pascal VOC file by its name.
+
+    The files store only labels and boxes. Raises `AnnotationError` if a shape is a polygon.
+    """
     polygons = [it for it in annotations.annotations if isinstance(it.shape, Polygon)]
     if polygons:
         raise AnnotationError(
@@ -39,7 +42,7 @@ def to_voc(annotations: AnnotationSet, *, edges: bool = False) -> dict[str, str]
         )
     annotations = as_displayed(annotations)
     files = zip(annotations.stems(), annotations.images, annotations.by_image(), strict=True)
-    return {f"{stem}.xml": _image_xml(image, drawn, edges=edges) for stem, image, drawn in files}
+    return {f"{stem}.xml": _image_xml(image, shapes, edges=edges) for stem, image, shapes in files}
 
 
 def _image_xml(image: Image, annotations: list[Annotation], *, edges: bool) -> str:
@@ -128,8 +131,8 @@ def from_voc(
 def _parse(source: Value) -> ET.Element | None:
     text = source.value
     if isinstance(text, bytes):
-        declared = _ENCODING_DECLARATION.match(text)
-        encoding = declared[1].decode() if declared else "UTF-8"
+        declaration = _ENCODING_DECLARATION.match(text)
+        encoding = declaration[1].decode() if declaration else "UTF-8"
         try:
             # .NET can declare UTF-16 in a UTF-8 file. Ignore that declaration: in a real UTF-16 file, it
             # would not have been readable as ASCII.
@@ -142,7 +145,7 @@ def _parse(source: Value) -> ET.Element | None:
         source.refuse("has a DOCTYPE, which is not allowed in a Pascal VOC file")
         return None
     try:
-        root = ET.fromstring(text.lstrip())  # noqa: S314
+        root = ET.fromstring(text.lstrip())  # noqa: S314 - without a DOCTYPE, no entity can be defined
     except (ET.ParseError, ValueError) as error:
         source.refuse(f"invalid XML: {error}")
         return None
@@ -173,9 +176,9 @@ def _log_dropped(source: Value) -> None:
 def _read_shape(
     source: Value, element: ET.Element, image: Image, *, edges: bool, clip: bool
 ) -> Shape | None:
-    if (rotated := element.find("robndbox")) is not None:
+    if (rotated_box := element.find("robndbox")) is not None:
         return _read_robndbox(
-            Value(_fields(rotated), f"{source.place}.robndbox", source.problems), image, clip=clip
+            Value(_fields(rotated_box), f"{source.place}.robndbox", source.problems), image, clip=clip
         )
     if len(element.findall("bndbox")) > 1:
         source.refuse("has several bndbox elements; each box needs its own object")

@@ -35,7 +35,9 @@ _FRACTION_LIMIT = 2
 
 
 def to_yolo(annotations: AnnotationSet, *, labels: Sequence[str] | None = None) -> dict[str, str]:
-    """Returns the files by name, with labels and shapes only; `labels` fixes the classes and their order.
+    """Returns the content of each YOLO file by its name.
+
+    The files store only labels and shapes. `labels` specifies the classes and their order.
 
     A data set has either boxes or polygons, so if there is any polygon, boxes are written as four corners.
     """
@@ -43,17 +45,17 @@ def to_yolo(annotations: AnnotationSet, *, labels: Sequence[str] | None = None) 
     classes = annotations.class_numbers(labels)
     has_polygons = any(isinstance(it.shape, Polygon) for it in annotations.annotations)
     files = {CLASSES: "".join(f"{label}\n" for label in classes)}
-    for stem, image, drawn in zip(
+    for stem, image, shapes in zip(
         annotations.stems(), annotations.images, annotations.by_image(), strict=True
     ):
         if f"{stem}.txt" == CLASSES:
             raise AnnotationError([f"{image.name}: its file would be {CLASSES}, which holds the labels"])
-        files[f"{stem}.txt"] = "".join(yolo_line(it, image, classes, outline=has_polygons) for it in drawn)
+        files[f"{stem}.txt"] = "".join(yolo_line(it, image, classes, outline=has_polygons) for it in shapes)
     return files
 
 
 def yolo_line(it: Annotation, image: Image, classes: Mapping[str, int], *, outline: bool) -> str:
-    """Returns the line of an annotation; with `outline`, a box is written as four corners."""
+    """Formats the annotation `it` as a line. With `outline`, a box is written as four corners."""
     return f"{classes[it.label]} {_fractions(Polygon(it.shape.points) if outline else it.shape, image)}\n"
 
 
@@ -107,8 +109,8 @@ def from_yolo(
         _check_columns([it for file_lines in lines_by_file.values() for it in file_lines])
     # The problems found so far affect the whole data set, so they are fatal even with `skip_invalid`.
     importer.keep_problems()
-    displayed = [turned(it) for it in _without_copied_originals(images)]
-    stems = NameIndex(AnnotationSet(tuple(displayed), ()).stems())
+    displayed_images = [turned(it) for it in _without_copied_originals(images)]
+    stems = NameIndex(AnnotationSet(tuple(displayed_images), ()).stems())
     label_files: dict[int, str] = {}
     annotations: list[Annotation] = []
     for name, file_lines in lines_by_file.items():
@@ -121,7 +123,7 @@ def from_yolo(
             continue
         for source in file_lines:
             label = _read_class(source, classes)
-            shape, score = _read_columns(source, displayed[position], columns, clip=clip)
+            shape, score = _read_columns(source, displayed_images[position], columns, clip=clip)
             annotation = None
             if label and shape:
                 annotation = importer.scored(
@@ -129,20 +131,20 @@ def from_yolo(
                 )
             if importer.accept(source.place) and annotation:
                 annotations.append(annotation)
-    return importer.finish(displayed, _restore_boxes(annotations))
+    return importer.finish(displayed_images, _restore_boxes(annotations))
 
 
 def _without_copied_originals(images: Sequence[Image]) -> list[Image]:
     """Omits a scanner's original, such as `a.tif`, if the PNG or JPEG copy for the tool is there too."""
     paths = [PureWindowsPath(it.name) for it in images]
     copies = {it.stem: it.name for it in paths if it.suffix.lower() in PNG_AND_JPEG}
-    remaining = []
+    remaining_images = []
     for image, path in zip(images, paths, strict=True):
         if path.suffix.lower() not in PNG_AND_JPEG and path.stem in copies:
             LOG.warning("passed over %s: the labels are applied to %s", image.name, copies[path.stem])
         else:
-            remaining.append(image)
-    return remaining
+            remaining_images.append(image)
+    return remaining_images
 
 
 def _check_columns(lines: Sequence[Value]) -> None:
@@ -164,8 +166,8 @@ def _check_columns(lines: Sequence[Value]) -> None:
         flag in (0, 1, 2) for it in rows for flag in it[6::3]
     )
     if has_track_ids or has_keypoints:
-        extra = "a confidence and a track id" if has_track_ids else "keypoints"
-        lines[0].refuse(f"could be a polygon, or a box with {extra}; specify --columns")
+        extra_columns = "a confidence and a track id" if has_track_ids else "keypoints"
+        lines[0].refuse(f"could be a polygon, or a box with {extra_columns}; specify --columns")
     elif count == _TRIANGLE_NUMBERS:
         LOG.warning("every line was read as a triangle; for boxes with further columns, specify --columns")
 

@@ -25,27 +25,28 @@ def declared_meanings(training_set: TrainingSet, plan: Plan) -> tuple[str, ...]:
 
 def check_meanings(plan: Plan, totals: Totals) -> None:
     """Checks that each pair of participants has the same label table, or equal label descriptions."""
-    for one, other in combinations(totals.counts, 2):
-        if totals.counts[one].table != totals.counts[other].table:
-            _check_pair(plan, {it: totals.counts[it] for it in (one, other)})
+    for member, other_member in combinations(totals.counts, 2):
+        if totals.counts[member].table != totals.counts[other_member].table:
+            _check_pair(plan, {it: totals.counts[it] for it in (member, other_member)})
 
 
 def _check_pair(plan: Plan, pair: dict[str, Counts]) -> None:
     members = " and ".join(pair)
-    if outdated := [member for member, it in pair.items() if not it.meanings]:
+    if outdated_members := [member for member, it in pair.items() if not it.meanings]:
         raise TrainingError(
             f"{members} may have different label tables, and a release before 0.6 built the set of"
-            f" {' and '.join(outdated)}; upgrade, and build that set again"
+            f" {' and '.join(outdated_members)}; upgrade, and build that set again"
         )
     rows = zip(plan.labels, *(it.meanings for it in pair.values()), strict=True)
     meanings = {label: set(digests) for label, *digests in rows}
     remedy = "all participants must build their sets with one common table (--table)"
-    if undescribed := [label for label, it in meanings.items() if "" in it]:
+    if undescribed_labels := [label for label, it in meanings.items() if "" in it]:
         raise TrainingError(
             f"{members} have different label tables, which do not both describe"
-            f" {listed(undescribed, limit=5)}; {remedy}"
+            f" {listed(undescribed_labels, limit=5)}; {remedy}"
         )
-    if differing := [label for label, it in meanings.items() if len(it) > 1]:
+    if conflicting_labels := [label for label, it in meanings.items() if len(it) > 1]:
         raise TrainingError(
-            f"the label tables of {members} give {listed(differing, limit=5)} different meanings; {remedy}"
+            f"the label tables of {members} give {listed(conflicting_labels, limit=5)}"
+            f" different meanings; {remedy}"
         )

@@ -58,8 +58,8 @@ def baselines(
 
 
 def card_of_run(plan: Plan, own: OwnData, outcome: Outcome) -> dict[str, Any]:
-    """Evaluates the model, and returns the card."""
-    training, validation = own.images.split()
+    """Evaluates the model on the participant's own data (`own`), and returns the model card."""
+    training_cases, validation_cases = own.images.split()
     member = own.found.member
     labels = outcome.model.labels
     counts = outcome.totals.counts
@@ -67,8 +67,8 @@ def card_of_run(plan: Plan, own: OwnData, outcome: Outcome) -> dict[str, Any]:
     columns = [plan.labels.index(it) for it in labels]
     scores = {"pooled": outcome.model.head.logits(own.unseen)}
     scores |= {method: it[:, columns] for method, it in own.baselines.items()}
-    comparisons = compare(validation, member, labels, scores)
-    locally_learnable_labels = list(compress(labels, learnable(truth_of(training, labels))))
+    comparisons = compare(validation_cases, member, labels, scores)
+    locally_learnable_labels = list(compress(labels, learnable(truth_of(training_cases, labels))))
     declared_counts = counts.values()
     warnings = [
         *cautions.of_baseline(comparisons),
@@ -77,11 +77,12 @@ def card_of_run(plan: Plan, own: OwnData, outcome: Outcome) -> dict[str, Any]:
             labels,
             [
                 (positives_by_learnt_label, sum(it.images for it in declared_counts)),
-                cautions.tally(validation),
+                cautions.tally(validation_cases),
             ],
         ),
         *cautions.of_natures(
-            validation, trained_on_real=any(it.natures[NATURES.index("real")] for it in declared_counts)
+            validation_cases,
+            trained_on_real=any(it.natures[NATURES.index("real")] for it in declared_counts),
         ),
         *cautions.of_terms(
             unreviewed=any(it.unreviewed for it in declared_counts),
@@ -93,8 +94,10 @@ def card_of_run(plan: Plan, own: OwnData, outcome: Outcome) -> dict[str, Any]:
     # `sizes[0]` counts all images. The other entries count the images with each label.
     positives = dict(zip(plan.labels, outcome.totals.sizes[1:], strict=True))
     for quantifier, is_shown in (("No", False), ("Every", True)):
-        if missing := [it for it in plan.labels if it not in labels and (positives[it] > 0) == is_shown]:
-            cause = f"{quantifier} contributed image shows {cautions.listed(missing)}"
+        if unlearnt_labels := [
+            it for it in plan.labels if it not in labels and (positives[it] > 0) == is_shown
+        ]:
+            cause = f"{quantifier} contributed image shows {cautions.listed(unlearnt_labels)}"
             warnings.append(("labels-not-learnt", f"{cause}, so the classifier does not predict that."))
     partners = [
         {"member": name, "agreement": plan.name, **dict(zip(NATURES, it.natures, strict=True))}
@@ -125,7 +128,7 @@ def card_of_run(plan: Plan, own: OwnData, outcome: Outcome) -> dict[str, Any]:
         },
         "sources": [*sources_of(own.contributed), *partners],
         "labels": [
-            {"label": it, "train": n, "validation": count(validation, it)}
+            {"label": it, "train": n, "validation": count(validation_cases, it)}
             for it, n in positives_by_learnt_label.items()
         ],
     }

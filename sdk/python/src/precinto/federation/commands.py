@@ -35,15 +35,15 @@ def plan(asked: Namespace) -> None:
     """Writes a plan."""
     member_key = Key.read(asked.key)
     participants = {member_key.public, *map(Participant.read, asked.participants)}
-    from precinto.training.backbone import load_backbone  # noqa: PLC0415 - slow to import
+    from precinto.training.backbone import load_backbone  # noqa: PLC0415 - loading PyTorch is slow
 
-    loaded = load_backbone(asked.backbone)
+    loaded_backbone = load_backbone(asked.backbone)
     backbone = PlannedBackbone(
-        name=loaded.name,
-        is_from_hub=loaded.is_from_hub,
-        sha256=loaded.sha256,
-        settings=loaded.settings,
-        features=loaded.width,
+        name=loaded_backbone.name,
+        is_from_hub=loaded_backbone.is_from_hub,
+        sha256=loaded_backbone.sha256,
+        settings=loaded_backbone.settings,
+        features=loaded_backbone.width,
     )
     try:
         new_plan = Plan(
@@ -98,7 +98,7 @@ def coordinate(asked: Namespace) -> None:
     with _client(asked) as client:
         _check_member(client, run_plan, member_key.public)
         ledger.check_approved(client, run_plan)
-        from precinto.federation import rounds  # noqa: PLC0415 - slow to import
+        from precinto.federation import rounds  # noqa: PLC0415 - loading Flower is slow
 
         outcome = rounds.coordinate(
             run_plan,
@@ -116,7 +116,7 @@ def join(asked: Namespace) -> None:
     member_key = Key.read(asked.key)
     with _client(asked) as client:
         _check_member(client, run_plan, member_key.public)
-        from precinto.federation import participant  # noqa: PLC0415 - slow to import
+        from precinto.federation import participant  # noqa: PLC0415 - loading Flower is slow
 
         card = participant.join(
             client,

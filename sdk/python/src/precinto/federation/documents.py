@@ -28,8 +28,8 @@ def decode(shape: type[T], content: bytes, refusal: str) -> T:
         return read(shape, json.loads(content))
     except (ValueError, RecursionError, PrecintoError) as error:
         cause = error.__cause__ or error
-        missing = " is missing" if isinstance(cause, KeyError) else ""
-        raise TrainingError(f"{refusal} ({cause}{missing})") from None
+        suffix = " is missing" if isinstance(cause, KeyError) else ""
+        raise TrainingError(f"{refusal} ({cause}{suffix})") from None
 
 
 def read_file(path: Path, limit: int = 1 << 20) -> bytes:

@@ -46,7 +46,11 @@ def summed(cases: Sequence[Case], labels: Sequence[str]) -> Summed:
 def hidden(
     cases: Sequence[Case], labels: Sequence[str], earlier: Sequence[Summed], min_scans: int
 ) -> Flags:
-    """Returns for each image whether the member contributes it. The file's digest identifies an image."""
+    """Returns for each image whether the member contributes it.
+
+    `earlier` has the contributions of earlier runs. Unlike `grouped`, this function identifies an image by
+    the digest of its file, and not by its pixels.
+    """
     files, *_ = grouped(cases, labels, earlier, min_scans, {it.sha256: it.sha256 for it in cases})
     return np.array([it.sha256 in files for it in cases], np.bool_)
 
@@ -68,10 +72,10 @@ def grouped(
         contributed_file_by_content[content] = sha256
         groups[group][content] = label_set
     # If several files have the same pixels, use the file that was contributed first.
-    ordered = sorted(
+    sorted_cases = sorted(
         cases, key=lambda it: it.sha256 == contributed_file_by_content.get(contents[it.sha256])
     )
-    images_by_content = {contents[it.sha256]: it for it in ordered}
+    images_by_content = {contents[it.sha256]: it for it in sorted_cases}
     intact_groups = [
         it
         for it in groups.values()
@@ -85,19 +89,19 @@ def grouped(
         for content, it in images_by_content.items()
         if content in contributed_file_by_content or it.sha256 in reserved_files
     }
-    ungrouped = [
+    ungrouped_cases = [
         it
         for _, it in sorted(images_by_content.items())
         if it.scan not in used_scans and not it.scan.is_validation
     ]
     new_groups: Summed = {}
-    for group_cases in _divide(ungrouped, labels, size):
+    for group_cases in _divide(ungrouped_cases, labels, size):
         files.update(it.sha256 for it in group_cases)
         group = _GROUP_PREFIX + contents[group_cases[0].sha256]
         new_groups |= {
             f"{group}/{contents[it.sha256]}/{it.sha256}": _planned_labels(it, labels) for it in group_cases
         }
-    return files, new_groups, {it.scan for it in ungrouped if it.sha256 not in files}
+    return files, new_groups, {it.scan for it in ungrouped_cases if it.sha256 not in files}
 
 
 def _planned_labels(case: Case, labels: Sequence[str]) -> tuple[str, ...]:
@@ -131,16 +135,16 @@ def _divide(cases: Sequence[Case], labels: Sequence[str], min_scans: int) -> Ite
             yield [it for scan in part for it in scan]
 
 
-def _reserved_files(earlier: Sequence[Summed], size: int) -> set[str]:
+def _reserved_files(contributions: Sequence[Summed], size: int) -> set[str]:
     """Returns the files that must stay out of all groups.
 
     A receiver can subtract the groups from an earlier contribution that had no groups. The reserved files
     leave enough scans in that difference to hide each of them.
     """
     files_by_history: dict[object, dict[str, str]] = defaultdict(dict)
-    for name in sorted({name for it in earlier for name in it if not name.startswith(_GROUP_PREFIX)}):
+    for name in sorted({name for it in contributions for name in it if not name.startswith(_GROUP_PREFIX)}):
         scan, _, sha256 = name.partition("/")
-        files_by_history[tuple(it.get(name) for it in earlier)].setdefault(scan, sha256)
+        files_by_history[tuple(it.get(name) for it in contributions)].setdefault(scan, sha256)
     return {sha256 for it in files_by_history.values() for sha256 in islice(it.values(), size)}
 
 
@@ -162,10 +166,10 @@ class History:
         if numbers != list(range(1, min(len(numbers), MAX_EARLIER) + 1)):
             raise TrainingError(f"{directory}: lacks a numbered file, or has over {MAX_EARLIER:,} files")
         paths = [directory / f"{it}.json" for it in numbers]
-        earlier = [
+        contributions = [
             decode(Summed, it.read_bytes(), f"{it}: is damaged; restore it from a backup") for it in paths
         ]
-        return cls(directory, len(numbers), earlier)
+        return cls(directory, len(numbers), contributions)
 
     def record(self, contribution: Summed) -> None:
         """Stores new groups before they are sent. Refuses if another run has stored others since `read`."""

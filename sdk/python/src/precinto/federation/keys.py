@@ -64,9 +64,9 @@ class Key:
     def create(cls, directory: Path, member: str) -> Key:
         """Generates a key. An existing key is never replaced."""
         private = ec.generate_private_key(ec.SECP384R1())
-        encoded = private.public_key().public_bytes(Encoding.DER, PublicFormat.SubjectPublicKeyInfo)
+        public_der = private.public_key().public_bytes(Encoding.DER, PublicFormat.SubjectPublicKeyInfo)
         try:
-            public = Participant(member=member, key=base64.b64encode(encoded).decode())
+            public = Participant(member=member, key=base64.b64encode(public_der).decode())
         except ValueError as error:
             raise TrainingError(str(error)) from None
         key = cls(directory, public, private)

@@ -57,15 +57,15 @@ def obstacle(agreement: Agreement | None) -> str | None:
     if agreement.among_all == "in-force":
         return None
     parties = agreement.parties
-    unsigned = ", ".join(it.member for it in parties if not it.signed)
-    suspended = ", ".join(it.member for it in parties if it.suspended)
-    departed = ", ".join(it.member for it in parties if it.left)
+    missing_signers = ", ".join(it.member for it in parties if not it.signed)
+    suspending_parties = ", ".join(it.member for it in parties if it.suspended)
+    former_parties = ", ".join(it.member for it in parties if it.left)
     return {
-        "not-signed": f"its agreement lacks the signature of {unsigned}",
+        "not-signed": f"its agreement lacks the signature of {missing_signers}",
         "not-yet-valid": "the first day of its agreement has not come",
-        "agreement-suspended": f"{suspended} suspended its agreement",
-        "agreement-ended": f"{departed} left its agreement"
-        if departed
+        "agreement-suspended": f"{suspending_parties} suspended its agreement",
+        "agreement-ended": f"{former_parties} left its agreement"
+        if former_parties
         else "its agreement has expired or was replaced",
     }.get(agreement.among_all or "", f"its agreement is not in force ({agreement.among_all})")
 
@@ -79,10 +79,12 @@ def check_approved(client: Client, plan: Plan) -> None:
 def check_scans(client: Client, member: str, cases: Sequence[Case]) -> None:
     """Refuses a set with withdrawn or corrected scans, because sent feature sums are irrevocable."""
     records = client.reference_data.find(outline=True, member=member, purpose="risk-model-training")
-    current = {(it.id, it.commitment) for it in records if not it.withdrawn}
-    if stale := sorted({it.scan.id for it in cases if (it.scan.id, it.scan.commitment) not in current}):
+    current_versions = {(it.id, it.commitment) for it in records if not it.withdrawn}
+    if stale_ids := sorted(
+        {it.scan.id for it in cases if (it.scan.id, it.scan.commitment) not in current_versions}
+    ):
         raise TrainingError(
-            f"scans of the set are withdrawn, corrected or not on the ledger: {listed(stale, limit=3)};"
+            f"scans of the set are withdrawn, corrected or not on the ledger: {listed(stale_ids, limit=3)};"
             " run `python -m precinto.library build` again"
         )
 
@@ -106,17 +108,17 @@ def registrations(client: Client, plan: Plan, proofs: Sequence[Path]) -> dict[st
     by_member = {}
     for path in proofs:
         try:
-            disclosed = verify(read_file(path, MAX_BYTES), trust).disclosed
+            disclosed_record = verify(read_file(path, MAX_BYTES), trust).disclosed
         except ProofError as error:
             raise TrainingError(f"{path}: {error}") from None
-        fields = disclosed.disclosure.fields if disclosed else {}
+        fields = disclosed_record.disclosure.fields if disclosed_record else {}
         if (
-            not disclosed
+            not disclosed_record
             or fields.get(f"{_RUN_POINTER}plan") != plan.digest
             or "/file/sha256" not in fields
         ):
             raise TrainingError(f"{path}: is not the proof of a model of the run {plan.name}")
-        version = disclosed.version
+        version = disclosed_record.version
         if version.member in by_member or version.member not in plan.members:
             raise TrainingError(f"{path}: is of {version.member}; specify one proof for each participant")
         newest = client.analytics.models.records.show(version.id, member=version.member)
@@ -136,16 +138,16 @@ def check_same(plan: Plan, found: dict[str, Registration]) -> None:
 
     `found` has the registration of each member, as `registrations` returns them.
     """
-    if missing := [it for it in plan.members if it not in found]:
-        raise TrainingError(f"there is no proof of {', '.join(missing)}")
-    expected = found[plan.coordinator]
-    if differing := [
-        member for member, it in found.items() if (it.sha256, it.run) != (expected.sha256, expected.run)
+    if missing_members := [it for it in plan.members if it not in found]:
+        raise TrainingError(f"there is no proof of {', '.join(missing_members)}")
+    reference = found[plan.coordinator]
+    if differing_members := [
+        member for member, it in found.items() if (it.sha256, it.run) != (reference.sha256, reference.run)
     ]:
         raise TrainingError(
-            f"{', '.join(differing)} registered other weights or counts than {plan.coordinator}"
+            f"{', '.join(differing_members)} registered other weights or counts than {plan.coordinator}"
         )
-    if withdrawn := [member for member, it in found.items() if it.status == "withdrawn"]:
+    if withdrawing_members := [member for member, it in found.items() if it.status == "withdrawn"]:
         raise TrainingError(
-            f"all registered the same weights, but {', '.join(withdrawn)} withdrew the model"
+            f"all registered the same weights, but {', '.join(withdrawing_members)} withdrew the model"
         )

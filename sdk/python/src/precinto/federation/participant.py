@@ -31,7 +31,11 @@ if TYPE_CHECKING:
 def join(
     client: Client, plan: Plan, key: Key, *, root: Path, out: Path, source: str | None, wait: float
 ) -> dict[str, Any]:
-    """Contributes the member's scans from the set at `root`, writes the model, returns the model card."""
+    """Takes part in a run, writes the model to the directory `out`, and returns the model card.
+
+    `root` is the directory of the member's training set. `source` is the name or directory of the backbone,
+    by default the name in the plan. `wait` is the time, in seconds, to wait for the others to start.
+    """
     training_set = _without_partner_scans(read_set(root), plan, key.public.member)
 
     def check_preconditions() -> None:
@@ -51,15 +55,15 @@ def join(
         cases, plan.labels, history.earlier, plan.min_scans, pixel_digests
     )
     images = _move_to_training_split(images, contributed_files)
-    training, validation = images.split()
-    if not training:
+    training_cases, validation_cases = images.split()
+    if not training_cases:
         raise TrainingError(f"the set has no usable training images of {training_set.member}")
-    contributed = [it for it in training if it.sha256 in contributed_files]
-    if left_out := {it.scan for it in training if it.sha256 not in contributed_files}:
+    contributed_cases = [it for it in training_cases if it.sha256 in contributed_files]
+    if omitted_scans := {it.scan for it in training_cases if it.sha256 not in contributed_files}:
         message = _describe_left_out(
-            plan, [it for it in training if it.scan in ungrouped_scans], len(left_out)
+            plan, [it for it in training_cases if it.scan in ungrouped_scans], len(omitted_scans)
         )
-        if not contributed:
+        if not contributed_cases:
             raise TrainingError(f"no scan can be contributed. {message}")
         say(f"warning: {message}")
         images.warnings.append(("scans-not-contributed", message))
@@ -68,19 +72,19 @@ def join(
     out.mkdir(parents=True, exist_ok=True)
     if not os.access(out, os.W_OK):
         raise TrainingError(f"{out}: is not writable")
-    keyed_cases = [(pixel_digests[it.sha256], it) for it in (*training, *validation)]
+    keyed_cases = [(pixel_digests[it.sha256], it) for it in (*training_cases, *validation_cases)]
     features = stored_features(key.directory / "features.npz", keyed_cases, backbone, plan.pixels)
-    training_features = features[: len(training)]
-    validation_features = features[len(training) :]
+    training_features = features[: len(training_cases)]
+    validation_features = features[len(training_cases) :]
     sums = Sums.of(
-        training_features[[it.sha256 in contributed_files for it in training]],
-        truth_of(contributed, plan.labels),
+        training_features[[it.sha256 in contributed_files for it in training_cases]],
+        truth_of(contributed_cases, plan.labels),
     )
     say("Fitting the local classifier and the baseline")
     own_data = OwnData(
         training_set,
         images,
-        contributed,
+        contributed_cases,
         validation_features,
         baselines(images, plan.labels, training_features, validation_features),
     )
@@ -95,10 +99,10 @@ def join(
         check_preconditions()
 
     counts = Counts(
-        scans=len({it.scan for it in contributed}),
-        natures=tuple(sum(it.scan.nature == nature for it in contributed) for nature in NATURES),
-        positives=tuple(count(contributed, it) for it in plan.labels),
-        bit_depths=tuple(depths_of(contributed)),
+        scans=len({it.scan for it in contributed_cases}),
+        natures=tuple(sum(it.scan.nature == nature for it in contributed_cases) for nature in NATURES),
+        positives=tuple(count(contributed_cases, it) for it in plan.labels),
+        bit_depths=tuple(depths_of(contributed_cases)),
         unreviewed=training_set.unreviewed,
         research=training_set.research,
         table=training_set.table_sha256,
@@ -111,7 +115,7 @@ def join(
         before_sending=check_and_store_groups,
         before_accepting=evaluate,
     )
-    write(out, contributor.run(key, wait).model, contributed, card)
+    write(out, contributor.run(key, wait).model, contributed_cases, card)
     return card
 
 
@@ -119,10 +123,10 @@ def _without_partner_scans(training_set: TrainingSet, plan: Plan, member: str) -
     """Returns the set without the partners' scans. Only a scan's owner may contribute it."""
     if training_set.member != member:
         raise TrainingError(f"the set is of {training_set.member}, but the key is of {member}")
-    if unknown := [it for it in plan.labels if it not in training_set.classes]:
+    if unknown_labels := [it for it in plan.labels if it not in training_set.classes]:
         raise TrainingError(
             f"the set's label table {training_set.taxonomy['table']}"
-            f" lacks the plan's {cautions.listed(unknown)}"
+            f" lacks the plan's {cautions.listed(unknown_labels)}"
         )
     if not training_set.table_sha256:
         raise TrainingError(f"the set does not state the SHA-256 digest of its label table; {REBUILD}")
@@ -138,18 +142,23 @@ def _without_partner_scans(training_set: TrainingSet, plan: Plan, member: str) -
 def _move_to_training_split(images: CheckedImages, files: set[str]) -> CheckedImages:
     """Moves the scans of the contributed `files` from the validation split to the training split."""
     histograms = images.histograms
-    moved = {it.scan: replace(it.scan, is_validation=False) for it in histograms if it.sha256 in files}
-    if moved_count := sum(it.is_validation for it in moved):
+    moved_scans = {
+        it.scan: replace(it.scan, is_validation=False) for it in histograms if it.sha256 in files
+    }
+    if moved_count := sum(it.is_validation for it in moved_scans):
         say(
             f"warning: {moved_count} validation scans stay in training,"
             " because an earlier run contributed them"
         )
-    cases = [replace(it, scan=moved.get(it.scan, it.scan)) for it in histograms]
+    cases = [replace(it, scan=moved_scans.get(it.scan, it.scan)) for it in histograms]
     return replace(images, histograms=dict(zip(cases, histograms.values(), strict=True)))
 
 
-def _describe_left_out(plan: Plan, waiting: Sequence[Case], total: int) -> str:
-    scans = {it.scan: "+".join(sorted(it.labels.intersection(plan.labels))) or "no label" for it in waiting}
+def _describe_left_out(plan: Plan, ungrouped_cases: Sequence[Case], total: int) -> str:
+    scans = {
+        it.scan: "+".join(sorted(it.labels.intersection(plan.labels))) or "no label"
+        for it in ungrouped_cases
+    }
     kinds = cautions.listed([f"{n} with {kind}" for kind, n in Counter(scans.values()).most_common()])
     causes = {
         f"waiting for a group of {plan.min_scans} with the same labels ({kinds})": len(scans),
@@ -159,15 +168,16 @@ def _describe_left_out(plan: Plan, waiting: Sequence[Case], total: int) -> str:
 
 
 def _load_backbone(plan: Plan, source: str | None) -> Backbone:
-    planned = plan.backbone
-    if not source and not planned.is_from_hub:
+    specification = plan.backbone
+    if not source and not specification.is_from_hub:
         raise TrainingError("the plan's backbone came from a directory; specify a copy with --backbone")
-    from precinto.training.backbone import load_backbone  # noqa: PLC0415 - slow to import
+    from precinto.training.backbone import load_backbone  # noqa: PLC0415 - loading PyTorch is slow
 
-    say(f"Loading the backbone {source or planned.name}")
-    backbone = load_backbone(source or planned.name, planned.sha256)
-    if (backbone.settings, backbone.width) != (planned.settings, planned.features):
+    say(f"Loading the backbone {source or specification.name}")
+    backbone = load_backbone(source or specification.name, specification.sha256)
+    if (backbone.settings, backbone.width) != (specification.settings, specification.features):
         raise TrainingError(
-            f"the plan needs {planned.features} features, and a config.json with {planned.settings}"
+            f"the plan needs {specification.features} features,"
+            f" and a config.json with {specification.settings}"
         )
     return backbone

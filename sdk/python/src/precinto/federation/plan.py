@@ -128,7 +128,7 @@ class Plan:
         return len(self.participants) >= _MIN_SECURE_PARTICIPANTS
 
     def check_participant(self, own: Participant) -> None:
-        """Refuses a plan that lacks the member, or lists a different key for the member."""
+        """Refuses the plan unless it lists `own`, which is the caller's member with its public key."""
         if own.member not in self.members:
             raise TrainingError(f"{own.member} is not a participant of the run {self.name}")
         if own not in self.participants:

@@ -109,10 +109,12 @@ def _run_coordinator_steps(fleet: Fleet, plan: Plan) -> Outcome:
     head = fit(add(fleet, plan), totals, plan.backbone.features)
     heads = np.column_stack([head.weight, head.bias]).astype("<f4").tobytes()
     outcome = Outcome.of(plan, totals, heads)
-    if differing := [
+    if differing_members := [
         member for member, it in request_all("model", heads).items() if it != outcome.digest.encode()
     ]:
-        raise TrainingError(f"{', '.join(differing)} would write another model file; use the same releases")
+        raise TrainingError(
+            f"{', '.join(differing_members)} would write another model file; use the same releases"
+        )
     return outcome
 
 

@@ -84,12 +84,12 @@ class Fleet:
     def await_all(self, seconds: float) -> None:
         """Waits until every participant is connected."""
         deadline = time.monotonic() + seconds
-        reported = ""
-        while absent := self._member_names(self.members.keys() - self.online()):
+        reported_members = ""
+        while absent_members := self._member_names(self.members.keys() - self.online()):
             if time.monotonic() > deadline:
-                raise TrainingError(f"{absent} did not join within {seconds:g} seconds")
-            if absent != reported:
-                say(f"Waiting for {(reported := absent)}")
+                raise TrainingError(f"{absent_members} did not join within {seconds:g} seconds")
+            if absent_members != reported_members:
+                say(f"Waiting for {(reported_members := absent_members)}")
             time.sleep(_POLL_SECONDS)
 
     def send_and_receive(
@@ -105,9 +105,9 @@ class Fleet:
             time.sleep(_POLL_SECONDS)
             new_replies = self._state.get_message_res(set(node_by_pending_request), self.run_id)
             reply_headers |= {it.metadata.reply_to_message_id: it for it in new_replies}
-            if disconnected := self._member_names(set(node_by_pending_request.values()) - self.online()):
+            if offline_members := self._member_names(set(node_by_pending_request.values()) - self.online()):
                 raise TrainingError(
-                    f"{disconnected} failed, or lost the connection; its own output has the cause"
+                    f"{offline_members} failed, or lost the connection; its own output has the cause"
                 )
             for request_id in reply_headers.keys() & node_by_pending_request.keys():
                 if reply := self._inflate(reply_headers[request_id], node_by_pending_request[request_id]):

@@ -48,7 +48,7 @@ class Counts:
     natures: tuple[int, ...]
     """Number of images for each of the `NATURES`: real, staged and synthetic."""
     positives: tuple[int, ...]
-    """Number of images for each label of the plan."""
+    """For each label of the plan, the number of images that show it."""
     exponent: int = 0
     """Deprecated, and unused."""
     bit_depths: tuple[int, ...] = ()
@@ -95,7 +95,10 @@ class Totals:
         return math.ldexp(1, max(it.exponent for it in self.counts.values()))
 
     def learnt(self, labels: Sequence[str]) -> dict[str, int]:
-        """Returns the labels that have positive and negative images, with the number of positive images."""
+        """Returns the labels that can be learnt, each with the number of images that show it.
+
+        A label can be learnt if some images show it and others do not.
+        """
         images, *positives = self.sizes.tolist()
         return {label: int(n) for label, n in zip(labels, positives, strict=True) if 0 < n < images}
 
@@ -121,7 +124,10 @@ class Sums:
         return cls(np.stack([it.sum(axis=0, dtype=np.float64) for it in parts]), squares)
 
     def share(self, totals: Totals | None = None) -> Vector:  # noqa: ARG002 - kept for compatibility
-        """Encodes the sums for aggregation: each becomes three digits, scaled to between -1 and 1."""
+        """Encodes the sums for aggregation: each becomes three digits, scaled to between -1 and 1.
+
+        `totals` is ignored, and remains only for compatibility.
+        """
         digits = np.floor(np.append(self.first, self.second) / _PLACE_VALUES)
         digits[1:] %= _DIGIT_BASE
         return np.asarray(digits.ravel() * _AGGREGATION_STEP)

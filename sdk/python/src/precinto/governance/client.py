@@ -109,8 +109,8 @@ class Governance:
         """Submits the CBOR of a root call, which rotates a root key or enrols an admin key."""
         return self._submit("root-calls", "call", call)
 
-    def _submit(self, route: str, field: str, encoded: bytes) -> RootResult:
-        form = {field: b64encode(encoded).decode()}
+    def _submit(self, route: str, field: str, cbor_bytes: bytes) -> RootResult:
+        form = {field: b64encode(cbor_bytes).decode()}
         return read(RootResult, self._transport.write("v1", "governance", route, form=form))
 
 

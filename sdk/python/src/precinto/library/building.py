@@ -1,4 +1,8 @@
-"""Builds a training set: list, remove what no longer qualifies, fetch, check, write the manifest last."""
+"""Builds or updates a training set.
+
+A build lists the records, and removes the images that no longer qualify. It then downloads and checks the
+missing images. The manifest is written last.
+"""
 
 from __future__ import annotations
 
@@ -37,44 +41,43 @@ def build(client: Client, asked: Namespace) -> Summary:
 
     `asked` holds the parsed command-line arguments.
     """
-    root = asked.directory
+    args = asked  # The parameter keeps its name for compatibility.
+    root = args.directory
     directory.check_target(root)
     member = client.status().member
-    table = find_labels(client, member, asked.table, asked.table_version, prefer_common=True)
+    table = find_labels(client, member, args.table, args.table_version, prefer_common=True)
     if (held_table := table.held) is None:
         detail = "the node does not report what labels mean, so a set could merge different labels"
         raise PrecintoError("node-outdated", detail, "Upgrade the node to 0.6 or later.")
-    summary = Summary(directory=str(root), output=asked.format, table=table)
+    summary = Summary(directory=str(root), output=args.format, table=table)
     with directory.claim(root), tempfile.TemporaryFile(dir=root) as file:
         spool = Spool(file)
         selection = Selection(
             table=table,
-            validation=asked.validation,
-            research=asked.research,
-            unreviewed=asked.unreviewed,
-            unannotated=asked.unannotated,
+            validation=args.validation,
+            research=args.research,
+            unreviewed=args.unreviewed,
+            unannotated=args.unannotated,
             terms=cache(client.library.terms),
             spool=spool,
             completed=TableFetcher(client).with_meanings,
         )
-        default_wait = 0 if asked.allow_incomplete else ARRIVAL_WAIT
-        wait_for_arrival(
-            lambda: _missing_counts(client), default_wait if asked.wait is None else asked.wait
-        )
+        default_wait = 0 if args.allow_incomplete else ARRIVAL_WAIT
+        wait_for_arrival(lambda: _missing_counts(client), default_wait if args.wait is None else args.wait)
         listed_at = datetime.now(UTC)
         with capture_outage() as outage:
             entries = _list_entries(client, selection, summary)
-        split_by_consignment(entries, asked.validation)
+        split_by_consignment(entries, args.validation)
         directory.remove_labels(root)
-        _update_images(client, asked, entries, summary)
+        _update_images(client, args, entries, summary)
         write_left_out(root, entries)
         summary.count(entries, directory.foreign_files(root))
-        if summary.images and (asked.allow_incomplete or not summary.is_incomplete):
+        if summary.images and (args.allow_incomplete or not summary.is_incomplete):
             writer = LabelWriter(
-                root=root, entries=entries, classes=table.classes, spool=spool, boxes=asked.boxes
+                root=root, entries=entries, classes=table.classes, spool=spool, boxes=args.boxes
             )
-            (writer.coco if asked.format == "coco" else writer.yolo)()
-            header = _manifest_header(asked, member, listed_at, table, entries) | {
+            (writer.coco if args.format == "coco" else writer.yolo)()
+            header = _manifest_header(args, member, listed_at, table, entries) | {
                 "meanings": _meanings(table, held_table)
             }
             write_manifest(root, header | outage.fields(), entries)

@@ -38,11 +38,11 @@ def claim(root: Path) -> Iterator[None]:
     with (root / MARKER).open("ab") as marker:
         try:
             if sys.platform == "win32":
-                import msvcrt  # noqa: PLC0415
+                import msvcrt  # noqa: PLC0415 - exists only on Windows
 
                 msvcrt.locking(marker.fileno(), msvcrt.LK_NBLCK, 1)
             else:
-                import fcntl  # noqa: PLC0415
+                import fcntl  # noqa: PLC0415 - does not exist on Windows
 
                 fcntl.flock(marker, fcntl.LOCK_EX | fcntl.LOCK_NB)
         except (BlockingIOError, PermissionError):
@@ -71,7 +71,7 @@ def keep_images(root: Path, digests: Container[str]) -> tuple[dict[str, Path], i
 
     Returns the remaining files by digest, and the number of removed files.
     """
-    remaining: dict[str, Path] = {}
+    remaining_files: dict[str, Path] = {}
     removed_count = 0
     for folder in _image_folders(root):
         folder.mkdir(parents=True, exist_ok=True)
@@ -80,19 +80,21 @@ def keep_images(root: Path, digests: Container[str]) -> tuple[dict[str, Path], i
             if not (name_match := _IMAGE_FILE_NAME.fullmatch(path.name)):
                 continue
             digest = name_match[1]
-            if digest in digests and digest not in remaining:
-                remaining[digest] = path
+            if digest in digests and digest not in remaining_files:
+                remaining_files[digest] = path
             else:
                 path.unlink()
                 removed_count += 1
-    return remaining, removed_count
+    return remaining_files, removed_count
 
 
 def foreign_files(root: Path) -> list[Path]:
     """Returns the files in the image directories that were not written by a build."""
     paths = (it for folder in _image_folders(root) for it in _files(folder))
-    visible = (it for it in paths if not it.name.startswith("."))
-    return [it for it in visible if not _IMAGE_FILE_NAME.fullmatch(it.name.replace(f"{COPY}.png", ".png"))]
+    visible_files = (it for it in paths if not it.name.startswith("."))
+    return [
+        it for it in visible_files if not _IMAGE_FILE_NAME.fullmatch(it.name.replace(f"{COPY}.png", ".png"))
+    ]
 
 
 def _image_folders(root: Path) -> list[Path]:

@@ -45,7 +45,10 @@ class Fetched:
 
 
 class Fetcher:
-    """Downloads files into the directory of a training set."""
+    """Downloads files into the directory of a training set.
+
+    The constructor's parameter `present` has the files that are already there, by digest.
+    """
 
     def __init__(self, library: Library, root: Path, present: Mapping[str, Path]) -> None:
         self._library = library
@@ -55,7 +58,10 @@ class Fetcher:
         self._timeouts_by_owner: Counter[str] = Counter()
 
     def fetch_all(self, wanted: Mapping[str, Sources]) -> dict[str, Fetched | LeftOutError]:
-        """Returns the file of each digest, or the reason for its absence."""
+        """Returns the file of each digest, or the reason for its absence.
+
+        `wanted` maps the digest of each required file to the records that list the file.
+        """
         # `shown` displays a progress line.
         results = dict(shown("images", self._fetch_each(wanted), len(wanted)))
         to_retry = {
@@ -68,11 +74,13 @@ class Fetcher:
             results.update(shown("images, second attempt", self._fetch_each(to_retry), len(to_retry)))
         return results
 
-    def _fetch_each(self, wanted: Mapping[str, Sources]) -> Iterator[tuple[str, Fetched | LeftOutError]]:
+    def _fetch_each(
+        self, sources_by_digest: Mapping[str, Sources]
+    ) -> Iterator[tuple[str, Fetched | LeftOutError]]:
         queue: deque[tuple[str, Future[Fetched | LeftOutError]]] = deque()
         pool = ThreadPoolExecutor(DOWNLOADS)
         try:
-            for digest, sources in wanted.items():
+            for digest, sources in sources_by_digest.items():
                 queue.append((digest, pool.submit(self._fetch, digest, sources)))
                 if len(queue) == _MAX_QUEUED:
                     oldest, future = queue.popleft()

@@ -1,4 +1,4 @@
-"""The published label table that fixes the class numbers of a training set."""
+"""The published label table that defines the class numbers of a training set."""
 
 from __future__ import annotations
 
@@ -58,11 +58,11 @@ def find_labels(
         table_version = client.tables.in_force(owner, name)
     else:
         versions = [it for it in client.tables.versions(owner, name) if not it.withdrawn]
-        matching = [it for it in versions if it.label == version]
-        if not matching:
-            available = ", ".join(it.label for it in versions) or "none"
-            raise BuildError(f"{owner}/{name} has no version {version}; its versions: {available}")
-        table_version = matching[0]
+        matching_versions = [it for it in versions if it.label == version]
+        if not matching_versions:
+            version_list = ", ".join(it.label for it in versions) or "none"
+            raise BuildError(f"{owner}/{name} has no version {version}; its versions: {version_list}")
+        table_version = matching_versions[0]
     content = client.tables.rows(owner, name, table_version)
     try:
         if len(content.code_columns) != 1:
@@ -87,21 +87,21 @@ def _choose_table(client: Client, member: str, table: str | None, *, prefer_comm
 
     A partner's table is the default only if there is no common table and the member has none.
     """
-    published = [f"{it.owner}/{it.name}" for it in client.tables.find() if it.kind is TableKind.LABELS]
-    if not published:
+    label_tables = [f"{it.owner}/{it.name}" for it in client.tables.find() if it.kind is TableKind.LABELS]
+    if not label_tables:
         raise BuildError(
             "no table of labels is published; publish one with `precinto table publish --kind labels`"
         )
     if table is not None:
-        if table not in published:
+        if table not in label_tables:
             raise BuildError(
-                f"--table {table} is not a table of labels; choose from: {', '.join(published)}"
+                f"--table {table} is not a table of labels; choose from: {', '.join(label_tables)}"
             )
         return table
-    candidates = [it for it in published if it.partition("/")[0] in (member, COMMON)] or published
-    common = [it for it in candidates if it.partition("/")[0] == COMMON]
-    if prefer_common and len(common) == 1:
-        return common[0]
+    candidates = [it for it in label_tables if it.partition("/")[0] in (member, COMMON)] or label_tables
+    common_tables = [it for it in candidates if it.partition("/")[0] == COMMON]
+    if prefer_common and len(common_tables) == 1:
+        return common_tables[0]
     if len(candidates) > 1:
         raise BuildError(
             f"several tables of labels are published; choose with --table: {', '.join(candidates)}"

@@ -45,7 +45,7 @@ class Levels:
         return next((it for it in USUAL_DEPTHS if sum(self.counts[it + 1 :]) <= max_outliers), WORD_BITS)
 
     def depth(self, *stated: int) -> int:
-        """Returns the smallest stated depth that fits, or else the estimate."""
+        """Returns the smallest of the bit depths in `stated` that fits the values, or else an estimate."""
         return min((it for it in stated if 0 < it <= WORD_BITS and self.fits(it)), default=self.estimate())
 
 
@@ -139,6 +139,6 @@ def _bit_lengths() -> list[int]:
 
 
 @cache
-def _byte_lookup_table(depth: int, inverted: bool) -> list[int]:
+def _byte_lookup_table(depth: int, is_inverted: bool) -> list[int]:
     values = (min((it << BYTE_BITS) >> depth, 255) for it in range(_SATURATED + 1))
-    return [255 - it if inverted else it for it in values]
+    return [255 - it if is_inverted else it for it in values]

@@ -41,8 +41,8 @@ def place(
     nothing. With `convert`, files that image loaders misread are replaced by converted copies.
     """
     entry_by_digest: dict[str, Entry] = {}
-    ordered = sorted(entries, key=lambda it: (it.recorded, it.member, it.id))
-    for entry in shown("checked records", ordered, len(ordered)):
+    sorted_entries = sorted(entries, key=lambda it: (it.recorded, it.member, it.id))
+    for entry in shown("checked records", sorted_entries, len(sorted_entries)):
         views = entry.views
         entry.views = []
         earlier_entries = (entry_by_digest[it.sha256] for it in views if it.sha256 in entry_by_digest)
@@ -50,9 +50,9 @@ def place(
         entry_in_other_split = next((it for it in earlier_entries if it.split != entry.split), None)
         for view in views:
             file = files[view.sha256]
-            if earlier := entry_by_digest.get(view.sha256, entry_in_other_split):
+            if earlier_entry := entry_by_digest.get(view.sha256, entry_in_other_split):
                 subject = "the file" if view.sha256 in entry_by_digest else "another view of the scan"
-                record_name = f"{earlier.member} {earlier.reference or earlier.id}"
+                record_name = f"{earlier_entry.member} {earlier_entry.reference or earlier_entry.id}"
                 detail = f"{subject} is in the set as part of {record_name}"
                 entry.leave_out(LeftOutError(Reason.DUPLICATE, detail), view.position)
             elif isinstance(file, LeftOutError):

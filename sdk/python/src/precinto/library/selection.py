@@ -64,8 +64,8 @@ class Selection:
         )
         try:
             self._check_record(scan, document)
-            unsettled = _unsettled_images(scan)
-            by_image = _consensus_by_image(scan, document, unsettled)
+            contested_images = _unsettled_images(scan)
+            by_image = _consensus_by_image(scan, document, contested_images)
             self._check_meanings(scan, {it["label"] for shapes in by_image.values() for it in shapes})
         except LeftOutError as error:
             entry.leave_out(error, images=record.images)
@@ -76,10 +76,10 @@ class Selection:
                 _check_image(images.get(position) or {})
                 # Also omit the unannotated views of a contested scan, because they can show the disputed
                 # object.
-                if position in unsettled or (unsettled and position not in by_image):
+                if position in contested_images or (contested_images and position not in by_image):
                     raise LeftOutError(Reason.UNSETTLED, "the annotators disagree; adjudicate the scan")
                 if position not in by_image:
-                    self._check_negative(scan, document, has_objects=bool(by_image))
+                    self._check_empty_image(scan, document, has_objects=bool(by_image))
                 entry.views.append(self._view(position, images[position], by_image.get(position, [])))
             except LeftOutError as error:
                 entry.leave_out(error, position)
@@ -139,7 +139,7 @@ class Selection:
         if cause := table_with_meanings.difference(labels, codes):
             raise LeftOutError(Reason.OTHER_TAXONOMY, cause + remedy(labels.table))
 
-    def _check_negative(self, scan: Scan, document: dict[str, Any], *, has_objects: bool) -> None:
+    def _check_empty_image(self, scan: Scan, document: dict[str, Any], *, has_objects: bool) -> None:
         """Refuses an image without objects, unless the annotators or the record confirm that it is empty.
 
         A model learns such an image as background.
@@ -165,23 +165,23 @@ class Selection:
     def _view(self, position: int, image: dict[str, Any], annotations: list[dict[str, Any]]) -> View:
         # Remove the authors' pseudonyms. Set `method` only if the tool is known, because the parser would
         # refuse a tool's annotation whose tool name is withheld.
-        anonymous = (
+        anonymous_annotations = (
             {**it, "id": None, "image": 0, "author": None, "method": "tool" if it.get("tool") else None}
             for it in annotations
         )
         # Sort and renumber the annotations, so that the set does not depend on who answered first.
-        ordered = sorted(
-            anonymous, key=lambda it: json.dumps([it["label"], it["shape"], it], sort_keys=True)
+        sorted_annotations = sorted(
+            anonymous_annotations, key=lambda it: json.dumps([it["label"], it["shape"], it], sort_keys=True)
         )
-        shapes = [{**it, "id": str(n)} for n, it in enumerate(ordered, 1)]
+        shapes = [{**it, "id": str(n)} for n, it in enumerate(sorted_annotations, 1)]
         line = json.dumps({"images": [{it: image[it] for it in _IMAGE_FIELDS}], "annotations": shapes})
         try:
-            parsed = from_json(line).annotations
+            parsed_annotations = from_json(line).annotations
         except AnnotationError as error:
             raise LeftOutError(Reason.INVALID_ANNOTATION, error.problems[0]) from None
-        labels = tuple(sorted({it.label for it in parsed}))
-        if unknown := [it for it in labels if it not in self.table.classes]:
-            raise LeftOutError(Reason.UNKNOWN_LABEL, f"{self.table} lacks {', '.join(unknown)}")
+        labels = tuple(sorted({it.label for it in parsed_annotations}))
+        if unknown_labels := [it for it in labels if it not in self.table.classes]:
+            raise LeftOutError(Reason.UNKNOWN_LABEL, f"{self.table} lacks {', '.join(unknown_labels)}")
         return View(
             position=position,
             sha256=image["sha256"],
@@ -191,14 +191,16 @@ class Selection:
             height=image["height"],
             bit_depth=image.get("bit_depth"),
             labels=labels,
-            has_polygon=any(isinstance(it.shape, Polygon) for it in parsed),
-            is_unlocated=any(it.shape == whole_image(image["width"], image["height"]) for it in parsed),
+            has_polygon=any(isinstance(it.shape, Polygon) for it in parsed_annotations),
+            is_unlocated=any(
+                it.shape == whole_image(image["width"], image["height"]) for it in parsed_annotations
+            ),
             offset=self.spool.add(line),
         )
 
 
 def _consensus_by_image(
-    scan: Scan, document: dict[str, Any], unsettled: set[int]
+    scan: Scan, document: dict[str, Any], contested_images: set[int]
 ) -> dict[int, list[dict[str, Any]]]:
     """Returns the annotations that the set would use, for each image that has some."""
     used_ids = set(scan.review.consensus)
@@ -206,7 +208,7 @@ def _consensus_by_image(
         used_ids.update(key for item in scan.review.objects if not item.settled for key in item.annotations)
     by_image = defaultdict(list)
     for item in document.get("annotations") or ():
-        if item["id"] in used_ids and item["image"] not in unsettled:
+        if item["id"] in used_ids and item["image"] not in contested_images:
             by_image[item["image"]].append(item)
     return dict(by_image)
 
@@ -219,13 +221,13 @@ def _unsettled_images(scan: Scan) -> set[int]:
     return {it.image for it in scan.review.objects if not it.settled}
 
 
-def _hides_annotations(withheld: Iterable[str]) -> bool:
+def _hides_annotations(withheld_pointers: Iterable[str]) -> bool:
     """Whether one of the withheld JSON pointers covers annotation data that training needs."""
-    for pointer in withheld:
-        # In a pointer such as `/annotations/*/author`, `rest[1]` is the field of the annotation.
-        first, *rest = pointer.removeprefix("/").split("/")
-        if first == "consensus" or (
-            first in ("annotations", "*") and not {*rest[1:2]} & {*_OPTIONAL_ANNOTATION_FIELDS}
+    for pointer in withheld_pointers:
+        # In a pointer such as `/annotations/*/author`, `subpath[1]` is the field of the annotation.
+        top_field, *subpath = pointer.removeprefix("/").split("/")
+        if top_field == "consensus" or (
+            top_field in ("annotations", "*") and not {*subpath[1:2]} & {*_OPTIONAL_ANNOTATION_FIELDS}
         ):
             return True
     return False
@@ -243,8 +245,8 @@ def _has_annotations_of(record: ReferenceData, document: dict[str, Any]) -> bool
 
 
 def _check_image(image: dict[str, Any]) -> None:
-    if missing := [it for it in _IMAGE_FIELDS if image.get(it) is None]:
-        raise LeftOutError(Reason.IMAGE_WITHHELD, f"the agreement withholds {', '.join(missing)}")
+    if missing_fields := [it for it in _IMAGE_FIELDS if image.get(it) is None]:
+        raise LeftOutError(Reason.IMAGE_WITHHELD, f"the agreement withholds {', '.join(missing_fields)}")
     if image["format"] not in ("png", "tiff", "jpeg"):
         detail = f"the format is {image['format']}, not png, tiff or jpeg"
         raise LeftOutError(Reason.UNSUPPORTED_FORMAT, detail)

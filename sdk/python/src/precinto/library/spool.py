@@ -26,6 +26,6 @@ class Spool:
     def displayed(self, view: View) -> AnnotationSet:
         """Returns an image with its annotations, after the file's orientation is applied."""
         self._file.seek(view.offset)
-        stored = from_json(self._file.readline())
-        image = replace(stored.images[0], orientation=view.orientation)
-        return as_displayed(replace(stored, images=(image,)))
+        annotation_set = from_json(self._file.readline())
+        image = replace(annotation_set.images[0], orientation=view.orientation)
+        return as_displayed(replace(annotation_set, images=(image,)))

@@ -105,14 +105,14 @@ class Summary:
                 if it.reason is Reason.OTHER_TAXONOMY:
                     self._other_meanings[it.detail.partition(REMEDY)[0]] += it.images
         for split in SPLITS if self.images else ():
-            if absent := [it for it in self.table.classes if not self.classes[it, split]]:
-                more = (
-                    f" and {len(absent) - _MAX_LISTED_LABELS} more"
-                    if len(absent) > _MAX_LISTED_LABELS
+            if absent_labels := [it for it in self.table.classes if not self.classes[it, split]]:
+                suffix = (
+                    f" and {len(absent_labels) - _MAX_LISTED_LABELS} more"
+                    if len(absent_labels) > _MAX_LISTED_LABELS
                     else ""
                 )
                 self.warnings.append(
-                    f"{split} has no image of {', '.join(absent[:_MAX_LISTED_LABELS])}{more}"
+                    f"{split} has no image of {', '.join(absent_labels[:_MAX_LISTED_LABELS])}{suffix}"
                 )
         self.warnings += _cautions(entries)
         if foreign:

@@ -33,7 +33,7 @@ class ScanQuestion(TypedDict, total=False):
     member: str
     nature: str
     threat: str
-    """A `Category`, `none` for clean scans, or `unknown` for the other scans without a category."""
+    """A `Category`, `none` for scans known to show no threat, or `unknown` for the remaining scans."""
     label: str
     """A label, written as in `ScanOutline.labels`."""
     scanner: str

@@ -42,7 +42,7 @@ class LabelWriter:
             head = json.dumps(coco_head(images, self.classes)).removesuffix("}")
             annotations = (
                 replace(it, image=position)
-                for position, (_, annotation_set) in enumerate(self._annotated(split))
+                for position, (_, annotation_set) in enumerate(self._annotated_views(split))
                 for it in annotation_set.annotations
             )
             with staged(self.root / f"annotations/{split}.json") as path, path.open("w") as file:
@@ -58,7 +58,7 @@ class LabelWriter:
         for split in SPLITS:
             folder = self.root / "labels" / split
             folder.mkdir(parents=True, exist_ok=True)
-            for view, annotation_set in self._annotated(split):
+            for view, annotation_set in self._annotated_views(split):
                 (image,) = annotation_set.images
                 lines = (
                     yolo_line(it, image, self.classes, outline=outline) for it in annotation_set.annotations
@@ -78,7 +78,7 @@ class LabelWriter:
     def _views(self, split: str) -> list[View]:
         return [view for it in self.entries if it.split == split for view in it.views]
 
-    def _annotated(self, split: str) -> Iterator[tuple[View, AnnotationSet]]:
+    def _annotated_views(self, split: str) -> Iterator[tuple[View, AnnotationSet]]:
         views = self._views(split)
         for view in shown(f"labels of {split}", views, len(views)):
             annotation_set = self.spool.displayed(view)
@@ -144,5 +144,5 @@ def _manifest_line(entry: Entry) -> dict[str, Any]:
 def _write_lines(target: Path, lines: Iterable[dict[str, Any]]) -> None:
     with staged(target) as path, path.open("w", encoding="ascii") as file:
         for line in lines:
-            present = {name: it for name, it in line.items() if it is not None}
-            file.write(json.dumps(present, separators=(",", ":")) + "\n")
+            fields = {name: it for name, it in line.items() if it is not None}
+            file.write(json.dumps(fields, separators=(",", ":")) + "\n")

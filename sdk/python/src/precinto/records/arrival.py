@@ -29,12 +29,12 @@ class IncompleteError(PrecintoError):
 
 
 def still_to_come(missing: Mapping[str, int]) -> str:
-    """Describes missing records: `not yet received: 12 records from uy-dna`."""
+    """Formats the number of missing records of each owner: `not yet received: 12 records from uy-dna`."""
     return "not yet received: " + ", ".join(f"{n} records from {it}" for it, n in sorted(missing.items()))
 
 
 def lost_for_good(lost: Mapping[str, int]) -> str:
-    """Describes lost records: `12 records that uy-dna has lost`."""
+    """Formats the number of lost records of each owner: `12 records that uy-dna has lost`."""
     return ", ".join(f"{n} records that {it} has lost" for it, n in sorted(lost.items()))
 
 
@@ -45,14 +45,14 @@ def wait_for_arrival(count_missing: Callable[[], dict[str, int]], seconds: float
     begins.
     """
     started_at = time.monotonic()
-    missing = count_missing()
+    missing_counts = count_missing()
     # To count the missing records, the node scans its ledger. Limit that load by pausing at least as long
     # as the first count took.
     pause = max(PAUSE, time.monotonic() - started_at)
-    if missing and seconds > 0 and not sys.stderr.isatty():
-        print(f"Waiting up to {seconds:g} s; {still_to_come(missing)}", file=sys.stderr)
-    while missing and (remaining := started_at + seconds - time.monotonic()) > 0:
-        with status_line(f"Waiting up to {remaining:.0f} s; {still_to_come(missing)}"):
-            time.sleep(min(pause, remaining))
-            missing = count_missing()
-    return missing
+    if missing_counts and seconds > 0 and not sys.stderr.isatty():
+        print(f"Waiting up to {seconds:g} s; {still_to_come(missing_counts)}", file=sys.stderr)
+    while missing_counts and (seconds_left := started_at + seconds - time.monotonic()) > 0:
+        with status_line(f"Waiting up to {seconds_left:.0f} s; {still_to_come(missing_counts)}"):
+            time.sleep(min(pause, seconds_left))
+            missing_counts = count_missing()
+    return missing_counts

@@ -112,25 +112,25 @@ class Records(Generic[R]):
         """
         wait_seconds = wait if wait is not None else 0.0 if allow_incomplete else ARRIVAL_WAIT
         is_incremental = question.get("changed_since") is not None
-        lost: dict[str, int] = {}
+        lost_counts: dict[str, int] = {}
 
         def count_missing() -> dict[str, int]:
-            nonlocal lost
+            nonlocal lost_counts
             coverage = self.coverage(purpose=question.get("purpose"))
             member = question.get("member")
-            lost = {owner: n for owner, n in coverage.lost.items() if member in (None, owner)}
+            lost_counts = {owner: n for owner, n in coverage.lost.items() if member in (None, owner)}
             return coverage.missing(member)
 
         def await_records() -> dict[str, int]:
-            missing = wait_for_arrival(count_missing, wait_seconds)
-            if missing and not allow_incomplete:
-                raise IncompleteError(missing)
-            return missing
+            missing_counts = wait_for_arrival(count_missing, wait_seconds)
+            if missing_counts and not allow_incomplete:
+                raise IncompleteError(missing_counts)
+            return missing_counts
 
-        missing = await_records()
+        missing_counts = await_records()
         by_key: dict[tuple[str, str], R] = {}
         page_count = 0
-        excluded = 0
+        excluded_count = 0
         # Send `withdrawn` only where it has an effect. Older nodes and searches by purpose refuse it.
         filters_findings = any(question.get(item) for item in _FINDING_FILTERS)
         include_withdrawn = (
@@ -139,12 +139,12 @@ class Records(Generic[R]):
         for page_count, page in enumerate(self._pages(question, withdrawn=include_withdrawn or None), 1):
             if page_count == 1:
                 resume = read(str, page.get("resume"))
-            excluded += page.get("excluded", 0)
+            excluded_count += page.get("excluded", 0)
             by_key |= {(item.member, item.id): item for item in map(self._read, page["records"])}
         if page_count > 1 and not is_incremental:
             # Fetch the changes since the first page. A corrected record can move to a page that was already
             # read, and is not listed until its new version arrives.
-            missing = await_records()
+            missing_counts = await_records()
             question["changed_since"] = resume
             for item in self.find(**question):
                 if item.document is None:
@@ -158,10 +158,10 @@ class Records(Generic[R]):
         return Listing(
             records=records,
             resume=resume,
-            excluded=excluded,
+            excluded=excluded_count,
             withdrawn=withdrawn_count,
-            missing=missing,
-            lost=lost,
+            missing=missing_counts,
+            lost=lost_counts,
         )
 
     def coverage(self, *, purpose: str | None = None) -> Coverage:
@@ -179,7 +179,9 @@ class Records(Generic[R]):
     def show(
         self, id: str, *, member: str | None = None, version: int | None = None, purpose: str | None = None
     ) -> R:
-        """Returns a version (default: the newest) of a record of `member` (default: the node's own).
+        """Returns one version of a record.
+
+        `member` is the record's owner, by default the node's own member. `version` defaults to the newest.
 
         Raises `unknown-record` if there is none. With `purpose`, the document has only the fields that are
         shared for that purpose, and a record that may not be used for it is unknown.
@@ -190,12 +192,12 @@ class Records(Generic[R]):
     def document_of(self, outline: Record, *, purpose: str | None = None) -> dict[str, Any] | None:
         """Reads the document of an outline; returns `None` if the record has changed or gone meanwhile."""
         try:
-            current = self.show(outline.id, member=outline.member, purpose=purpose)
+            newest_record = self.show(outline.id, member=outline.member, purpose=purpose)
         except PrecintoError as error:
             if error.code != "unknown-record":
                 raise
             return None
-        return current.document if current.version == outline.version else None
+        return newest_record.document if newest_record.version == outline.version else None
 
     def history(self, id: str, *, member: str | None = None) -> Iterator[Version]:
         """Yields all versions of a record, the oldest first, with their authors and changes."""
@@ -362,7 +364,10 @@ class Records(Generic[R]):
 
 
 def read_record(shape: type[R], answer: Any) -> R:
-    """Reads a record of the API, with its public part and its facts, into the data class `shape`."""
+    """Converts `answer`, the JSON of a record in a response, to the data class `shape`.
+
+    The fields that the JSON nests under `public` and `public.facts` become fields of the class itself.
+    """
     try:
         public = answer["public"]
         flat = {**answer, **public, **public["facts"]}
@@ -380,9 +385,9 @@ class ControlResults(Records[ControlResult]):
     def left_out_of_rates(self, *, wait: float = ARRIVAL_WAIT) -> dict[str, int]:
         """Counts, by partner, the results that must be excluded from hit rates.
 
-        An agreement that is limited to certain categories of irregularities shares no clean controls, so
-        the hit rate of its results would be 100 %. The call waits up to `wait` seconds for a node that is
-        still counting after its start.
+        An agreement that is limited to certain categories of irregularities omits the controls that found
+        nothing, so the hit rate of its results would be 100 %. The call waits up to `wait` seconds for a
+        node that is still counting after its start.
         """
         deadline = time.monotonic() + wait
         query = {"hit_rates": "false"}
@@ -410,7 +415,7 @@ class ControlResults(Records[ControlResult]):
         The frame's `attrs` have `excluded`, `withdrawn`, `missing` and the deprecated `resume` of the
         `Listing`. An incomplete frame (`allow_incomplete`) comes with a warning.
         """
-        from precinto.frames import control_results_frame  # noqa: PLC0415, pandas is optional
+        from precinto.frames import control_results_frame  # noqa: PLC0415 - pandas is optional
 
         listing = self.collect(
             withdrawn=withdrawn, wait=wait, allow_incomplete=allow_incomplete, **question

@@ -77,10 +77,10 @@ def _value_at(fields: Any, path: str) -> Any:
     return fields
 
 
-def _entries(row: _RowData, path: str, **required: object) -> list[Any]:
+def _entries(row: _RowData, path: str, **required_values: object) -> list[Any]:
     """Returns the entries of a list in the document whose fields have the specified values."""
     entries: list[Any] = _value_at(row.document, path) or []
-    for name, value in required.items():
+    for name, value in required_values.items():
         entries = [it for it in entries if it and it.get(name) == value]
     return entries
 
@@ -130,11 +130,11 @@ def _identifiers(scheme: str) -> tuple[Kind, _CellFunction]:
     )
 
 
-def _list_column(path: str, field: str, **required: object) -> tuple[Kind, _CellFunction]:
+def _list_column(path: str, field: str, **required_values: object) -> tuple[Kind, _CellFunction]:
     """A column with one item per list entry, so that the columns of a list match by position."""
 
     def value(row: _RowData) -> str | None:
-        items = [str(_value_at(it, field) or "") for it in _entries(row, path, **required)]
+        items = [str(_value_at(it, field) or "") for it in _entries(row, path, **required_values)]
         if not any(items):
             return None
         return "|".join([it.replace("\\", "\\\\").replace("|", "\\|") for it in items])
@@ -305,7 +305,7 @@ def kinds(*, lines: bool) -> dict[str, Kind]:
 
 def dtype(kind: Kind) -> Any:
     """Returns the pandas type of a column."""
-    import pandas as pd  # noqa: PLC0415, pandas is optional
+    import pandas as pd  # noqa: PLC0415 - pandas is optional
 
     return pd.CategoricalDtype(list(kind.values), kind.ordered) if isinstance(kind, Choice) else kind
 

@@ -112,40 +112,47 @@ def compare(table: Path, trust: Trust) -> Compared:
     for number, cells in rows:
         by_record[str(cells[member_column]), str(cells[id_column])].append((number, cells))
     history = _history(proofs)
-    for key in dict.fromkeys((*by_record, *history, *check.exported)):
-        numbered = [(n, dict(zip(names, it, strict=True))) for n, it in by_record.get(key, ())]
-        check.compare_record(key, history.get(key, {}), numbered)
+    for key in dict.fromkeys((*by_record, *history, *check.manifest_entries)):
+        numbered_rows = [(n, dict(zip(names, it, strict=True))) for n, it in by_record.get(key, ())]
+        check.compare_record(key, history.get(key, {}), numbered_rows)
     return Compared(
         rows=sum(map(len, by_record.values())),
-        problems=(*(f"row {n}: {it}" for n, it in sorted(check.problems.items())), *check.missing),
+        problems=(
+            *(f"row {n}: {it}" for n, it in sorted(check.problems.items())),
+            *check.missing_row_messages,
+        ),
         proofs=proofs,
         columns=tuple(names),
         removed=tuple(it for it in check.kinds if it not in names) if manifest else (),
-        superseded=tuple(sorted(check.superseded)),
+        superseded=tuple(sorted(check.superseded_rows)),
         unchecked=tuple(
-            Unchecked(reason, tuple(it for it in names if it in affected), tuple(sorted(numbers)))
-            for reason, (affected, numbers) in check.unchecked.items()
+            Unchecked(reason, tuple(it for it in names if it in column_names), tuple(sorted(numbers)))
+            for reason, (column_names, numbers) in check.unchecked.items()
         ),
     )
 
 
 def scope(found: Compared) -> Iterator[str]:
     """Yields the lines of text that state the limits of a comparison."""
-    if found.superseded:
-        yield f"Corrected or withdrawn by a later version in the proofs: {_format_rows(found.superseded)}"
-    if found.removed:
-        yield f"Exported columns that the table does not have: {_names(found.removed)}"
+    comparison = found  # The parameter keeps its name for compatibility.
+    if comparison.superseded:
+        yield (
+            f"Corrected or withdrawn by a later version in the proofs:"
+            f" {_format_rows(comparison.superseded)}"
+        )
+    if comparison.removed:
+        yield f"Exported columns that the table does not have: {_names(comparison.removed)}"
     yield "Not checked: that the export had every result that matched its filters"
-    for unchecked in found.unchecked:
-        rows = "all rows" if len(unchecked.rows) == found.rows else _format_rows(unchecked.rows)
-        other_columns = [name for name in found.columns if name not in unchecked.columns]
+    for cell_group in comparison.unchecked:
+        rows = "all rows" if len(cell_group.rows) == comparison.rows else _format_rows(cell_group.rows)
+        other_columns = [name for name in comparison.columns if name not in cell_group.columns]
         column_text = (
             f"all columns except {_names(other_columns)}"
-            if len(other_columns) < len(unchecked.columns)
-            else _names(unchecked.columns)
+            if len(other_columns) < len(cell_group.columns)
+            else _names(cell_group.columns)
         )
-        yield f"Not checked in {rows} ({unchecked.reason}): {column_text}"
-    if not found.unchecked and not found.problems:
+        yield f"Not checked in {rows} ({cell_group.reason}): {column_text}"
+    if not comparison.unchecked and not comparison.problems:
         yield "Every column was checked in every row"
 
 
@@ -201,10 +208,10 @@ class _Check:
         self.manifest = manifest
         self.has_line_rows = manifest.lines if manifest else "line" in names
         self.kinds = columns.kinds(lines=self.has_line_rows)
-        self.exported = {(it.member, it.id): it for it in manifest.results} if manifest else {}
+        self.manifest_entries = {(it.member, it.id): it for it in manifest.results} if manifest else {}
         self.problems: dict[int, str] = {}
-        self.missing: list[str] = []
-        self.superseded: list[int] = []
+        self.missing_row_messages: list[str] = []
+        self.superseded_rows: list[int] = []
         self.unchecked: dict[str, tuple[set[str], set[int]]] = defaultdict(lambda: (set(), set()))
         """Column names and row numbers of the unchecked cells, by reason."""
 
@@ -213,12 +220,12 @@ class _Check:
     ) -> None:
         """Compares the rows of one record, and reports the rows that are missing or repeated."""
         name = f"result {_text(key[1])} of {_text(key[0])}"
-        exported = self.exported.get(key)
+        manifest_entry = self.manifest_entries.get(key)
         if not rows:
-            self.missing.append(f"{name}: the table has no row for this result")
+            self.missing_row_messages.append(f"{name}: the table has no row for this result")
             return
-        result = history.get(exported.version) if exported else _version_of_rows(history, rows)
-        if result is None or (self.manifest and not exported):
+        result = history.get(manifest_entry.version) if manifest_entry else _version_of_rows(history, rows)
+        if result is None or (self.manifest and not manifest_entry):
             problem = (
                 f"the manifest does not list {name}"
                 if result
@@ -227,7 +234,7 @@ class _Check:
             self.problems |= {number: problem for number, _ in rows}
             return
         try:
-            expected = self._expected(result, exported)
+            expected_rows = self._expected_rows(result, manifest_entry)
         except ProofError as error:
             raise ProofError(f"{MANIFEST}, {name}: {error}") from None
         first_row_by_line: dict[object, int] = {}
@@ -235,50 +242,54 @@ class _Check:
         for number, cells in rows:
             line = _parse_cell(cells["line"], "Int64") if self.has_line_rows else None
             # An agreement can withhold the line numbers; then only the count shows a repeated row.
-            is_identifiable = line is not None or not self.has_line_rows or expected.common is None
-            proven = expected.common or expected.by_line.get(line)
+            is_identifiable = line is not None or not self.has_line_rows or expected_rows.common is None
+            proven_cells = expected_rows.common or expected_rows.by_line.get(line)
             if is_identifiable and first_row_by_line.setdefault(line, number) != number:
                 self.problems[number] = f"repeats row {first_row_by_line[line]}"
-            elif proven is None:
+            elif proven_cells is None:
                 self.problems[number] = f"line {_text(cells['line'])} does not exist in {name}"
-            elif matched_count == expected.count:
-                self.problems[number] = f"the export had only {expected.count} rows of {name}"
+            elif matched_count == expected_rows.count:
+                self.problems[number] = f"the export had only {expected_rows.count} rows of {name}"
             else:
                 matched_count += 1
-                self._compare_row(number, cells, proven)
+                self._compare_row(number, cells, proven_cells)
             if result.version < max(history):
-                self.superseded.append(number)
+                self.superseded_rows.append(number)
         if lines := [
-            _text(it) for it in expected.by_line if it is not None and it not in first_row_by_line
+            _text(it) for it in expected_rows.by_line if it is not None and it not in first_row_by_line
         ]:
-            self.missing.append(f"{name}: the table has no row for line {', '.join(lines)}")
-        elif matched_count < (expected.count or 0):
-            self.missing.append(f"{name}: the table has {matched_count} of its {expected.count} rows")
+            self.missing_row_messages.append(f"{name}: the table has no row for line {', '.join(lines)}")
+        elif matched_count < (expected_rows.count or 0):
+            self.missing_row_messages.append(
+                f"{name}: the table has {matched_count} of its {expected_rows.count} rows"
+            )
 
-    def _expected(self, result: ControlResult, exported: Exported | None) -> _ExpectedRows:
-        if exported and exported.disclosure is not None:
-            disclosure = verify_disclosure(exported.disclosure, result.commitment)
+    def _expected_rows(self, result: ControlResult, manifest_entry: Exported | None) -> _ExpectedRows:
+        if manifest_entry and manifest_entry.disclosure is not None:
+            disclosure = verify_disclosure(manifest_entry.disclosure, result.commitment)
             row_values = disclosed_rows(result, disclosure, lines=self.has_line_rows)
             rows = [dict(zip(self.kinds, it, strict=True)) for it in row_values]
             return _ExpectedRows(len(rows), by_line={_as_stored(it.get("line")): it for it in rows})
         cells = dict(zip(self.kinds, next(columns.rows(result, lines=self.has_line_rows)), strict=True))
-        if exported and result.withdrawn:
+        if manifest_entry and result.withdrawn:
             # The row of a withdrawn result is empty whatever the document says. Format 1 had no such rule.
-            unknown = {"reference", *columns.TERMS} - {"usable"}
-            return _ExpectedRows(1, common={name: it for name, it in cells.items() if name not in unknown})
+            unproven_columns = {"reference", *columns.TERMS} - {"usable"}
+            return _ExpectedRows(
+                1, common={name: it for name, it in cells.items() if name not in unproven_columns}
+            )
         return _ExpectedRows(
-            exported.rows if exported else None, common={it: cells[it] for it in columns.LEDGER}
+            manifest_entry.rows if manifest_entry else None, common={it: cells[it] for it in columns.LEDGER}
         )
 
-    def _compare_row(self, number: int, cells: _Cells, proven: _Cells) -> None:
+    def _compare_row(self, number: int, cells: _Cells, proven_cells: _Cells) -> None:
         differences = []
         for name, cell in cells.items():
-            if name not in proven:
+            if name not in proven_cells:
                 self._mark_unchecked(self._unchecked_reason(name), name, number)
-            elif _parse_cell(cell, self.kinds[name]) != (value := _as_stored(proven[name])):
+            elif _parse_cell(cell, self.kinds[name]) != (value := _as_stored(proven_cells[name])):
                 source = "the ledger has" if name in columns.LEDGER else "the proofs have"
                 differences.append(f"{name} is {_text(cell)}, but {source} {_text(value)}")
-            elif isinstance(proven[name], Unproven):
+            elif isinstance(proven_cells[name], Unproven):
                 self._mark_unchecked(_REASON_UNPROVEN_ABSENCE, name, number)
         if differences:
             self.problems[number] = "; ".join(differences)

@@ -99,17 +99,17 @@ def disclosed_rows(result: ControlResult, shown: Disclosure, *, lines: bool) -> 
     gaps = _Gaps(shown)
 
     def require_proven_absences() -> None:
-        if hidden := next(filter(gaps.may_hide, reads.absent), None):
-            raise ProofError(f"the disclosure omits {hidden}")
+        if undisclosed_pointer := next(filter(gaps.may_hide, reads.absent), None):
+            raise ProofError(f"the disclosure omits {undisclosed_pointer}")
         reads.absent.clear()
 
     def cell(compute: Callable[[], object]) -> object:
         # Fields that are read outside a cell determine the number of rows, so they must be proven.
         require_proven_absences()
         value = compute()
-        unproven = any(map(gaps.may_hide, reads.absent))
+        is_unproven = any(map(gaps.may_hide, reads.absent))
         reads.absent.clear()
-        return Unproven(value) if unproven else value
+        return Unproven(value) if is_unproven else value
 
     try:
         result = replace(result, document=_TrackedObject(reads, "", _document(shown)))

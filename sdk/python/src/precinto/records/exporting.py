@@ -37,51 +37,52 @@ def export(client: Client, asked: Namespace) -> int:
 
     The parameter `asked` holds the parsed command-line arguments.
     """
-    _check_output(asked)
+    args = asked  # The parameter keeps its name for compatibility.
+    _check_output(args)
     results = client.control_results
-    filters = {name: value for name in FILTERS if (value := getattr(asked, name)) is not None}
+    filters = {name: value for name in FILTERS if (value := getattr(args, name)) is not None}
     notes: list[str] = []
-    if asked.changed_since is not None:
+    if args.changed_since is not None:
         notes.append(CHANGES_ONLY)
-    if asked.records:
+    if args.records:
         # Export only the member's results, because importing the table would store a partner's results as
         # the member's.
         filters["member"] = client.status().member
-    if asked.state:
+    if args.state:
         status = client.status()
         scope_values = {"channel": status.channel, "node": status.node, **filters}
         scope = {name: str(value) for name, value in scope_values.items()}
-        previous_state = load_state(asked.state, scope)
+        previous_state = load_state(args.state, scope)
         if previous_state and previous_state.delivered is None:
             notes.append(UPGRADE_NOTE)
-    options = {"withdrawn": asked.withdrawn, "wait": asked.wait, "allow_incomplete": asked.allow_incomplete}
+    options = {"withdrawn": args.withdrawn, "wait": args.wait, "allow_incomplete": args.allow_incomplete}
     with capture_outage() as outage:
-        increment = pull(client, filters, previous_state, **options) if asked.state else None
+        increment = pull(client, filters, previous_state, **options) if args.state else None
         listing = increment.listing if increment else results.collect(**options, **filters)
-    frame = _table(asked, listing, increment, notes)
-    if asked.proofs and listing.records:
+    frame = _table(args, listing, increment, notes)
+    if args.proofs and listing.records:
         newest = max(listing.records, key=lambda it: it.recorded)
         wait_until_signed(results, (newest.member, newest.id), newest.recorded)
     manifest = None
-    if asked.proofs:
+    if args.proofs:
         own_member = client.status().member
-        manifest = fetch_manifest(results, listing.records, member=own_member, lines=asked.lines)
-        notes += _proof_notes(manifest, own_member, folder_of(asked.file))
+        manifest = fetch_manifest(results, listing.records, member=own_member, lines=args.lines)
+        notes += _proof_notes(manifest, own_member, folder_of(args.file))
     # When the block ends, the staged files replace their targets in reverse order. The state file therefore
     # advances only after the table is in place.
     with ExitStack() as files:
         if increment:
             state = PullState(scope=scope, resume=listing.resume, delivered=increment.delivered)
-            files.enter_context(staged(asked.state)).write_text(state.to_json(), encoding="utf-8")
-        table = files.enter_context(staged(asked.file))
+            files.enter_context(staged(args.state)).write_text(state.to_json(), encoding="utf-8")
+        table = files.enter_context(staged(args.file))
         write_export(outage.mark(frame), table)
         if manifest:
             ids = ((it.member, it.id) for it in listing.records)
-            proof_count = write_proofs(results, ids, asked.file, manifest=manifest, mode_of=table)
-    print(f"{asked.file}: {len(frame)} rows")
-    if asked.proofs:
-        print(f"{folder_of(asked.file)}: {proof_count} proofs")
-    for note in (*notes, *_caveats(listing, asked.purpose)):
+            proof_count = write_proofs(results, ids, args.file, manifest=manifest, mode_of=table)
+    print(f"{args.file}: {len(frame)} rows")
+    if args.proofs:
+        print(f"{folder_of(args.file)}: {proof_count} proofs")
+    for note in (*notes, *_caveats(listing, args.purpose)):
         print(note, file=sys.stderr)
     return 0
 
@@ -90,12 +91,14 @@ def _table(
     args: Namespace, listing: Listing[ControlResult], increment: Pull | None, notes: list[str]
 ) -> pd.DataFrame:
     """Returns the table of a listing, and adds a note on omitted results."""
-    from precinto.frames import control_results_frame  # noqa: PLC0415, pandas is optional
+    from precinto.frames import control_results_frame  # noqa: PLC0415 - pandas is optional
 
     if args.records:
         documents = [it.document for it in listing.records if it.document and not it.withdrawn]
-        if omitted := len(listing.records) - len(documents):
-            notes.append(f"Omitted: {omitted} results that are withdrawn or have no document at this node.")
+        if omitted_count := len(listing.records) - len(documents):
+            notes.append(
+                f"Omitted: {omitted_count} results that are withdrawn or have no document at this node."
+            )
         return records_frame(documents)
     frame = control_results_frame(listing.records, lines=args.lines)
     if increment:
@@ -109,10 +112,10 @@ def _check_output(args: Namespace) -> None:
     Runs before any record is read, because each read is reported to the record's owner.
     """
     suffix = args.file.suffix.lower()
-    extra = "xlsx" if suffix == ".xlsx" else "parquet"
+    pip_extra = "xlsx" if suffix == ".xlsx" else "parquet"
     for package in ("pandas", *{".parquet": ["pyarrow"], ".xlsx": ["xlsxwriter"]}.get(suffix, ())):
         if find_spec(package) is None:
-            raise TableError(f"writing tables requires {package}: pip install 'precinto[{extra}]'")
+            raise TableError(f"writing tables requires {package}: pip install 'precinto[{pip_extra}]'")
     for path in filter(None, (args.file, args.state)):
         if not path.parent.is_dir():
             raise TableError(f"{path}: the directory {path.parent} does not exist")
@@ -143,7 +146,7 @@ def _proof_notes(manifest: Manifest, own_member: str, folder: Path) -> list[str]
 
 def _caveats(listing: Listing[ControlResult], purpose: str | None) -> list[str]:
     """Returns the facts about a table that its rows do not show."""
-    uncovered = sum(
+    uncovered_count = sum(
         1 for it in listing.records if it.sharing and not it.sharing.agreements and not it.withdrawn
     )
     caveats = (
@@ -151,6 +154,9 @@ def _caveats(listing: Listing[ControlResult], purpose: str | None) -> list[str]:
         (listing.lost, f"Omitted: {lost_for_good(listing.lost)}."),
         (listing.excluded, f"Omitted: {listing.excluded} results that are not shared for {purpose}."),
         (listing.withdrawn, f"Omitted: {listing.withdrawn} withdrawn results (see --withdrawn)."),
-        (uncovered, f"No agreement in force covers {uncovered} of the results (see --purpose)."),
+        (
+            uncovered_count,
+            f"No agreement in force covers {uncovered_count} of the results (see --purpose).",
+        ),
     )
     return [text for applies, text in caveats if applies]

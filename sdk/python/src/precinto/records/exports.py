@@ -72,7 +72,7 @@ def read_export(path: str | Path) -> pd.DataFrame:
         TableError: the file is not a table, or a cell does not fit its column's type.
 
     """
-    import pandas as pd  # noqa: PLC0415, pandas is optional
+    import pandas as pd  # noqa: PLC0415 - pandas is optional
 
     known_kinds = {**columns.kinds(lines=True), _outage.COLUMN: columns.TIME}
     names, numbered_rows = exported_cells(Path(path))
@@ -112,7 +112,7 @@ def typed(cell: object, kind: columns.Kind) -> object:
     return text
 
 
-def _one_of(text: str, allowed: Sequence[str]) -> str:
-    if text not in allowed:
-        raise ValueError(f"{text!r} is not one of {', '.join(allowed)}")
+def _one_of(text: str, choices: Sequence[str]) -> str:
+    if text not in choices:
+        raise ValueError(f"{text!r} is not one of {', '.join(choices)}")
     return text

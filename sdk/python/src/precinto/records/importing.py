@@ -58,65 +58,73 @@ def run_import(client: Client, asked: Namespace) -> int:
 
     The parameter `asked` holds the parsed command-line arguments.
     """
-    records = TYPES[asked.type](client)
-    mapping = _mapping(asked)
+    args = asked  # The parameter keeps its name for compatibility.
+    records = TYPES[args.type](client)
+    mapping = _mapping(args)
     try:
-        checked = _check_at_node(records, asked, mapping)
+        validation = _check_at_node(records, args, mapping)
     except _NoPreviewError as reason:
-        if mapping or asked.file.suffix.lower() not in (".csv", ".tsv", ".txt", ".parquet"):
+        if mapping or args.file.suffix.lower() not in (".csv", ".tsv", ".txt", ".parquet"):
             raise TableError(
-                f"{asked.file}: {reason}. Mappings, reading options and formats other than CSV and Parquet"
+                f"{args.file}: {reason}. Mappings, reading options and formats other than CSV and Parquet"
                 " then need `precinto record import`."
             ) from None
-        print(f"{asked.file}: {reason}; reading it locally, with exact names and values", file=sys.stderr)
-        checked = _check_locally(records, asked.file)
-    if asked.dry_run:
-        for record in checked.valid_records[:SHOWN_RECORDS]:
+        print(f"{args.file}: {reason}; reading it locally, with exact names and values", file=sys.stderr)
+        validation = _check_locally(records, args.file)
+    if args.dry_run:
+        for record in validation.valid_records[:SHOWN_RECORDS]:
             print(f"{record.row}: {json.dumps(record.document, ensure_ascii=False)}")
-        if len(checked.valid_records) > SHOWN_RECORDS:
-            print(f"... and {len(checked.valid_records) - SHOWN_RECORDS} more records")
-    verdicts = _show_comparisons(checked.valid_records, in_full=asked.check or asked.dry_run)
-    if asked.check or asked.dry_run or (checked.invalid_count and not asked.skip_bad):
-        print(f"{asked.file}: {checked.row_count} rows, {checked.invalid_count} invalid; nothing was filed")
+        if len(validation.valid_records) > SHOWN_RECORDS:
+            print(f"... and {len(validation.valid_records) - SHOWN_RECORDS} more records")
+    verdicts = _show_comparisons(validation.valid_records, in_full=args.check or args.dry_run)
+    if args.check or args.dry_run or (validation.invalid_count and not args.skip_bad):
+        print(
+            f"{args.file}: {validation.row_count} rows, {validation.invalid_count} invalid;"
+            " nothing was filed"
+        )
         return (
             1
-            if checked.invalid_count or verdicts["withdrawn"] or (verdicts["earlier"] and not asked.restore)
+            if validation.invalid_count
+            or verdicts["withdrawn"]
+            or (verdicts["earlier"] and not args.restore)
             else 0
         )
-    documents = [it.document for it in checked.valid_records]
+    documents = [it.document for it in validation.valid_records]
     follows = (
-        it.comparison.follows(restore=asked.restore) if it.comparison else None
-        for it in checked.valid_records
+        it.comparison.follows(restore=args.restore) if it.comparison else None
+        for it in validation.valid_records
     )
     filing_stream = records.file_each(
-        documents, mode=BatchMode.SKIP_BAD, complete=checked.complete, follows=follows
+        documents, mode=BatchMode.SKIP_BAD, complete=validation.complete, follows=follows
     )
-    filings = list(shown("Filing", filing_stream, len(checked.valid_records)))
-    refused = checked.invalid_count + _show_refused(checked.valid_records, filings)
+    filings = list(shown("Filing", filing_stream, len(validation.valid_records)))
+    refused_count = validation.invalid_count + _show_refused(validation.valid_records, filings)
     # Check the transaction too, because a node of release 0.4 reports `filed` while it is still pending.
-    completed = [it for it in filings if not it.transaction or it.transaction.status == "committed"]
-    outcomes = Counter(it.outcome for it in completed)
+    final_filings = [it for it in filings if not it.transaction or it.transaction.status == "committed"]
+    outcomes = Counter(it.outcome for it in final_filings)
     print(
-        f"{asked.file}: {outcomes[Outcome.FILED]} filed, {outcomes[Outcome.UNCHANGED]} unchanged,"
-        f" {refused} refused"
+        f"{args.file}: {outcomes[Outcome.FILED]} filed, {outcomes[Outcome.UNCHANGED]} unchanged,"
+        f" {refused_count} refused"
     )
-    if proposed := outcomes[Outcome.PROPOSED]:
-        print(f"{asked.file}: {proposed} waiting for approval by a supervisor")
-    if pending := len(filings) - len(completed):
-        print(f"{asked.file}: {pending} records are not committed: run the import again", file=sys.stderr)
-    return 1 if refused or pending else 0
+    if proposal_count := outcomes[Outcome.PROPOSED]:
+        print(f"{args.file}: {proposal_count} waiting for approval by a supervisor")
+    if pending_count := len(filings) - len(final_filings):
+        print(
+            f"{args.file}: {pending_count} records are not committed: run the import again", file=sys.stderr
+        )
+    return 1 if refused_count or pending_count else 0
 
 
 def _show_comparisons(records: Sequence[_Record], *, in_full: bool) -> Counter[str]:
     """Prints the node's warnings, and with `in_full` the differences. Returns the count of each verdict."""
-    compared = [(record.row, record.comparison) for record in records if record.comparison]
+    comparisons = [(record.row, record.comparison) for record in records if record.comparison]
     # Show each warning once. The reversed order leaves the first row that has the warning.
     warnings = {
-        warning.hint: row for row, comparison in reversed(compared) for warning in comparison.warnings
+        warning.hint: row for row, comparison in reversed(comparisons) for warning in comparison.warnings
     }
     show_problems([f"{row}: warning: {hint}" for hint, row in warnings.items()])
     verdicts: Counter[str] = Counter()
-    for row, comparison in compared:
+    for row, comparison in comparisons:
         verdicts[comparison.verdict] += 1
         if in_full and comparison.verdict in DIFFERING and verdicts[comparison.verdict] <= SHOWN_RECORDS:
             print(f"{row}: {DIFFERING[comparison.verdict].format(comparison.newest)}")
@@ -209,25 +217,25 @@ def _check_at_node(records: Records[Any], args: Namespace, mapping: dict[str, An
 
 def _check_locally(records: Records[Any], file: Path) -> _ValidationResult:
     rows = [_Record(place(it.number, None), it.document, it.column) for it in read_table(file)]
-    checking = records.file_each([it.document for it in rows], mode=BatchMode.CHECK)
-    checked = list(shown("Checking", checking, len(rows)))
+    result_stream = records.file_each([it.document for it in rows], mode=BatchMode.CHECK)
+    check_results = list(shown("Checking", result_stream, len(rows)))
     valid_records = [
         replace(row, comparison=it.comparison)
-        for row, it in zip(rows, checked, strict=True)
+        for row, it in zip(rows, check_results, strict=True)
         if it.outcome is Outcome.GOOD
     ]
-    return _ValidationResult(valid_records, len(rows), _show_refused(rows, checked))
+    return _ValidationResult(valid_records, len(rows), _show_refused(rows, check_results))
 
 
 def _show_refused(records: Sequence[_Record], filings: Sequence[Filing]) -> int:
     """Prints the errors of the refused records, and returns how many records were refused."""
     pairs = zip(records, filings, strict=True)
-    refused = [(record, it) for record, it in pairs if it.outcome is Outcome.REFUSED]
+    refusals = [(record, it) for record, it in pairs if it.outcome is Outcome.REFUSED]
     problems = []
-    for record, filing in refused:
+    for record, filing in refusals:
         for it in filing.faults:
             problems.append(f"{record.row}, {record.column(it.pointer)}: {it.hint} [{it.code}]")
         if filing.error:
             problems.append(f"{record.row}: {filing.error}")
     show_problems(problems)
-    return len(refused)
+    return len(refusals)

@@ -109,43 +109,43 @@ def _add_import(parser: argparse.ArgumentParser) -> None:
     parser.add_argument(
         "--dry-run", action="store_true", help="show how the table is understood; file nothing"
     )
-    reading = parser.add_argument_group("reading options")
-    reading.add_argument(
+    group = parser.add_argument_group("reading options")
+    group.add_argument(
         "--mapping", type=Path, metavar="FILE", help="TOML file that maps columns and codes to fields"
     )
-    reading.add_argument(
+    group.add_argument(
         "--days", choices=("year-first", "day-first", "month-first"), help="order of the parts of dates"
     )
-    reading.add_argument("--date-format", metavar="PATTERN", help="strftime pattern, such as %%d/%%m/%%Y")
-    reading.add_argument(
+    group.add_argument("--date-format", metavar="PATTERN", help="strftime pattern, such as %%d/%%m/%%Y")
+    group.add_argument(
         "--zone", help="zone of times without one: an IANA name, UTC, or as in --zone=-03:00"
     )
-    reading.add_argument("--decimal", choices=("point", "comma"), help="decimal sign of numbers")
-    reading.add_argument(
+    group.add_argument("--decimal", choices=("point", "comma"), help="decimal sign of numbers")
+    group.add_argument(
         "--ignore-column", action="append", metavar="HEADING", help="do not read this column; repeatable"
     )
-    reading.add_argument(
+    group.add_argument(
         "--empty",
         action="append",
         metavar="TEXT",
         help="text that means no value, such as NULL; repeatable",
     )
-    reading.add_argument(
+    group.add_argument(
         "--equal-rows",
         choices=("read", "skip"),
         help="read or skip the repeated rows of a record",
     )
     # Hidden options: they apply only to formats other than Parquet, whose import by this command is
     # deprecated.
-    reading.add_argument("--encoding", help=argparse.SUPPRESS)
-    reading.add_argument("--separator", help=argparse.SUPPRESS)
-    reading.add_argument("--sheet", help=argparse.SUPPRESS)
-    reading.add_argument("--heading-row", type=int, help=argparse.SUPPRESS)
-    reading.add_argument("--harmless", action="append", help=argparse.SUPPRESS)
-    reading.add_argument("--typed-dates", choices=("keep", "swap"), help=argparse.SUPPRESS)
-    reading.add_argument("--typed-numbers", choices=("keep", "thousands"), help=argparse.SUPPRESS)
-    reading.add_argument("--hidden-rows", choices=("read", "skip"), help=argparse.SUPPRESS)
-    reading.add_argument("--struck-rows", choices=("read", "skip"), help=argparse.SUPPRESS)
+    group.add_argument("--encoding", help=argparse.SUPPRESS)
+    group.add_argument("--separator", help=argparse.SUPPRESS)
+    group.add_argument("--sheet", help=argparse.SUPPRESS)
+    group.add_argument("--heading-row", type=int, help=argparse.SUPPRESS)
+    group.add_argument("--harmless", action="append", help=argparse.SUPPRESS)
+    group.add_argument("--typed-dates", choices=("keep", "swap"), help=argparse.SUPPRESS)
+    group.add_argument("--typed-numbers", choices=("keep", "thousands"), help=argparse.SUPPRESS)
+    group.add_argument("--hidden-rows", choices=("read", "skip"), help=argparse.SUPPRESS)
+    group.add_argument("--struck-rows", choices=("read", "skip"), help=argparse.SUPPRESS)
     add_node(parser)
 
 

@@ -24,6 +24,8 @@ PROBE_ABOVE = 16 << 10
 """
 PREVIEW_SECONDS = 930.0
 """Timeout of a preview, in seconds: longer than the deadline at the node (900 s) and at its proxy."""
+_FIRST_DATA_ROW = 2
+"""Number of the first row below the headings."""
 
 
 def place(line: int, position: int | None) -> str:
@@ -159,7 +161,7 @@ def upload(path: Path) -> bytes | None:
     for number, values in rows:
         cells = zip(names, map(_json, values), strict=True)
         # Keep the nulls of the first row, so that the node also learns of the empty columns.
-        fields = (f"{name}:{it}" for name, it in cells if it != "null" or number == 2)  # noqa: PLR2004
+        fields = (f"{name}:{it}" for name, it in cells if it != "null" or number == _FIRST_DATA_ROW)
         try:
             content += ("{" + ",".join(fields) + "}\n").encode()
         except UnicodeDecodeError:

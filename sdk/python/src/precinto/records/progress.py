@@ -24,14 +24,14 @@ def shown(what: str, items: Iterable[T], total: int) -> Iterator[T]:
     started_at = time.monotonic()
     last_update = 0.0
     try:
-        for done, item in enumerate(items, 1):
+        for done_count, item in enumerate(items, 1):
             yield item
             now = time.monotonic()
             if now - last_update >= REFRESH:
                 last_update = now
-                rate = done / max(now - started_at, 0.001)
-                seconds_left = (total - done) / rate
-                _write(f"{what} {done}/{total} ({rate:.0f}/s, {seconds_left:.0f} s left)")
+                rate = done_count / max(now - started_at, 0.001)
+                seconds_left = (total - done_count) / rate
+                _write(f"{what} {done_count}/{total} ({rate:.0f}/s, {seconds_left:.0f} s left)")
     finally:
         _write("")
 

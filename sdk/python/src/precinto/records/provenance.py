@@ -45,16 +45,18 @@ PAUSE = 0.2
 
 
 def wait_until_signed(records: Records[Any], named: tuple[str, str], recorded: datetime) -> None:
-    """Waits until proofs cover the version that was recorded at `recorded`, and thus all earlier data.
+    """Waits until members have signed a state that includes a version of a record.
 
-    `named` is the member and the id of the record.
+    `named` is the record's key: a pair of its owner and its id. `recorded` is the ledger time of the
+    version. Afterwards, the node can prove that version and everything that was recorded before it.
 
     Raises:
         PrecintoError: `not-attested`, after `SIGNED_WITHIN` seconds.
 
     """
+    record_key = named  # The parameter keeps its name for compatibility.
     deadline = time.monotonic() + SIGNED_WITHIN
-    while not _is_signed(records, named, recorded):
+    while not _is_signed(records, record_key, recorded):
         if time.monotonic() >= deadline:
             detail = "too few members have signed a state that includes the newest of these records"
             hint = "Export again when the nodes of more than half of the members are up to date."
@@ -62,13 +64,13 @@ def wait_until_signed(records: Records[Any], named: tuple[str, str], recorded: d
         time.sleep(PAUSE)
 
 
-def _is_signed(records: Records[Any], record_key: tuple[str, str], recorded: datetime) -> bool:
-    """Whether the newest signed state covers the time `recorded`.
+def _is_signed(records: Records[Any], record_key: tuple[str, str], recorded_time: datetime) -> bool:
+    """Whether the newest signed state includes everything up to `recorded_time`.
 
     If it does not, a node responds with `not-attested`. Older releases return an outdated proof instead.
     """
     try:
-        return claimed_time(next(records.prove_all([record_key]))) >= recorded
+        return claimed_time(next(records.prove_all([record_key]))) >= recorded_time
     except PrecintoError as error:
         if error.code != "not-attested":
             raise
@@ -78,7 +80,9 @@ def _is_signed(records: Records[Any], record_key: tuple[str, str], recorded: dat
 def fetch_manifest(
     records: Records[Any], results: Sequence[ControlResult], *, member: str, lines: bool
 ) -> Manifest:
-    """Returns the manifest of a table of `results`, with one request for each document of `member`.
+    """Builds the manifest for a table of `results`.
+
+    `member` is the node's own member. The function requests one disclosure for each of its documents.
 
     A node discloses only the documents of its own member, so other results get no disclosure.
     """
@@ -107,14 +111,17 @@ def write_proofs(
     manifest: Manifest | None = None,
     mode_of: Path | None = None,
 ) -> int:
-    """Writes proofs of records, each named by its member and id, beside a table; returns the bundle count.
+    """Writes the proofs of records beside a table, and returns the number of proof bundles.
+
+    `named` has the key of each record: a pair of its owner and its id.
 
     Without a `manifest`, the proofs cover only the columns that come from the ledger. The manifest gets the
     permissions of the file `mode_of`, by default the table.
     """
+    record_keys = named  # The parameter keeps its name for compatibility.
     folder = folder_of(table)
     # Fetch all bundles first, so that a failed request leaves the proofs of an earlier table intact.
-    bundles = {folder / f"{n:04}.precinto": it for n, it in enumerate(records.prove_all(named), 1)}
+    bundles = {folder / f"{n:04}.precinto": it for n, it in enumerate(records.prove_all(record_keys), 1)}
     folder.mkdir(exist_ok=True)
     with ExitStack() as files:
         for path, bundle in bundles.items():

@@ -68,11 +68,11 @@ def load_state(path: Path, scope: dict[str, str]) -> PullState | None:
     except (ValueError, PrecintoError):
         raise TableError(f"{path}: not a state file of `export --state`") from None
     for name in sorted({*scope, *state.scope}):
-        before = state.scope.get(name, "(none)")
-        now = scope.get(name, "(none)")
-        if before != now:
+        old_value = state.scope.get(name, "(none)")
+        new_value = scope.get(name, "(none)")
+        if old_value != new_value:
             raise TableError(
-                f"{path}: the earlier pulls had {name} {before}, this one has {now}."
+                f"{path}: the earlier pulls had {name} {old_value}, this one has {new_value}."
                 " Use a separate state file for each node and filter."
             )
     return state
@@ -118,9 +118,11 @@ def pull(
     member = question.get("member")
     purpose = question.get("purpose")
     wait_seconds = wait if wait is not None else 0.0 if allow_incomplete else ARRIVAL_WAIT
-    missing = wait_for_arrival(lambda: results.coverage(purpose=purpose).missing(member), wait_seconds)
-    if missing and not allow_incomplete:
-        raise IncompleteError(missing)
+    missing_counts = wait_for_arrival(
+        lambda: results.coverage(purpose=purpose).missing(member), wait_seconds
+    )
+    if missing_counts and not allow_incomplete:
+        raise IncompleteError(missing_counts)
 
     # Fingerprints are taken before any document is read, so the next pull notices a change in between.
     stored_results = _stored_results(client, member, purpose)
@@ -129,29 +131,31 @@ def pull(
     change_filters = {**question, "changed_since": before.resume} if before else question
     listing = results.collect(
         withdrawn=withdrawn,
-        wait=0 if missing else wait_seconds,
+        wait=0 if missing_counts else wait_seconds,
         allow_incomplete=allow_incomplete,
         **change_filters,
     )
     rows = {_key(it): it for it in listing.records}
 
-    delivered = {} if before is None else before.delivered
-    if delivered is None:
+    consumer_fingerprints = {} if before is None else before.delivered
+    if consumer_fingerprints is None:
         # An earlier release stored no fingerprints, so any partner's result may have been delivered. The
         # member's own results do not depend on agreements, so the node's list of changes covers them.
         own_member = client.status().member
-        delivered = current_fingerprints | {
+        consumer_fingerprints = current_fingerprints | {
             key: _UNKNOWN_FINGERPRINT
             for key, it in stored_results.items()
             if it.outline.member != own_member
         }
     to_redeliver = {
-        key for key, it in current_fingerprints.items() if key not in rows and delivered.get(key) != it
+        key
+        for key, it in current_fingerprints.items()
+        if key not in rows and consumer_fingerprints.get(key) != it
     }
     rows |= {_key(it): it for it in _documents(client, question, to_redeliver, stored_results)}
     to_retract = [
         key
-        for key in delivered
+        for key in consumer_fingerprints
         if key not in rows and (key in to_redeliver or key not in current_fingerprints)
     ]
     with ThreadPoolExecutor(REQUESTS) as pool:
@@ -164,11 +168,13 @@ def pull(
     causes = {
         key: cause for key, it in rows.items() if (cause := _unusable_cause(it, stored_results.get(key)))
     }
-    delivered = delivered | {key: current_fingerprints.get(key, _UNKNOWN_FINGERPRINT) for key in rows}
+    consumer_fingerprints = consumer_fingerprints | {
+        key: current_fingerprints.get(key, _UNKNOWN_FINGERPRINT) for key in rows
+    }
     return Pull(
         replace(listing, records=tuple(rows.values())),
         causes,
-        {key: it for key, it in delivered.items() if key not in causes},
+        {key: it for key, it in consumer_fingerprints.items() if key not in causes},
     )
 
 
@@ -176,14 +182,14 @@ def _key(result: ControlResult | Gone) -> str:
     return f"{result.member}/{result.id}"
 
 
-def _fingerprint(outline: ControlResult, stored: _StoredResult | None) -> str:
+def _fingerprint(outline: ControlResult, stored_result: _StoredResult | None) -> str:
     """Returns a hash of all inputs that determine a result's rows."""
     parts = (
         outline.version,
         outline.commitment,
         outline.partial,
         outline.sharing,
-        stored and stored.digest,
+        stored_result and stored_result.digest,
     )
     return hashlib.sha256(json.dumps(write(parts)).encode()).hexdigest()[:16]
 
@@ -272,7 +278,7 @@ def _retraction(client: Client, key: str, stored_results: dict[str, _StoredResul
     return replace(result, document=None, sharing=None, partial=False)
 
 
-def _unusable_cause(result: ControlResult, stored: _StoredResult | None) -> str | None:
+def _unusable_cause(result: ControlResult, stored_result: _StoredResult | None) -> str | None:
     """Returns the cell of the column `cause`; `None` for a usable result."""
     if result.withdrawn is WithdrawalReason.RIGHTS or result.state is CopyState.ERASED:
         return "erased"
@@ -282,6 +288,6 @@ def _unusable_cause(result: ControlResult, stored: _StoredResult | None) -> str 
         return None
     if result.state is CopyState.EXPIRED:
         return "expired"
-    if stored:
-        return "not-matching" if stored.is_allowed else "uncovered"
+    if stored_result:
+        return "not-matching" if stored_result.is_allowed else "uncovered"
     return "uncovered" if result.state is CopyState.UNCOVERED else "not-held"

@@ -68,7 +68,7 @@ class Reads:
     content: str
     """`document`, or `file` for a file that belongs to the record."""
     roles: tuple[str, ...]
-    """Roles of the readers; empty for training reads."""
+    """Roles of the readers; empty if a program read the record to train a model."""
     purposes: tuple[Purpose, ...]
     """Purposes of the agreement that covered the record at that time."""
     count: int

@@ -248,17 +248,18 @@ def _csv_cells(path: Path) -> Iterator[Sequence[object]]:
 
 def _parquet_cells(path: Path) -> Iterator[Sequence[object]]:
     try:
-        import pyarrow as pa  # noqa: PLC0415, optional dependency
-        import pyarrow.parquet as pq  # noqa: PLC0415
+        import pyarrow as pa  # noqa: PLC0415 - this dependency is optional
+        import pyarrow.parquet as pq  # noqa: PLC0415 - this dependency is optional
     except ImportError:
         raise TableError("Parquet files need pyarrow: pip install 'precinto[parquet]'") from None
     try:
         with pq.ParquetFile(path) as file:
             schema = file.schema_arrow
-            nested = [it.name for it in schema if pa.types.is_nested(it.type)]
-            if nested:
+            nested_columns = [it.name for it in schema if pa.types.is_nested(it.type)]
+            if nested_columns:
                 raise TableError(
-                    f"{path}: {nested[0]} has several values; use a column for each, such as {nested[0]}/0"
+                    f"{path}: {nested_columns[0]} has several values;"
+                    f" use a column for each, such as {nested_columns[0]}/0"
                 )
             yield schema.names
             for batch in file.iter_batches():
@@ -285,8 +286,7 @@ def _check_columns(columns: Sequence[str]) -> None:
 
 def _record_value(column: str, value: object) -> str | int | None:
     """Returns a cell's value in the format of records; `None` if the cell is empty."""
-    # NaN is the only value that differs from itself.
-    if value is None or value == "" or value != value:  # noqa: PLR0124
+    if value is None or value == "" or value != value:  # noqa: PLR0124 - only NaN differs from itself
         return None
     if isinstance(value, int) and not _DECIMALS.fullmatch(column):
         # A code that is stored as a number may have lost its leading zeros. Let the node refuse it.

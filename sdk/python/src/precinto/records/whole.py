@@ -18,7 +18,7 @@ def records_frame(documents: Iterable[Mapping[str, Any]]) -> pd.DataFrame:
 
     A record with several declaration lines gets an additional row for each line.
     """
-    import pandas as pd  # noqa: PLC0415, pandas is optional
+    import pandas as pd  # noqa: PLC0415 - pandas is optional
 
     rows = [row for it in documents for row in _rows(it)]
     names = sorted(
@@ -45,9 +45,9 @@ def _rows(document: Mapping[str, Any]) -> list[dict[str, str]]:
 def _row(fields: Mapping[str, Any]) -> dict[str, str]:
     values = dict(_leaf_values("", dict(fields)))
     # A cell cannot express an empty list or object, so `EXPORT_COLUMN` lists these fields as JSON.
-    empty = {name: it for name, it in sorted(values.items()) if it in ([], {})}
-    cells = {name: _cell(str(it)) for name, it in values.items() if name not in empty}
-    return cells | {EXPORT_COLUMN: json.dumps(empty, separators=(",", ":"))}
+    empty_fields = {name: it for name, it in sorted(values.items()) if it in ([], {})}
+    cells = {name: _cell(str(it)) for name, it in values.items() if name not in empty_fields}
+    return cells | {EXPORT_COLUMN: json.dumps(empty_fields, separators=(",", ":"))}
 
 
 def _leaf_values(pointer: str, value: Any) -> Iterator[tuple[str, Any]]:

@@ -41,7 +41,7 @@ def write_workbook(frame: pd.DataFrame, path: Path, amounts: Collection[str]) ->
     Numeric columns and the columns in `amounts` are written as numbers, unless a value would lose a digit.
     """
     _require("xlsxwriter")
-    import xlsxwriter  # noqa: PLC0415, optional dependency
+    import xlsxwriter  # noqa: PLC0415 - this dependency is optional
 
     _check_size(frame)
     # A column never mixes numbers and text, because a spreadsheet silently omits text from a sum.
@@ -114,7 +114,7 @@ def _check_size(frame: pd.DataFrame) -> None:
 def workbook_cells(path: Path) -> Iterator[Sequence[object]]:
     """Yields the rows of an exported workbook, with the text that its CSV file would have."""
     _require("openpyxl")
-    import openpyxl  # noqa: PLC0415, optional dependency
+    import openpyxl  # noqa: PLC0415 - this dependency is optional
 
     try:
         with path.open("rb") as file, closing(openpyxl.load_workbook(file, read_only=True)) as book:

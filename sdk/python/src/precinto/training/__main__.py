@@ -38,8 +38,11 @@ def run(command: Callable[[], int], extra: str, *modules: str) -> int:
     First checks that the training dependencies and `modules` are installed. If not, tells the user to
     install `extra`.
     """
-    if missing := [it for it in (*_MODULES, *modules) if find_spec(it) is None]:
-        print(f"The extra precinto[{extra}] is needed; missing: {', '.join(missing)}.", file=sys.stderr)
+    if missing_modules := [it for it in (*_MODULES, *modules) if find_spec(it) is None]:
+        print(
+            f"The extra precinto[{extra}] is needed; missing: {', '.join(missing_modules)}.",
+            file=sys.stderr,
+        )
         print(_INSTALL.format(extra=extra), file=sys.stderr)
         return 1
     try:
@@ -55,8 +58,8 @@ def run(command: Callable[[], int], extra: str, *modules: str) -> int:
 
 
 def _train(args: argparse.Namespace) -> int:
-    from precinto.training.report import report  # noqa: PLC0415 - needs the extra
-    from precinto.training.train import train  # noqa: PLC0415
+    from precinto.training.report import report  # noqa: PLC0415 - needs optional packages
+    from precinto.training.train import train  # noqa: PLC0415 - needs optional packages
 
     card = train(args.set, args.output, args.backbone, round(args.megapixels * 1e6))
     print(json.dumps(card) if args.json else report(card, args.output))
@@ -64,8 +67,8 @@ def _train(args: argparse.Namespace) -> int:
 
 
 def _predict(args: argparse.Namespace) -> int:
-    from precinto.training.images import read_image  # noqa: PLC0415 - needs the extra
-    from precinto.training.model import Model  # noqa: PLC0415
+    from precinto.training.images import read_image  # noqa: PLC0415 - needs optional packages
+    from precinto.training.model import Model  # noqa: PLC0415 - needs optional packages
 
     model = Model.read(args.model)
     backbone = model.load_backbone(args.backbone)

@@ -42,13 +42,13 @@ def stored_features(
     `file` is a cache. Afterwards, it holds the features of exactly these images. A larger image is first
     shrunk to about `pixels` pixels in total.
     """
-    from precinto.training.backbone import ENGINE  # noqa: PLC0415 - slow to import
+    from precinto.training.backbone import ENGINE  # noqa: PLC0415 - loading PyTorch is slow
 
     cache_key = json.dumps([ENGINE, backbone.sha256, backbone.settings, pixels], sort_keys=True)
     features_by_digest = _read_cache(file, cache_key)
-    missing = {digest: it for digest, it in images if digest not in features_by_digest}
-    say(f"Computing the features of {len(missing)} images, and reusing {len(images) - len(missing)}")
-    for digest, it in shown("images", missing.items(), len(missing)):
+    new_images = {digest: it for digest, it in images if digest not in features_by_digest}
+    say(f"Computing the features of {len(new_images)} images, and reusing {len(images) - len(new_images)}")
+    for digest, it in shown("images", new_images.items(), len(new_images)):
         features_by_digest[digest] = backbone.features(read_image(it.path, pixels, it.bit_depth).pixels)
     digests = [digest for digest, _ in images]
     features = np.stack([features_by_digest[it] for it in digests])
@@ -59,9 +59,9 @@ def stored_features(
 
 def _read_cache(file: Path, cache_key: str) -> dict[str, Floats]:
     try:
-        with file.open("rb") as opened, np.load(opened) as stored:
-            if stored["method"] == cache_key:
-                return dict(zip(stored["contents"].tolist(), stored["features"], strict=True))
+        with file.open("rb") as stream, np.load(stream) as arrays:
+            if arrays["method"] == cache_key:
+                return dict(zip(arrays["contents"].tolist(), arrays["features"], strict=True))
     except FileNotFoundError:
         pass
     except (ValueError, KeyError, EOFError, BadZipFile):

@@ -49,8 +49,10 @@ class Backbone:
         batch = torch.from_numpy((pixels - mean) / std)[None].contiguous(memory_format=torch.channels_last)
         with torch.inference_mode():
             stages = self.network.forward_intermediates(batch, intermediates_only=True)
-            pooled = [it for stage in stages for it in (stage.amax((0, 2, 3)), stage.mean((0, 2, 3)))]
-            return np.array(torch.cat(pooled).numpy(), dtype=np.float32)
+            channel_statistics = [
+                it for stage in stages for it in (stage.amax((0, 2, 3)), stage.mean((0, 2, 3)))
+            ]
+            return np.array(torch.cat(channel_statistics).numpy(), dtype=np.float32)
 
 
 def load_backbone(source: str, sha256: str | None = None) -> Backbone:
@@ -112,15 +114,15 @@ def _read_config(path: Path) -> tuple[dict[str, Any], int]:
     try:
         config = json.loads(path.read_bytes())
         architecture = config["architecture"]
-        pretrained = config["pretrained_cfg"]
-        settings = {"architecture": architecture, "mean": pretrained["mean"], "std": pretrained["std"]}
+        input_config = config["pretrained_cfg"]
+        settings = {"architecture": architecture, "mean": input_config["mean"], "std": input_config["std"]}
         class_count = config["num_classes"]
         is_known = timm.is_model(architecture)
     except (ValueError, KeyError, TypeError, AttributeError):
         raise TrainingError(f"{path}: is not the configuration of a timm model") from None
     if not is_known:
         raise TrainingError(f"{path}: timm {timm.__version__} has no architecture {architecture!r}")
-    if pretrained.get("fixed_input_size"):
+    if input_config.get("fixed_input_size"):
         raise TrainingError(f"{path}: {architecture} needs a fixed image size; use a convolutional network")
     # These arguments could make timm load another file, in a format that runs code.
     if config.get("model_args"):

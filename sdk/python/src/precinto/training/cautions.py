@@ -14,7 +14,7 @@ from precinto.training.dataset import Case, TrainingSet
 from precinto.training.evaluation import MIN_SCANS, Comparison
 
 FEW = 20
-"""A label needs this many positive and negative images in each split for a reliable result."""
+"""For a reliable result, each split needs this many images with a label, and as many without it."""
 _MAX_LISTED = 20
 
 Cautions = Iterator[tuple[str, str]]
@@ -28,16 +28,18 @@ def listed(items: Sequence[str], separator: str = ", ", limit: int = _MAX_LISTED
 
 def of_baseline(comparisons: Sequence[Comparison]) -> Cautions:
     """Warns unless the classifier beats the histogram: on each label, on average, and on real images."""
-    overall = [it for it in comparisons if (it.owner, it.nature) == ("all", "all")]
-    candidates = [(it.label or "the mean", it) for it in overall]
-    if (real := _mean_comparison(comparisons, "all", "real")) and real.cases < overall[0].cases:
-        candidates.insert(1, ("the mean on real images", real))
+    overall_results = [it for it in comparisons if (it.owner, it.nature) == ("all", "all")]
+    candidates = [(it.label or "the mean", it) for it in overall_results]
+    if (real_mean := _mean_comparison(comparisons, "all", "real")) and real_mean.cases < overall_results[
+        0
+    ].cases:
+        candidates.insert(1, ("the mean on real images", real_mean))
     weak_results = [
         f"{name} ({_describe_aucs(it, 'histogram')})"
         for name, it in candidates
         if not it.is_better_than("histogram")
     ]
-    if not overall:
+    if not overall_results:
         yield "baseline-as-good", "No validation shows that the classifier beats a grey-value histogram."
     elif weak_results:
         yield (
@@ -69,11 +71,11 @@ def of_pooling(
             "On your own validation images, the classifier is not clearly better than one trained on your"
             f" own images only ({_describe_aucs(own_comparison, 'local')}).",
         )
-    if missing := [it for it in labels if it not in local]:
+    if unlearnt_labels := [it for it in labels if it not in local]:
         yield (
             "labels-not-learnt-locally",
-            f"Your own training images cannot teach {listed(missing)}. The local model counts as guessing"
-            " there (AUC 0.5).",
+            f"Your own training images cannot teach {listed(unlearnt_labels)}."
+            " The local model counts as guessing there (AUC 0.5).",
         )
 
 
@@ -129,7 +131,7 @@ def of_meanings(found: TrainingSet) -> Cautions:
 
 
 def unlearnt(found: TrainingSet, train: Sequence[Case]) -> str:
-    """Describes the labels that lack positive or negative training images."""
+    """Describes the labels that cannot be learnt, because all training images show them or none does."""
     counts = Counter(label for it in train for label in it.labels)
     causes = {
         "every training image shows": [it for it in found.classes if counts[it] == len(train)],

@@ -80,7 +80,7 @@ def read_set(root: Path) -> TrainingSet:
     if not path.is_file():
         raise TrainingError(f"{root}: is not a complete training set, manifest.jsonl is missing; {REBUILD}")
     training_set: TrainingSet | None = None
-    seen: set[str] = set()
+    seen_names: set[str] = set()
     with path.open("rb") as file:
         for number, line in enumerate(file, 1):
             try:
@@ -88,7 +88,7 @@ def read_set(root: Path) -> TrainingSet:
                     training_set = _read_header(json.loads(line))
                 elif line.strip():
                     training_set.cases.extend(
-                        _read_cases(json.loads(line), root, training_set.classes, seen)
+                        _read_cases(json.loads(line), root, training_set.classes, seen_names)
                     )
             except (ValueError, RecursionError) as error:
                 cause = f"is not JSON: {error.msg}" if isinstance(error, json.JSONDecodeError) else error
@@ -122,7 +122,7 @@ def _meanings(line: Any) -> dict[str, str | None]:
     return meanings
 
 
-def _read_cases(line: Any, root: Path, classes: list[str], seen: set[str]) -> list[Case]:
+def _read_cases(line: Any, root: Path, classes: list[str], seen_names: set[str]) -> list[Case]:
     scan = Scan(
         member=_field(line, "member", str),
         id=_field(line, "id", str),
@@ -139,16 +139,16 @@ def _read_cases(line: Any, root: Path, classes: list[str], seen: set[str]) -> li
         labels = frozenset(_names(image, "labels"))
         if file.is_absolute() or ".." in file.parts:
             raise ValueError(f"{file} is outside the set")
-        if unknown := labels.difference(classes):
-            raise ValueError(f"the label {min(unknown)} is not among the classes")
+        if unknown_labels := labels.difference(classes):
+            raise ValueError(f"the label {min(unknown_labels)} is not among the classes")
         sha256 = _field(image, "sha256", str)
         depth = _field(image, "bit_depth", int) if "bit_depth" in image else 0
         cases.append(Case(scan=scan, path=root / file, sha256=sha256, labels=labels, bit_depth=depth))
     # Refuse repeated scans and images, which could put the same cargo into both splits.
     for name in (f"scan {scan.id} of {scan.member}", *(f"image {it.sha256}" for it in cases)):
-        if name in seen:
+        if name in seen_names:
             raise ValueError(f"{name} is listed twice")
-        seen.add(name)
+        seen_names.add(name)
     return cases
 
 

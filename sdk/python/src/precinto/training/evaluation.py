@@ -2,6 +2,8 @@
 
 The methods are `pooled` (the classifier, trained on the images of all members), `local` (trained on the
 member's own images) and `histogram` (a baseline that sees only grey values).
+
+For each label, an image is *positive* if it shows the label, and *negative* if it does not.
 """
 
 from __future__ import annotations
@@ -19,7 +21,10 @@ from precinto.training.images import Floats
 
 RESAMPLES = 1000
 MIN_SCANS = 5
-"""Minimum number of positive and of negative scans. With fewer, a bootstrap interval is too narrow."""
+"""Minimum number of scans with a label, and of scans without it.
+
+With fewer scans, the bootstrap's confidence interval is too narrow.
+"""
 
 Draws = NDArray[np.float64]
 """The observed value, followed by the value in each resample."""
@@ -100,15 +105,15 @@ def _compare_subset(
 ) -> list[Comparison]:
     truth = truth_of(cases, labels)
     scans = scans_of(cases)
-    measurable = np.flatnonzero(learnable(truth))
-    if not measurable.size:
+    measurable_columns = np.flatnonzero(learnable(truth))
+    if not measurable_columns.size:
         return []
     # A Bayesian bootstrap weights the scans instead of drawing them, so no resample loses a rare label.
     weights = np.random.default_rng(0).exponential(size=(RESAMPLES + 1, scans.max() + 1))[:, scans]
     # The first row weights all images equally, and so gives the observed AUC.
     weights[0] = 1
     per_label = []
-    for column in measurable.tolist():
+    for column in measurable_columns.tolist():
         is_positive = truth[:, column]
         auc = {method: weighted_auc(it[:, column], is_positive, weights) for method, it in scores.items()}
         has_enough_scans = min(len(set(scans[is_positive])), len(set(scans[~is_positive]))) >= MIN_SCANS
@@ -128,7 +133,7 @@ def _compare_subset(
         nature=nature,
         label=None,
         cases=len(cases),
-        positives=int(truth[:, measurable].any(axis=1).sum()),
+        positives=int(truth[:, measurable_columns].any(axis=1).sum()),
         auc={method: np.mean([it.auc[method] for it in per_label], axis=0) for method in scores},
         evidence=[auc for it in per_label for auc in it.evidence],
     )

@@ -38,7 +38,7 @@ class Head:
 
 
 def learnable(truth: Flags) -> Flags:
-    """Returns for each label whether both positive and negative images exist."""
+    """Returns for each label whether some images show it and others do not."""
     return np.asarray(truth.any(axis=0) & ~truth.all(axis=0))
 
 
@@ -54,20 +54,23 @@ def fit_head(features: Floats, truth: Flags) -> Head:
     # Regularize by scaling the features, because the name of scikit-learn's regularization parameter
     # differs between releases.
     spread /= _INVERSE_PENALTY**0.5
-    scaled = features - mean
-    scaled /= spread
+    scaled_features = features - mean
+    scaled_features /= spread
     weight = np.zeros((truth.shape[1], features.shape[1]), np.float32)
     bias = np.zeros(truth.shape[1], np.float32)
     for label in np.flatnonzero(learnable(truth)):
         regression = LogisticRegression(class_weight="balanced", max_iter=2000)
-        regression.fit(scaled, truth[:, label])
+        regression.fit(scaled_features, truth[:, label])
         weight[label] = regression.coef_[0] / spread
         bias[label] = regression.intercept_[0] - weight[label] @ mean
     return Head(weight, bias)
 
 
 def baseline_scores(histograms: Floats, truth: Flags, scans: Numbers, unseen: Floats) -> Floats:
-    """Learns from `histograms`, and returns the scores of the histograms `unseen` by image and label."""
+    """Trains the baseline, and returns its score for each validation image and label.
+
+    `histograms` has the histograms of the training images, and `unseen` those of the validation images.
+    """
     training_features = _histogram_features(histograms)
     unseen = _histogram_features(unseen)
     columns = shown("baselines", truth.T, truth.shape[1])
@@ -103,11 +106,13 @@ def _best_learner(
 
     With too few scans, returns the forest.
     """
-    positive = np.unique(scans[truth])
-    negative = np.setdiff1d(scans, positive)
-    if min(len(positive), len(negative)) < _FOLDS:
+    positive_scans = np.unique(scans[truth])
+    negative_scans = np.setdiff1d(scans, positive_scans)
+    if min(len(positive_scans), len(negative_scans)) < _FOLDS:
         return _forest
-    folds = [np.isin(scans, [*positive[n::_FOLDS], *negative[n::_FOLDS]]) for n in range(_FOLDS)]
+    folds = [
+        np.isin(scans, [*positive_scans[n::_FOLDS], *negative_scans[n::_FOLDS]]) for n in range(_FOLDS)
+    ]
 
     def total_auc(learner: Callable[[Floats, Flags, Floats], Floats]) -> float:
         return float(

@@ -10,7 +10,9 @@ import numpy as np
 from numpy.typing import NDArray
 from PIL import Image
 
-from precinto.library.pixels import MAX_PIXELS as MAX_PIXELS  # noqa: PLC0414 - a released name
+from precinto.library.pixels import (
+    MAX_PIXELS as MAX_PIXELS,  # noqa: PLC0414 - re-exported for compatibility
+)
 from precinto.library.pixels import ImageError, Picture, open_picture
 from precinto.training import TrainingError
 

@@ -20,7 +20,10 @@ if TYPE_CHECKING:
 
 FILE = "model.safetensors"
 FORMAT = "precinto/image-classifier/1"
-"""The only key of the metadata. Increase its version if the decoding or the pooling changes."""
+"""The only key of the metadata.
+
+Increase its version if images are decoded or turned into features differently.
+"""
 FORMAT_WITH_DEPTHS = "precinto/image-classifier/2"
 """The metadata key that replaces `FORMAT` if the model has `bit_depths`."""
 
@@ -86,7 +89,7 @@ class Model:
         """Loads the backbone that the model was trained with, from `source` or else by its stored name."""
         if not (source := source or self.backbone):
             raise TrainingError("the model's backbone came from a directory; specify it with --backbone")
-        from precinto.training.backbone import load_backbone  # noqa: PLC0415 - slow to import
+        from precinto.training.backbone import load_backbone  # noqa: PLC0415 - loading PyTorch is slow
 
         backbone = load_backbone(source, self.backbone_sha256)
         if backbone.settings != self.backbone_settings:

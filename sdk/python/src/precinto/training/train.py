@@ -43,25 +43,36 @@ class CheckedImages:
 
     def split(self) -> tuple[list[Case], list[Case]]:
         """Returns the training images and the validation images."""
-        training = [case for case in self.histograms if not case.scan.is_validation]
-        validation = [case for case in self.histograms if case.scan.is_validation]
-        return training, validation
+        training_cases = [case for case in self.histograms if not case.scan.is_validation]
+        validation_cases = [case for case in self.histograms if case.scan.is_validation]
+        return training_cases, validation_cases
 
     def baseline(self, labels: Sequence[str]) -> Floats:
         """Scores the validation images with the histogram baseline. All `labels` must be learnable."""
-        training, validation = self.split()
-        seen, held_out = (np.stack([self.histograms[it] for it in part]) for part in (training, validation))
-        return baseline_scores(seen, truth_of(training, labels), scans_of(training), held_out)
+        training_cases, validation_cases = self.split()
+        training_histograms, validation_histograms = (
+            np.stack([self.histograms[it] for it in part]) for part in (training_cases, validation_cases)
+        )
+        return baseline_scores(
+            training_histograms,
+            truth_of(training_cases, labels),
+            scans_of(training_cases),
+            validation_histograms,
+        )
 
 
 def train(root: Path, out: Path, source: str, pixels: int) -> dict[str, Any]:
-    """Trains on the set `root` with the backbone `source`, writes the model, and returns its card."""
+    """Trains a classifier, writes it to the directory `out`, and returns its model card.
+
+    `root` is the directory of the training set, and `source` is the name or directory of the backbone.
+    Images with more than `pixels` pixels are shrunk to about that number.
+    """
     training_set = read_set(root)
     check_empty(out)
     images = check_images(training_set.cases, pixels)
-    training, validation = images.split()
-    labels = _learnable_labels(training_set, training)
-    from precinto.training.backbone import load_backbone  # noqa: PLC0415 - slow to import
+    training_cases, validation_cases = images.split()
+    labels = _learnable_labels(training_set, training_cases)
+    from precinto.training.backbone import load_backbone  # noqa: PLC0415 - loading PyTorch is slow
 
     say(f"Loading the backbone {source}")
     backbone = load_backbone(source)
@@ -69,32 +80,32 @@ def train(root: Path, out: Path, source: str, pixels: int) -> dict[str, Any]:
     training_features, validation_features = features_of(images, backbone, pixels)
 
     say("Fitting the classifier and its baselines")
-    truth = truth_of(training, labels)
+    truth = truth_of(training_cases, labels)
     head = fit_head(training_features, truth)
-    is_own = np.array([it.scan.member == training_set.member for it in training])
+    is_own = np.array([it.scan.member == training_set.member for it in training_cases])
     local_labels = [it for it, is_learnt in zip(labels, learnable(truth[is_own]), strict=True) if is_learnt]
     comparisons = []
-    if validation:
+    if validation_cases:
         scores = {"pooled": head.logits(validation_features)}
         if local_labels and not is_own.all():
             scores["local"] = fit_head(training_features[is_own], truth[is_own]).logits(validation_features)
         scores["histogram"] = images.baseline(labels)
-        comparisons = compare(validation, training_set.member, labels, scores)
+        comparisons = compare(validation_cases, training_set.member, labels, scores)
 
     warnings = [
         *cautions.of_baseline(comparisons),
         *cautions.of_pooling(comparisons, has_partners=not is_own.all(), labels=labels, local=local_labels),
-        *cautions.of_data(training_set, labels, training, validation),
+        *cautions.of_data(training_set, labels, training_cases, validation_cases),
         *cautions.of_meanings(training_set),
         *images.warnings,
     ]
-    cases = [*training, *validation]
+    cases = [*training_cases, *validation_cases]
     classifier = {
         "backbone": {"name": backbone.name, "sha256": backbone.sha256},
         "taxonomy": training_set.taxonomy,
         "sources": sources_of(cases),
         "labels": [
-            {"label": it, "train": count(training, it), "validation": count(validation, it)}
+            {"label": it, "train": count(training_cases, it), "validation": count(validation_cases, it)}
             for it in labels
         ],
     }
@@ -106,7 +117,7 @@ def train(root: Path, out: Path, source: str, pixels: int) -> dict[str, Any]:
         backbone=backbone.name if backbone.is_from_hub else None,
         backbone_sha256=backbone.sha256,
         backbone_settings=backbone.settings,
-        bit_depths=depths_of(training),
+        bit_depths=depths_of(training_cases),
     )
     write(out, model, cases, card)
     return card
@@ -114,12 +125,17 @@ def train(root: Path, out: Path, source: str, pixels: int) -> dict[str, Any]:
 
 def features_of(images: CheckedImages, backbone: Backbone, pixels: int) -> tuple[Floats, Floats]:
     """Returns the features of the training images, and those of the validation images."""
-    training, validation = images.split()
-    say(f"Computing the features of {len(training)} training and {len(validation)} validation images")
-    cases = [*training, *validation]
-    decoded = (read_image(it.path, pixels, it.bit_depth) for it in shown("images", cases, len(cases)))
-    features = np.stack([backbone.features(it.pixels) for it in decoded])
-    return features[: len(training)], features[len(training) :]
+    training_cases, validation_cases = images.split()
+    say(
+        f"Computing the features of {len(training_cases)} training"
+        f" and {len(validation_cases)} validation images"
+    )
+    cases = [*training_cases, *validation_cases]
+    decoded_images = (
+        read_image(it.path, pixels, it.bit_depth) for it in shown("images", cases, len(cases))
+    )
+    features = np.stack([backbone.features(it.pixels) for it in decoded_images])
+    return features[: len(training_cases)], features[len(training_cases) :]
 
 
 def card_of(
@@ -129,11 +145,11 @@ def card_of(
     warnings: Sequence[tuple[str, str]],
 ) -> dict[str, Any]:
     """Returns a card, with as many results as its schema allows."""
-    from precinto.training.backbone import ENGINE  # noqa: PLC0415 - slow to import
+    from precinto.training.backbone import ENGINE  # noqa: PLC0415 - loading PyTorch is slow
 
-    results, omitted = _results(comparisons)
-    if omitted:
-        message = f"The card has no room for {omitted} results of single labels."
+    results, omitted_count = _results(comparisons)
+    if omitted_count:
+        message = f"The card has no room for {omitted_count} results of single labels."
         warnings = [*warnings, ("results-omitted", message)]
     return {
         "trained": datetime.now(UTC).strftime("%Y-%m-%dT%H:%M:%SZ"),
@@ -161,7 +177,7 @@ def check_images(cases: Sequence[Case], pixels: int) -> CheckedImages:
     """
     say(f"Checking {len(cases)} images")
     histograms = {}
-    unreadable = []
+    read_errors = []
     depth_mismatches = []
     for case in shown("images", cases, len(cases)):
         case.check_digest()
@@ -169,31 +185,33 @@ def check_images(cases: Sequence[Case], pixels: int) -> CheckedImages:
             image = read_image(case.path, pixels, case.bit_depth)
         except TrainingError as error:
             say(f"warning: left out {case.path}: {error}")
-            unreadable.append(f"{case.sha256} of {case.scan.member} {str(error)[:200]}")
+            read_errors.append(f"{case.sha256} of {case.scan.member} {str(error)[:200]}")
             continue
         histograms[case] = image.histogram
         if case.bit_depth and image.depth and (image.depth != case.bit_depth or image.is_dark):
             depths = f"recorded {case.bit_depth}, values of {image.estimate}, read as {image.depth} bits"
             depth_mismatches.append(f"record {case.scan.id} of {case.scan.member} ({depths})")
     warnings = []
-    if unreadable:
-        warnings.append(("unreadable-images", f"Images left out: {cautions.listed(unreadable, '; ', 10)}."))
+    if read_errors:
+        warnings.append(
+            ("unreadable-images", f"Images left out: {cautions.listed(read_errors, '; ', 10)}.")
+        )
     if depth_mismatches:
         message = f"The values of {len(depth_mismatches)} images do not match the recorded bit depth"
         warnings.append(("doubtful-bit-depth", f"{message}: {cautions.listed(depth_mismatches, '; ', 5)}."))
     return CheckedImages(histograms, warnings)
 
 
-def _learnable_labels(training_set: TrainingSet, training: Sequence[Case]) -> list[str]:
+def _learnable_labels(training_set: TrainingSet, training_cases: Sequence[Case]) -> list[str]:
     """Returns the labels that can be learnt, in the order of the classes."""
-    if not training:
+    if not training_cases:
         raise TrainingError("the set has no usable training images")
-    counts = Counter(label for it in training for label in it.labels)
-    labels = [it for it in training_set.classes if 0 < counts[it] < len(training)]
+    counts = Counter(label for it in training_cases for label in it.labels)
+    labels = [it for it in training_set.classes if 0 < counts[it] < len(training_cases)]
     if not labels:
         raise TrainingError(
             "no label can be learnt, because that needs training images with and without the label: "
-            + cautions.unlearnt(training_set, training)
+            + cautions.unlearnt(training_set, training_cases)
         )
     if len(labels) > MAX_LABELS:
         raise TrainingError(f"the training images show {len(labels)} labels; the limit is {MAX_LABELS}")
@@ -220,10 +238,10 @@ def sources_of(cases: Sequence[Case]) -> list[dict[str, Any]]:
 
 def _results(comparisons: Sequence[Comparison]) -> tuple[list[dict[str, Any]], int]:
     """Returns the results that fit into the card, the means first, and the number of omitted results."""
-    ordered = sorted(comparisons, key=lambda it: it.label is not None)
-    results = [result for it in ordered for result in it.results()]
+    sorted_comparisons = sorted(comparisons, key=lambda it: it.label is not None)
+    results = [result for it in sorted_comparisons for result in it.results()]
     # Round down to a multiple of the number of methods, so that no comparison is included in part.
-    capacity = MAX_RESULTS - MAX_RESULTS % len(ordered[0].auc) if ordered else 0
+    capacity = MAX_RESULTS - MAX_RESULTS % len(sorted_comparisons[0].auc) if sorted_comparisons else 0
     return results[:capacity], len(results[capacity:])
 
 

@@ -40,7 +40,7 @@ class Withholding:
     """Id of the party's control result on which the decision rests."""
 
 
-def has_release(log: Iterable[Withholding]) -> bool:
+def has_exemption(log: Iterable[Withholding]) -> bool:
     """Whether a supervisor lifted an automatic extension separately from the original withholding.
 
     `log` has one party's decisions on one operator.

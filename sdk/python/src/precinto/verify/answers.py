@@ -18,7 +18,10 @@ _UNPROVEN = Answer(yes=None, reason="unproven")
 
 
 def answer(proof: Proof, question: Question, lookup_key: bytes | None = None) -> Answer | None:
-    """Answers a question, such as a changed copy of `proof.question`; `None` for a document or a table.
+    """Answers a question from the data of a proof.
+
+    The question can be `proof.question`, or a changed copy of it. Returns `None` if the question is about a
+    document or a table.
 
     Raises:
         ProofError: the question's identifier does not match its tag under the lookup key. Without a key,
@@ -51,7 +54,7 @@ def answer(proof: Proof, question: Question, lookup_key: bytes | None = None) ->
 
 
 def benefit_question(it: Question) -> BenefitQuestion:
-    """Returns the parts of a question that decide a benefit."""
+    """Returns the parts of the question `it` that decide a benefit."""
     return BenefitQuestion(
         mra=it.mra, tag=it.tag, party=it.party, issuer=it.issuer, type=it.type, role=it.role
     )
@@ -130,5 +133,5 @@ def _identity_evidence(
         return "lookup-key"
     if (authorization.operator, authorization.identifier) == (question.tag, identifier):
         return "published"
-    matching = holder.spelt_by(identifier.value) if holder else ()
-    return "issuer-record" if any(it.scheme == identifier.scheme for it in matching) else None
+    matching_identifiers = holder.spelt_by(identifier.value) if holder else ()
+    return "issuer-record" if any(it.scheme == identifier.scheme for it in matching_identifiers) else None

@@ -51,24 +51,29 @@ class ProvenAuthorization:
         grant, *changes = self.history
         if grant.recorded > known:
             return None
-        applicable = [grant, *(it for it in changes if it.recorded <= known and it.effective <= effective)]
-        status_entry = [it for it in applicable if it.action is not Action.AMEND][-1]
-        terms_entry = [it for it in applicable if it.action in (Action.CERTIFY, Action.AMEND)][-1]
-        standing, since = _standing(effective, applicable[-1], status_entry, terms_entry.authorization)
+        applicable_entries = [
+            grant,
+            *(it for it in changes if it.recorded <= known and it.effective <= effective),
+        ]
+        status_entry = [it for it in applicable_entries if it.action is not Action.AMEND][-1]
+        terms_entry = [it for it in applicable_entries if it.action in (Action.CERTIFY, Action.AMEND)][-1]
+        standing, since = _standing(
+            effective, applicable_entries[-1], status_entry, terms_entry.authorization
+        )
         if standing is Standing.EXPIRED:
-            since = _expired_since(applicable)
+            since = _expired_since(applicable_entries)
         if standing in _NOT_ENDED and issuer_left and issuer_left <= effective:
             standing = Standing.ISSUER_LEFT
             since = issuer_left
         elif standing in _NOT_ENDED and self.issuer_unproven:
             standing = Standing.ISSUER_UNPROVEN
-        current = dataclasses.replace(
+        authorization = dataclasses.replace(
             terms_entry.authorization,
             status=status_entry.authorization.status,
-            recorded=applicable[-1].recorded,
+            recorded=applicable_entries[-1].recorded,
         )
         return StandingAuthorization(
-            **{it.name: getattr(current, it.name) for it in dataclasses.fields(Authorization)},
+            **{it.name: getattr(authorization, it.name) for it in dataclasses.fields(Authorization)},
             standing=standing,
             in_force=standing is Standing.VALID,
             since=since,
@@ -96,14 +101,14 @@ def _standing(
     return Standing.VALID, since
 
 
-def _expired_since(applicable: list[HistoryEntry]) -> datetime:
+def _expired_since(applicable_entries: list[HistoryEntry]) -> datetime:
     """Returns the time at which an authorization expired.
 
     An amendment can change the last day of validity. The new last day has no effect before the
     amendment's effective time.
     """
     since = datetime.max.replace(tzinfo=UTC)
-    for entry in reversed(applicable):
+    for entry in reversed(applicable_entries):
         is_overridden = entry.action is Action.AMEND and entry.effective >= since
         if is_overridden or entry.action not in (Action.CERTIFY, Action.AMEND):
             continue
@@ -181,7 +186,7 @@ def read_authorization(reader: Reader) -> Authorization:
     record = reader.trailing(6, term_count, _read_hex)
     status = reader.choice(AeoStatus)
     reader.skip(1)  # effective_ms
-    recorded = reader.time()
+    recorded_time = reader.time()
     reader.skip(1)  # terms_ms
     return Authorization(
         operator=operator,
@@ -195,7 +200,7 @@ def read_authorization(reader: Reader) -> Authorization:
         status=status,
         identifier=identifier,
         record=record,
-        recorded=recorded,
+        recorded=recorded_time,
     )
 
 

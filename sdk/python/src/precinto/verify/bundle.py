@@ -27,6 +27,8 @@ from precinto.verify.unsupported import check_supported
 
 MAX_BYTES = 4 * 1024 * 1024
 
+_REQUIRED_BODY_FIELDS = 3
+"""Every body has seals, a head and claims. An optional fourth field has a disclosure."""
 _ANSWER_FORMATS = ("precinto/answer/1", "precinto/answer/2")
 _DOMAIN_TAGS = {
     "precinto/proof/1": "precinto/proof",
@@ -158,7 +160,7 @@ def _read_body_with_question(reader: Reader, trust: Trust, lookup_key: bytes | N
 def read_body(reader: Reader, trust: Trust) -> Proof:
     """Verifies the body of a bundle, which another file may embed."""
     field_count = reader.array(3, 4)
-    head, signers, replaced = read_signed_head(reader, trust)
+    head, signers, replacement = read_signed_head(reader, trust)
     claims = reader.items(lambda it: _read_claim(it, head, trust))
     _check_order(claims)
     listings = tuple(it for it in claims if isinstance(it, Listing))
@@ -175,9 +177,9 @@ def read_body(reader: Reader, trust: Trust) -> Proof:
         pin=Pin(signers.version, signers.hash, head.size, head.root),
         transactions=tuple(it for it in claims if isinstance(it, ProvenTransaction)),
         listings=listings,
-        signers_replaced=replaced,
+        signers_replaced=replacement,
         membership=membership,
-        disclosed=_read_disclosed(reader, listings) if field_count > 3 else None,  # noqa: PLR2004
+        disclosed=_read_disclosed(reader, listings) if field_count > _REQUIRED_BODY_FIELDS else None,
     )
 
 

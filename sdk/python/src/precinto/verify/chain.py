@@ -32,8 +32,8 @@ def read_signed_head(reader: Reader, trust: Trust) -> tuple[Head, SignerSet, Rep
     Returns the head, its signer set, and that set's replacement, if any.
     """
     bundle_seals = reader.items(_read_raw_item)
-    encoded = _read_raw_item(reader)
-    block = claimed_block(Reader(encoded, "head"))
+    head_bytes = _read_raw_item(reader)
+    block = claimed_block(Reader(head_bytes, "head"))
     block.check_channel(trust)
     sets, seal_heads = _verify_seals(_longer_seal_chain(bundle_seals, trust), trust)
     # Each seal raises the signer set's version by one. A short proof omits its seals, so the version comes
@@ -47,7 +47,7 @@ def read_signed_head(reader: Reader, trust: Trust) -> tuple[Head, SignerSet, Rep
     *earlier_sets, signers = sets[:version]
     for earlier_set, seal_head in zip(earlier_sets, seal_heads, strict=False):
         require_members(seal_head, _required_members(earlier_set, trust))
-    head = read_all(encoded, "head", lambda it: read_head(it, signers, trust))
+    head = read_all(head_bytes, "head", lambda it: read_head(it, signers, trust))
     require_members(head, _required_members(signers, trust))
     replacement = next((Replacement(it.height, it.time) for it in (trust.seals or ())[version - 1 :]), None)
     if replacement and (block.height >= replacement.height or block.time >= replacement.time):
@@ -71,14 +71,16 @@ def _required_members(signers: SignerSet, trust: Trust) -> int:
 
 def _longer_seal_chain(bundle_seals: Sequence[bytes], trust: Trust) -> Sequence[bytes]:
     """Returns the trust file's seals or the bundle's, whichever list is longer."""
-    trusted = [it.encoded for it in trust.seals or ()]
-    for version, (trusted_seal, bundle_seal) in enumerate(zip(trusted, bundle_seals, strict=False), 2):
+    trusted_seals = [it.encoded for it in trust.seals or ()]
+    for version, (trusted_seal, bundle_seal) in enumerate(
+        zip(trusted_seals, bundle_seals, strict=False), 2
+    ):
         if trusted_seal != bundle_seal:
             raise ProofError(
                 f"the seal of signer set {version} differs from the trust file's;"
                 " after a recovery, get a current trust file"
             )
-    return bundle_seals if len(bundle_seals) > len(trusted) else trusted
+    return bundle_seals if len(bundle_seals) > len(trusted_seals) else trusted_seals
 
 
 def _verify_seals(seals: Sequence[bytes], trust: Trust) -> tuple[list[SignerSet], list[Head]]:

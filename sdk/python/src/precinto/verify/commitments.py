@@ -66,10 +66,10 @@ def verify_disclosure(disclosure: bytes, commitment: str) -> Disclosure:
         ProofError: the disclosure is invalid, or belongs to another record.
 
     """
-    decoded = read_all(disclosure, "disclosure", read_disclosure)
-    if decoded.commitment != commitment:
+    decoded_disclosure = read_all(disclosure, "disclosure", read_disclosure)
+    if decoded_disclosure.commitment != commitment:
         raise ProofError("the disclosure does not belong to this record, or was modified")
-    return decoded
+    return decoded_disclosure
 
 
 def read_disclosure(reader: Reader) -> Disclosure:

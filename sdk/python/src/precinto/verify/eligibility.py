@@ -22,7 +22,7 @@ from precinto.aeo_types import (
     Standing,
     StandingAuthorization,
 )
-from precinto.verify._withholdings import Withholding, has_release, is_joined_mark
+from precinto.verify._withholdings import Withholding, has_exemption, is_joined_mark
 from precinto.verify.arrangements import read_alias, read_arrangement
 from precinto.verify.authorizations import ProvenAuthorization
 from precinto.verify.former import Membership
@@ -122,20 +122,23 @@ def subject(listing: Listing, kind: bytes) -> bytes | None:
 
 
 def arrangements(proof: Proof, known: datetime) -> dict[str, Mra | None]:
-    """Returns the proof's arrangements by id, as known at a time; `None` for one that did not exist."""
+    """Returns the proof's arrangements by id, as the ledger had recorded them by the time `known`.
+
+    The value is `None` for an arrangement that did not exist then.
+    """
     by_id: dict[str, Mra | None] = {}
-    removed = [it for it in proof.membership.removed.items() if it[1] <= known] if proof.membership else []
+    removals = [it for it in proof.membership.removed.items() if it[1] <= known] if proof.membership else []
     for listing in proof.listings:
         if (name := subject(listing, _ARRANGEMENTS)) is not None:
             by_id[name.decode(errors="replace")] = None
             for mra in map(read_arrangement, listing.records):
                 if known_mra := as_known(mra, known):
-                    former = tuple(
+                    former_parties = tuple(
                         FormerParty(member=it, removed=removed_at)
-                        for it, removed_at in removed
+                        for it, removed_at in removals
                         if it in mra.parties
                     )
-                    by_id[mra.id] = replace(known_mra, former_parties=former)
+                    by_id[mra.id] = replace(known_mra, former_parties=former_parties)
     return by_id
 
 
@@ -152,7 +155,9 @@ def benefits(
     effective: datetime | None = None,
     known: datetime | None = None,
 ) -> tuple[ProvenBenefit, ...]:
-    """Decides the question for each matching arrangement and identifier; empty if the proof has none.
+    """Decides the question for each arrangement and identifier in the proof that matches it.
+
+    The result is empty if there is no match.
 
     `effective` defaults to `known`, and `known` to the time of the proof. A question that the file stores
     does not count here: `proof.answer` has its answer.
@@ -183,7 +188,7 @@ class Inputs:
 
     @classmethod
     def of(cls, proof: Proof, asked: BenefitQuestion, effective: datetime, known: datetime) -> Inputs:
-        """Reads the listings of a proof."""
+        """Collects the inputs for the question `asked` from the listings of a proof."""
         histories = {}
         aliases = {}
         withholdings = {}
@@ -227,14 +232,16 @@ class Inputs:
         query = self.asked
         issuers = sorted({it.member for it in self.reached(tag, None)} or mra.parties)
         for party in mra.parties if query.party is None else [query.party]:
-            reached = list(self.reached(tag, party))
+            authorizations = list(self.reached(tag, party))
             for issuer in issuers if query.issuer is None else [query.issuer]:
                 if party != issuer or None not in (query.party, query.issuer):
-                    issued = [it for it in reached if it.member == issuer]
-                    for authorization in issued:
-                        withholding_tags = self.governing(authorization, party, [tag], issued)
+                    issuer_authorizations = [it for it in authorizations if it.member == issuer]
+                    for authorization in issuer_authorizations:
+                        withholding_tags = self.governing(
+                            authorization, party, [tag], issuer_authorizations
+                        )
                         yield self.evaluate(mra, party, issuer, authorization, withholding_tags)
-                    if not issued:
+                    if not issuer_authorizations:
                         yield self.evaluate(mra, party, issuer, None)
 
     def reached(self, tag: str, party: str | None) -> Iterator[StandingAuthorization]:
@@ -270,8 +277,9 @@ class Inputs:
         `stood` is the authorization with its status at the effective time. `governing` has the lookup tags
         under which a withholding stops the authorization's benefits.
         """
+        authorization = stood  # The parameter keeps its name for compatibility.
         query = self.asked
-        terms = stood or mra
+        terms = authorization or mra
         pair = {party, issuer}
         day = next((it.start for it in mra.activations if {it.a, it.b} == pair), mra.valid_from)
         start = datetime.combine(day, time(), UTC)
@@ -279,15 +287,25 @@ class Inputs:
         type_role_pairs = product(
             [query.type] if query.type else terms.types, [query.role] if query.role else terms.roles
         )
-        answers = {it: refusal or _check_authorization(mra, start, stood, *it) for it in type_role_pairs}
+        answers = {
+            it: refusal or _check_authorization(mra, start, authorization, *it) for it in type_role_pairs
+        }
         reason, since = max(answers.values(), key=lambda it: _rank(it[0]))
-        requested = {"type-not-recognized": query.type, "role-not-recognized": query.role}
-        if stood and reason in requested and not requested[reason]:
+        queried_values = {"type-not-recognized": query.type, "role-not-recognized": query.role}
+        if authorization and reason in queried_values and not queried_values[reason]:
             # The type or role came from the authorization, not from the query. The operator may have been
             # eligible under earlier terms, so the refusal cannot predate the current terms.
-            since = max(start, stood.terms_since) if stood.terms_since <= self.effective else None
+            since = (
+                max(start, authorization.terms_since)
+                if authorization.terms_since <= self.effective
+                else None
+            )
         eligible_pairs = [kind for kind, answer in answers.items() if answer[0] == "due"]
-        if eligible_pairs and stood and (decision := self.deciding(stood, party, governing)):
+        if (
+            eligible_pairs
+            and authorization
+            and (decision := self.deciding(authorization, party, governing))
+        ):
             if decision.action == "withhold":
                 reason = "withheld"
                 since = decision.effective
@@ -297,8 +315,8 @@ class Inputs:
         return Eligibility(
             party=party,
             issuer=issuer,
-            number=stood.number if stood else None,
-            consent=stood.consent if stood else None,
+            number=authorization.number if authorization else None,
+            consent=authorization.consent if authorization else None,
             reason=reason,
             since=since,
             types=tuple(dict.fromkeys(it for it, _ in eligible_pairs)),
@@ -317,10 +335,10 @@ class Inputs:
         `stood` is the authorization, `asked` has the queried tags, and `reached` has the authorizations
         that those tags resolve to. An alias must not bypass a withholding, so the tags of the holders in
         `reached` apply too. They do not apply if a supervisor has exempted this holder, by lifting a
-        withholding that was automatically extended from a linked operator (`has_release`).
+        withholding that was automatically extended from a linked operator (`has_exemption`).
         """
         log = self.withholdings.get(stood.operator, ())
-        if has_release(it for it in log if it.party == party and it.recorded <= self.known):
+        if has_exemption(it for it in log if it.party == party and it.recorded <= self.known):
             return set(asked)
         return {*asked, *(it.operator for it in reached)}
 
@@ -347,25 +365,27 @@ class Inputs:
     def _refusal(self, mra: Mra, party: str, issuer: str, start: datetime) -> _ReasonAndTime | None:
         """Returns why the arrangement does not apply between two members, if it does not."""
         pair = {party, issuer}
-        accepted = [it.accepted for it in mra.acceptances if it.member in pair]
+        acceptance_times = [it.accepted for it in mra.acceptances if it.member in pair]
         departure_times = [it.effective for it in mra.departures if it.member in pair]
         ends = [it for it in departure_times if it <= self.effective]
         if mra.valid_until and mra.valid_until < self.effective.astimezone(UTC).date():
             ends.append(datetime.combine(mra.valid_until + timedelta(days=1), time(), UTC))
         until = min(self.effective, self.known)
-        removed = [it for member, it in self.membership.removed.items() if member in pair and it <= until]
+        removal_times = [
+            it for member, it in self.membership.removed.items() if member in pair and it <= until
+        ]
         return _first_matching_rule(
             (party not in mra.parties, "member-not-party", None),
             (issuer not in mra.parties, "partner-not-party", None),
-            (len(accepted) < len(pair), "mra-not-accepted", None),
+            (len(acceptance_times) < len(pair), "mra-not-accepted", None),
             (self.effective < start, "mra-not-yet-in-force", None),
-            (bool(ends), "mra-ended", min(ends + removed, default=None)),
+            (bool(ends), "mra-ended", min(ends + removal_times, default=None)),
             (
-                any(departed_at <= it for departed_at in departure_times for it in accepted),
+                any(departed_at <= it for departed_at in departure_times for it in acceptance_times),
                 "mra-not-accepted",
                 None,
             ),
-            (bool(removed), "mra-ended", min(removed, default=None)),
+            (bool(removal_times), "mra-ended", min(removal_times, default=None)),
         )
 
 

@@ -59,7 +59,7 @@ def read_fields(document: str) -> dict[str, Scalar]:
     if len(document) > _MAX_BYTES:
         raise RecordError([("", Unfit.LARGE)])
     try:
-        parsed = json.loads(
+        root_value = json.loads(
             document,
             object_pairs_hook=_Object,
             parse_float=lambda _: Unfit.DECIMAL,
@@ -71,7 +71,7 @@ def read_fields(document: str) -> dict[str, Scalar]:
     except ValueError:
         raise RecordError([("", Unfit.NOT_JSON)]) from None
     collector = _FieldCollector()
-    collector.add("", parsed)
+    collector.add("", root_value)
     size = sum(len(pointer.encode()) + len(_utf8(value)) for pointer, value in collector.fields.items())
     if len(collector.fields) > MAX_FIELDS:
         collector.problems.append(("", Unfit.MANY_FIELDS))

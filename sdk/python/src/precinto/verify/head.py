@@ -61,8 +61,8 @@ class Head:
         """Reads a leaf, verifies its inclusion in this log, and returns its index and the leaf."""
         index = reader.number()
         path = reader.items(Reader.hash)
-        leaf, encoded = reader.encoding(read)
-        if root_by_path(encoded, index, self.size, path) != self.root:
+        leaf, leaf_bytes = reader.encoding(read)
+        if root_by_path(leaf_bytes, index, self.size, path) != self.root:
             raise ProofError(f"the inclusion proof for log index {index} does not match the root")
         return index, leaf
 
@@ -75,8 +75,8 @@ def read_head(reader: Reader, signers: SignerSet, trust: Trust) -> Head:
     reader.array(4)
     size = reader.number()
     cosignatures = reader.items(_read_cosignature)
-    block, encoded = reader.encoding(read_block_leaf)
-    root = root_by_path(encoded, size - 1, size, reader.items(Reader.hash))
+    block, leaf_bytes = reader.encoding(read_block_leaf)
+    root = root_by_path(leaf_bytes, size - 1, size, reader.items(Reader.hash))
     block.check_channel(trust)
     if block.signer_set != (signers.version, signers.hash):
         raise ProofError(

@@ -109,9 +109,11 @@ class Listing:
 def membership_of(listings: Sequence[Listing], signers: SignerSet) -> Membership:
     """Returns what a bundle's listings and its head's signer set prove about the members."""
     removal_records = {it.former_member: it.records for it in listings if it.former_member is not None}
-    removed = {member: removal_time(records[0]) for member, records in removal_records.items() if records}
-    present = {*removal_records, *(it.member for it in signers.signers)} - removed.keys()
-    return Membership(tuple(sorted(present)), removed)
+    removal_times = {
+        member: removal_time(records[0]) for member, records in removal_records.items() if records
+    }
+    current_members = {*removal_records, *(it.member for it in signers.signers)} - removal_times.keys()
+    return Membership(tuple(sorted(current_members)), removal_times)
 
 
 def read_listing(reader: Reader, head: Head, contracts: Mapping[str, int]) -> Listing:

@@ -32,6 +32,8 @@ details.
 """
 _MAX_ROWS = 10_000
 _MAX_SUBJECTS = 8
+_REQUIRED_PART_FIELDS = 2
+"""Every part of the file has rows and a bundle. An optional third field has the holders' details."""
 _RANKS = {reason: rank for rank, reason in enumerate(REASONS)}
 
 
@@ -130,13 +132,13 @@ def _read_list(reader: Reader, label: str, trust: Trust, key: bytes | None) -> P
     reader.array(5)
     party = reader.text()
     reader.array(2)
-    effective = moment(reader.number(LAST_MS))
-    known = moment(reader.number(LAST_MS))
+    effective_time = moment(reader.number(LAST_MS))
+    recorded_time = moment(reader.number(LAST_MS))
     kind = reader.optional(lambda it: it.choice(AeoType))
     role = reader.optional(lambda it: it.choice(Role))
     question = BenefitQuestion(type=kind, role=role)
     rows: list[ProvenRow] = []
-    earliest = None
+    oldest_proof = None
     highest_epoch = 0
     for _ in range(reader.array(1, _MAX_ROWS)):
         field_count = reader.array(2, 3 if label == _DETAILED_FORMAT else 2)
@@ -144,23 +146,23 @@ def _read_list(reader: Reader, label: str, trust: Trust, key: bytes | None) -> P
         if len(rows) + len(claimed_rows) > _MAX_ROWS:
             raise ProofError(f"the list has more than {_MAX_ROWS} rows")
         proof = read_body(reader, trust)
-        details = read_holders(reader, proof.listings) if field_count > 2 else ()  # noqa: PLR2004
+        details = read_holders(reader, proof.listings) if field_count > _REQUIRED_PART_FIELDS else ()
         holders = {(it.member, it.number): it for it in details}
-        inputs = Inputs.of(proof, question, effective, min(known, proof.time))
+        inputs = Inputs.of(proof, question, effective_time, min(recorded_time, proof.time))
         rows += map(
             _Part(party, inputs, _arrangements(proof), holders, key is not None).decide, claimed_rows
         )
-        earliest = min(earliest or proof, proof, key=lambda it: it.time)
+        oldest_proof = min(oldest_proof or proof, proof, key=lambda it: it.time)
         highest_epoch = max(highest_epoch, proof.epoch)
-    assert earliest is not None  # noqa: S101, the array has an item
-    known = min(known, earliest.time)
+    assert oldest_proof is not None  # noqa: S101 - for the type checker: the loop ran at least once
+    recorded_time = min(recorded_time, oldest_proof.time)
     return ProvenList(
-        proof=replace(earliest, epoch=highest_epoch),
+        proof=replace(oldest_proof, epoch=highest_epoch),
         party=party,
         type=kind,
         role=role,
-        effective=effective,
-        known=known,
+        effective=effective_time,
+        known=recorded_time,
         rows=tuple(rows),
     )
 
@@ -250,10 +252,10 @@ class _Part:
             if (
                 not tie
                 and not row.issuer_and_number
-                and (matching := next(holder.spelt_by(row.entry), None))
+                and (matching_identifier := next(holder.spelt_by(row.entry), None))
             ):
                 tie = "issuer-record"
-                result = replace(result, identifiers=(matching,))
+                result = replace(result, identifiers=(matching_identifier,))
         if tie == "published" and best_authorization.identifier:
             result = replace(result, identifiers=(best_authorization.identifier,))
         return replace(
@@ -279,12 +281,12 @@ class _Part:
         """Returns the kind of evidence that the row's entry refers to the authorization, if any."""
         if row.issuer_and_number:
             return "number" if is_number(row.entry, best_authorization.number) else None
-        matching = [(tag, it) for tag, it in row.subjects if it and spells(row.entry, it)]
-        if self.has_key and len(matching) == len(row.subjects):
+        matching_subjects = [(tag, it) for tag, it in row.subjects if it and spells(row.entry, it)]
+        if self.has_key and len(matching_subjects) == len(row.subjects):
             return "lookup-key"
         return (
             "published"
-            if (best_authorization.operator, best_authorization.identifier) in matching
+            if (best_authorization.operator, best_authorization.identifier) in matching_subjects
             else None
         )
 

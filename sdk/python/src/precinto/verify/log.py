@@ -38,8 +38,8 @@ def root_of(leaves: Iterable[bytes]) -> bytes:
     if not level:
         return hashlib.sha256().digest()
     while len(level) > 1:
-        unpaired = level[len(level) // 2 * 2 :]
-        level = [node_hash(*pair) for pair in zip(level[::2], level[1::2], strict=False)] + unpaired
+        unpaired_hashes = level[len(level) // 2 * 2 :]
+        level = [node_hash(*pair) for pair in zip(level[::2], level[1::2], strict=False)] + unpaired_hashes
     return level[0]
 
 

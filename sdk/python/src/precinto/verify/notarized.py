@@ -69,9 +69,9 @@ def versions(record: Record, contract: str | None) -> Iterator[RecordVersion]:
     The parameter `record` is that key's entry in the ledger's state, not a private record.
     """
     value = record.value
-    for encoded in (value,) if isinstance(value, bytes) else (it.payload for it in value):
+    for payload in (value,) if isinstance(value, bytes) else (it.payload for it in value):
         try:
-            yield read_all(encoded, "version", lambda it: _read_version(it, contract))
+            yield read_all(payload, "version", lambda it: _read_version(it, contract))
         except ProofError:
             continue
 

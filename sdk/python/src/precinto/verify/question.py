@@ -78,11 +78,11 @@ def read_question(reader: Reader) -> Question:
     """Reads a question: its effective time, its recorded time and its subject."""
     reader.array(2)
     reader.array(2)
-    effective = moment(reader.number(LAST_MS))
-    known = reader.time()
+    effective_time = moment(reader.number(LAST_MS))
+    recorded_time = reader.time()
     # The numbers are the field counts of the variants, in the order of `Subject`.
     subject = tuple(Subject)[reader.variant(2, 2, 6, 1, 2)]
-    question = Question(subject=subject, effective=effective, known=known)
+    question = Question(subject=subject, effective=effective_time, known=recorded_time)
     if subject is Subject.AUTHORIZATION:
         return replace(question, issuer=reader.text(), number=reader.text())
     if subject is Subject.DOCUMENT:

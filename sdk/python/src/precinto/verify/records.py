@@ -41,7 +41,7 @@ def read_record(reader: Reader) -> tuple[Record, Leaf]:
         return Record(components, value), Leaf.of_value(key, value)
     entries = reader.items(lambda it: it.encoding(_read_entry))
     log = tuple(entry for entry, _ in entries)
-    return Record(components, log), Leaf.of_record_log(key, [encoded for _, encoded in entries])
+    return Record(components, log), Leaf.of_record_log(key, [entry_bytes for _, entry_bytes in entries])
 
 
 def _read_entry(reader: Reader) -> LogEntry:

@@ -124,7 +124,10 @@ class Report:
         return cls(proof, effective, known, proven_benefits, shown_question, result, tag)
 
     def is_yes(self) -> bool:
-        """Whether the answer is yes. Without a question: whether any benefit is due, or any status valid.
+        """Whether the answer to the question is yes.
+
+        If the proof stores no question, returns whether any operator in it is eligible for a benefit. If
+        the proof has no arrangement either, returns whether any authorization in it is in force.
 
         Raises:
             UnsupportedError: the proof is not about a status or a benefit.
@@ -140,10 +143,10 @@ class Report:
         groups = [it.authorizations for it in self.proof.listings if it.authorizations is not None]
         if not groups:
             raise UnsupportedError("the proof is valid, but a check of anything but a status or a benefit")
-        matching = (it for group in groups for it in group if self.tag in (None, it.operator))
+        histories = (it for group in groups for it in group if self.tag in (None, it.operator))
         return any(
             authorization and authorization.in_force
-            for authorization in (it.standing(self.effective, self.known) for it in matching)
+            for authorization in (it.standing(self.effective, self.known) for it in histories)
         )
 
     def json(self) -> dict[str, Any]:
@@ -284,15 +287,15 @@ class Report:
             yield from self._authorization_lines(it)
         yield from (f"    {_withholding_line(it)}" for it in listing.withholdings)
 
-    def _authorization_lines(self, proven: ProvenAuthorization) -> Iterator[str]:
-        authorization = proven.standing(self.effective, self.known)
-        standing = (
+    def _authorization_lines(self, proven_authorization: ProvenAuthorization) -> Iterator[str]:
+        authorization = proven_authorization.standing(self.effective, self.known)
+        status_text = (
             f"{authorization.standing} since {_time(authorization.since)}"
             if authorization
             else "not recorded yet"
         )
-        yield f"    {proven.member} {proven.number}: {standing}"
-        yield from (f"      {_history_line(entry)}" for entry in proven.history)
+        yield f"    {proven_authorization.member} {proven_authorization.number}: {status_text}"
+        yield from (f"      {_history_line(entry)}" for entry in proven_authorization.history)
 
 
 @dataclass(frozen=True, slots=True)
@@ -321,11 +324,16 @@ class ListReport:
         return "".join(f"{_printable(line)}\n" for line in self._lines())
 
     def _lines(self) -> Iterator[str]:
-        proven = self.proven
-        yield from _head_lines(proven.proof)
-        yield f"Eligibility at {proven.party!r}; type: {proven.type or 'any'}; role: {proven.role or 'any'}"
-        yield f"on {_time(proven.effective)}, according to data recorded by {_time(proven.known)}:"
-        for number, row in enumerate(proven.rows, 1):
+        proven_list = self.proven
+        yield from _head_lines(proven_list.proof)
+        yield (
+            f"Eligibility at {proven_list.party!r};"
+            f" type: {proven_list.type or 'any'}; role: {proven_list.role or 'any'}"
+        )
+        yield (
+            f"on {_time(proven_list.effective)}, according to data recorded by {_time(proven_list.known)}:"
+        )
+        for number, row in enumerate(proven_list.rows, 1):
             verdict = "ELIGIBLE" if row.eligible else "NOT ELIGIBLE" if row.proven else "NOT PROVEN"
             parts = [f"{number}: {verdict} [{row.reason}]"]
             if authorization := row.authorization:
@@ -336,17 +344,17 @@ class ListReport:
             parts += [f"for {it.scheme!r} {it.value!r}" for it in row.identifiers]
             # The entry comes last and in quotes, so that it cannot imitate the proven parts.
             yield f"  {'; '.join(parts)}; entry (not signed): {row.entry!r}"
-        count = Counter(row.eligible for row in proven.rows)
+        count = Counter(row.eligible for row in proven_list.rows)
         totals = f"{count[True]} eligible, {count[False]} not eligible, {count[None]} not proven"
-        yield f"Of {len(proven.rows)} rows: {totals}"
+        yield f"Of {len(proven_list.rows)} rows: {totals}"
         yield ""
         yield "Not proven:"
-        if untied_count := sum(1 for row in proven.rows if row.authorization and not row.tie):
+        if untied_count := sum(1 for row in proven_list.rows if row.authorization and not row.tie):
             yield f"  for {untied_count} rows without a tie, that the entry names the authorization shown."
             yield "    That link is the officer's claim: compare the entry with the holder's name."
             yield "    --lookup-key can tie an identifier that the issuer neither published nor disclosed."
         yield "  that the list is complete, and that an entry has no other reading"
-        yield f"  what happened after {_time(proven.proof.time)}, and that the recorded data is true"
+        yield f"  what happened after {_time(proven_list.proof.time)}, and that the recorded data is true"
 
 
 def given_parts(question: BenefitQuestion | None) -> dict[str, Any]:
@@ -369,8 +377,8 @@ def _answer_lines(title: str, question: Question, result: Answer | None) -> Iter
             f"  authorization {authorization.member} {authorization.number}:"
             f" {authorization.standing} since {_time(authorization.since)}"
         )
-        if published := authorization.identifier:
-            yield f"  published identifier: {published.scheme} {published.value}"
+        if identifier := authorization.identifier:
+            yield f"  published identifier: {identifier.scheme} {identifier.value}"
     if holder := result.holder:
         parts = [repr(holder.name)] if holder.name else []
         parts += [f"{it.scheme} {it.value}" for it in holder.identifiers]
@@ -453,9 +461,9 @@ def _transaction_lines(transaction: ProvenTransaction) -> Iterator[str]:
 
 
 def _version_lines(version: RecordVersion) -> Iterator[str]:
-    withdrawn = f", withdrawn ({version.withdrawn})" if version.withdrawn else ""
-    recorded = f"recorded at {_time(version.recorded)}{withdrawn}"
-    yield f"  record {version.id} of {version.member}, version {version.number}, {recorded}"
+    withdrawal_text = f", withdrawn ({version.withdrawn})" if version.withdrawn else ""
+    status_text = f"recorded at {_time(version.recorded)}{withdrawal_text}"
+    yield f"  record {version.id} of {version.member}, version {version.number}, {status_text}"
     for name, fact in version.facts.items():
         yield f"    {name}: {', '.join(fact) if isinstance(fact, tuple) else fact}"
 

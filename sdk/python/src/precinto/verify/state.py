@@ -101,15 +101,15 @@ def read_step(reader: Reader) -> Step:
 
 def state_key(contract: int, *components: bytes) -> bytes:
     """Builds the state key of a contract from these components."""
-    terminated = (it.replace(_ZERO, _ESCAPED_ZERO) + _COMPONENT_END for it in components)
-    return contract.to_bytes(_CONTRACT_BYTES, "big") + b"".join(terminated)
+    encoded_components = (it.replace(_ZERO, _ESCAPED_ZERO) + _COMPONENT_END for it in components)
+    return contract.to_bytes(_CONTRACT_BYTES, "big") + b"".join(encoded_components)
 
 
 def split_key(key: bytes) -> tuple[int, tuple[bytes, ...]]:
     """Splits a state key into its contract id and its components."""
-    *escaped, _ = key[_CONTRACT_BYTES:].split(_COMPONENT_END)
+    *escaped_components, _ = key[_CONTRACT_BYTES:].split(_COMPONENT_END)
     contract = int.from_bytes(key[:_CONTRACT_BYTES], "big")
-    components = tuple(it.replace(_ESCAPED_ZERO, _ZERO) for it in escaped)
+    components = tuple(it.replace(_ESCAPED_ZERO, _ZERO) for it in escaped_components)
     if len(key) > MAX_KEY_BYTES or state_key(contract, *components) != key:
         raise ProofError(f"{key.hex()} is not a valid state key")
     return contract, components
@@ -139,8 +139,8 @@ def check_absence(root: bytes, prefix: bytes, proof: Path | None) -> None:
 
 def check_listing(root: bytes, prefix: bytes, leaves: Sequence[Leaf], steps: Sequence[Step]) -> None:
     """Verifies that `leaves` are all the leaves with this prefix. `steps` lead to the branch above them."""
-    ascending = all(a.key < b.key for a, b in pairwise(leaves))
-    if not leaves or not ascending or not all(it.key.startswith(prefix) for it in leaves):
+    is_ascending = all(a.key < b.key for a, b in pairwise(leaves))
+    if not leaves or not is_ascending or not all(it.key.startswith(prefix) for it in leaves):
         raise ProofError(f"invalid list of state entries under {prefix.hex()}")
     if steps and steps[-1].bit >= 8 * len(prefix):
         raise ProofError(f"the list omits keys with the prefix {prefix.hex()}")

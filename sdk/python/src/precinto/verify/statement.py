@@ -45,16 +45,16 @@ def read_statement(encoded: bytes, key_id: bytes) -> Statement:
         raise ProofError(f"the statement exceeds the limit of {MAX_STATEMENT_BYTES} bytes")
     reader = Reader(encoded, "statement")
     reader.constant(_COSE_SIGN1)
-    protected = reader.binary()
+    header = reader.binary()
     reader.constant(_NO_HEADERS)
     payload = reader.binary()
     signature = reader.binary(SIGNATURE_BYTES)
     reader.end()
     call = read_all(payload, "payload of the statement", _read_call)
-    if protected != protected_header(key_id, call.contract):
+    if header != protected_header(key_id, call.contract):
         raise ProofError(f"the statement's headers are not the expected headers for key {key_id.hex()}")
-    signed = signed_structure(protected, payload)
-    return Statement(tagged("precinto/transaction", signed), signed, signature, call)
+    signed_bytes = signed_structure(header, payload)
+    return Statement(tagged("precinto/transaction", signed_bytes), signed_bytes, signature, call)
 
 
 def read_role(reader: Reader) -> str:

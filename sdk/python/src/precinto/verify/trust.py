@@ -142,10 +142,12 @@ class Trust:
         try:
             content = json.loads(text)
             # Refuse unknown fields, because a misspelt `members` would silently drop that requirement.
-            unknown = set(content) - {it.name for it in fields(cls)} if isinstance(content, dict) else set()
-            if not unknown:
+            unknown_fields = (
+                set(content) - {it.name for it in fields(cls)} if isinstance(content, dict) else set()
+            )
+            if not unknown_fields:
                 return read(cls, content)
-            reason = f"unknown fields: {', '.join(sorted(unknown))}"
+            reason = f"unknown fields: {', '.join(sorted(unknown_fields))}"
         except PrecintoError as error:
             reason = error.detail
         except (ValueError, RecursionError) as error:
@@ -171,9 +173,9 @@ class Trust:
     def to_json(self) -> str:
         """Writes a trust file."""
         # Omit `seals` and `linked` if unset, because earlier verifiers refuse these fields even when null.
-        absent = [name for name in ("seals", "linked") if getattr(self, name) is None]
+        unset_fields = [name for name in ("seals", "linked") if getattr(self, name) is None]
         return (
-            json.dumps({name: it for name, it in write(self).items() if name not in absent}, indent=2)
+            json.dumps({name: it for name, it in write(self).items() if name not in unset_fields}, indent=2)
             + "\n"
         )
 

@@ -30,6 +30,6 @@ class UnsupportedError(ProofError):
 
 def check_supported(file: bytes) -> None:
     """Raises `UnsupportedError` if the file is of a known kind that this verifier cannot check."""
-    for kind, beginning in _KINDS.items():
-        if re.match(beginning, file, re.DOTALL):
+    for kind, pattern in _KINDS.items():
+        if re.match(pattern, file, re.DOTALL):
             raise UnsupportedError(kind)

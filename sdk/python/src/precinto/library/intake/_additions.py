@@ -68,8 +68,8 @@ def omit_if_refused(client: Client, items: Sequence[Item]) -> None:
     # Test the schema by having the node validate a document that has `file_name`.
     # Omit the annotations, because their errors could fill the node's limited list of validation errors.
     probe = {name: it for name, it in items[0].document.items() if name not in ("annotations", *ADDITIONS)}
-    (checked,) = client.reference_data.file([probe | {"file_name": "scan.png"}], mode=BatchMode.CHECK)
-    if not any(it.pointer == "/file_name" for it in checked.faults):
+    (probe_result,) = client.reference_data.file([probe | {"file_name": "scan.png"}], mode=BatchMode.CHECK)
+    if not any(it.pointer == "/file_name" for it in probe_result.faults):
         return
     for item in items:
         item.document = {name: it for name, it in item.document.items() if name not in ADDITIONS}

@@ -52,19 +52,22 @@ def changed_schemes(stored_scan: Document, input_scan: Document) -> list[str]:
     return [it for it in schemes if identifiers_of(stored_scan, it) != identifiers_of(input_scan, it)]
 
 
-def had_other_identifiers(stored_scan: Document, earlier: Versions, scheme: str) -> bool:
+def had_other_identifiers(stored_scan: Document, earlier_versions: Versions, scheme: str) -> bool:
     """Whether the identifiers of a scheme may have been corrected."""
     return any(
-        it is None or identifiers_of(it, scheme) != identifiers_of(stored_scan, scheme) for it in earlier
+        it is None or identifiers_of(it, scheme) != identifiers_of(stored_scan, scheme)
+        for it in earlier_versions
     )
 
 
-def repeats_identifiers(input_scan: Document, earlier: Versions, scheme: str) -> bool:
+def repeats_identifiers(input_scan: Document, earlier_versions: Versions, scheme: str) -> bool:
     """Whether the input has the identifiers of a replaced version."""
-    return any(it and identifiers_of(it, scheme) == identifiers_of(input_scan, scheme) for it in earlier)
+    return any(
+        it and identifiers_of(it, scheme) == identifiers_of(input_scan, scheme) for it in earlier_versions
+    )
 
 
-def had_other_threats(stored_scan: Document, earlier: Versions) -> bool:
+def had_other_threats(stored_scan: Document, earlier_versions: Versions) -> bool:
     """Whether the threats of a scan without annotations may have been corrected.
 
     An annotated scan does not need this check, because its annotation ids reveal such a correction.
@@ -72,5 +75,5 @@ def had_other_threats(stored_scan: Document, earlier: Versions) -> bool:
     threats = stored_scan["goods"].get("irregularities")
     return any(
         it is None or ("annotations" not in it and it["goods"].get("irregularities") != threats)
-        for it in earlier
+        for it in earlier_versions
     )

@@ -54,15 +54,15 @@ def changed_meaning(table: LabelTable, scan: Document, labels: ScanLabels | None
 
 
 def unstated_meanings(
-    table: LabelTable, old: Document, new: Document, labels: ScanLabels | None, args: Namespace
+    table: LabelTable, stored_scan: Document, new_scan: Document, labels: ScanLabels | None, args: Namespace
 ) -> str | None:
     """Describes each code whose meaning would change without the user's confirmation, with the remedies.
 
-    Only codes that both `old` and `new` use are checked.
+    Only codes that both `stored_scan` and `new_scan` use are checked.
     """
-    stored_codes = _codes(old)
+    stored_codes = _codes(stored_scan)
     # Skip codes that the table lacks, because validation refuses them anyway.
-    shared_codes = stored_codes & _codes(new) & table.classes.keys()
+    shared_codes = stored_codes & _codes(new_scan) & table.classes.keys()
     problems = []
     for code in sorted(
         shared_codes - set(getattr(args, "redefine", ())) - _reassigned_codes(stored_codes, args.rename)
@@ -82,8 +82,12 @@ def _codes(scan: Document) -> set[str]:
 
 def _reassigned_codes(stored_codes: set[str], renames: list[tuple[str, str]]) -> set[str]:
     """Returns the stored codes that `--rename` takes from one label and gives to another, as in a swap."""
-    renamed = {label_form(label): it for label, it in renames}
-    moves = {code: new for code in stored_codes if (new := renamed.get(label_form(code), code)) != code}
+    code_by_label = {label_form(label): it for label, it in renames}
+    moves = {
+        code: new_code
+        for code in stored_codes
+        if (new_code := code_by_label.get(label_form(code), code)) != code
+    }
     return moves.keys() & moves.values()
 
 

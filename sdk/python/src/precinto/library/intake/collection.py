@@ -128,7 +128,7 @@ class Collection:
         self.root = root
         self.items: list[Item] = []
         self._by_file_name: dict[str, list[Item]] = defaultdict(list)
-        ignored = []
+        ignored_files = []
         for path in walk(root):
             suffix = path.suffix.lower()
             if suffix in _SUPPORTED_SUFFIXES + _UNSUPPORTED_SUFFIXES:
@@ -138,14 +138,16 @@ class Collection:
                 if suffix in _UNSUPPORTED_SUFFIXES:
                     item.refuse("is not PNG, TIFF or JPEG; convert it, or use `precinto record file`")
             elif suffix not in _METADATA_SUFFIXES:
-                ignored.append(path)
+                ignored_files.append(path)
             if len(self.items) > MAX_IMAGES:
                 raise BuildError(
                     f"{root}: has more than {MAX_IMAGES:,} images; file each subdirectory alone"
                 )
-        if ignored:
+        if ignored_files:
             LOG.warning(
-                "ignored %d files that are not named like images, such as %s", len(ignored), ignored[0]
+                "ignored %d files that are not named like images, such as %s",
+                len(ignored_files),
+                ignored_files[0],
             )
         if not self.items:
             raise BuildError(f"{root}: has no PNG, TIFF or JPEG files")
@@ -203,11 +205,13 @@ def walk(root: Path) -> Iterator[Path]:
     def fail(error: OSError) -> None:
         raise error
 
-    seen = set()
+    visited_folders = set()
     for folder, folders, names in os.walk(root, onerror=fail, followlinks=True):
-        seen.add(Path(folder).resolve())
-        visible = (it for it in folders if not it.startswith(".") and it != "__MACOSX")
-        folders[:] = sorted(it for it in visible if Path(folder, it).resolve() not in seen)
+        visited_folders.add(Path(folder).resolve())
+        visible_folders = (it for it in folders if not it.startswith(".") and it != "__MACOSX")
+        folders[:] = sorted(
+            it for it in visible_folders if Path(folder, it).resolve() not in visited_folders
+        )
         yield from (Path(folder, it) for it in sorted(names) if not it.startswith("."))
 
 

@@ -48,6 +48,7 @@ def run(client: Client, asked: Namespace) -> int:
 
     The parameter `asked` holds the parsed command-line arguments.
     """
+    args = asked  # The parameter keeps its name for compatibility.
     warnings = _Warnings()
     with ExitStack() as stack:
         LOG.addHandler(warnings)
@@ -56,15 +57,15 @@ def run(client: Client, asked: Namespace) -> int:
             with ExitStack() as report_stack:
                 # Create the report first, so that an unwritable path stops the command before it stores
                 # anything.
-                report = report_stack.enter_context(staged(asked.report)) if asked.report else None
-                summary = file_directory(client, asked)
+                report = report_stack.enter_context(staged(args.report)) if args.report else None
+                summary = file_directory(client, args)
                 if report:
                     summary.write_report(report_stack.enter_context(report.open("w", encoding="ascii")))
         except AnnotationError as error:
             show_problems(error.problems)
             return 1
     result = {**summary.to_json(), "warnings": warnings.lines()}
-    print(json.dumps(result) if asked.json else "\n".join(summary.lines()), flush=True)
+    print(json.dumps(result) if args.json else "\n".join(summary.lines()), flush=True)
     for it in warnings.lines():
         print(f"warning: {it}", file=sys.stderr)
     show_problems(summary.problems())

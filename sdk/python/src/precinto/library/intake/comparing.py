@@ -56,9 +56,9 @@ class OnRecord:
         for document in proposals:
             self._add(Stored(document, 0, Result.PROPOSED))
 
-    def _add(self, stored: Stored) -> None:
-        self.by_reference[stored.document["reference"]] = stored
-        self.by_digest.update((it["sha256"], stored) for it in stored.document.get("images", ()))
+    def _add(self, stored_scan: Stored) -> None:
+        self.by_reference[stored_scan.document["reference"]] = stored_scan
+        self.by_digest.update((it["sha256"], stored_scan) for it in stored_scan.document.get("images", ()))
 
     def compare(
         self,
@@ -74,20 +74,20 @@ class OnRecord:
         """
         digest = item.file["sha256"]
         reference_match = self.by_reference.get(str(item.reference))
-        stored = (
+        stored_scan = (
             reference_match
             if reference_match and has_file(reference_match.document, digest)
             else self.by_digest.get(digest)
         )
         if (
-            stored
-            and stored is not reference_match
-            and stored.result is Result.WITHDRAWN
+            stored_scan
+            and stored_scan is not reference_match
+            and stored_scan.result is Result.WITHDRAWN
             and item.reference != derived_reference(item)
         ):
-            stored = None  # With a new, explicit reference, a withdrawn image can be filed again.
-        if stored:
-            compare(item, stored, asked, correct=asked.correct, table=table, default=default)
+            stored_scan = None  # With a new, explicit reference, a withdrawn image can be filed again.
+        if stored_scan:
+            compare(item, stored_scan, asked, correct=asked.correct, table=table, default=default)
         elif reference_match:
             item.refuse(f"the record {item.reference} exists, with another image")
 
@@ -111,9 +111,11 @@ def compare(
     `table` is the label table that the user named, to which a correction moves the scan. `default` is the
     table of the input's labels if the user named none.
     """
-    old = stored.document
-    was_filed_another_way = old["reference"] != item.reference or len(old["images"]) > 1
-    item.reference = old["reference"]
+    stored_document = stored.document
+    was_filed_another_way = (
+        stored_document["reference"] != item.reference or len(stored_document["images"]) > 1
+    )
+    item.reference = stored_document["reference"]
     if stored.result is Result.WITHDRAWN:
         return item.end(stored.result)
     if was_filed_another_way:
@@ -127,12 +129,12 @@ def compare(
         obstacle = f"a new version drops the agreement of {partners}, so use `precinto record file`"
     if stored.result is Result.PROPOSED:
         obstacle = "it awaits approval"
-    changed = merge.changed_fields()
-    if not changed or obstacle or not correct:
+    changed_fields = merge.changed_fields()
+    if not changed_fields or obstacle or not correct:
         # A difference only in the fields that a newer schema added (`ADDITIONS`) is not reported.
-        if differing := [it for it in changed if it not in ADDITIONS]:
+        if fields := [it for it in changed_fields if it not in ADDITIONS]:
             remedy = obstacle or "see --correct"
-            return item.end(Result.DIFFERS, f"the record differs in {', '.join(differing)}; {remedy}")
+            return item.end(Result.DIFFERS, f"the record differs in {', '.join(fields)}; {remedy}")
         return item.end(stored.result)
     item.correction = merge.correction()
     item.follows = stored.version

@@ -31,10 +31,12 @@ def derived_reference(item: Item) -> str:
 def settle_empty(collection: Collection, asked: Namespace) -> None:
     """Decides whether each image without objects is filed as clean or unexamined, skipped, or refused.
 
-    The options `--clean-label` and `--without-annotations` control the decision.
+    A clean image is one that the user declares to show no irregularity. The options `--clean-label` and
+    `--without-annotations` control the decision.
     """
-    clean_labels = {label_form(it) for it in asked.clean_label}
-    has_label_source = asked.coco or asked.yolo or asked.label_directories
+    args = asked  # The parameter keeps its name for compatibility.
+    clean_labels = {label_form(it) for it in args.clean_label}
+    has_label_source = args.coco or args.yolo or args.label_directories
     has_label_source = has_label_source or any(it.annotations is not None for it in collection.items)
     for item in collection.having(Result.NEW):
         clean_flags = {label_form(it.label) in clean_labels for it in item.annotations or ()}
@@ -43,13 +45,13 @@ def settle_empty(collection: Collection, asked: Namespace) -> None:
             item.is_clean = True
         elif True in clean_flags:
             item.refuse("has a label of --clean-label beside other labels")
-        elif item.annotations or asked.without_annotations == "unknown":
+        elif item.annotations or args.without_annotations == "unknown":
             continue
-        elif asked.without_annotations == "skip":
+        elif args.without_annotations == "skip":
             item.end(Result.SKIPPED)
         elif item.annotations is None and has_label_source:
             item.refuse("is not covered by the labels; see --without-annotations unknown or skip")
-        elif asked.without_annotations == "clean":
+        elif args.without_annotations == "clean":
             item.is_clean = True
         else:
             item.refuse("has no annotations; state what that means with --without-annotations")
@@ -67,28 +69,31 @@ def translate_labels(
     `recorded` maps a file's digest to the codes in its stored scan. These codes stay valid for that file,
     even if a newer version of the table lacks them.
     """
+    args = asked  # The parameter keeps its name for compatibility.
     recorded = recorded or {}
-    option_codes = [("--rename", it) for _, it in asked.rename] + [
-        ("--irregularity", it) for it, _ in asked.irregularity
+    option_codes = [("--rename", it) for _, it in args.rename] + [
+        ("--irregularity", it) for it, _ in args.irregularity
     ]
-    option_codes += [("--redefine", it) for it in getattr(asked, "redefine", ())]
+    option_codes += [("--redefine", it) for it in getattr(args, "redefine", ())]
     for option, code in option_codes:
         if code not in table.classes and not any(code in it for it in recorded.values()):
             raise BuildError(f"{option}: {code} is not a label of {table}")
-    renamed = {label_form(old): it for old, it in asked.rename}
-    codes = {label_form(it): it for it in table.classes} | renamed
-    unknown: Counter[str] = Counter()
+    renames = {label_form(old_label): it for old_label, it in args.rename}
+    codes = {label_form(it): it for it in table.classes} | renames
+    unknown_label_counts: Counter[str] = Counter()
     for item in collection.having(Result.NEW):
         annotations = item.annotations or []
         stored_codes = {label_form(it): it for it in recorded.get(item.file["sha256"], ())}
-        valid_codes = ChainMap(renamed, stored_codes, codes)
-        if missing := sorted({it.label for it in annotations if label_form(it.label) not in valid_codes}):
-            unknown.update(missing)
-            item.refuse(f"{table} has no label {', '.join(missing)}")
+        valid_codes = ChainMap(renames, stored_codes, codes)
+        if unknown_labels := sorted(
+            {it.label for it in annotations if label_form(it.label) not in valid_codes}
+        ):
+            unknown_label_counts.update(unknown_labels)
+            item.refuse(f"{table} has no label {', '.join(unknown_labels)}")
         else:
             item.annotations = [replace(it, label=valid_codes[label_form(it.label)]) for it in annotations]
     lines = []
-    for label, image_count in unknown.most_common():
+    for label, image_count in unknown_label_counts.most_common():
         close_matches = get_close_matches(label_form(label), codes, n=1, cutoff=0.5)
         remedy = f"--rename '{label}={codes[close_matches[0]] if close_matches else 'CODE'}'"
         lines.append(
@@ -101,41 +106,42 @@ def write_documents(
     collection: Collection, table: LabelTable | None, asked: Namespace, person: str
 ) -> None:
     """Stores the document in each item, and finds the items that repeat a file or a reference."""
-    entered = f"{datetime.now(UTC):%Y-%m-%dT%H:%M:%SZ}"
+    args = asked  # The parameter keeps its name for compatibility.
+    entry_time = f"{datetime.now(UTC):%Y-%m-%dT%H:%M:%SZ}"
     for item in collection.having(Result.NEW):
         item.reference = item.reference or derived_reference(item)
-        if not (captured := item.captured or asked.captured):
+        if not (capture_time := item.captured or args.captured):
             item.refuse("has no time of capture; use --captured, or the column captured of --list")
             continue
         item.document = {
             "reference": item.reference,
-            "nature": asked.nature,
-            "captured": captured,
-            "entered": entered,
+            "nature": args.nature,
+            "captured": capture_time,
+            "entered": entry_time,
             "images": [item.file],
-            "device": {"maker": asked.maker, "model": asked.model},
-            "goods": _goods(item, asked.irregularity),
+            "device": {"maker": args.maker, "model": args.model},
+            "goods": _goods(item, args.irregularity),
             "anonymization": {
-                "images": asked.personal_data_in_images,
-                "metadata": asked.personal_data_in_metadata,
+                "images": args.personal_data_in_images,
+                "metadata": args.personal_data_in_metadata,
                 "by": person,
             },
             "licence": {
-                "use": asked.licence,
-                **({"text": asked.licence_text} if asked.licence_text else {}),
+                "use": args.licence,
+                **({"text": args.licence_text} if args.licence_text else {}),
             },
             "author": person,
         }
-        if not getattr(asked, "no_file_names", False):
+        if not getattr(args, "no_file_names", False):
             item.document["file_name"] = file_name(item.name)
-        if item.is_clean and asked.reviewed:
+        if item.is_clean and args.reviewed:
             item.document["answers"] = [{"author": person, "review": Review.ACCEPTED.value}]
         if item.identifiers:
             pairs = sorted((scheme, it) for scheme, values in item.identifiers.items() for it in values)
             item.document["identifiers"] = [{"scheme": scheme, "value": it} for scheme, it in pairs]
         if table and item.annotations:
             item.document["taxonomy"] = taxonomy_of(table)
-            item.document["annotations"] = _annotations(item.annotations, person, reviewed=asked.reviewed)
+            item.document["annotations"] = _annotations(item.annotations, person, reviewed=args.reviewed)
             item.document = with_import_ids(with_answers(item.document))
     _mark_duplicates(collection)
 
@@ -166,12 +172,12 @@ def _mark_duplicates(collection: Collection) -> None:
         by_digest[item.file["sha256"]].append(item)
     by_reference: dict[str | None, list[Item]] = defaultdict(list)
     for first, *copies in by_digest.values():
-        if other := next(
+        if conflict := next(
             (it for it in copies if _without_file_name(it) != _without_file_name(first)), None
         ):
             for it in (first, *copies):
                 it.refuse(
-                    f"{first.name} and {other.name} are the same file, with different labels or facts"
+                    f"{first.name} and {conflict.name} are the same file, with different labels or facts"
                 )
             continue
         by_reference[first.reference].append(first)

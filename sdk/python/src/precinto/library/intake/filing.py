@@ -31,41 +31,42 @@ def file_directory(client: Client, asked: Namespace) -> Summary:
 
     The parameter `asked` holds the parsed command-line arguments.
     """
-    collection = Collection(asked.directory)
+    args = asked  # The parameter keeps its name for compatibility.
+    collection = Collection(args.directory)
     member = client.status().member
     pseudonym = client.library.pseudonym()
     stored_scans = OnRecord(client, member)
     # With `--correct`, decode the stored images too, to check a new bit depth against the pixels.
-    read_images(collection, asked.bit_depth, () if asked.correct else stored_scans.by_digest)
-    read_annotations(collection, asked)
+    read_images(collection, args.bit_depth, () if args.correct else stored_scans.by_digest)
+    read_annotations(collection, args)
     # Decide whether each image without annotated objects is filed, skipped or refused.
-    documents.settle_empty(collection, asked)
-    summary = Summary(collection, dry_run=asked.dry_run)
-    is_table_named = bool(asked.table or asked.table_version)
+    documents.settle_empty(collection, args)
+    summary = Summary(collection, dry_run=args.dry_run)
+    is_table_named = bool(args.table or args.table_version)
     stored_codes = _stored_label_codes(collection.having(Result.NEW), stored_scans)
     table = None
     if any(it.annotations for it in collection.having(Result.NEW)) or (is_table_named and stored_codes):
-        table = find_labels(client, member, asked.table, asked.table_version)
+        table = find_labels(client, member, args.table, args.table_version)
         retained_codes = None if is_table_named else stored_codes
         summary.unknown_labels = documents.translate_labels(
-            collection, table, asked, recorded=retained_codes
+            collection, table, args, recorded=retained_codes
         )
-    documents.write_documents(collection, table, asked, pseudonym)
+    documents.write_documents(collection, table, args, pseudonym)
     # If the node uses an older schema, remove the fields that the schema lacks.
     omit_if_refused(client, collection.having(Result.NEW))
     items_to_compare = collection.having(Result.NEW)
     for item in shown("scans compared", items_to_compare, len(items_to_compare)):
-        stored_scans.compare(item, asked, table=table if is_table_named else None, default=table)
+        stored_scans.compare(item, args, table=table if is_table_named else None, default=table)
     _validate_at_node(client, collection.having(Result.NEW))
-    summary.is_refused = bool(collection.having(Result.INVALID)) and not asked.skip_invalid
+    summary.is_refused = bool(collection.having(Result.INVALID)) and not args.skip_invalid
     if not summary.is_refused:
         _warn_of_missing_facts(collection.having(Result.NEW))
-    if not summary.is_refused and not asked.dry_run:
+    if not summary.is_refused and not args.dry_run:
         # Upload the images of existing records too, because a record created by hand can lack its image.
         existing_items = collection.having(Result.PRESENT, Result.PROPOSED)
         for_each("files checked", existing_items, lambda it: _upload_image(client, it))
         new_items = collection.having(Result.NEW)
-        for _ in shown("scans filed", _file_each(client, member, new_items, asked), len(new_items)):
+        for _ in shown("scans filed", _file_each(client, member, new_items, args), len(new_items)):
             pass
     return summary
 
@@ -83,8 +84,8 @@ def _stored_label_codes(items: Sequence[Item], stored_scans: OnRecord) -> dict[s
 
 def _validate_at_node(client: Client, items: Sequence[Item]) -> None:
     to_submit = (it.correction or it.document for it in items)
-    checked = client.reference_data.file_each(to_submit, mode=BatchMode.CHECK)
-    for item, filing in shown("records validated", zip(items, checked, strict=True), len(items)):
+    check_results = client.reference_data.file_each(to_submit, mode=BatchMode.CHECK)
+    for item, filing in shown("records validated", zip(items, check_results, strict=True), len(items)):
         if filing.outcome is Outcome.REFUSED:
             item.refuse(*_problems(filing))
         elif filing.comparison and filing.comparison.verdict == "withdrawn":
@@ -124,8 +125,8 @@ def _file_each(client: Client, member: str, items: Sequence[Item], args: Namespa
 
     Uploads come first, so that no partner sees a record without its image.
     """
-    remaining = iter(items)
-    while batch := list(islice(remaining, BATCH)):
+    remaining_items = iter(items)
+    while batch := list(islice(remaining_items, BATCH)):
         yield from in_parallel(batch, lambda it: _upload_image(client, it))
         batch = [it for it in batch if it.result is Result.NEW]
         filings = client.reference_data.file(
@@ -162,14 +163,14 @@ def _compare_with_winner(client: Client, member: str, item: Item, args: Namespac
                         Result.FAILED, f"the record {item.reference} exists, with another image"
                     )
                 result = Result.WITHDRAWN if record.withdrawn else Result.PRESENT
-                stored = Stored(
+                stored_scan = Stored(
                     record.document,
                     record.version,
                     result,
                     record.endorsed_by,
                     Past(client, record.id, record.version),
                 )
-                return compare(item, stored, args, correct=False)
+                return compare(item, stored_scan, args, correct=False)
         if time.monotonic() > deadline:
             return item.end(Result.FAILED, f"another person is filing {item.reference}")
         time.sleep(0.2)

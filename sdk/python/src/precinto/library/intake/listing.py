@@ -63,10 +63,10 @@ def _store_facts(item: Item, columns: dict[str, list[str]], path: Path) -> None:
     for name in ("reference", *SCHEMES):
         if any(map(_SAVED_AS_NUMBER.fullmatch, columns[name])):
             item.refuse(f"has a {name} in {path} that was saved as a number; save the column as text")
-    captured, item.reference = (next(iter(columns[it]), None) for it in ("captured", "reference"))
-    item.captured = captured and record_time(captured)
-    if captured and not item.captured:
-        item.refuse(f"has the value {captured!r} of captured in {path}; expected {TIME_EXAMPLE}")
+    time_text, item.reference = (next(iter(columns[it]), None) for it in ("captured", "reference"))
+    item.captured = time_text and record_time(time_text)
+    if time_text and not item.captured:
+        item.refuse(f"has the value {time_text!r} of captured in {path}; expected {TIME_EXAMPLE}")
     item.identifiers = {it: columns[it] for it in SCHEMES if columns[it]}
 
 
@@ -84,6 +84,6 @@ def _read_rows(path: Path) -> tuple[list[str], list[tuple[int, list[str]]]]:
         )
     if "consignment" in headings:
         raise BuildError(f"{path}: name the column consignment after its scheme: {', '.join(SCHEMES)}")
-    if ignored := [it for it in headings if it and it not in _COLUMNS]:
-        LOG.warning("%s: ignored the columns %s", path, ", ".join(ignored))
+    if ignored_columns := [it for it in headings if it and it not in _COLUMNS]:
+        LOG.warning("%s: ignored the columns %s", path, ", ".join(ignored_columns))
     return headings, [(it.number, [cell.strip() for cell in it.cells]) for it in rows]

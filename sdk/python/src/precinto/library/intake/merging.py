@@ -1,8 +1,9 @@
 """Merges the input into a stored scan, without losing the work that was done at the node.
 
 Throughout this module, `old` is the stored scan, and `stated` is the scan as the input files describe it.
-`asked` holds the command-line arguments. A scan's field `answers` lists the people who examined the scan.
-Its field `agreement` concerns the agreement between annotators, not a data-sharing agreement.
+`asked` holds the command-line arguments. A scan is *clean* if it states that the goods have no
+irregularity. A scan's field `answers` lists the people who examined the scan. Its field `agreement`
+concerns the agreement between annotators, not a data-sharing agreement.
 """
 
 from __future__ import annotations
@@ -30,10 +31,10 @@ def with_import_ids(document: Document) -> Document:
     if not (annotations := document.get("annotations")):
         return document
     state_digest = _digest([_without_volatile_fields(annotations), document["goods"].get("irregularities")])
-    numbered = [
+    numbered_annotations = [
         {**it, "id": f"{_id_prefix(annotations)}{state_digest}:{n}"} for n, it in enumerate(annotations, 1)
     ]
-    return {**document, "annotations": numbered}
+    return {**document, "annotations": numbered_annotations}
 
 
 def is_edited(scan: Document) -> bool:
@@ -51,11 +52,13 @@ def is_edited(scan: Document) -> bool:
 
 def states_other_labels(old: Document, stated: Document) -> bool:
     """Whether the input's labels, or its claim that the scan is clean, differ from what was filed."""
-    before = old.get("annotations", [])
+    old_annotations = old.get("annotations", [])
     if annotations := stated.get("annotations"):
         prefix = _id_prefix(annotations)
-        return _id_prefix(before) != prefix and not any(it["id"].startswith(prefix) for it in before)
-    return _is_clean(stated) and bool(before or old["goods"].get("irregularities"))
+        return _id_prefix(old_annotations) != prefix and not any(
+            it["id"].startswith(prefix) for it in old_annotations
+        )
+    return _is_clean(stated) and bool(old_annotations or old["goods"].get("irregularities"))
 
 
 def is_reviewed(scan: Document) -> bool:
@@ -71,17 +74,22 @@ def with_facts(old: Document, stated: Document) -> Document:
 
     Labels, goods and fields that the input lacks are kept.
     """
-    new = {**old, **{name: it for name, it in stated.items() if name not in (*_LABEL_FIELDS, "goods")}}
+    new_scan = {**old, **{name: it for name, it in stated.items() if name not in (*_LABEL_FIELDS, "goods")}}
     for name in ("device", "anonymization", "licence"):
-        new[name] = {**old[name], **stated[name]}
-    new["images"] = [{**old["images"][0], **stated["images"][0]}]
+        new_scan[name] = {**old[name], **stated[name]}
+    new_scan["images"] = [{**old["images"][0], **stated["images"][0]}]
     if schemes := {it["scheme"] for it in stated.get("identifiers", ())}:
-        before = old.get("identifiers", [])
-        after = [*(it for it in before if it["scheme"] not in schemes), *stated["identifiers"]]
-        new["identifiers"] = (
-            before if sorted(map(_digest, after)) == sorted(map(_digest, before)) else after
+        old_identifiers = old.get("identifiers", [])
+        new_identifiers = [
+            *(it for it in old_identifiers if it["scheme"] not in schemes),
+            *stated["identifiers"],
+        ]
+        new_scan["identifiers"] = (
+            old_identifiers
+            if sorted(map(_digest, new_identifiers)) == sorted(map(_digest, old_identifiers))
+            else new_identifiers
         )
-    return new
+    return new_scan
 
 
 def with_labels(old: Document, stated: Document, asked: Namespace) -> Document:
@@ -94,21 +102,21 @@ def with_labels(old: Document, stated: Document, asked: Namespace) -> Document:
     goods = dict(old["goods"])
     if asked.irregularity or _is_clean(old):
         goods.pop("irregularities", None)
-    new = {**old, "goods": goods | stated["goods"]}
+    new_scan = {**old, "goods": goods | stated["goods"]}
     if states_other_labels(old, stated):
-        new = {name: it for name, it in new.items() if name not in _LABEL_FIELDS}
-        new |= {name: stated[name] for name in _LABEL_FIELDS if name in stated}
+        new_scan = {name: it for name, it in new_scan.items() if name not in _LABEL_FIELDS}
+        new_scan |= {name: stated[name] for name in _LABEL_FIELDS if name in stated}
     elif "annotations" in stated:
         reviews = {_annotation_digest(it): it["review"] for it in stated["annotations"]}
-        new["annotations"] = [
+        new_scan["annotations"] = [
             {**it, "review": reviews[_annotation_digest(it)]} if it["review"] == Review.PROPOSED else it
             for it in old["annotations"]
         ]
         if "answers" in stated:
-            new = with_answers(new)
+            new_scan = with_answers(new_scan)
     elif "answers" in stated:
-        new.setdefault("answers", stated["answers"])
-    return with_import_ids(new)
+        new_scan.setdefault("answers", stated["answers"])
+    return with_import_ids(new_scan)
 
 
 def changed_fields(old: Document, new: Document) -> list[str]:

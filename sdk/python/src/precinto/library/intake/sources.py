@@ -42,21 +42,22 @@ def read_annotations(collection: Collection, asked: Namespace) -> None:
 
     The parameter `asked` holds the parsed command-line arguments.
     """
-    labels_by_item = read_list(asked.list, collection) if asked.list else None
-    if labels_by_item is not None and (asked.coco or asked.yolo or asked.label_directories):
-        raise BuildError(f"{asked.list}: has the column label, but another option supplies the labels")
-    for path in asked.coco or ():
-        _read_coco(path, collection, asked)
-    if asked.yolo:
-        _read_yolo(collection, asked)
-    if level := asked.label_directories:
+    args = asked  # The parameter keeps its name for compatibility.
+    labels_by_item = read_list(args.list, collection) if args.list else None
+    if labels_by_item is not None and (args.coco or args.yolo or args.label_directories):
+        raise BuildError(f"{args.list}: has the column label, but another option supplies the labels")
+    for path in args.coco or ():
+        _read_coco(path, collection, args)
+    if args.yolo:
+        _read_yolo(collection, args)
+    if level := args.label_directories:
         folders = {it: it.name.split("/")[:-1] for it in collection.items}
         labels_by_item = {item: [it[level - 1]] for item, it in folders.items() if len(it) >= level}
     for item, labels in (labels_by_item or {}).items():
         if item.image:
             box = whole_image(item.image.width, item.image.height)
-            item.annotations = [Annotation("", 0, it, box, tool=asked.tool) for it in labels]
-    if scheme := asked.consignment_directories:
+            item.annotations = [Annotation("", 0, it, box, tool=args.tool) for it in labels]
+    if scheme := args.consignment_directories:
         for item in collection.having(Result.NEW):
             if "/" not in item.name:
                 item.refuse("is in no subdirectory, which --consignment-directories requires")
@@ -81,8 +82,8 @@ def _read_coco(path: Path, collection: Collection, args: Namespace) -> None:
         root["images"].refuse("several images have the same id")
     if root.problems:
         raise AnnotationError([f"{path}: {it}" for it in root.problems])
-    for unknown in sorted(map(str, by_image.keys() - set(ids))):
-        collection.add_stray(f"{path}: image_id {unknown}", "has annotations, and is not among the images")
+    for image_id in sorted(map(str, by_image.keys() - set(ids))):
+        collection.add_stray(f"{path}: image_id {image_id}", "has annotations, and is not among the images")
     category_values = [it.value for it in categories]
     for source, key, name in shown("annotated images", zip(images, ids, names, strict=True), len(ids)):
         item = collection.find(str(name), path)
@@ -101,10 +102,10 @@ def _read_coco(path: Path, collection: Collection, args: Namespace) -> None:
             image = replace(item.image, name=str(name))
             if image_annotations and not _size_shows_orientation(source, image):
                 image = _as_annotated(image, args.orientation)
-            converted = from_coco(
+            annotation_set = from_coco(
                 single_image_json, images=[image], boxes=args.boxes, tool=args.tool, clip=args.clip
             )
-            item.annotations = list(converted.annotations)
+            item.annotations = list(annotation_set.annotations)
 
 
 def _size_shows_orientation(source: Value, image: Image) -> bool:
@@ -151,7 +152,7 @@ def _read_yolo(collection: Collection, args: Namespace) -> None:
                 with _capture_problems(item, path.parent):
                     text = read_file(path, str)
                     image = _as_annotated(item.image, args.orientation) if text.strip() else item.image
-                    converted = from_yolo(
+                    annotation_set = from_yolo(
                         {f"{path.stem}.txt": text},
                         [image],
                         classes=classes.names,
@@ -159,7 +160,9 @@ def _read_yolo(collection: Collection, args: Namespace) -> None:
                         tool=args.tool,
                         clip=args.clip,
                     )
-                    item.annotations = list((converted.boxes() if args.boxes else converted).annotations)
+                    item.annotations = list(
+                        (annotation_set.boxes() if args.boxes else annotation_set).annotations
+                    )
     if not labelled_directories:
         raise BuildError(f"{args.yolo}: has no label file of an image below {collection.root}")
     # An image without objects needs no label file. A directory without any label files is not annotated.

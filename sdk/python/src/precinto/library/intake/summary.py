@@ -51,8 +51,8 @@ class Summary:
             return (
                 "Nothing was filed. Correct these problems, or file the other images with --skip-invalid."
             )
-        if unfinished := counts[Result.DIFFERS] + counts[Result.FAILED]:
-            return f"{unfinished} images are not on record as this input states them."
+        if unfinished_count := counts[Result.DIFFERS] + counts[Result.FAILED]:
+            return f"{unfinished_count} images are not on record as this input states them."
         if counts[Result.INVALID] + counts[Result.SKIPPED] + counts[Result.COPY] == counts.total():
             return "No image is left to file."
         return None
