@@ -91,6 +91,21 @@ async fn lists_waiting_feed(network: &Network) -> bool {
     response["problems"].as_array().unwrap().iter().any(|it| it["code"] == "feed-waiting")
 }
 
+/// Connects a peer with the late node's keys that refuses every request, as release 0.5 refuses the
+/// requests between siblings.
+async fn an_outdated_sibling_causes_only_a_warning(network: &Network) {
+    let mut outdated = crate::liars::ByzantineNode::start(network).await;
+    let has_warning = async || {
+        while outdated.inbox.requests.try_recv().is_ok() {}
+        let problems = call(network, (FIRST, "admin"), "problems", Value::Null).await;
+        problems.to_string().contains("node 4 runs release 0.5").then_some(())
+    };
+    eventually("the warning", PATIENCE, has_warning).await;
+    assert!(network.client(FIRST).readiness().await.unwrap().ready);
+    Mirror::default().catch_up(network, FIRST).await;
+    outdated.handle.shutdown().await;
+}
+
 #[tokio::test]
 async fn a_late_node_reports_missing_records_and_gets_them_from_its_sibling() {
     let mut network = make_network().await;
@@ -100,6 +115,7 @@ async fn a_late_node_reports_missing_records_and_gets_them_from_its_sibling() {
     for node in early_nodes {
         network.connected(node, &early_nodes).await;
     }
+    an_outdated_sibling_causes_only_a_warning(&network).await;
     let grant = json!({
         "scheme": "duns", "identifier": FIRM, "number": "UY-1", "types": ["AEOS"],
         "roles": ["exporter"], "valid_from": "2026-01-01",
