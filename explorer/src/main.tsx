@@ -12,6 +12,7 @@ import { loadLanguage, preferredLanguage } from "./text/language";
 applyTheme();
 matchMedia("(prefers-color-scheme: dark)").addEventListener("change", applyTheme);
 
+// `login` is undefined unless a single sign-on provider has redirected the browser to this page.
 const login = finishLogin();
 const language = preferredLanguage();
 const root = createRoot(document.getElementById("root") as HTMLElement);

@@ -78,8 +78,8 @@ fn run() -> Result<()> {
         names.iter().for_each(|name| rerun_if_changed(&contracts_dir.join(name)));
     } else {
         SOURCES.iter().for_each(|source| rerun_if_changed(&root.join(source)));
-        let manual = fs::read_to_string(root.join("explorer/manual/sources.txt"))?;
-        manual.lines().for_each(|source| rerun_if_changed(&root.join(source)));
+        let manual_sources = fs::read_to_string(root.join("explorer/manual/sources.txt"))?;
+        manual_sources.lines().for_each(|source| rerun_if_changed(&root.join(source)));
         build_all(&root, &out.join("target"), &contracts)?;
         set_commit(&root);
     }

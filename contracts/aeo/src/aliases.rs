@@ -40,7 +40,7 @@ pub(crate) fn declare(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
         check_limits(host, &args, &member)?;
     }
     let mut periods = match existing {
-        Some(open) if open.is_open() => {
+        Some(in_force) if in_force.is_open() => {
             return Err(Rejection::new(
                 code::ALIAS_EXISTS,
                 "this alias is already declared: retire it before you declare it again",

@@ -118,6 +118,7 @@ pub(crate) fn apply(
         record::check_history_limit(moments.len() + surviving.len())?;
     }
     let preceding_moment = moments[deciding_at(&moments, effective_ms.saturating_sub(1)).status];
+    // When a scheduled change is cancelled, the preceding status continues, and keeps its start.
     if guard.cancels && preceding_moment.status == Some(status) {
         change.effective_ms = preceding_moment.effective_ms;
     }
@@ -135,9 +136,9 @@ pub(crate) fn apply(
 /// Returns the indexes of the `scheduled` changes that still apply after the status changes from
 /// `deciding_moment.status` to `status`.
 ///
-/// A scheduled end always survives. A suspension cancels all other scheduled changes, so that no
-/// earlier decision can lift the suspension. A reinstatement cancels only the next scheduled
-/// change.
+/// A scheduled end of the authorization always survives. A suspension cancels all other scheduled
+/// changes, so that no earlier decision can lift the suspension. A reinstatement cancels only the
+/// next scheduled change.
 fn surviving_changes(
     moments: &[Moment],
     scheduled: &[usize],
@@ -145,9 +146,9 @@ fn surviving_changes(
     status: AeoStatus,
     now_ms: u64,
 ) -> Result<Vec<usize>> {
-    let is_end = |index: &usize| moments[*index].status.is_some_and(AeoStatus::is_terminal);
+    let is_terminal = |index: &usize| moments[*index].status.is_some_and(AeoStatus::is_terminal);
     let last_moment =
-        scheduled.iter().rfind(|it| !is_end(it)).map_or(deciding_moment, |it| moments[*it]);
+        scheduled.iter().rfind(|it| !is_terminal(it)).map_or(deciding_moment, |it| moments[*it]);
     if deciding_moment.status == Some(status) && last_moment.status == Some(status) {
         return Err(no_change_rejection(status, deciding_moment.effective_ms, now_ms));
     }
@@ -156,7 +157,7 @@ fn surviving_changes(
     let status_changes =
         scheduled.iter().skip_while(|it| moments[**it].status == deciding_moment.status);
     for (position, index) in status_changes.enumerate() {
-        let survives = is_end(index) || (status == AeoStatus::Valid && position > 0);
+        let survives = is_terminal(index) || (status == AeoStatus::Valid && position > 0);
         if survives && moments[*index].status != latest_status {
             latest_status = moments[*index].status;
             surviving.push(*index);

@@ -14,6 +14,8 @@
 //!                                    v  person, approved by another)
 //!                    withdrawn, revoked, annulled   (final)
 //! ```
+//! An *end* is a withdrawal, a revocation or an annulment.
+//!
 //! A scheduled end can be replaced only by an earlier end; other changes can precede it. Expiry is
 //! not recorded: it follows from the validity period and the time of the query. An amendment can
 //! extend or renew an expired authorization, and can withdraw the consent in every status.

@@ -72,6 +72,7 @@ pub(crate) fn leave(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
             "your administration has already left this MRA",
         ));
     }
+    // A departure cannot be backdated, or scheduled too far ahead.
     let effective_ms = effective_ms.max(now_ms);
     fields::check_distance(now_ms, effective_ms)?;
     mra.departures.push(Departure { member, effective_ms, recorded_ms: now_ms });

@@ -38,6 +38,8 @@ pub(crate) fn propose(host: &mut dyn Host, action: Action, args: &[u8]) -> Resul
             "a proposal for this authorization is pending: approve or decline it first",
         ));
     }
+    // The proposer may also request a suspension, which needs no approval. An existing suspension
+    // is not an error.
     if guard.suspends == Some(true) {
         match changes::apply(host, Action::Suspend, args.clone(), &guard) {
             Err(refusal) if refusal.code != code::ALREADY_SUSPENDED => return Err(refusal),
@@ -82,10 +84,11 @@ pub(crate) fn approve(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     }
     let status =
         record::next_status(&current, pending.action, context.time_ms, pending.effective_ms)?;
-    let approved_ms = context.time_ms.max(first_day(&record::moments(host, &current)?).start_ms());
+    let default_effective_ms =
+        context.time_ms.max(first_day(&record::moments(host, &current)?).start_ms());
     let change = Change {
         action: pending.action,
-        effective_ms: pending.effective_ms.unwrap_or(approved_ms),
+        effective_ms: pending.effective_ms.unwrap_or(default_effective_ms),
         class: Some(pending.class),
         reference: pending.reference,
         proposed_by: Some(pending.proposed_by),

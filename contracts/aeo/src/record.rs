@@ -68,7 +68,7 @@ pub(crate) fn load_own_by_number(host: &dyn Host, number: &str) -> Result<Author
     load_own(host, &operator.unwrap_or(Hash::ZERO), number)
 }
 
-/// Refuses any change once the authorization is revoked, withdrawn or annulled.
+/// Refuses any change once a revocation, withdrawal or annulment has taken effect.
 pub(crate) fn check_not_ended(current: &Authorization, now_ms: u64) -> Result<()> {
     if current.status.is_terminal() && current.effective_ms <= now_ms {
         let message = format!(
@@ -109,7 +109,8 @@ pub(crate) fn next_status(
     }
 }
 
-/// Refuses a change that would take effect at or after a scheduled end.
+/// Refuses a change that would take effect at or after a scheduled end: a revocation, withdrawal or
+/// annulment, but not the expiry.
 pub(crate) fn check_before_end(current: &Authorization, effective_ms: u64) -> Result<()> {
     if current.status.is_terminal() && effective_ms >= current.effective_ms {
         let message = format!("the authorization is already {} at that time", current.status);

@@ -30,7 +30,9 @@ struct Version {
 /// the amendment.
 struct AmendmentPlanner<'a> {
     host: &'a dyn Host,
+    /// The authorization as last recorded, which may include changes that are not yet in effect.
     current: &'a Authorization,
+    /// The time line: one entry for each recorded transition.
     moments: &'a [Moment],
     now_ms: u64,
 }
@@ -199,11 +201,14 @@ impl AmendmentPlanner<'_> {
             version.terms.valid_until = terms.valid_until;
         }
         // A withdrawal of consent takes effect immediately, even if the new period starts later.
-        let now_ms = self.now_ms.max(first_day(self.moments).start_ms());
-        let old = self.version_at(now_ms)?.terms;
+        let consent_end_ms = self.now_ms.max(first_day(self.moments).start_ms());
+        let old = self.version_at(consent_end_ms)?.terms;
         if old.consent && !terms.consent {
-            let interim_versions =
-                self.versions_with_changes(now_ms, &old, &Terms { consent: false, ..old.clone() })?;
+            let interim_versions = self.versions_with_changes(
+                consent_end_ms,
+                &old,
+                &Terms { consent: false, ..old.clone() },
+            )?;
             versions.splice(
                 ..0,
                 interim_versions.into_iter().filter(|it| it.effective_ms < day.start_ms()),
@@ -228,6 +233,7 @@ impl AmendmentPlanner<'_> {
             ));
         }
         let first_ms = self.moments.iter().map(|it| it.effective_ms).min().unwrap_or(0);
+        // Passing `old` twice applies no change, so this lists the versions as they are.
         let mut earlier_versions = self.versions_with_changes(first_ms, old, old)?;
         let period_start_index = earlier_versions
             .iter()
@@ -308,6 +314,7 @@ impl AmendmentPlanner<'_> {
             );
         }
         record::check_not_ended(current, now_ms)?;
+        // The authorization has not ended, so only its expiry can have failed the status check.
         let has_expired = status_check.is_err();
         if end_ms(&terms) <= end_ms(&current.terms) {
             status_check?;

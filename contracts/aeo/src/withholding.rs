@@ -80,6 +80,7 @@ fn lift(host: &mut dyn Host, mut decision: Withholding, has_effective_time: bool
         let message = format!("the withholding began on {since}, so it cannot end before that day");
         return Err(Rejection::new(code::EFFECTIVE_TIME_OUT_OF_RANGE, message));
     }
+    // Without an effective time, a release cancels the extension from its start.
     if deciding.is_automatic() && !has_effective_time {
         decision.effective_ms = deciding.effective_ms;
     }
@@ -172,6 +173,8 @@ pub(crate) fn extend(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     }
     check_partner(host, party, &operator, Some(&mra))?;
     let extensions = keys::extensions(&source, party);
+    // Index the extension, so that lifting the source also ends it. The party's node lifts the
+    // extensions that exceed the limit.
     if source_period.is_open() && scan::all(host, &extensions).len() < MAX_LIFTED_TOGETHER {
         host.set(&extensions.with(operator.as_bytes()), &[]);
     }
@@ -286,8 +289,8 @@ pub(crate) fn mark_linked_to_withheld(host: &mut dyn Host, identifier: Hash) -> 
             operators.insert(alias.operator);
         }
     }
-    let is_withheld = |it: &&Hash| host.get(&keys::ever_withheld(it)).is_some();
-    let withheld = Vec::from_iter(operators.iter().filter(is_withheld));
+    let was_ever_withheld = |it: &&Hash| host.get(&keys::ever_withheld(it)).is_some();
+    let withheld = Vec::from_iter(operators.iter().filter(was_ever_withheld));
     for operator in &operators {
         let key = keys::linked_to_withheld(operator);
         let other = withheld.iter().find(|it| **it != operator);
@@ -377,6 +380,8 @@ fn periods_after(host: &dyn Host, lifting: &Withholding) -> Result<Vec<Period>> 
     Ok(periods)
 }
 
+/// Rejects the call if the party's log for this operator has changed since the caller read it.
+/// `expected_len` is the call's argument `follows`; `None` skips the check.
 fn check_log_length(
     host: &dyn Host,
     operator: &Hash,

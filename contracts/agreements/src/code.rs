@@ -9,7 +9,8 @@ pub const UNKNOWN_AGREEMENT: &str = "unknown-agreement";
 pub const NOT_A_PARTY: &str = "not-a-party";
 /// The member signed the agreement already.
 pub const ALREADY_SIGNED: &str = "already-signed";
-/// Under four-eyes approval, the person who initialled the agreement cannot also sign it.
+/// Under four-eyes approval, the person who initialled the agreement (gave the first approval)
+/// cannot also sign it.
 pub const SAME_PERSON: &str = "same-person";
 /// The member has not signed the agreement.
 pub const NOT_SIGNED: &str = "not-signed";

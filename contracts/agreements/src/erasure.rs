@@ -10,9 +10,9 @@ use precinto_protocol::agreements::{EraseCopies, EraseReplaced, ReplacedDestroye
 
 use crate::{code, keys};
 
-/// `erase-replaced`: orders the nodes to erase a record's replaced versions. The author's member
-/// must own the record. Has no effect unless the version bound `before` is higher than in the
-/// previous order.
+/// `erase-replaced`: orders the nodes to erase a record's replaced versions, those numbered below
+/// `before`. The author's member must own the record. A further order has no effect unless its
+/// `before` is higher.
 pub(crate) fn erase_replaced(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     let mut order: EraseReplaced = decode_args(args)?;
     let context = host.context();

@@ -65,7 +65,7 @@ pub(crate) fn check_terms(terms: &Terms) -> Result<()> {
 fn check_share(share: &Share) -> Result<()> {
     let Share { record_type, withheld, chapters, categories, aeo_types, aeo_roles } = share;
     let field = |name: &str| format!("terms.shares ({record_type}): {name}");
-    let (has_chapter, has_categories) = match record_type {
+    let (allows_chapter_filter, allows_category_filter) = match record_type {
         RecordType::ControlResult => (true, true),
         RecordType::ReferenceData => (false, true),
         RecordType::Aeo | RecordType::ReferenceTable | RecordType::Document => (false, false),
@@ -82,10 +82,12 @@ fn check_share(share: &Share) -> Result<()> {
     check_set(&field("categories"), 0, categories)?;
     check_set(&field("aeo_types"), 0, aeo_types)?;
     check_set(&field("aeo_roles"), 0, aeo_roles)?;
-    if !chapters.is_empty() && !has_chapter || !chapters.iter().all(|it| (1..=97).contains(it)) {
+    if !chapters.is_empty() && !allows_chapter_filter
+        || !chapters.iter().all(|it| (1..=97).contains(it))
+    {
         return Err(bad_argument(&field("chapters"), "must be 1 to 97; only for control results"));
     }
-    if !categories.is_empty() && !has_categories {
+    if !categories.is_empty() && !allows_category_filter {
         return Err(bad_argument(&field("categories"), "not allowed for this record type"));
     }
     if *record_type != RecordType::Aeo && !(aeo_types.is_empty() && aeo_roles.is_empty()) {

@@ -45,7 +45,7 @@ pub(crate) fn replaced_destructions(record: &RecordRef) -> Key {
     record_key(REPLACED_DESTROYED, record)
 }
 
-/// A member's order to erase its copies.
+/// A member's order to erase its copies of another member's records.
 pub(crate) fn erase_copies_order(holder: &str, order: &EraseCopies) -> Key {
     Key::new(COPIES).with(holder).with(&order.owner).with(EraseCopies::component(order.record))
 }

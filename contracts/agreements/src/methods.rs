@@ -66,9 +66,11 @@ fn sign_or_initial(host: &mut dyn Host, agreement: &mut Agreement) -> Result<&'s
         "your administration has already signed this agreement",
     )?;
     if needs_four_eyes {
-        let is_pending =
+        let has_unexpired_initials =
             party.initialled_ms.is_some_and(|it| now_ms < it.saturating_add(PENDING_FOR_MS));
-        let Some(first_signer) = host.read::<Person>(&initials_key)?.filter(|_| is_pending) else {
+        let Some(first_signer) =
+            host.read::<Person>(&initials_key)?.filter(|_| has_unexpired_initials)
+        else {
             host.write(&initials_key, &Person::of(author));
             party.initialled_ms = Some(now_ms);
             return Ok("initialled");

@@ -53,6 +53,7 @@ impl Kind for ControlResults {
         }
         check_set("facts.categories", 0, categories)?;
         let is_irregular = matches!(finding, Finding::Minor | Finding::Discrepancy);
+        // An irregular finding must have categories, and any other finding must have none.
         match is_irregular != categories.is_empty() {
             true => Ok(()),
             false => Err(bad_argument(

@@ -155,18 +155,21 @@ fn check_repetition(
     voucher: Option<u32>,
 ) -> Result<()> {
     let Move { movement, day, .. } = moved.movement;
-    // A member's first crossing of a day cannot be a duplicate, so skip the scan of the logs.
+    // A member's first crossing of a day cannot be a duplicate, unless it reuses a voucher.
+    // Without a voucher, the scan of the logs can therefore be skipped.
     if voucher.is_none()
         && host.get(&keys::daily_change(&carnet.digest, &moved.member, day)).is_none()
     {
         return Ok(());
     }
-    let mut duplicate = moved.clone();
+    // Search this carnet, then each carnet that it replaced. `as_recorded` is the new movement as
+    // the searched carnet would have recorded it.
+    let mut as_recorded = moved.clone();
     let mut next = Some(carnet.digest);
     while let Some(digest) = next {
-        duplicate.movement.carnet = digest;
+        as_recorded.movement.carnet = digest;
         let log = keys::movements(&digest);
-        let payload = cbor::encode(&duplicate);
+        let payload = cbor::encode(&as_recorded);
         let notes = load_notes(host, &digest)?;
         let movement_using_voucher = |note: &MovementNote| match *note {
             MovementNote::Voucher(number, used) if Some(used) == voucher => Some(number),

@@ -14,7 +14,8 @@ pub const DOCUMENT_REPLACED: &str = "document-replaced";
 /// The title was surrendered to the issuer, so the document can only be replaced.
 pub const DOCUMENT_SURRENDERED: &str = "document-surrendered";
 
-/// The document is not a document of title, so it has no holder.
+/// The document is not a document of title (one that gives the right to the goods), so it has no
+/// holder.
 pub const NO_TITLE: &str = "no-title";
 /// The transfer's number is not the next one, because the title was transferred in the meantime.
 pub const STALE_TRANSFER: &str = "stale-transfer";

@@ -37,6 +37,7 @@ pub(crate) fn replace(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
         && replaced.status == DocumentStatus::Revoked
         && replaced.replaced_by.is_none();
     if replaced.status != DocumentStatus::Surrendered && !is_revoked_carnet {
+        // This checks only the recorded status, so an expired document can be replaced.
         record::check_in_force(&replaced)?;
         if replaced.title.is_some() {
             return Err(Rejection::new(

@@ -31,7 +31,8 @@ pub(crate) fn issuer_index_entry(document: &Document) -> Key {
     issued_by(&document.issuer).with_u64(document.issued_ms).with(document.digest.as_bytes())
 }
 
-/// Prefix of the index entries for one holder's titles. `holder` is a public key.
+/// Prefix of the index entries for one holder's titles (transferable documents). `holder` is a
+/// public key.
 pub(crate) fn held_by(holder: &[u8; 32]) -> Key {
     Key::new(HELD).with(holder)
 }

@@ -66,7 +66,7 @@ pub(crate) fn issued(host: &dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     page_from_index(host, &keys::issued_by(&issuer), &after, limit)
 }
 
-/// `held`: a page of the documents whose title belongs to one holder.
+/// `held`: a page of the documents to which one holder has title (ownership).
 pub(crate) fn held(host: &dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     let HeldQuery { holder, after, limit } = decode_args(args)?;
     page_from_index(host, &keys::held_by(&holder), &after, limit)

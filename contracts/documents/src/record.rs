@@ -19,9 +19,9 @@ pub(crate) fn load(host: &dyn Host, digest: &Hash) -> Result<Document> {
 
 /// Loads a document, and checks that the author's member issued it.
 pub(crate) fn load_own(host: &dyn Host, digest: &Hash) -> Result<Document> {
-    let author = author(&host.context())?.member.clone();
+    let author_member = author(&host.context())?.member.clone();
     let document = load(host, digest)?;
-    if document.issuer != author {
+    if document.issuer != author_member {
         let message = format!("only the document's issuer, {}, may do this", document.issuer);
         return Err(Rejection::new(code::NOT_THE_ISSUER, message));
     }
@@ -42,7 +42,8 @@ pub(crate) fn check_in_force(document: &Document) -> Result<()> {
     Err(Rejection::new(code, message))
 }
 
-/// Stores the document, appends the change to its history and emits the event.
+/// Stores the document, appends the change to its history and emits the event. Returns the
+/// method's encoded result, which is `()`.
 pub(crate) fn store(
     host: &mut dyn Host,
     action: DocumentAction,

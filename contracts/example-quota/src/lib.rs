@@ -55,7 +55,8 @@ fn draw(host: &mut dyn Host, (name, kilograms): (&str, u64)) -> Result<u64> {
         return Err(Rejection::new("quota-exceeded", format!("only {before} kg are left")));
     };
     host.write(&key(name)?, &after);
-    // The member comes from the transaction's signature. Arguments could name any member.
+    // Take the member from the transaction's signature, because a caller could put any member into
+    // the arguments.
     let member = author(&host.context())?.member.clone();
     host.publish("quota.drawn", &(name, member, kilograms));
     Ok(after)

@@ -24,8 +24,8 @@ pub(crate) fn read(host: &dyn Host, id: &KeyId) -> Result<Option<Identity>> {
 /// Stores a new identity, and adds it to its member's index.
 pub(crate) fn add(host: &mut dyn Host, identity: &Identity) -> Result<()> {
     let id = KeyId::of(&identity.public_key);
-    let index = key_or_rejection(RegistryKey::member_identity(&identity.member, &id))?;
-    host.write(&Key::from(&index), &identity.roles);
+    let index_key = key_or_rejection(RegistryKey::member_identity(&identity.member, &id))?;
+    host.write(&Key::from(&index_key), &identity.roles);
     store_change(host, identity, "enrol");
     Ok(())
 }

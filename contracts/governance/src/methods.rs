@@ -92,7 +92,7 @@ pub(crate) fn rotate(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     let args: Rotate = decode_args(args)?;
     let context = host.context();
     let now_ms = context.time_ms;
-    let mut old = load_active_identity(host, &context, &args.old)?;
+    let mut old = load_unrevoked_identity(host, &context, &args.old)?;
     if old.roles.contains(&Role::Node) {
         return Err(Rejection::new(
             code::NODE_IDENTITY,
@@ -139,7 +139,7 @@ pub(crate) fn revoke(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
             "must be a code of 1 to 64 lower-case letters, digits and hyphens",
         ));
     }
-    let mut identity = load_active_identity(host, &context, &args.key_id)?;
+    let mut identity = load_unrevoked_identity(host, &context, &args.key_id)?;
     identity.status = IdentityStatus::Revoked { at_ms: context.time_ms };
     identities::store_change(host, &identity, "revoke");
     if identity.roles.contains(&Role::Admin) {
@@ -184,9 +184,11 @@ pub(crate) fn add_identity(host: &mut dyn Host, identity: &Identity) -> Result<(
             "must be in the future and after valid_from_ms",
         ));
     }
-    let is_permanent = identity.valid_until_ms == NO_END_MS
+    let is_permanent_admin_or_node_key = identity.valid_until_ms == NO_END_MS
         && identity.roles.iter().any(|role| matches!(role, Role::Admin | Role::Node));
-    if !is_permanent && identity.valid_until_ms - identity.valid_from_ms > MAX_VALIDITY_MS {
+    if !is_permanent_admin_or_node_key
+        && identity.valid_until_ms - identity.valid_from_ms > MAX_VALIDITY_MS
+    {
         return Err(bad_argument(
             "valid_until_ms",
             "must be at most five years after the start of validity",
@@ -202,7 +204,7 @@ pub(crate) fn add_identity(host: &mut dyn Host, identity: &Identity) -> Result<(
 }
 
 /// Loads the identity of a key, which must belong to the author's member and must not be revoked.
-fn load_active_identity(host: &dyn Host, context: &CallContext, id: &KeyId) -> Result<Identity> {
+fn load_unrevoked_identity(host: &dyn Host, context: &CallContext, id: &KeyId) -> Result<Identity> {
     let member = &author(context)?.member;
     let identity = identities::read(host, id)?.filter(|identity| identity.member == *member);
     let identity = identity.ok_or_else(|| {

@@ -15,9 +15,9 @@ use crate::{methods::code, scan};
 /// the evidence, because the signatures in it prove the misconduct.
 pub(crate) fn report(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     let evidence: Evidence = decode_args(args)?;
-    let log = Key::from(&RegistryKey::misconduct(evidence.node));
+    let log_key = Key::from(&RegistryKey::misconduct(evidence.node));
     let misconduct = evidence.misconduct.code();
-    for entry in (0..host.log_len(&log)).filter_map(|index| host.log_read(&log, index)) {
+    for entry in (0..host.log_len(&log_key)).filter_map(|index| host.log_read(&log_key, index)) {
         if decode_stored::<Evidence>(&entry.payload)?.misconduct.code() == misconduct {
             let message = format!("node {}: {misconduct} is already recorded", evidence.node);
             return Err(Rejection::new(code::ALREADY_REPORTED, message));
@@ -34,7 +34,7 @@ pub(crate) fn report(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     let accused = accused.ok_or_else(|| {
         Rejection::new(code::BAD_EVIDENCE, "the signing key belongs to no node of this channel")
     })?;
-    host.append(&log, &evidence);
+    host.append(&log_key, &evidence);
     let event = MisconductEvent {
         node: accused.id,
         member: accused.member.clone(),

@@ -39,6 +39,7 @@ pub(crate) fn replace(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     let successor = &args.successor;
     let mut old_node = nodes.active_node_of(&member, successor.replaces)?;
     check_successor(&nodes, successor)?;
+    // Refuse an id or an address that a pending proposal would register.
     proposals::check_unclaimed(host, successor.id, &successor.addresses)?;
     check_key_possession(host, &context, &args)?;
     nodes.check_no_change_pending()?;

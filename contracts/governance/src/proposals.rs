@@ -29,6 +29,7 @@ pub(crate) fn propose(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     let context = host.context();
     let member = author(&context)?.member.clone();
     let mut pending = pending_proposals(host)?;
+    // Despite its name, the limit counts accepted proposals as well as open ones.
     if pending.iter().filter(|(_, proposer)| *proposer == member).count() >= MAX_OPEN_PER_MEMBER {
         let message = format!(
             "your administration has {MAX_OPEN_PER_MEMBER} undecided proposals: withdraw one first"
@@ -211,6 +212,7 @@ fn check_keys_are_new(host: &dyn Host, proposal: &Proposal) -> Result<()> {
         } else {
             None
         };
+        // `successor` describes the new node, whether or not it replaces another node.
         for key in action
             .new_nodes()
             .iter()

@@ -36,6 +36,7 @@ pub(crate) fn call(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     if request.expires_ms <= now_ms || request.expires_ms - now_ms > MAX_ROOT_CALL_MS {
         return refuse("the request has expired, or expires more than 31 days from now".into());
     }
+    // `possession` is a signature by the new key, which proves that the caller holds that key.
     methods::check_possession(host, "key", &request.key, &digest, &possession)?;
     let action = match request.change {
         RootChange::RotateRoot => {

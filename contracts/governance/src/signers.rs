@@ -56,6 +56,7 @@ pub(crate) fn mark_new_members_awaited(
     before: &Configuration,
     after: &Configuration,
 ) -> Result<()> {
+    // Before this protocol version, a new member enters the signer set without waiting.
     if after.protocol < REPAIRABLE_VERSION {
         return Ok(());
     }
@@ -87,9 +88,11 @@ pub(crate) fn check_sealable_without(host: &dyn Host, leaving: NodeId) -> Result
     let signers = &configuration.signers;
     let sealing_count = configuration.sealing_members(|_| true).len();
     let remaining_count = configuration.sealing_members(|node| node != leaving).len();
-    let is_needed = remaining_count < sealing_count && remaining_count < signers.majority();
+    let is_needed_for_majority =
+        remaining_count < sealing_count && remaining_count < signers.majority();
     let has_root_keys = signers.nodes().count() < signers.signers.len();
-    if has_root_keys && sealing_count < signers.members() && is_needed {
+    let has_member_without_signing_node = sealing_count < signers.members();
+    if has_root_keys && has_member_without_signing_node && is_needed_for_majority {
         let message = "the previous change of signers is not sealed yet, and its seal needs this node: see `precinto status`";
         return Err(Rejection::new(code::CHANGE_PENDING, message));
     }

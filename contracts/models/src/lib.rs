@@ -8,8 +8,8 @@
 //! (absent) ---------> candidate ----------> active -----------------------------------> retired
 //!                                              ^--------------------- activate -----------'
 //! ```
-//! A model that runs outside the nodes is never active: `approve` makes it a candidate with an
-//! approver.
+//! A model that runs outside the nodes is never active: `approve` records its approver, and sets or
+//! keeps the status `candidate`.
 //!
 //! Methods: `notarize`, `activate`, `approve`, `retire`, `withdraw`. Queries: `record`, `history`,
 //! `list`, `reason`.
@@ -91,6 +91,7 @@ impl Kind for Models {
     }
 }
 
+/// `notarize`: registers a model as a candidate, and stores its author for the four-eyes check.
 fn register(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     let Notarize::<ModelFacts> { id, .. } = decode_args(args)?;
     let output = notary::call::<Models>(host, "notarize", args)?;

@@ -12,12 +12,12 @@ pub(crate) fn records(member: Option<&MemberId>) -> Key {
     with_member(Key::new(RECORD), member)
 }
 
-/// The newest version of a record.
+/// Key of a record's newest version.
 pub(crate) fn record(member: &str, id: &RecordId) -> Key {
     Key::new(RECORD).with(member).with(id.0)
 }
 
-/// The record log of all versions of a record.
+/// Key of the append-only log of all versions of a record.
 pub(crate) fn history(member: &str, id: &RecordId) -> Key {
     Key::new(HISTORY).with(member).with(id.0)
 }
@@ -27,7 +27,7 @@ pub(crate) fn tagged(tag: &Hash, member: Option<&MemberId>) -> Key {
     with_member(Key::new(TAG).with(tag.as_bytes()), member)
 }
 
-/// A record in the index by tag.
+/// Key of a record's entry in the index of lookup tags.
 pub(crate) fn tag(tag: &Hash, member: &str, id: &RecordId) -> Key {
     tagged(tag, None).with(member).with(id.0)
 }

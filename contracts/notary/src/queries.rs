@@ -52,7 +52,7 @@ fn history(host: &dyn Host, args: &[u8]) -> Result<Vec<u8>> {
 /// `tagged`: a page of the records with a tag.
 fn tagged<K: Kind>(host: &dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     let TaggedQuery { tag, member, after, limit } = decode_args(args)?;
-    check_owner(member.as_ref())?;
+    check_member_filter(member.as_ref())?;
     let prefix = keys::tagged(&tag, member.as_ref());
     let (entries, next) = scan::page(host, &prefix, &after, page_size(limit)?)?;
     let newest = entries.iter().map(|(index_key, _)| {
@@ -66,7 +66,7 @@ fn tagged<K: Kind>(host: &dyn Host, args: &[u8]) -> Result<Vec<u8>> {
 /// `list`: a page of all records, or of one member's.
 fn list<K: Kind>(host: &dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     let ListQuery { member, after, limit } = decode_args(args)?;
-    check_owner(member.as_ref())?;
+    check_member_filter(member.as_ref())?;
     let prefix = keys::records(member.as_ref());
     let (entries, next) = scan::page(host, &prefix, &after, page_size(limit)?)?;
     let items: Result<Vec<Version<K::Facts>>> =
@@ -74,6 +74,6 @@ fn list<K: Kind>(host: &dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     encode_result(&RecordPage { items: items?, next })
 }
 
-fn check_owner(member: Option<&MemberId>) -> Result<()> {
+fn check_member_filter(member: Option<&MemberId>) -> Result<()> {
     member.map_or(Ok(()), |member| check_member("member", member))
 }

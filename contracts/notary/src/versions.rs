@@ -29,7 +29,7 @@ enum Change {
     Agreed,
     /// The owner withdrew the record.
     Withdrawn,
-    /// Only the facts changed. Holds the name of the event.
+    /// Only the public facts changed, not the commitment. Holds the name of the event.
     Restated(&'static str),
 }
 
@@ -274,7 +274,7 @@ fn add_version<K: Kind>(
     check_approval(context, approved_by)?;
     K::check(&facts, context)?;
     let member = &author(context)?.member;
-    let (number, old_tags) =
+    let (previous_number, old_tags) =
         previous.map_or((0, Vec::new()), |previous| (previous.number, previous.tags));
     for tag in old_tags.iter().filter(|tag| !tags.contains(tag)) {
         host.remove(&keys::tag(tag, member, &id));
@@ -285,7 +285,7 @@ fn add_version<K: Kind>(
     let version = Version {
         member: member.clone(),
         id,
-        number: number + 1,
+        number: previous_number + 1,
         commitment,
         schema,
         tags,

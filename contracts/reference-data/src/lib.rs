@@ -61,7 +61,7 @@ fn mark_agreed(facts: &mut ReferenceFacts) -> Result<()> {
     Ok(())
 }
 
-/// The record has no annotations.
+/// Rejection code of `agree` for a record that has no annotations.
 pub const NOT_ANNOTATED: &str = "not-annotated";
 
 precinto_contract::export_contract!(ReferenceData);

@@ -24,8 +24,8 @@ pub(crate) fn check_edition(edition: &Edition, now_ms: u64) -> Result<()> {
     if !(1..=MAX_LABEL_BYTES).contains(&label.len()) || !printable {
         return Err(bad_argument("label", "must be 1 to 32 printable ASCII characters"));
     }
-    let last_ms = now_ms + u64::from(MAX_DAYS_AHEAD) * DAY_MS;
-    if edition.effective > Date::LAST || edition.effective.start_ms() > last_ms {
+    let latest_allowed_ms = now_ms + u64::from(MAX_DAYS_AHEAD) * DAY_MS;
+    if edition.effective > Date::LAST || edition.effective.start_ms() > latest_allowed_ms {
         return Err(bad_argument(
             "effective",
             "must be at most ten years ahead (days since 1970-01-01)",

@@ -9,7 +9,7 @@
 //!
 //! ```text
 //! published:  #0 from 1 January,  #1 from 1 March,  #2 from 1 January (corrects #0)
-//! in force:   January, February: #2 (before it was published: #0);  since March: #1
+//! in force:   January, February: #2 (#0 until #2 was published);  from March: #1
 //! ```
 //!
 //! Methods: `publish`, `withdraw` (tables of the caller's member), `publish-common`,
@@ -48,11 +48,11 @@ pub struct ReferenceTables;
 
 impl Contract for ReferenceTables {
     fn call(host: &mut dyn Host, method: &str, args: &[u8]) -> Result<Vec<u8>> {
-        let author = author(&host.context())?.member.clone();
+        let member = author(&host.context())?.member.clone();
         match method {
-            "publish" => methods::publish(host, author, args),
+            "publish" => methods::publish(host, member, args),
             "publish-common" => methods::publish(host, COMMON.into(), args),
-            "withdraw" => methods::withdraw(host, author, args),
+            "withdraw" => methods::withdraw(host, member, args),
             "withdraw-common" => methods::withdraw(host, COMMON.into(), args),
             other => Err(Rejection::unknown_method(other)),
         }

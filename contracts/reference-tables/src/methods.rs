@@ -35,6 +35,7 @@ pub(crate) fn publish(host: &mut dyn Host, owner: MemberId, args: &[u8]) -> Resu
             return Err(Rejection::new(code::ALREADY_PUBLISHED, message));
         }
     }
+    // The version's number is the index that it will have in the history log.
     let number = host.log_len(&keys::history(&owner, &name));
     let index_key = keys::tables_with_digest(&edition.digest).with(&owner).with(&name);
     host.write(&index_key, &(edition.effective, number));

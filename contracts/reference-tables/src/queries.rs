@@ -35,6 +35,7 @@ pub(crate) fn in_force(host: &dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     let day = day.unwrap_or(Date::of_ms(now_ms));
     let known_ms = known_ms.unwrap_or(now_ms);
     let versions = keys::versions(&owner, &name);
+    // Keys sort by day, latest first, so the scan starts at `day` and moves to earlier days.
     let mut after = keys::versions_on_day(&owner, &name, day);
     for _ in 0..MAX_SCANNED_VERSIONS / SCAN_PAGE_SIZE as usize {
         let page = host.scan(&versions, Some(&after), SCAN_PAGE_SIZE);

@@ -1,6 +1,6 @@
-//! The contract `table-details`: commitments to the descriptions of table versions, through which
-//! partners get the tables' files. The contract `reference-tables` determines which version is in
-//! force.
+//! The contract `table-details`: commitments to the descriptions of table versions. Each
+//! description is a private record, and partners get the table's file with that record. The
+//! contract `reference-tables` determines which version is in force.
 //!
 //! [`notary`] implements the versioning. A record's public facts are its [`TableFacts`]. Methods:
 //! `notarize`, `correct`, `withdraw`. Queries: `record`, `history`, `tagged`, `list`.

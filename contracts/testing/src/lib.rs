@@ -125,7 +125,12 @@ impl Built {
     pub fn query_fuel(&self, ledger: &mut MockLedger, input: &ContractInput) -> u64 {
         let last_context = ledger.host().call_context().clone();
         let context = CallContext { transaction: None, signers: Vec::new(), ..last_context };
-        self.fuel(ledger.host().next_call(context, true), precinto_vm::EntryPoint::Query, input)
+        let read_only = true;
+        self.fuel(
+            ledger.host().next_call(context, read_only),
+            precinto_vm::EntryPoint::Query,
+            input,
+        )
     }
 
     /// Returns the fuel that a call by `signers` would use, without changing the ledger. The ledger
@@ -141,7 +146,8 @@ impl Built {
     ) -> u64 {
         let last_context = ledger.host().call_context().clone();
         let context = CallContext { signers: signers.into(), ..last_context };
-        self.fuel(ledger.host().next_call(context, false), precinto_vm::EntryPoint::Call, input)
+        let read_only = false;
+        self.fuel(ledger.host().next_call(context, read_only), precinto_vm::EntryPoint::Call, input)
     }
 
     fn fuel(

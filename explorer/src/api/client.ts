@@ -52,7 +52,7 @@ api.use({
   },
 });
 
-/** The start of the node's outage according to its last response, as Unix time in milliseconds. */
+/** The time at which the node was cut off, according to its last successful response; Unix time in milliseconds. */
 export let cutOffSince: number | undefined;
 
 /**
@@ -123,7 +123,7 @@ const FAULT_CAUSES: Record<string, string> = { missing: "required", "check-digit
 /** Returns the result of filing one record, and throws if the node refused the record. */
 export function requireFiled(result: Schemas["FilingAnswer"] | undefined): Schemas["FilingAnswer"] {
   if (!result) throw new ApiError("internal");
-  const faults = result.faults?.map((it) => `${it.pointer} ${it.hint}`).join("; ");
+  const faultsText = result.faults?.map((it) => `${it.pointer} ${it.hint}`).join("; ");
   const [fault] = result.faults ?? [];
   // A form field is named after the last segment of its JSON pointer. The exception is an identifier's `value`, whose
   // form field is named `identifier`.
@@ -133,9 +133,9 @@ export function requireFiled(result: Schemas["FilingAnswer"] | undefined): Schem
     .at(-1);
   const fieldError = { field, cause: fault && (FAULT_CAUSES[fault.code] ?? fault.code) };
   if (result.error)
-    throw new ApiError(result.error.code, faults || result.error.detail, result.error.hint, false, fieldError);
+    throw new ApiError(result.error.code, faultsText || result.error.detail, result.error.hint, false, fieldError);
   // If a document fails validation, the response has `faults` but no `error`.
-  if (result.outcome === "refused") throw new ApiError("invalid-field", faults, "", false, fieldError);
+  if (result.outcome === "refused") throw new ApiError("invalid-field", faultsText, "", false, fieldError);
   if (result.transaction) requireCommitted(result.transaction);
   return result;
 }

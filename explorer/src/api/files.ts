@@ -33,7 +33,7 @@ export async function upload(
 ): Promise<void> {
   for (let chunk = 0; chunk * CHUNK_BYTES < file.size;) {
     const bytes = await file.slice(chunk * CHUNK_BYTES, (chunk + 1) * CHUNK_BYTES).arrayBuffer();
-    const { chunks, complete } = await ok(
+    const { chunks: storedChunkCount, complete } = await ok(
       api.PUT("/v1/files/{sha256}/{chunk}", {
         params: { path: { sha256: digest, chunk }, query: { bytes: file.size } },
         headers: { "Content-Type": "application/octet-stream" },
@@ -42,7 +42,7 @@ export async function upload(
         signal,
       }),
     );
-    chunk = complete ? Infinity : Math.max(chunk + 1, chunks);
+    chunk = complete ? Infinity : Math.max(chunk + 1, storedChunkCount);
     onProgress(Math.min(chunk * CHUNK_BYTES, file.size));
   }
 }

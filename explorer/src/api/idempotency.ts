@@ -6,7 +6,7 @@ const RETRY_DELAYS_MS = [300, 1000, 3000];
 /** The timeout of the request that reads how long the node remembers idempotency keys. */
 const PROBE_TIMEOUT_MS = 5000;
 
-/** The writes to the ledger that have no parameter `wait`. */
+/** Matches the governance writes. All other writes to the ledger are recognized by their parameter `wait`. */
 const GOVERNANCE_PATH = /\/v1\/proposals(\/\d+\/\w+)?$/;
 
 /**
@@ -27,6 +27,7 @@ export async function fetchIdempotent(request: Request, baseUrl: string): Promis
     if (retentionMs === undefined) continue;
     if (retentionMs <= Date.now() - startedMs || request.signal.aborted) break;
     const response = await fetch(request.clone()).catch(() => undefined);
+    // A server error, or a refusal of the session, role or rate, says nothing about the first attempt.
     if (response && response.status < 500 && ![401, 403, 429].includes(response.status)) return response;
   }
   return firstAttempt;

@@ -36,6 +36,7 @@ const POLL_DELAYS_MS = [2_000, 10_000, 60_000];
 /** The minimum time between two polls, even if events keep arriving. */
 const MIN_POLL_INTERVAL_MS = 10_000;
 
+/** The data that shows whether a query is up to date. A head is the height and time of the newest known block. */
 interface Freshness {
   /** The ledger's head when the last request started. */
   headAtLastRequest: Head;

@@ -180,8 +180,8 @@ const DEADLINE_FIELD = /^(changes|effective|expires|not_before|valid_from|\w*unt
 export function nextDeadline(data: unknown, since: number): number {
   if (typeof data !== "object" || !data || ArrayBuffer.isView(data)) return Infinity;
   return Object.entries(data).reduce((first, [name, value]: [string, unknown]) => {
-    // In an object that also has `known_ms`, `effective_ms` is the time of the query and not a deadline.
     const isUpcoming = typeof value === "number" && value >= since && DEADLINE_FIELD.test(name);
+    // In an object that also has `known_ms`, `effective_ms` is the time of the query and not a deadline.
     const isDeadline = isUpcoming && !(name === "effective_ms" && "known_ms" in data);
     return Math.min(first, isDeadline ? value : nextDeadline(value, since));
   }, Infinity);

@@ -5,10 +5,12 @@ import { api, ApiError, ok } from "./client";
 
 const CALLBACK_PATH = "/sso/callback";
 const ATTEMPT_KEY = "sso-attempt";
+/** Request options that address the node itself, without the path prefix of a channel. */
 const NODE_SCOPE = { baseUrl: location.origin };
 
 /** The login that this tab started. */
 interface Attempt {
+  /** The OAuth parameter `state`, which the provider repeats in its callback. */
   state: string | null;
   /** The page to return to. */
   path: string;

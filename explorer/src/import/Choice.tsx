@@ -19,8 +19,8 @@ interface Props {
 /** A drop-down list of codes for a table cell. The current value is offered even if `options` does not contain it. */
 export function CodeSelect({ label, options, value, isClearable, onChange }: Props): ReactElement {
   const t = useText("import", "common");
+  const isUnlisted = value !== undefined && !options.some(([code]) => code === value);
   // Each option value is a code prefixed with "=", so that the empty code differs from "nothing chosen".
-  const isListed = value === undefined || options.some(([code]) => code === value);
   return (
     <select
       aria-label={label}
@@ -28,7 +28,7 @@ export function CodeSelect({ label, options, value, isClearable, onChange }: Pro
       onChange={({ target }) => onChange(target.value ? target.value.slice(1) : undefined)}
     >
       {(isClearable || value === undefined) && <option value="">{t("choose")}</option>}
-      {!isListed && <option value={`=${value}`}>{value || t("leaveEmpty")}</option>}
+      {isUnlisted && <option value={`=${value}`}>{value || t("leaveEmpty")}</option>}
       {options.map(([code, text]) => (
         <option key={code} value={`=${code}`}>
           {text || code}

@@ -37,6 +37,7 @@ export function Columns({ kind, outdatedField, onChange, children, ...state }: P
   const words = useFieldWords(kind);
   const cause = useCause();
   const [editedField, setEditedField] = useState<string>();
+  // The names of the columns that need review, or that needed it earlier.
   const [reviewNames, setReviewNames] = useState<string[]>([]);
   const { mapping, previewMapping, preview } = state;
   const columns = fileColumns(state);
@@ -60,7 +61,7 @@ export function Columns({ kind, outdatedField, onChange, children, ...state }: P
   }
 
   function fieldSelect(column: FileColumn, source: Source | undefined, index: number): ReactElement {
-    const isShared = sourcesUsing(column).length > 1;
+    const hasSeveralFields = sourcesUsing(column).length > 1;
     // A field that the user has mapped to another column is disabled. The arrow keys select every option that they
     // pass, and would otherwise overwrite that mapping.
     const isTaken = (it: Source): boolean => it !== source && it.columns.length > 0 && !!ruleOf(mapping, it.field);
@@ -82,8 +83,8 @@ export function Columns({ kind, outdatedField, onChange, children, ...state }: P
           value={source?.field ?? (column.isIgnored ? IGNORED : "")}
           onChange={(it) => assign(column, source, it.target.value)}
         >
-          {(!source || isShared) && <option value="">{t("noColumn")}</option>}
-          {!isShared && <option value={IGNORED}>{t("notRead")}</option>}
+          {(!source || hasSeveralFields) && <option value="">{t("noColumn")}</option>}
+          {!hasSeveralFields && <option value={IGNORED}>{t("notRead")}</option>}
           {group(t("requiredFields"), true)}
           {group(t("optionalFields"), false)}
         </select>

@@ -19,6 +19,7 @@ import type { PreviewRow } from "./reading";
 /** The preview options that carry the officer's decisions. Each is a list of authorization numbers. */
 const DECISIONS = ["keep_suspended", "reinstate"] as const;
 
+/** Returns a row's authorization number. `understood` holds the values that the node parsed from the row. */
 const numberOf = (row: PreviewRow): string => row.understood?.number ?? "";
 
 /**

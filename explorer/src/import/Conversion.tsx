@@ -116,6 +116,7 @@ export function Conversion({ title, values, choices, otherFields, onChange, onCl
       {joinedColumns.length > 0 && (
         <>
           <Row>
+            {/* One select for each column after the first, and an empty one for adding a column. */}
             {joinedColumns.map((_, index) => joinedColumnSelect(index + 1))}
             {rule.columns && (
               <Input label={t("rule.join")} value={rule.join ?? " "} onChange={(join) => setRule({ ...rule, join })} />

@@ -4,6 +4,7 @@ import { useText } from "../text";
 import { Check, Checks, Input, type Options, Select } from "../ui/fields";
 import { useOptionLabel } from "./causes";
 
+/** The value that the user chose for an option; undefined if the option is not set. */
 export type Answer = string | number | boolean | string[] | undefined;
 
 /** The options that have a fixed set of values. Maps each option to the message key prefix of its value labels. */

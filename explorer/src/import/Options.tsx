@@ -32,10 +32,10 @@ const PROMPTED_OPTIONS = ["typed_dates", "typed_numbers", "harmless"] as const;
 export function Options(props: Props & { kind: MappedKind; errors: RowError[]; children: ReactNode }): ReactElement {
   const { kind, errors, mapping, onChange, children } = props;
   const t = useText("import");
-  const causes = useText("rowErrors");
+  const rowErrorText = useText("rowErrors");
   function errorOf(option: string): string | undefined {
-    const first = errors.find((it) => it.remedy?.option === option && causes.has(it.code ?? ""));
-    return first && `${t("line")} ${first.line}: ${causes(first.code as Key<"rowErrors">)}`;
+    const first = errors.find((it) => it.remedy?.option === option && rowErrorText.has(it.code ?? ""));
+    return first && `${t("line")} ${first.line}: ${rowErrorText(first.code as Key<"rowErrors">)}`;
   }
   const field = (option: Exclude<keyof Mapping, "fields">): ReactElement => (
     <OptionField

@@ -28,9 +28,9 @@ export function OtherFields({ sources, columns, words, conversionButton, onChang
   // Fields that the user has added or edited here stay in the table, so that their controls keep the focus.
   const [pinned, setPinned] = useState<string[]>([]);
   const pin = (field: string): void => setPinned([...new Set([...pinned, field])]);
-  const isFilled = (it: Source): boolean => it.columns.length > 0 && it.columns.length === columnsOf(it.rule).length;
+  const isFromFile = (it: Source): boolean => it.columns.length > 0 && it.columns.length === columnsOf(it.rule).length;
   const isListed = (it: Source): boolean =>
-    pinned.includes(it.field) || (!isFilled(it) && (it.isRequired || !!it.rule));
+    pinned.includes(it.field) || (!isFromFile(it) && (it.isRequired || !!it.rule));
   const listedSources = sources.filter(isListed);
   const addableSources = sources.filter((it) => !it.rule && !isListed(it));
 
@@ -118,8 +118,8 @@ export function OtherFields({ sources, columns, words, conversionButton, onChang
     const missingColumn = columnsOf(rule).find((name) => !columns.some((it) => isNamed(it, name)));
     function choose(name: string): void {
       pin(field);
-      const steps = columnsOf(rule).length > 0 ? rule : {};
-      onChange(field, name ? { ...steps, columns: undefined, join: undefined, column: name } : undefined);
+      const keptRule = columnsOf(rule).length > 0 ? rule : {};
+      onChange(field, name ? { ...keptRule, columns: undefined, join: undefined, column: name } : undefined);
     }
     return (
       <select

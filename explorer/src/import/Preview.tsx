@@ -121,6 +121,7 @@ export function Preview({
   const unknownColumns = rows.some((it) => it.verdict === "new") ? unknown : [];
   const tasks = useMemo(() => planTasks(reading, restore), [reading, restore]);
   const writeCount = countRows(tasks.filter(isPending));
+  // Each row has one task. The remaining tasks suspend authorizations that are missing from the file.
   const suspensionCount = tasks.length - rows.length;
   const omittedCount = countRows(tasks.filter((it) => it.omitted && !isPending(it)));
   const earlierCount = countRows(rows.filter((it) => repeatsEarlierVersion(it) && !isBad(it)));
@@ -377,6 +378,7 @@ function useAuthorizationColumns(): PreviewColumn[] {
 }
 
 const MAX_GOODS_SHOWN = 3;
+/** Matches the fields that the fixed columns of the preview already show. */
 const SHOWN_FIELDS = /^(reference|controlled|result|lines\/(hs|origin|netmass|value\/.*))$/;
 const documentOf = (row: PreviewRow): JsonObject => (row.document ?? {}) as JsonObject;
 

@@ -40,6 +40,7 @@ export function questionsOf(problems: (ImportProblem | Error | null | undefined)
         ? problem instanceof ApiError && { detail: "", remedy: problem.fieldError.remedy }
         : problem;
     if (!candidate || !candidate.remedy || COLUMN_STEP_OPTIONS.includes(candidate.remedy.option)) continue;
+    // `all` means that the option takes all of the `values`, not just one.
     const { option, values, all } = candidate.remedy;
     const existing = questions.get(option);
     if (!existing) questions.set(option, { ...candidate, remedy: candidate.remedy });
@@ -80,9 +81,9 @@ export function Questions({ questions, answers, proposed = [], onChange }: Props
   const labelOf = useOptionLabel();
   const [earlierQuestions, setEarlierQuestions] = useState<Question[]>([]);
   const valueOf = ({ remedy }: Question): Answer => (answers as Answers)[remedy.option];
-  const isOpen = ({ remedy }: Question): boolean => questions.some((it) => it.remedy.option === remedy.option);
+  const isStillAsked = ({ remedy }: Question): boolean => questions.some((it) => it.remedy.option === remedy.option);
   const shown = questionsOf([
-    ...earlierQuestions.filter((it) => valueOf(it) !== undefined || isOpen(it)),
+    ...earlierQuestions.filter((it) => valueOf(it) !== undefined || isStillAsked(it)),
     ...questions,
   ]);
   function title({ code = "", remedy }: Question): string | false {

@@ -57,9 +57,9 @@ interface PreviewState extends Settings {
   reading: FilePreview;
 }
 
-const SWITCHES = ["accept_irregular_rfc", "restore"] as const;
+const BOOLEAN_SWITCHES = ["accept_irregular_rfc", "restore"] as const;
 const REQUEST_OPTIONS: string[] = [
-  ...SWITCHES,
+  ...BOOLEAN_SWITCHES,
   "first_day",
   "suspend_missing",
   "expect_missing",
@@ -92,6 +92,7 @@ function ColumnProblem({ kind, reading }: { kind: RowKind; reading: FilePreview 
 export default function RowImport({ kind, listPath }: { kind: RowKind; listPath: string }): ReactElement {
   const t = useText("import", "common");
   const statusText = useText("importStatuses");
+  // `useDraft` stores the user's input in the tab. It is unrelated to `draft` below, the node's proposed mapping.
   const stored = useDraft(`import:${kind}`, INITIAL);
   const { mapping } = stored.value;
   // `statuses` is the reason class for status changes, or undefined if the rows must not change any status. It is not
@@ -268,7 +269,7 @@ export default function RowImport({ kind, listPath }: { kind: RowKind; listPath:
                     onChange={changeMapping}
                   >
                     {kind === "authorizations" &&
-                      SWITCHES.map((option) => (
+                      BOOLEAN_SWITCHES.map((option) => (
                         <OptionField
                           key={option}
                           option={option}

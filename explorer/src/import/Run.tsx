@@ -50,16 +50,16 @@ export function Run({ kind, reading, restore, readAgain, listPath, onRestart }: 
   const run = useCallback(
     async (compareFirst?: () => Promise<FilePreview>): Promise<void> => {
       const { signal } = (controller.current = new AbortController());
-      const report = (running: boolean, error?: Error): void =>
+      const updateProgress = (running: boolean, error?: Error): void =>
         setState({ pendingCount: countRows(tasks.filter(isPending)), running, error });
       try {
-        report(true);
+        updateProgress(true);
         if (compareFirst && tasks.some((it) => it.request ?? it.status?.request))
           reconcile(tasks, await compareFirst());
-        await writeTasks(kind, tasks, signal, () => report(true));
-        report(false);
+        await writeTasks(kind, tasks, signal, () => updateProgress(true));
+        updateProgress(false);
       } catch (error) {
-        report(false, error as Error);
+        updateProgress(false, error as Error);
       }
     },
     [kind, tasks],

@@ -46,6 +46,7 @@ export function SavedMappings({ kind, mapping, onChange }: Props): ReactElement 
   const query = useQuery({ queryKey, queryFn: () => ok(api.GET("/v1/mappings/{kind}", { params })), gcTime: 0 });
   const savedMappings = query.data?.mappings.toSorted((a, b) => a.name.localeCompare(b.name, locale)) ?? [];
   const [chosenName, setChosenName] = useState("");
+  // The open dialog: "save", or the mapping whose deletion the user must confirm.
   const [dialog, setDialog] = useState<"save" | SavedMapping>();
   const [name, setName] = useState("");
   /** The version that this page last loaded or saved. Overwriting any other version needs a confirmation. */
@@ -73,7 +74,7 @@ export function SavedMappings({ kind, mapping, onChange }: Props): ReactElement 
 
   /**
    * Awaits a change, and returns the updated list of mappings. After a version conflict, shows the stored version and
-   * throws.
+   * throws. Returns undefined if the conflict arose because the mapping no longer exists.
    */
   async function send(name: string, request: Promise<Schemas["MappingsAnswer"]>): Promise<SavedMapping[] | undefined> {
     try {

@@ -87,6 +87,7 @@ export function StatusPreview({ rows, reason }: { rows: PreviewRow[]; reason: st
             title: operatorText("effective"),
             text: (it) => (it.effective_ms ? format.day(it.effective_ms) : t("now")),
           },
+          // `undoes` is the first day of the suspension or reinstatement that the change would end.
           changes.some((it) => it.undoes) && {
             title: t("check"),
             cell: ({ code, undoes }) =>

@@ -18,7 +18,10 @@ import { PreviewRows } from "./Preview";
 import { asTexts, type Question, Questions, questionsOf } from "./Questions";
 import { countRows, isBad, read, type FilePreview, type Upload } from "./reading";
 
-/** Empty options are detected by the node. `column` holds the codes, and `newer` a correlation table's newer codes. */
+/**
+ * The node detects the value of each option that is left empty. `column` is the column with the codes, and `newer` the
+ * column with a correlation table's newer codes.
+ */
 const AUTOMATIC_LAYOUT = { sheet: "", heading_row: "", encoding: "", separator: "", column: "", newer: "" };
 
 export default function TableImport(): ReactElement {

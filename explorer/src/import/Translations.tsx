@@ -28,7 +28,8 @@ const PAGE_VALUES = 20;
 
 export function Translations({ sources, ...props }: Props & { sources: Source[] }): ReactElement | false {
   const t = useText("import");
-  // Skip fields that are now mapped to a different column: the draft lists the values of the old column.
+  // Skip fields that are now mapped to a different column: `drafted`, the node's proposal for the field,
+  // lists the values of the old column.
   const codedSources = sources.filter(
     ({ drafted, columns: [column] }) => column && drafted?.codes.length && isNamed(column, drafted.column ?? ""),
   );
@@ -52,7 +53,7 @@ function Values({ source, words, mapping, onChange }: Props & { source: Source }
   const untranslated = codes.filter((it) => translationOf(source, it) === undefined);
   // The values that were initially untranslated stay at the top, so that no row moves while the user works.
   const [initiallyUntranslated] = useState(() => new Set(untranslated.map((it) => it.value)));
-  const [count, setCount] = useState(PAGE_VALUES);
+  const [rowLimit, setRowLimit] = useState(PAGE_VALUES);
   const sorted = codes.toSorted(
     (a, b) => Number(initiallyUntranslated.has(b.value)) - Number(initiallyUntranslated.has(a.value)),
   );
@@ -83,7 +84,7 @@ function Values({ source, words, mapping, onChange }: Props & { source: Source }
       <Table<Code>
         label={title}
         empty=""
-        rows={sorted.slice(0, count)}
+        rows={sorted.slice(0, rowLimit)}
         rowKey={(it) => it.value}
         columns={[
           { title: t("from"), text: (it) => it.value },
@@ -91,10 +92,10 @@ function Values({ source, words, mapping, onChange }: Props & { source: Source }
         ]}
       />
       {untranslated.length > 0 && <p className={css.refusal}>{t("untranslated", { count: untranslated.length })}</p>}
-      {count < codes.length && (
+      {rowLimit < codes.length && (
         <Actions>
-          <Button onClick={() => setCount(count + PAGE_VALUES)}>
-            {t("moreValues", { count: codes.length - count })}
+          <Button onClick={() => setRowLimit(rowLimit + PAGE_VALUES)}>
+            {t("moreValues", { count: codes.length - rowLimit })}
           </Button>
         </Actions>
       )}

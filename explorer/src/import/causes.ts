@@ -5,7 +5,7 @@ import type { FilePreview, RowError } from "./reading";
 /**
  * The errors that occur when a spreadsheet writes an identifier or a code in scientific notation, such as `2.1E+11`.
  */
-const CODE_ERRORS = ["bad-identifier", "check-digit", "changed-by-spreadsheet"];
+const NOTATION_ERRORS = ["bad-identifier", "check-digit", "changed-by-spreadsheet"];
 const SCIENTIFIC = /^\s*\d([.,]\d+)?E\+\d+\s*$/i;
 
 export const errorsOf = (reading?: FilePreview): RowError[] => reading?.rows.flatMap((row) => row.errors) ?? [];
@@ -27,7 +27,7 @@ export function useCause(): (error: RowError) => string | undefined {
   const labelOf = useOptionLabel();
   return (error) => {
     if (error.cause === "rejected") return t("rejected");
-    if (CODE_ERRORS.includes(error.code ?? "") && SCIENTIFIC.test(error.value)) return importText("roundedNumber");
+    if (NOTATION_ERRORS.includes(error.code ?? "") && SCIENTIFIC.test(error.value)) return importText("roundedNumber");
     const key = error.cause ? `${error.code}.${error.cause}` : (error.code ?? "");
     if (!t.has(key)) return undefined;
     const cause = t(key as Key<"rowErrors">);

@@ -15,7 +15,7 @@ interface Drafting {
   drafted?: Request & { reading: FilePreview };
   /** The error of the newest request. */
   error?: Error;
-  /** Whether the mapping has changed since the newest request. */
+  /** Whether the mapping has changed since the last finished request, or the file has had none yet. */
   isStale: boolean;
 }
 
@@ -35,10 +35,10 @@ export function useDrafting(kind: RowKind, file: Upload | undefined, mapping: Ma
   const newest = failure ?? current;
   const draft = current?.reading.draft ?? undefined;
   const isStale = Boolean(file) && (!newest || draftKey(newest.mapping, draft) !== draftKey(mapping, draft));
-  const isDue = isEnabled && isStale && !(isPending && variables.file === file);
+  const shouldRequest = isEnabled && isStale && !(isPending && variables.file === file);
   const delayMs = newest ? DELAY_MS : 0;
   useEffect(() => {
-    if (!isDue || !file) return;
+    if (!shouldRequest || !file) return;
     const request = { file, mapping };
     // Only the callbacks of the latest call run, so a late response for an earlier file is ignored.
     const callbacks = {
@@ -50,6 +50,6 @@ export function useDrafting(kind: RowKind, file: Upload | undefined, mapping: Ma
     };
     const timer = setTimeout(() => mutate(request, callbacks), delayMs);
     return () => clearTimeout(timer);
-  }, [isDue, file, mapping, delayMs, mutate]);
+  }, [shouldRequest, file, mapping, delayMs, mutate]);
   return { drafted: current, error: failure?.error, isStale };
 }

@@ -33,14 +33,14 @@ export function useFieldWords(kind: MappedKind): FieldWords {
   const declarationWords = useDeclarationWords();
   const countries = useCountries();
   const schemes = useSchemeOptions();
-  const results = useText("resultFields");
+  const resultText = useText("resultFields");
   if (kind === "declarations") return declarationWords;
   if (kind === "control-result") {
     const choices = (field: string, allowed: string[] = []): Options =>
       ruleAt(`/${field}`).kind === "country"
         ? countries
         : (words.options(`/${field}`) ??
-          allowed.map((it) => [it, results.has(`units.${it}`) ? results.code("units", it) : it]));
+          allowed.map((it) => [it, resultText.has(`units.${it}`) ? resultText.code("units", it) : it]));
     return { title: (field) => words.path(`/${field}`), choices };
   }
   const yesNoOptions: Options = [

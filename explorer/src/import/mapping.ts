@@ -144,7 +144,7 @@ type Validator = (value: unknown) => boolean;
 const isText: Validator = (it) => typeof it === "string";
 const isCount: Validator = (it) => Number.isInteger(it) && Number(it) >= 0;
 const isTexts: Validator = (it) => Array.isArray(it) && it.every(isText);
-const isDecision: Validator = (it) => it === "read" || it === "skip";
+const isReadOrSkip: Validator = (it) => it === "read" || it === "skip";
 const RULE_VALIDATORS: Record<keyof Rule, Validator> = {
   ...{ column: isText, prefix: isText, when: isText, pad: isCount, take: isCount, round: isCount },
   ...{ columns: isTexts, digest: isTexts, join: isText, scale: Number.isInteger },
@@ -155,7 +155,8 @@ const MAPPING_VALIDATORS: Record<keyof Mapping, Validator> = {
   ...{ encoding: isText, separator: isText, sheet: isText, heading_row: isCount, date_format: isText, zone: isText },
   days: (it) => ["year-first", "day-first", "month-first"].includes(it as string),
   decimal: (it) => it === "point" || it === "comma",
-  ...{ hidden_rows: isDecision, struck_rows: isDecision, equal_rows: isDecision, empty: isTexts, ignore: isTexts },
+  ...{ hidden_rows: isReadOrSkip, struck_rows: isReadOrSkip, equal_rows: isReadOrSkip },
+  ...{ empty: isTexts, ignore: isTexts },
   typed_dates: (it) => it === "keep" || it === "swap",
   typed_numbers: (it) => it === "keep" || it === "thousands",
   harmless: isTexts,

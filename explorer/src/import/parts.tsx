@@ -206,7 +206,7 @@ export function Rows<T extends Pick<PreviewRow, "lines" | "position">>({
   const format = useFormat();
   const [page, setPage] = useState(0);
   const lastPage = Math.ceil(rows.length / PAGE_ROWS) - 1;
-  const lines = ({ lines, position }: T): string => {
+  const rangeText = ({ lines, position }: T): string => {
     const from = position || lines[0];
     const to = position ? position + lines.length - 1 : lines.at(-1);
     return lines.length > 1 ? `${from}–${to}` : String(from);
@@ -226,7 +226,7 @@ export function Rows<T extends Pick<PreviewRow, "lines" | "position">>({
         empty={t("noRows")}
         rows={rows.slice(page * PAGE_ROWS, (page + 1) * PAGE_ROWS)}
         span={span}
-        columns={[{ title: t(rows[0]?.position ? "position" : "line"), text: lines }, ...columns]}
+        columns={[{ title: t(rows[0]?.position ? "position" : "line"), text: rangeText }, ...columns]}
       />
       {lastPage > 0 && (
         <Actions>

@@ -65,8 +65,8 @@ export function draftKey(mapping: Mapping, draft: Draft | undefined): string {
     const rule = ruleOf(mapping, name);
     const field = draftField(draft, name);
     if (field && needsSource(field) && rule?.value !== undefined) return [];
-    const isUntranslated = field?.codes.some((it) => typeof it.translation !== "string");
-    return JSON.stringify([name, isUntranslated ? { ...rule, codes: undefined } : rule]);
+    const hasUntranslatedValues = field?.codes.some((it) => typeof it.translation !== "string");
+    return JSON.stringify([name, hasUntranslatedValues ? { ...rule, codes: undefined } : rule]);
   });
   return JSON.stringify([{ ...mapping, fields: undefined }, rules.sort()]);
 }

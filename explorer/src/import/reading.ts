@@ -65,6 +65,7 @@ export async function fetchPreview(
   const { expect_missing, ...settings } = options;
   const preview = await read(kind, file, settings);
   if (kind !== "authorizations" || preview.problem) return preview;
+  // `understood` holds a row's fields as the node parsed them.
   const numbers = preview.rows.flatMap((it) => it.understood?.number ?? []);
   const list = { numbers, unread_rows: preview.rows.length - numbers.length, partial: preview.partial };
   const body = { ...list, suspend_missing: settings.suspend_missing, expect_missing };

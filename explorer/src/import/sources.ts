@@ -88,7 +88,9 @@ export function sourcesOf(state: MappingState, columns: FileColumn[]): Source[] 
         drafted,
       };
     });
-  return sources.map((it) => (it.drafted?.condition ? { ...it, isRequired: isConditionMet(it.drafted, sources) } : it));
+  return sources.map((it) =>
+    it.drafted?.condition ? { ...it, isRequired: mayMeetCondition(it.drafted, sources) } : it,
+  );
 }
 
 /** Returns a value's translation from the field's rule, or from the draft if the rule has none. */
@@ -96,7 +98,7 @@ export const translationOf = ({ rule }: Source, code: DraftField["codes"][number
   rule?.codes && Object.hasOwn(rule.codes, code.value) ? rule.codes[code.value] : (code.translation ?? undefined);
 
 /** Whether a conditional field is required, because at least one row may meet its condition. */
-function isConditionMet({ condition }: DraftField, sources: Source[]): boolean {
+function mayMeetCondition({ condition }: DraftField, sources: Source[]): boolean {
   const conditionSource = sources.find((it) => it.field === condition?.field);
   if (!condition || !conditionSource?.rule) return false;
   if (conditionSource.rule.value !== undefined) return condition.values.includes(String(conditionSource.rule.value));

@@ -27,7 +27,7 @@ export interface Task extends Pick<PreviewRow, "lines" | "position" | "errors" |
   /** The reason why a valid row is left out, in whole or in part. */
   omitted?: "earlier" | "withdrawn" | "not-granted";
   status?: StatusChange;
-  /** Whether the request was sent but no final result arrived. The change may or may not be on the ledger. */
+  /** Whether a pending task was sent but no final result arrived. The change may or may not be on the ledger. */
   isUnconfirmed?: boolean;
 }
 
@@ -124,8 +124,8 @@ function confirmStatus(task: Task): void {
 }
 
 /**
- * Marks a task as refused. If the authorization was imported and only its name was refused, the task stays imported and
- * gets the errors.
+ * Marks a task as refused. If the authorization was imported and only the record with the operator's name was refused,
+ * the task stays imported and gets the errors.
  */
 function markRefused(task: Task, errors: RowError[]): void {
   const isImported = task.outcome === "imported";

@@ -93,8 +93,8 @@ export function Extract(props: ExtractProps): ReactElement {
   const qrCount = useMemo(() => qrTextsOf(bytes).texts.length, [bytes]);
   useEffect(() => {
     if (qrCount > 0) return undefined;
-    // Save the file when the page is printed. A later download would be a newer proof, whose digest differs from the
-    // printed one.
+    // The proof is too large for QR codes, so save its file when the page is printed. A later download would be a newer
+    // proof, whose digest differs from the printed one.
     const save = (): void => download(file, bytes);
     addEventListener("beforeprint", save);
     return () => removeEventListener("beforeprint", save);

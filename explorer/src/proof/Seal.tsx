@@ -63,6 +63,7 @@ export function Seal(props: SealProps): ReactElement {
   const format = useFormat();
   const { members } = useSession();
   const [isDialogOpen, setDialogOpen] = useState(false);
+  // The trust file against which this browser verifies proofs.
   const pinned = useTrust().data;
   const fingerprints = useFingerprints(pinned?.trust);
   async function loadAndVerify(loadProof: SealProps["load"]): Promise<VerifiedProof> {
@@ -92,8 +93,8 @@ export function Seal(props: SealProps): ReactElement {
   const limits = disclosure?.limits ?? props.limits;
   const file = `${name}.precinto`;
   const save = useMutation({
-    mutationFn: async (shown: VerifiedProof) =>
-      download(file, (loadWithOperatorName ? await loadAndVerify(loadWithOperatorName) : shown).bytes),
+    mutationFn: async (shownProof: VerifiedProof) =>
+      download(file, (loadWithOperatorName ? await loadAndVerify(loadWithOperatorName) : shownProof).bytes),
   });
   const hasSigned = members.map(({ id }) => data?.proven.signedBy.some((it) => it.member === id) ?? false);
   const summary = data

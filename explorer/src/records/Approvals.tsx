@@ -38,7 +38,8 @@ export function Approvals(props: Props): ReactElement {
   const person = usePerson();
   const { account, hasAnyRole } = useSession();
   const [openDialog, setOpenDialog] = useState<{ dialog: typeof Review; entry: Proposal }>();
-  // The list stores these counts in the cache, so that they also appear when its rows come from the cache.
+  // The numbers of proposals that wait at the member's other nodes. The list below stores them in the cache, so that
+  // they also appear when its rows come from the cache.
   const countsKey = ["record-proposals", "elsewhere", subject.type];
   const otherNodes =
     useQuery<Schemas["ProposalsAtNode"][]>({ queryKey: countsKey, queryFn: skipToken, gcTime: Infinity }).data ?? [];
@@ -111,6 +112,7 @@ function Review({
     ? recordPath(session, { type, member: session.member, id: entry.id })
     : undefined;
   async function approve(): Promise<void> {
+    // `id` identifies the record, and `proposal` the proposed change to it.
     const body = { proposals: [{ id: entry.id, proposal: entry.proposal }] };
     requireFiled(
       (await ok(api.POST("/v1/records/{type}/approve", { params: { ...WAIT, path: { type } }, body }))).results[0],

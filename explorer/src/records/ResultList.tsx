@@ -64,9 +64,10 @@ export function ResultList({
           const { total } = await ok(api.GET("/v1/records/{type}", { params }));
           return total ?? { count: 0, exact: false };
         }}
-        load={async (cursor, forExport, order) => {
+        load={async (cursor, bulkPageSize, order) => {
           const oldest_first = order?.descending === false || undefined;
-          const limit = forExport ? MAX_PAGE_SIZE : (query.limit ?? PAGE_SIZE);
+          // `List` passes a page size only when it reads all rows, to export or sort them.
+          const limit = bulkPageSize ? MAX_PAGE_SIZE : (query.limit ?? PAGE_SIZE);
           const params = { path: { type }, query: { ...query, limit, cursor, outline: true, oldest_first } };
           const page = await ok(api.GET("/v1/records/{type}", { params }));
           queries.setQueryData(unknownIdentifiersKey, Boolean(page.unknown_identifiers));

@@ -41,10 +41,11 @@ export function SameConsignment({
   const format = useFormat();
   const session = useSession();
   const withdrawnLabel = useWithdrawnLabel();
+  // `type` is the type of the records to list, but `at` is the time of the page's own record.
   const { type, at } = consignment;
-  const isEmpty = searchableIdentifiers(consignment).length === 0 && !linked && !action;
+  const hasNothingToShow = searchableIdentifiers(consignment).length === 0 && !linked && !action;
   const canOpenRecords = Boolean(recordPath(session, { type, member: "", id: "" }));
-  if (isEmpty || !canOpenRecords) return null;
+  if (hasNothingToShow || !canOpenRecords) return null;
   const listsScans = type === "reference-data";
 
   async function load(): Promise<{ rows: RelatedRecord[] }> {

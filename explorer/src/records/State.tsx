@@ -22,6 +22,7 @@ export function Corrected(): ReactElement {
   return <Status tone="suspended">{useText("records")("corrected")}</Status>;
 }
 
+/** The badge colour of each state. `uncovered` means that no agreement in force covers a partner's record. */
 const TONES: Record<string, Tone> = { current: "valid", uncovered: "suspended", draft: "open" };
 
 /**

@@ -28,7 +28,7 @@ export function withBlankEntries(document: JsonObject): JsonObject {
     ...(IRREGULAR_RESULT_CODES.includes(textAt(document, "/result")) ? ["irregularities"] : []),
   ];
   const emptyLists = lists.filter((name) => listAt(document, `/${name}`).length === 0);
-  return emptyLists.reduce((before, name) => put(before, `/${name}`, [newEntry(name, [])]), document);
+  return emptyLists.reduce((draft, name) => put(draft, `/${name}`, [newEntry(name, [])]), document);
 }
 
 /** Trims the value of the field `name`, and removes its blank parts. Returns undefined if nothing remains. */

@@ -47,6 +47,7 @@ export function useHasProposals({ type, section, authors }: RecordKind): boolean
     queryKey: [section, "has-proposals"],
     queryFn: () =>
       fetchPendingPage(type, { limit: 1 }).then(
+        // Proposals may also wait on a later page, or at the member's other nodes.
         (page) => page.pending.length > 0 || Boolean(page.next ?? page.other_nodes),
       ),
     enabled: hasAnyRole("supervisor", ...authors),

@@ -7,6 +7,7 @@ import { isGone } from "./State";
 
 export const type = "control-result";
 export const RESULTS: RecordKind = { type, section: "controls", authors: ["inspector", "officer"] };
+/** The possible outcomes of a control. */
 export const FINDINGS = ["conforming", "minor", "discrepancy", "not-verified"] as const;
 
 export type Id = { member: string; id: string };
@@ -25,7 +26,7 @@ const MAX_POLLS = 10;
 
 /**
  * Reads one version of a control result, by default the newest. With `autoRefetch`, the query is refetched when the
- * result changes on the ledger.
+ * control result changes on the ledger.
  */
 export function useResult({ member, id }: Id, version?: number, autoRefetch = false): UseQueryResult<Result> {
   return useQuery({

@@ -11,7 +11,9 @@ export interface Words {
   label: (pointer: string) => string;
   /** The titles of a field's parents and of the field itself, such as "Irregularity 1 › Severity". */
   path: (pointer: string) => string;
+  /** Formats a field's value for display. */
   value: (pointer: string, value: Json | undefined) => string;
+  /** The choices of a field for a drop-down list; undefined if the field has no fixed choices. */
   options: (pointer: string) => Options | undefined;
   /** A chapter of the Harmonized System. */
   chapter: (number: number) => string;

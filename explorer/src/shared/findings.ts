@@ -10,7 +10,7 @@ export function useCategoriesText(): (finding: Schemas["FindingAnswer"]) => stri
   return ({ categories }) => categories.map((it) => codes.code("category", it)).join(", ") || t("irregularity");
 }
 
-/** Returns a function that gives the day of a control, or its month if the day is withheld. */
+/** Returns a function that formats the day of a control, or its month if the day is withheld. */
 export function useControlDateText(): (finding: Schemas["FindingAnswer"]) => string {
   const format = useFormat();
   return ({ controlled_on, controlled_ms, month_only }) =>

@@ -14,6 +14,7 @@ export const PENDING_STATUSES = ["open", "accepted"] as const;
 export const FINAL_STATUSES = ["enacted", "rejected", "expired", "failed", "withdrawn"] as const;
 export type ProposalStatus = (typeof PENDING_STATUSES | typeof FINAL_STATUSES)[number];
 
+/** The badge colour of each status. The tone "suspended" names only a colour, not a state of the proposal. */
 const TONES: Record<string, Tone> = {
   accepted: "suspended",
   enacted: "valid",

@@ -58,13 +58,13 @@ const SUBJECT_PLACEHOLDER = "\uFFFC";
  */
 function useSentenceParts(): (transaction: ListedTransaction) => [before: string, subject: string, after: string] {
   const t = useText("subjects");
-  const predicate = useCallText();
+  const callText = useCallText();
   return (transaction) => {
-    if (!transaction.subject) return [predicate(transaction), "", ""];
+    if (!transaction.subject) return [callText(transaction), "", ""];
     const { id, number, name } = transaction.subject;
     const call = `${transaction.contract}/${transaction.method}`;
     const key = t.has(call) ? (call as Key<"subjects">) : "other";
-    const [before = "", after = ""] = t(key, { predicate: predicate(transaction), subject: SUBJECT_PLACEHOLDER }).split(
+    const [before = "", after = ""] = t(key, { predicate: callText(transaction), subject: SUBJECT_PLACEHOLDER }).split(
       SUBJECT_PLACEHOLDER,
     );
     return [before, name ?? number ?? (isUnnamed(transaction.subject) ? `${id.slice(0, 8)}…` : id), after];

@@ -53,6 +53,7 @@ function LoggedIn({ session: sessionAtLogin, height }: { session: Session; heigh
   const t = useText("shell");
   const session = useCurrentMembers(sessionAtLogin);
   const [isExpired, setExpired] = useState(false);
+  // Subscribe to the ledger's events after this block height.
   useEffect(() => follow(height), [height]);
   useEffect(() => {
     const expire = (): void => setExpired(true);

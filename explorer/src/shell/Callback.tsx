@@ -11,6 +11,7 @@ import { LoginPage, Login } from "./Login";
  */
 const openRequestedPage = (): void => location.reload();
 
+/** `login` resolves to the error of a failed login, or to undefined after a successful one. */
 export function Callback({ login }: { login: Promise<Error | undefined> }): ReactElement {
   const [error, setError] = useState<Error>();
   useEffect(() => void login.then((loginError) => (loginError ? setError(loginError) : openRequestedPage())), [login]);

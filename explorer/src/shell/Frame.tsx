@@ -75,6 +75,7 @@ export function Frame(): ReactElement {
       {t(section.name)}
     </Link>
   );
+  // Start each page at the top, unless the user came to it with Back or Forward.
   useEffect(() => void (isReturning() || scrollTo(0, 0)), [path]);
   return (
     <div className={css.frame}>

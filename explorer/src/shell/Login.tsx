@@ -17,7 +17,7 @@ import { topicOf } from "./topics";
 export function LoginPage({ children }: { children: ReactNode }): ReactElement {
   const t = useText("shell");
   const format = useFormat();
-  // The login form below starts the query.
+  // Only read the cached result here. The component `Login` sends the request.
   const member = useQuery({ ...LOGIN_OPTIONS, enabled: false }).data?.member;
   return (
     <div className={css.entrance}>
@@ -102,6 +102,7 @@ function ProviderLogin({ name, origin }: Provider): ReactElement {
   );
 }
 
+/** The login form of a local account. `secondary` is set if the page offers single sign-on first. */
 function PasswordLogin({ account = "", onLogin, secondary }: LoginProps & { secondary: boolean }): ReactElement {
   const t = useText("shell", "common");
   const [name, setName] = useState(account);

@@ -20,6 +20,7 @@ function LanguageSelect(): ReactElement {
     setLoadingCode(code);
     setFailed(false);
     try {
+      // `loadLanguage` returns false if the user has chosen another language meanwhile.
       if (!(await loadLanguage(LANGUAGES.find((it) => it.code === code) ?? currentLanguage))) return;
       localStorage.setItem("language", code);
     } catch {

@@ -8,6 +8,7 @@ import css from "./shell.module.css";
 /** Stays until the user closes it, because the change may be a revocation. */
 export function UnconfirmedNodes(): ReactElement | null {
   const t = useText("shell", "common");
+  // The HTTP header `Precinto-Unconfirmed-Nodes`, which lists node ids, such as `4, 7;outdated`.
   const [header, setHeader] = useState("");
   useEffect(() => {
     const show = (event: Event): void => setHeader((event as CustomEvent<string>).detail);

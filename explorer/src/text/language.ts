@@ -7,7 +7,7 @@ import type english from "../../locales/en.json";
 export type Messages = Omit<typeof english, "language">;
 
 /**
- * The `language` object of a locale file. `code` is the file's name without its extension, and `url` is its address.
+ * The `language` object of a locale file. `code` is the file's name without its extension, and `url` is the file's URL.
  */
 export type Language = (typeof english)["language"] & { code: string; url: string };
 

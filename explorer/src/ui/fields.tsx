@@ -215,6 +215,7 @@ export function TextFilter(props: {
       onBlur={apply}
       onKeyDown={({ key }) => {
         if (key !== "Enter") return;
+        // If the text is unchanged, Enter repeats the search.
         if ((typedText?.trim() ?? props.value) === props.value) void refreshLists();
         apply();
       }}

@@ -89,7 +89,7 @@ export function Form({
     mutate,
     isPending,
     error,
-    variables: isSecondSubmitted,
+    variables: wasSecondActionChosen,
   } = useMutation({
     mutationFn: (isSecond: boolean) => (secondAction && isSecond ? secondAction.onSubmit() : onSubmit()),
   });
@@ -109,11 +109,11 @@ export function Form({
         kind={danger ? "danger" : secondary || secondAction ? undefined : "primary"}
         aria-disabled={isPending}
       >
-        {isPending && !isSecondSubmitted ? c("working") : submit}
+        {isPending && !wasSecondActionChosen ? c("working") : submit}
       </Button>
       {secondAction && (
         <Button ref={secondAction.ref} type="submit" name="other" kind="primary" aria-disabled={isPending}>
-          {isPending && isSecondSubmitted ? c("working") : secondAction.submit}
+          {isPending && wasSecondActionChosen ? c("working") : secondAction.submit}
         </Button>
       )}
       {onCancel && <Button onClick={discardDraftThen(draft, onCancel)}>{cancel ?? c("cancel")}</Button>}
@@ -129,6 +129,7 @@ export function Form({
       onSubmit={(event) => {
         event.preventDefault();
         event.stopPropagation();
+        // The button of `secondAction` has the name "other".
         if (!isPending) mutate((event.nativeEvent as SubmitEvent).submitter?.getAttribute("name") === "other");
       }}
     >

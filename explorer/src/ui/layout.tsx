@@ -5,15 +5,15 @@ import { useText } from "../text";
 import { isReturning } from "./history";
 import css from "./ui.module.css";
 
-interface Parent {
+interface WithChildren {
   children?: ReactNode;
 }
 
-export const Stack = ({ children }: Parent): ReactElement => <div className={css.stack}>{children}</div>;
+export const Stack = ({ children }: WithChildren): ReactElement => <div className={css.stack}>{children}</div>;
 /** Fields side by side. */
-export const Row = ({ children }: Parent): ReactElement => <div className={css.row}>{children}</div>;
+export const Row = ({ children }: WithChildren): ReactElement => <div className={css.row}>{children}</div>;
 /** Buttons side by side. They are not printed. */
-export const Actions = ({ children }: Parent): ReactElement => <div className={css.actions}>{children}</div>;
+export const Actions = ({ children }: WithChildren): ReactElement => <div className={css.actions}>{children}</div>;
 
 /**
  * The filters of a list, side by side or in the layout of `className`. On a phone, the filters are collapsed behind a
@@ -23,7 +23,7 @@ export function FilterBar({
   filters,
   className = css.row,
   children,
-}: Parent & { filters: object; className?: string }): ReactElement {
+}: WithChildren & { filters: object; className?: string }): ReactElement {
   const c = useText("common");
   const [open, setOpen] = useState(false);
   return (
@@ -36,7 +36,8 @@ export function FilterBar({
   );
 }
 
-export function Page(props: Parent & { title: string; lead?: ReactNode; actions?: ReactNode }): ReactElement {
+/** A page with its heading. `lead` is the introductory text below the title. */
+export function Page(props: WithChildren & { title: string; lead?: ReactNode; actions?: ReactNode }): ReactElement {
   const heading = useRef<HTMLHeadingElement>(null);
   useEffect(() => void (document.title = `${props.title} · Precinto`), [props.title]);
   useEffect(() => {
@@ -65,7 +66,7 @@ export function NotFound(): ReactElement {
   return <Page title={c("notFound")} lead={c("notFoundHint")} />;
 }
 
-interface SectionProps extends Parent {
+interface SectionProps extends WithChildren {
   title: string;
   actions?: ReactNode;
   /** Omits the section from the printed page. Printed proofs are given to outsiders, who must not see other records. */
@@ -86,7 +87,7 @@ export function Section({ title, actions, screenOnly, children }: SectionProps):
 }
 
 /** The two columns of a detail page: the content, and a margin that shows where the content comes from. */
-export function Columns({ margin, children }: Parent & { margin: ReactNode }): ReactElement {
+export function Columns({ margin, children }: WithChildren & { margin: ReactNode }): ReactElement {
   return (
     <div className={css.columns}>
       <div>{children}</div>

@@ -23,6 +23,7 @@ export function ManualLink({ source, children }: { source: string; children: Rea
 /** Shows a message from the node. Each path or file name of a manual page in the message becomes a link. */
 export function Hint({ children }: { children: string }): ReactNode {
   return children.split(/([\w/-]{1,80}\.md)\b/).map((part, index) => {
+    // `split` puts the captured paths at the odd positions.
     const source = index % 2 === 1 && MANUAL.find((it) => `/${it}`.endsWith(`/${part}`));
     if (!source) return part;
     return (

@@ -8,6 +8,7 @@ import { useFormat, useText } from "../text";
 import { announce } from "./feedback";
 import css from "./ui.module.css";
 
+/** The colour and icon of any status: a tick, a pause sign, a cross, a circle or a question mark, in this order. */
 export type Tone = "valid" | "suspended" | "ended" | "neutral" | "open";
 
 /** The SVG path of the icon for each tone, so that a status does not depend on colour alone. */

@@ -3,6 +3,7 @@ import { ApiError } from "../api/client";
 
 export interface Rows<T> {
   rows: T[];
+  /** The cursor of the next page; absent or null on the last page. */
   next?: string | null;
   /** The number of matching rows in all pages, if the node counts them. */
   total?: number | null;

@@ -4,6 +4,7 @@ import type { Cell } from "./files";
 import { useFilters } from "./state";
 
 export interface Order {
+  /** The name of the column by which the table is sorted. */
   sort: string;
   descending: boolean;
 }

@@ -19,6 +19,7 @@ export interface Column<T> extends Sortable<T> {
   title: string;
   /** Renders the cell. Without this function, the table shows `text`. */
   cell?: (row: T) => ReactNode;
+  /** Aligns the column to the right. Columns of buttons use this too. */
   numeric?: boolean;
   /** Includes the column only in exports, and hides it on the page. */
   exportOnly?: boolean;
@@ -157,7 +158,7 @@ interface ListProps<T> extends TableProps<T> {
   nodeSorts?: true | string[];
   /** Name of the exported file, without its extension. The export reads all matching rows from the node. */
   exportAs?: string;
-  /** Shown beside the export buttons. Needed if reading the rows is reported to their owners. */
+  /** Shown beside the export buttons. Needed if the node reports reads of the rows to the members that own them. */
   exportHint?: string;
 }
 

@@ -13,8 +13,10 @@ export const fits = (rows: Cell[][]): boolean =>
   rows.length <= LIMITS.rows + 1 && rows.every((row) => row.every((it) => String(it).length <= LIMITS.characters));
 
 const SCHEMAS = "http://schemas.openxmlformats.org";
+/** The attribute that declares the main XML namespace. */
 const MAIN = `xmlns="${SCHEMAS}/spreadsheetml/2006/main"`;
 const RELATIONS = `${SCHEMAS}/officeDocument/2006/relationships`;
+/** The common prefix of the workbook's media types. */
 const TYPE = "application/vnd.openxmlformats-officedocument.spreadsheetml";
 const SHEET = "worksheets/sheet1.xml";
 

@@ -45,7 +45,9 @@ impl Assignment {
         let first_unseen_day =
             models.iter().map(|(_, description)| description.first_day_after_training()).max();
         let mut results = history.results.iter().map(PackedResult::unpack);
-        let has_cases = allows_holdouts(models.len(), period)
+        // Test cases are the member's own results. They must be later than every model's training
+        // data, unless the review may use holdout models.
+        let may_have_cases = allows_holdouts(models.len(), period)
             || results.any(|result| {
                 *result.member == *member && Some(result.consignment.day) >= first_unseen_day
             });
@@ -54,7 +56,7 @@ impl Assignment {
             models,
             period,
             today,
-            results: history.results.iter().filter(|_| has_cases).cloned().collect(),
+            results: history.results.iter().filter(|_| may_have_cases).cloned().collect(),
             references: history.references.clone(),
             tables: tables.clone(),
         }

@@ -1,5 +1,5 @@
-//! The models that a review tests. The review runs a built-in model itself, and reads the scores of
-//! an external model from the control results.
+//! The models that a review (an evaluation on the member's control results) tests. The review runs
+//! a built-in model itself, and reads the scores of an external model from the control results.
 
 use precinto_protocol::aeo::Date;
 use serde::{Deserialize, Serialize};

@@ -1,4 +1,4 @@
-//! The model card: the record under which a risk model is registered.
+//! The model card: the record that describes a risk model, its training and its test results.
 //!
 //! `schemas/records/model/3.json` is its schema.
 
@@ -79,7 +79,7 @@ pub struct ThreatEvaluation {
     pub findings: u64,
     /// Metrics of the head.
     pub metrics: Metrics,
-    /// Metrics of the overall score on this threat.
+    /// For comparison: metrics of the model's single overall score on this threat.
     pub single: Metrics,
 }
 
@@ -153,9 +153,9 @@ pub struct Source {
     /// The agreement; `None` for the results of the member that trained the model.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub agreement: Option<String>,
-    /// Control results.
+    /// Number of control results.
     pub results: u64,
-    /// Labelled lines.
+    /// Number of labelled goods lines in these results.
     pub rows: u64,
     /// Number of consignments with a finding. Feature version 2 counts results instead, and version
     /// 1 counts lines.

@@ -77,7 +77,7 @@ fn day(result: &ControlResult) -> Day {
 /// The records of one case, sorted.
 type Records = Vec<Fingerprint>;
 
-/// A search for cases.
+/// The state of a search that follows shared identifiers to group records into cases.
 #[derive(Default)]
 struct Search {
     /// A record that the search treats as absent.
@@ -124,6 +124,7 @@ impl Results {
             if case.len() == 1 {
                 return Some((*record, result.clone()));
             }
+            // Every record of a case finds the same case. Yield it for only one of them.
             let merged = (*record == case[0]).then(|| self.merge(&case));
             merged.map(|(first, case)| (first, case.pack()))
         })
@@ -203,9 +204,9 @@ impl Results {
         result: &ControlResult,
         (other_record, other_day): (Fingerprint, Day),
     ) -> bool {
-        let is_near = u64::from(day(result).abs_diff(other_day)) <= CONTAINER_DAYS;
+        let is_close_in_time = u64::from(day(result).abs_diff(other_day)) <= CONTAINER_DAYS;
         shared.scheme != ConsignmentScheme::Container
-            || is_near && is_one_journey(result, &self.unpacked(other_record))
+            || is_close_in_time && is_one_journey(result, &self.unpacked(other_record))
     }
 
     fn cases_of(

@@ -34,7 +34,7 @@ pub struct ClassifierCard {
 /// Training data and evaluation of an image classifier.
 #[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
 pub struct Classifier {
-    /// The pretrained network whose features the classifier uses.
+    /// The pretrained neural network whose features the classifier uses.
     pub backbone: Backbone,
     /// The published table of labels.
     pub taxonomy: Taxonomy,
@@ -85,7 +85,7 @@ pub struct ContributedLabel {
     pub train: u64,
 }
 
-/// A pretrained network.
+/// A pretrained neural network.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct Backbone {
     /// Name of the network.
@@ -153,7 +153,7 @@ pub struct Validation {
 
 impl Classifier {
     /// Returns the classifier's mean AUC over the labels on all validation images, if it was
-    /// evaluated.
+    /// evaluated. After a federated run, the AUC is for the member's own validation images.
     pub fn auc(&self) -> Option<Estimate> {
         let mut means = self.results.iter().filter(|it| it.label.is_none());
         let owner = if self.federation.is_some() { "own" } else { "all" };

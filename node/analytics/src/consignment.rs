@@ -101,13 +101,13 @@ impl Consignment {
     }
 
     /// Reads a declaration or a control result whose RFC 3339 timestamp is `time`. Without a
-    /// timestamp, its day starts 24 hours before `latest_ms`. A document without lines gets one
+    /// timestamp, its day starts 24 hours before `fallback_ms`. A document without lines gets one
     /// empty line.
     pub(crate) fn read(
         document: &Value,
         member: &str,
         time: Option<&str>,
-        latest_ms: u64,
+        fallback_ms: u64,
     ) -> Consignment {
         // Qualify an office code with the member, because each administration has its own codes.
         // Place codes are global.
@@ -120,8 +120,8 @@ impl Consignment {
         Consignment {
             // Without a timestamp, the time zone is unknown. Go back 24 hours, which is at or
             // before local midnight in every zone.
-            day_ms: time.and_then(start_of_day).unwrap_or(latest_ms.saturating_sub(DAY_MS)),
-            day: time.and_then(|it| Date::parse(it.get(..10)?)).unwrap_or(Date::of_ms(latest_ms)),
+            day_ms: time.and_then(start_of_day).unwrap_or(fallback_ms.saturating_sub(DAY_MS)),
+            day: time.and_then(|it| Date::parse(it.get(..10)?)).unwrap_or(Date::of_ms(fallback_ms)),
             direction: document["direction"].as_str().map(key),
             edition: document["hs_edition"].as_str().and_then(|it| it.parse().ok()),
             importer: read_operator(document, "importer"),

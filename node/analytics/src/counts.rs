@@ -104,6 +104,7 @@ pub(crate) struct Sum {
 struct Contribution {
     /// Indices of the lines, sorted.
     lines: Vec<usize>,
+    /// For each head, the share of the result's finding that falls on these lines.
     findings: [f64; HEAD_COUNT],
 }
 
@@ -178,13 +179,14 @@ impl Counts {
             }
             let codes = line.hs.map(|hs| references.code_and_successors(hs, consignment.edition));
             let codes = codes.map_or(vec![None], |codes| codes.into_iter().map(Some).collect());
-            for (generation, code) in codes.into_iter().enumerate() {
+            for (code_index, code) in codes.into_iter().enumerate() {
                 let keys = group_keys((consignment, operators), line, code, consignment.direction);
                 if let Some(hs6) = keys[Group::Hs6 as usize] {
                     self.count_amounts((consignment, line), hs6, references, sign);
-                    // A code found under an earlier HS edition must not be suggested for a
-                    // declaration under a later edition.
-                    if let Some(found_code) = line.found_hs.filter(|_| generation == 0) {
+                    // Count the found code only for the declared code (index 0), not for its
+                    // successors. A code found under an earlier HS edition must not be suggested
+                    // for a declaration under a later edition.
+                    if let Some(found_code) = line.found_hs.filter(|_| code_index == 0) {
                         self.count_found_code(hs6, found_code, sign);
                     }
                 }

@@ -107,7 +107,7 @@ impl TrainingSet {
                 .collect(),
         };
         cases.retain(|case| case.consignment.day_ms >= from_ms);
-        // Use the same order as a review, so that the same cases give the same bootstrap intervals.
+        // Sort as `review.rs` does, so that the same cases give the same bootstrap intervals.
         cases.sort_by_key(|case| (case.consignment.day, case.result.map(|it| it.seed)));
         let earlier = self.cases().map(|(_, case)| case).filter(|case| !self.is_holdout(case));
         let lookup = LookupBaseline::new(earlier, &cases);
@@ -118,14 +118,14 @@ impl TrainingSet {
         let Some(holdout) = holdout else { return Ok(None) };
 
         let own_inputs: Vec<Input> = self.inputs.iter().filter(is_own).cloned().collect();
-        let mut local = None;
+        let mut local_predictions = None;
         if own_inputs.len() < self.inputs.len()
             && let Some(model) = self.local_model(own_inputs.clone(), parameters)?
         {
-            local =
+            local_predictions =
                 test.predict_cases(&[&model], own_inputs.iter().map(Input::history_entry)).pop();
         }
-        let evaluations = test.evaluate(&holdout, &predictions[1], local.as_deref());
+        let evaluations = test.evaluate(&holdout, &predictions[1], local_predictions.as_deref());
         model.holdout = Some((Box::new(holdout), from));
         Ok(evaluations)
     }
@@ -241,6 +241,7 @@ impl Test<'_> {
     }
 
     /// Builds the profile from the unbiased cases, or from all cases if too few are unbiased.
+    /// Here, only random controls and the declarations of a synthetic sample count as unbiased.
     fn profile(&self, predictions: &[Prediction]) -> Option<Profile> {
         let is_unbiased = |case: &Case<'_>| case.result.is_none() || case.is_random();
         let has_enough_unbiased =
@@ -258,8 +259,8 @@ impl Test<'_> {
         )
     }
 
-    /// Ranks the cases in three ways. For each ranking, returns the share of the recovered money
-    /// that comes from its top cases.
+    /// Ranks the cases by money at stake, by revenue score and by declared value. For each ranking,
+    /// returns the share of the recovered money that comes from its top cases.
     fn recovered_shares(
         &self,
         predictions: &[Prediction],

@@ -1,5 +1,5 @@
-//! The card of an external model, which an analytics team trains and runs outside the node. The
-//! node never parses the model's file.
+//! The model card of an external model, which an analytics team trains and runs outside the node.
+//! The node never parses the model's file.
 //!
 //! `schemas/records/model/5.json` is the schema.
 
@@ -13,7 +13,7 @@ use crate::card::{File, Warning};
 pub struct ExternalCard {
     /// Name of the model, such as `lgbm/1`.
     pub reference: String,
-    /// Time of the registration, RFC 3339.
+    /// Time at which the model was registered with the node (not trained), RFC 3339.
     pub trained: String,
     /// Software that trained the model.
     pub engine: String,

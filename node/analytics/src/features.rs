@@ -61,6 +61,7 @@ pub(crate) fn group_keys(
         hs6.zip(origin),
         exporter.zip(hs6),
         importer.zip(hs4),
+        // `Group::Direction` needs no value, because every key includes the direction.
         Some((0, 0)),
     ];
     std::array::from_fn(|group| Some(key((group, direction, values[group]?))))

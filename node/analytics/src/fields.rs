@@ -92,7 +92,7 @@ pub(crate) struct FieldPresence {
     /// The number of results by outcome: index 0 for clean results, and index 1 for findings.
     results: [i64; 2],
     /// The sum of [`Consignment::completeness`](crate::Consignment::completeness), by field and
-    /// outcome. A complete field counts 3.
+    /// outcome. Each result adds from 0 (the field is absent) to 3 (it is complete).
     completeness_sums: [[i64; 2]; Field::ALL.len()],
 }
 
@@ -138,7 +138,7 @@ impl FieldPresence {
 
     /// Returns a result's consignment without the fields whose presence would leak the outcome. In
     /// addition, each field is hidden with the probability `masked_share`. An HS code is hidden by
-    /// cutting it to its heading.
+    /// cutting it to its first four digits.
     pub(crate) fn masked_consignment(
         &self,
         result: &ControlResult,
@@ -149,6 +149,7 @@ impl FieldPresence {
         let leaking_fields = self.leaking_fields();
         let mut draw = || split_mix(&mut rng_state) as f64 / u64::MAX as f64;
         let mut masked = result.consignment.without(Fields::matching(|field| {
+            // `masked_share` never removes an HS code here. The code is shortened below instead.
             let kept_share = if field == Field::Hs { 1.0 } else { 1.0 - masked_share };
             draw() > kept_share * self.keep_probability(field, has_finding)
                 || leaking_fields.has(field)

@@ -1,5 +1,5 @@
 //! Detects changes since a model's training: training data that is no longer available, and members
-//! that have joined.
+//! that have begun to contribute results.
 //!
 //! The parameter `history` holds the control results that may be used now, not the history of the
 //! ledger.

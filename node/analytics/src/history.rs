@@ -11,7 +11,7 @@ use crate::{
     consignment::key, counts::Counts, monitor::HitRates, version::Version, version1,
 };
 
-/// The identity of a record, whatever its version. It exists only in memory.
+/// A hash of a record's owner and id, the same for all its versions. It exists only in memory.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub struct Fingerprint(pub(crate) u64);
 
@@ -21,7 +21,7 @@ impl Fingerprint {
         Fingerprint(key((owner, id.0)))
     }
 
-    /// Returns the fingerprint of a record in a manifest.
+    /// Returns the fingerprint of a record in a model's training manifest.
     pub fn from_record(record: &TrainingRecord) -> Fingerprint {
         Fingerprint::new(&record.owner, record.id)
     }
@@ -69,9 +69,9 @@ impl History {
         if result.label().is_some() {
             self.labelled_count = self.labelled_count.saturating_add_signed(sign);
         }
-        for (case, sign) in self.results.changes(record, result, sign) {
-            self.counts.add_or_remove(&case, &self.references, sign);
-            self.hit_rates.add_or_remove(&case, sign);
+        for (case, case_sign) in self.results.changes(record, result, sign) {
+            self.counts.add_or_remove(&case, &self.references, case_sign);
+            self.hit_rates.add_or_remove(&case, case_sign);
         }
         if let Some(counts) = self.version2.get_mut() {
             counts.add_or_remove(result, &self.references, sign);

@@ -20,7 +20,7 @@ impl TrainingSet {
         }
         let cases: Vec<_> = self.sample.iter().map(|it| &it.case.consignment).collect();
         let results = self.inputs.iter().map(Input::history_entry);
-        let pairs = History::new(self.references.clone()).replay(
+        let log_odds_pairs = History::new(self.references.clone()).replay(
             results,
             &cases,
             |history, case_indices| {
@@ -32,12 +32,12 @@ impl TrainingSet {
                 case_indices.iter().map(log_odds_of_both).collect()
             },
         );
-        if pairs.iter().all(|[a, b]| a == b) {
+        if log_odds_pairs.iter().all(|[a, b]| a == b) {
             return refuse(
                 "gives the same scores as the model, so it has seen the test period".into(),
             );
         }
-        let correlation = correlation(&pairs);
+        let correlation = correlation(&log_odds_pairs);
         if correlation < MIN_CORRELATION {
             return refuse(format!(
                 "disagrees with the model: the correlation of their scores is {correlation:.2}, and must be at least {MIN_CORRELATION}"
@@ -46,14 +46,15 @@ impl TrainingSet {
         // The file does not say whether the rows were weighted. Compute the share of rows before
         // the test period both ways, and use the larger share.
         let rows = self.rows();
+        // `is_holdout` marks the rows of the test period, which the holdout model must not see.
         let share_before_test = |weight: fn(&Row<'_>) -> f64| {
             let weight_before_test: f64 = rows.iter().filter(|it| !it.is_holdout).map(weight).sum();
             weight_before_test / rows.iter().map(weight).sum::<f64>()
         };
         let expected_share = share_before_test(|_| 1.0).max(share_before_test(|it| it.weight));
         let trained_share = holdout.overall.trained_weight() / model.overall.trained_weight();
-        // Refuse a holdout model that left out less than a quarter of the expected rows. The check
-        // is skipped if the test period has at most 10 % of the rows.
+        // Refuse a holdout model that left out less than a quarter of the test period's rows. The
+        // check is skipped if the test period has at most 10 % of the rows.
         if expected_share < 0.9 && trained_share > 1.0 - (1.0 - expected_share) / 4.0 {
             return refuse(format!(
                 "was trained on {:.0} % as many rows as the model, but only {:.0} % of the rows precede the test period",

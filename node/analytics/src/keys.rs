@@ -4,8 +4,8 @@ use serde_json::Value;
 
 use crate::ModelError;
 
-/// The allowed keys of each object, by its JSON pointer. `*` matches every tree. The keys under
-/// `attributes` are not checked.
+/// Pairs of an object's JSON pointer and its allowed keys, which are separated by spaces. `*`
+/// matches every tree. The keys under `attributes` are not checked.
 const KNOWN_KEYS: [(&str, &str); 9] = [
     ("", "learner version threats holdout"),
     (

@@ -20,7 +20,8 @@ use crate::{
 const FINDING_CODES: [&str; 4] = ["A4", "A5", "B1", "B3"];
 /// Result code of goods that were examined and were as declared.
 const SATISFACTORY: &str = "A1";
-/// Result code of any other check that found nothing, and of a dismissal.
+/// Result code of any other check that found nothing, and of a suspicion that was dismissed without
+/// a control (a *dismissal*).
 const CONSIDERED_SATISFACTORY: &str = "A2";
 
 /// A result that is entered more than this many days after its control is late, and may belong to
@@ -118,6 +119,7 @@ pub(crate) struct Irregularity {
     pub(crate) line: Option<usize>,
     #[cbor(n(1), with = "crate::assignment::text")]
     pub(crate) kind: Arc<str>,
+    /// The model's heads for which this counts as a finding. Each *head* computes one score.
     #[n(2)]
     pub(crate) heads: Heads,
 }

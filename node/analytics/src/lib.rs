@@ -14,7 +14,7 @@
 //! hold each result as a [`PackedResult`]. Only the cases sampled for training (at most
 //! [`MAX_ROWS`] rows) stay unpacked in memory.
 //!
-//! A [`Model`] has a [`Head`] of gradient-boosted trees for all findings and one for each
+//! A [`Model`] has one set of gradient-boosted trees (a [`Head`]) for all findings and one for each
 //! [`Threat`], and is stored as XGBoost JSON. Its [`card::Card`] describes the training data and
 //! the evaluation. For image classifiers and external models, this crate defines only the card (see
 //! [`classifier`] and [`external`]). [`review()`] tests trained models on later results, and

@@ -7,7 +7,8 @@ use crate::consignment::Key;
 /// Resolution: steps per unit of the natural logarithm, about 3 % each.
 const STEPS_PER_LOG_UNIT: f32 = 32.0;
 
-/// For each group, the number of amounts and their histogram.
+/// For each group, the number of amounts and their histogram. A key of the histogram is a
+/// logarithmic amount, multiplied by [`STEPS_PER_LOG_UNIT`] and rounded.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub(crate) struct Medians(HashMap<Key, (i64, BTreeMap<i16, i64>)>);
 

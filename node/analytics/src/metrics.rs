@@ -116,20 +116,21 @@ pub(crate) fn estimate_metrics(ranking: &Ranking, baseline: Option<&Ranking>) ->
     };
     let count = ranking.cases.len();
     let observed = values(&vec![1; count])?;
-    let mut state = 0;
+    let mut rng_state = 0;
     let mut resamples = Vec::new();
     // A resample that contains only one class is drawn again. At least half of all resamples
     // contain both classes.
     while resamples.len() < RESAMPLES {
         let mut weights = vec![0; count];
         for _ in 0..count {
-            weights[(split_mix(&mut state) % count as u64) as usize] += 1;
+            weights[(split_mix(&mut rng_state) % count as u64) as usize] += 1;
         }
         resamples.extend(values(&weights));
     }
     let estimate = |index: usize| {
         let mut sorted: Vec<f64> = resamples.iter().map(|values| values[index]).collect();
         sorted.sort_by(f64::total_cmp);
+        // A fortieth is 2.5 %, the share of each tail outside the 95 % interval.
         let [low, high] =
             [RESAMPLES / 40 - 1, RESAMPLES - RESAMPLES / 40].map(|index| sorted[index]);
         Estimate { value: Figure(observed[index]), low: Figure(low), high: Figure(high) }

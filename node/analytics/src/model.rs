@@ -173,18 +173,19 @@ impl Head {
     /// machine.
     pub(crate) fn fit(rows: &[Example<'_>], parameters: Parameters) -> Result<Head, ModelError> {
         // More findings in a group must never lower the score. `forust-ml` enforces this only if
-        // the splits higher in the tree are on constrained columns too. Each amount therefore gets
-        // two columns: one constrained to raise the score, and one to lower it.
+        // the splits higher in the tree are on constrained columns too. Each amount (a feature of
+        // mass or value) therefore gets two columns: one constrained to raise the score, and one to
+        // lower it.
         let rising = (0..FEATURES.len()).map(|index| (index, Constraint::Positive));
         let amounts =
             (0..FEATURES.len()).filter(|index| !matches!(FEATURES[*index].kind, Kind::Rate(..)));
         let falling = amounts.map(|index| (index, Constraint::Negative));
-        let (features, constraints): (Vec<_>, Vec<_>) = rising.chain(falling).unzip();
+        let (column_features, constraints): (Vec<_>, Vec<_>) = rising.chain(falling).unzip();
         // Copy row by row. The rows are scattered in memory, so copying column by column would
         // cause a cache miss for each value.
-        let mut columns = vec![0.0; features.len() * rows.len()];
+        let mut columns = vec![0.0; column_features.len() * rows.len()];
         for (index, row) in rows.iter().enumerate() {
-            for (column, feature) in features.iter().enumerate() {
+            for (column, feature) in column_features.iter().enumerate() {
                 columns[column * rows.len() + index] = f64::from(row.features[*feature]);
             }
         }
@@ -203,11 +204,12 @@ impl Head {
             .set_monotone_constraints(Some(monotone))
             .set_tiled_histograms(true)
             .set_parallel(false);
-        let data = Matrix::new(&columns, rows.len(), features.len());
+        let data = Matrix::new(&columns, rows.len(), column_features.len());
         let fitted = booster.fit(&data, &labels, &weights, None);
         fitted.map_err(|error| ModelError(format!("training failed: {error}")))?;
+        // The fitted splits refer to columns. Convert them to feature indices.
         for node in booster.trees.iter_mut().flat_map(|tree| &mut tree.nodes) {
-            node.split_feature = features[node.split_feature];
+            node.split_feature = column_features[node.split_feature];
         }
         Ok(Head(booster))
     }

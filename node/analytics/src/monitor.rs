@@ -17,7 +17,7 @@ pub struct HitRate {
     pub month: String,
     /// Name of the model; `None` for random controls.
     pub model: Option<String>,
-    /// Controls with a label.
+    /// Number of controls whose outcome is known, with or without a finding.
     pub controls: u64,
     /// Controls with a finding.
     pub findings: u64,

@@ -35,6 +35,7 @@ impl PackedResult {
     /// Reads the next result from `decoder`.
     pub(crate) fn read(decoder: &mut Decoder<'_>) -> Result<PackedResult, decode::Error> {
         let start = decoder.position();
+        // Decode only to validate the bytes and to find their end.
         decoder.decode::<ControlResult>()?;
         Ok(PackedResult(decoder.input()[start..decoder.position()].into()))
     }

@@ -34,7 +34,7 @@ pub(crate) const AMOUNT_COLUMNS: [usize; 3] =
 /// The declarations whose score or amount is above, or below, a quantile of the test period.
 struct Band {
     name: &'static str,
-    /// The phrase that describes the band in a warning.
+    /// The phrase that describes the band in a warning. In it, "its" means the test period's.
     phrase: &'static str,
     /// Index in [`AMOUNT_COLUMNS`]; `None` for the score.
     amount_index: Option<usize>,
@@ -97,7 +97,8 @@ impl Band {
 /// Minimum number of test cases for computing an expected share.
 pub(crate) const MIN_CASES: usize = 30;
 
-/// A share is unusual if it is below this fraction of the expected share.
+/// A share is unusual if it is below this fraction of the expected share. For a band of scores,
+/// the inverse is the factor that marks a share as too high, if the share is also above one half.
 const UNUSUAL_RATIO: f64 = 0.25;
 
 /// A low count of known values is reported only if at least this many were expected.
@@ -196,7 +197,7 @@ pub struct Comparison {
 impl DriftMonitor {
     /// Counts a score of the model.
     pub fn add(&mut self, model: &Model, score: &Score) {
-        let input = &score.known;
+        let input: &DriftInput = &score.known;
         self.declarations += 1;
         for (index, known) in input.is_value_known.into_iter().enumerate() {
             self.with_value[index] += u64::from(known.is_some());

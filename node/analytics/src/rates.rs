@@ -65,11 +65,11 @@ pub(crate) struct Subject<'a> {
 
 impl<'a> Rates<'a> {
     pub(crate) fn new(counts: &'a Counts, references: &'a References) -> Rates<'a> {
-        let strata = counts.members.len() * CHECK_KINDS;
+        let stratum_count = counts.members.len() * CHECK_KINDS;
         let hit_rates = counts
             .totals
             .iter()
-            .map(|(direction, totals)| (*direction, hit_rates(totals, strata)))
+            .map(|(direction, totals)| (*direction, hit_rates(totals, stratum_count)))
             .collect();
         let ignored_fields =
             counts.members.iter().map(|it| it.field_presence.leaking_fields()).collect();
@@ -110,7 +110,7 @@ impl<'a> Rates<'a> {
         let value = value.and_then(|(money, currency)| {
             self.references.convert(money, currency, subject.consignment.day)
         });
-        let amount = |kind| match kind {
+        let non_rate_feature = |kind| match kind {
             Kind::Mass => line.log_mass,
             Kind::Value => value.map(Money::log_amount),
             Kind::ValuePerKg => line.log_per_kg(value?),
@@ -122,7 +122,7 @@ impl<'a> Rates<'a> {
         };
         let columns = FEATURES.map(|feature| match feature.kind {
             Kind::Rate(group, scope) => self.rate(subject, group, scope),
-            kind => [amount(kind).unwrap_or(f32::NAN); HEAD_COUNT],
+            kind => [non_rate_feature(kind).unwrap_or(f32::NAN); HEAD_COUNT],
         });
         array::from_fn(|head| array::from_fn(|column| columns[column][head]))
     }
@@ -259,8 +259,8 @@ impl<'a> Rates<'a> {
         let Some(overall_mean) = overall_sums.map(|(findings, sum)| sum / findings as f64) else {
             return 1.0;
         };
-        let goods = subject.keys[Group::Hs6Origin as usize].and_then(|it| sums(Some(it)));
-        goods
+        let same_goods_sums = subject.keys[Group::Hs6Origin as usize].and_then(|it| sums(Some(it)));
+        same_goods_sums
             .map_or(overall_mean, |(findings, sum)| (sum + overall_mean) / (findings as f64 + 1.0))
             .max(0.0)
     }
@@ -286,8 +286,8 @@ impl<'a> Rates<'a> {
     }
 }
 
-fn hit_rates(totals: &[Tally; GROUP_COUNT], strata: usize) -> HitRates {
-    let mut hit_rates = vec![[[[0.0; HEAD_COUNT]; 2]; GROUP_COUNT]; strata];
+fn hit_rates(totals: &[Tally; GROUP_COUNT], stratum_count: usize) -> HitRates {
+    let mut hit_rates = vec![[[[0.0; HEAD_COUNT]; 2]; GROUP_COUNT]; stratum_count];
     for (group, total) in totals.iter().enumerate() {
         for Cell { stratum, controls, findings } in &total.0 {
             let Some(findings) = findings else { continue };

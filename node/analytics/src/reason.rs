@@ -67,6 +67,7 @@ impl Reason {
     fn sentence(&self, Feature { subject, kind, .. }: &Feature, threat: Option<Threat>) -> String {
         let is_relative = matches!(kind, Kind::MassVsMedian | Kind::ValueVsMedian);
         match (self.value, kind, self.currency) {
+            // `currency` is set only if the line states the amount, so its conversion failed.
             (None, _, Some(currency)) => {
                 format!("The {subject} was not checked: there is no exchange rate to {currency}.")
             }
@@ -115,6 +116,7 @@ impl Reason {
         if !self.irregularities.is_empty() && scope != Scope::Recent {
             text += &format!(" ({})", self.irregularities.join(", "));
         }
+        // A rate is the actual findings divided by the expected findings, so 1 is average.
         let is_usual = findings > 0 && self.value.is_some_and(|rate| rate <= 1.0);
         text + if is_usual { ". That is no more than usual for such controls." } else { "." }
     }

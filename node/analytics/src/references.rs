@@ -33,8 +33,8 @@ impl Currency {
         letters.iter().all(u8::is_ascii_uppercase).then_some(Currency(letters))
     }
 
-    /// Returns the most frequent currency among the member's own values, or among all values if it
-    /// has none. Each item is `(is_own, currency, count)`.
+    /// Returns the most frequent currency among the member's own amounts, or among all amounts if
+    /// it has none. Each item is `(is_own, currency, count)`.
     pub(crate) fn most_used(
         values: impl Iterator<Item = (bool, Currency, i64)>,
     ) -> Option<Currency> {

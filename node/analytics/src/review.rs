@@ -303,10 +303,11 @@ fn choose_start_and_models<'a>(
     candidates: &'a [Candidate],
     period: Period,
 ) -> (Date, Vec<Option<&'a Model>>) {
-    let latest_start = |start: &dyn Fn(&Candidate) -> Date| {
+    // Returns the first day that every candidate and the requested period allow.
+    let common_start = |start: &dyn Fn(&Candidate) -> Date| {
         candidates.iter().map(start).chain(period.from).max().unwrap_or(Date(0))
     };
-    let mut from = latest_start(&Candidate::first_day_after_training);
+    let mut from = common_start(&Candidate::first_day_after_training);
     let findings = own_cases.iter().filter(|it| it.day >= from && it.has_finding);
     if (findings.count() as u64) < FEW_TEST_FINDINGS && allows_holdouts(candidates.len(), period) {
         let earliest_start = |candidate: &Candidate| {
@@ -314,11 +315,11 @@ fn choose_start_and_models<'a>(
                 (*test_start).min(candidate.first_day_after_training())
             })
         };
-        let newest_start = candidates.iter().map(earliest_start).max().unwrap_or(from);
+        let newest_candidate_start = candidates.iter().map(earliest_start).max().unwrap_or(from);
         // If one candidate is much older, test the model itself. Its holdout model is older still,
         // and would lose only because of its age.
-        let start = latest_start(&|candidate| {
-            if earliest_start(candidate).0 + MAX_HOLDOUT_GAP_DAYS >= newest_start.0 {
+        let start = common_start(&|candidate| {
+            if earliest_start(candidate).0 + MAX_HOLDOUT_GAP_DAYS >= newest_candidate_start.0 {
                 earliest_start(candidate)
             } else {
                 candidate.first_day_after_training()

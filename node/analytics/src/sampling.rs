@@ -1,5 +1,5 @@
-//! Limits the number of rows in training and in tests by sampling. Features are still computed from
-//! all results.
+//! Limits the number of rows on which a model is trained or tested, by sampling. Features are still
+//! computed from all results.
 
 use std::collections::BTreeMap;
 
@@ -17,9 +17,11 @@ pub const MAX_ROWS: usize = 200_000;
 /// the member's own cases and its random controls in the sample.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 struct Stratum {
-    /// For each head of the model, whether the case has a finding that the head scores.
+    /// Whether the case has any finding (index [`OVERALL`]), and then one flag for each threat.
     findings: [bool; HEAD_COUNT],
+    /// Whether the case belongs to the member that trains the model.
     is_own: bool,
+    /// Whether that member's case is also a control that was selected at random.
     is_own_random: bool,
 }
 

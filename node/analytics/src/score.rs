@@ -94,7 +94,7 @@ pub(crate) struct MeasuredLine<'a> {
     recovered_share: f64,
     /// For each compared field, whether an earlier control had the line's value; `None` if the line
     /// has no value.
-    known: [Option<bool>; COMPARED_FIELDS.len()],
+    is_value_known: [Option<bool>; COMPARED_FIELDS.len()],
 }
 
 impl History {
@@ -148,7 +148,12 @@ impl Scorer<'_> {
         let measure = |line| match &self.counts {
             Counts::Version1(counts) => {
                 let features = [counts.features(consignment, line, self.member); HEAD_COUNT];
-                MeasuredLine { line, features, recovered_share: 1.0, known: Default::default() }
+                MeasuredLine {
+                    line,
+                    features,
+                    recovered_share: 1.0,
+                    is_value_known: Default::default(),
+                }
             }
             Counts::Version2OrLater(rates) => {
                 let subject = rates.subject(consignment, line, self.member);
@@ -156,7 +161,7 @@ impl Scorer<'_> {
                     line,
                     features: rates.features(&subject, self.currency),
                     recovered_share: rates.recovered_share(&subject),
-                    known: COMPARED_FIELDS
+                    is_value_known: COMPARED_FIELDS
                         .map(|(_, group)| rates.has_controls_in_group(&subject, group)),
                 }
             }
@@ -194,8 +199,8 @@ impl Scorer<'_> {
         };
         let threats = model.threats.iter().map(score_threat).collect();
         let (score, line, reasons, _) = score_with_head(OVERALL, &model.overall);
-        // A complete field has the completeness 3.
-        let is_absent =
+        // Completeness ranges from 0 (absent) to 3 (complete).
+        let is_incomplete =
             |field| declaration.lines.iter().any(|it| declaration.completeness(it, field) < 3);
         let is_unchecked = |MeasuredLine { line, features, .. }: &MeasuredLine<'_>| {
             line.value.is_some()
@@ -215,7 +220,7 @@ impl Scorer<'_> {
                 currency,
                 basis: "value",
             }),
-            absent: relevant_fields.filter(|it| is_absent(*it)).map(Field::name).collect(),
+            absent: relevant_fields.filter(|it| is_incomplete(*it)).map(Field::name).collect(),
             unchecked: unchecked.iter().map(Field::name).collect(),
             later_results: self.has_later_results(declaration),
             known: drift_input(&lines),
@@ -336,7 +341,7 @@ pub(crate) fn predict(lines: &[MeasuredLine<'_>], head_index: usize, head: &Head
 pub(crate) fn drift_input(lines: &[MeasuredLine<'_>]) -> DriftInput {
     DriftInput {
         is_value_known: std::array::from_fn(|index| {
-            lines.iter().filter_map(|it| it.known[index]).max()
+            lines.iter().filter_map(|it| it.is_value_known[index]).max()
         }),
         amounts: AMOUNT_COLUMNS.map(|index| {
             lines.iter().map(|it| it.features[OVERALL][index]).find(|it| !it.is_nan())

@@ -61,6 +61,7 @@ impl Selections {
         let at_budget = card_evaluation.and_then(|evaluation| {
             evaluation.metrics(true).or(evaluation.metrics(false))?.at_percent(BUDGET_PERCENT)
         });
+        // A lift equals the recall divided by the share inspected. Use the recall's lower bound.
         let expected_lift =
             at_budget.map_or(0.0, |budget| budget.recall.low.0 * 100.0 / f64::from(BUDGET_PERCENT));
         let model_selection = Selection::Model(model.name().into());
@@ -76,8 +77,8 @@ impl Selections {
             }
         };
         let random = count_cases_and_findings(MAX_AGE_DAYS, &Selection::Random);
-        // Fall back to the random controls on the card, but only for a negative verdict. They are
-        // too old to show that the model works.
+        // Fall back to the random controls on the card, but only for `NotBetterThanRandom`. They
+        // are too old to show that the model works.
         let compare_with_card = || {
             let card_controls = card_evaluation?.random.as_ref()?;
             compare(RECENT_DAYS, (card_controls.cases, card_controls.findings))

@@ -23,11 +23,11 @@ use crate::{
 };
 
 /// Threshold for two warnings: the share of results whose time of entry had to be assumed, and the
-/// share of values that have no exchange rate.
+/// share of monetary values that have no exchange rate.
 const WARNING_SHARE: f64 = 0.01;
 
 /// Maximum number of names in one warning.
-const MAX_NAMED: usize = 20;
+const MAX_NAMES_PER_WARNING: usize = 20;
 
 /// The warning for data that cannot be split into a training and a test period.
 pub const NOT_EVALUATED_WARNING: &str = "The model was not evaluated. Evaluation needs results with and without \
@@ -177,7 +177,7 @@ impl TrainingSet {
     pub fn data_summary(&self) -> Data {
         let mut sources: BTreeMap<_, Source> = BTreeMap::new();
         let mut days = BTreeSet::new();
-        let mut assumed_known = 0;
+        let mut backdated_count = 0;
         for Input { record, agreement, result, .. } in &self.inputs {
             let source = sources.entry((&record.owner, agreement)).or_insert_with(|| Source {
                 member: record.owner.clone(),
@@ -187,7 +187,7 @@ impl TrainingSet {
             source.results += 1;
             let result = result.unpack();
             days.insert(result.consignment.day);
-            assumed_known += u64::from(result.is_backdated);
+            backdated_count += u64::from(result.is_backdated);
         }
         let mut unbiased_controls = 0;
         let mut unbiased_findings = 0;
@@ -214,7 +214,7 @@ impl TrainingSet {
             findings_only: self.findings_only,
             unbiased_controls,
             unbiased_findings,
-            assumed_known,
+            assumed_known: backdated_count,
             ignored_fields: ignored.collect(),
         }
     }
@@ -256,24 +256,24 @@ impl TrainingSet {
 
     fn exchange_rate_warning(&self) -> Option<Warning> {
         let currency = self.currency?;
-        let mut values = 0;
+        let mut value_count = 0;
         let mut missing = BTreeMap::new();
         for consignment in self.inputs.iter().map(|it| it.result.unpack().consignment) {
             for value in consignment.lines.iter().filter_map(|line| line.value) {
-                values += 1;
+                value_count += 1;
                 if self.references.convert(value, currency, consignment.day).is_none() {
                     *missing.entry(value.currency).or_insert(0) += 1;
                 }
             }
         }
-        let count: u32 = missing.values().sum();
+        let missing_count: u32 = missing.values().sum();
         let message = format!(
-            "{count} of {values} values have no exchange rate to {currency} on their day ({}). They \
+            "{missing_count} of {value_count} values have no exchange rate to {currency} on their day ({}). They \
              are compared only with values in their own currency. Publish the table exchange-rates \
              for the whole period, and train again.",
             join_names(missing.keys().map(Currency::to_string))
         );
-        let should_warn = f64::from(count) >= WARNING_SHARE * f64::from(values);
+        let should_warn = f64::from(missing_count) >= WARNING_SHARE * f64::from(value_count);
         should_warn.then(|| Warning::new("no-exchange-rates", message))
     }
 }
@@ -289,10 +289,10 @@ pub(crate) fn backdated_results_warning(assumed: u64, results: u64) -> Option<Wa
         .then(|| Warning::new("assumed-entry", message))
 }
 
-/// Joins up to [`MAX_NAMED`] names with commas, and abbreviates the rest.
+/// Joins up to [`MAX_NAMES_PER_WARNING`] names with commas, and abbreviates the rest.
 pub(crate) fn join_names(names: impl Iterator<Item = String>) -> String {
-    let mut names: Vec<String> = names.take(MAX_NAMED + 1).collect();
-    if let Some(rest) = names.get_mut(MAX_NAMED) {
+    let mut names: Vec<String> = names.take(MAX_NAMES_PER_WARNING + 1).collect();
+    if let Some(rest) = names.get_mut(MAX_NAMES_PER_WARNING) {
         *rest = "and others".into();
     }
     names.join(", ")

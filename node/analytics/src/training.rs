@@ -242,6 +242,7 @@ impl TrainingSet {
 
     fn rows_of(&self, threat: Option<Threat>, part: Part) -> Vec<Row<'_>> {
         let head = threat.map_or(OVERALL, Threat::head_index);
+        // `head` indexes all possible heads, but `features` holds only the heads of this set.
         let head_position =
             self.threats.iter().position(|it| Some(*it) == threat).map_or(0, |index| index + 1);
         let mut rows = Vec::new();
@@ -313,8 +314,8 @@ impl TrainingSet {
     }
 
     /// Calibrates the model on the member's random examinations of goods: shifts the log-odds until
-    /// their mean score equals their hit rate. Does nothing and returns `None` if either outcome is
-    /// too rare.
+    /// the mean score of these examinations equals their hit rate. Does nothing and returns `None`
+    /// if either outcome is too rare.
     pub(crate) fn calibrate(&self, model: &mut Model, part: Part) -> Option<Calibration> {
         let head = &model.overall;
         let random_cases = self.part(part).filter(|SampledCase { case, .. }| {
@@ -347,8 +348,9 @@ impl TrainingSet {
                 cases.iter().map(|case| case.weight * logistic(case.log_odds + shift)).sum();
             *(if expected < weighted_findings { &mut low } else { &mut high }) = shift;
         }
+        let shift = low;
         let threats = model.threats.iter_mut().map(|(_, head)| head);
-        threats.chain([&mut model.overall]).for_each(|head| head.0.base_score += low);
+        threats.chain([&mut model.overall]).for_each(|head| head.0.base_score += shift);
         Some(Calibration { controls, findings })
     }
 

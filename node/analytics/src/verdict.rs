@@ -43,9 +43,9 @@ const BUDGET_PERCENT: u8 = 5;
 const MIN_CASES_FOR_RECALL: u64 = 200;
 
 /// A model is clearly worse than its card if its AUC has fallen by at least this much. The fall
-/// must also be at least [`STANDARD_ERRORS`] times its standard error.
+/// must also be at least [`MIN_DROP_STANDARD_ERRORS`] times its standard error.
 const MIN_AUC_DROP: f64 = 0.05;
-const STANDARD_ERRORS: f64 = 2.58;
+const MIN_DROP_STANDARD_ERRORS: f64 = 2.58;
 
 /// A case with the model's score. The score of an external model may be missing.
 pub(crate) type ScoredCase<'a> = (&'a Case<'a>, Option<f64>);
@@ -132,11 +132,11 @@ impl RecentCases {
         let unbiased_cases = cases.iter().rev().filter(|(case, _)| {
             is_unbiased(case) && (include_outdated || age(case) < MAX_AGE_DAYS)
         });
-        let is_current = include_outdated
+        let may_use_cases = include_outdated
             || unbiased_cases.clone().next().is_some_and(|(case, _)| age(case) < RECENT_DAYS);
         let mut recent_cases = Vec::new();
         let mut findings = 0;
-        for scored_case in unbiased_cases.filter(|_| is_current) {
+        for scored_case in unbiased_cases.filter(|_| may_use_cases) {
             let (case, _) = *scored_case;
             if findings >= RECENT_FINDINGS && age(case) >= RECENT_DAYS {
                 break;
@@ -187,9 +187,9 @@ impl Judgement {
     pub(crate) fn new(cases: &[ScoredCase<'_>], model: &Candidate, today: Date) -> Judgement {
         let judge = |include_outdated| Judgement::from_ranking(cases, model, include_outdated);
         let mut judgement = judge(false);
-        // Without enough recent cases, use outdated cases, but only for a negative verdict. They
-        // cannot show that a model works now, but a failed model does not recover merely because
-        // controls have paused.
+        // Without enough recent cases, use outdated cases, but only for a verdict against the
+        // model. They cannot show that a model works now, but a failed model does not recover
+        // merely because controls have paused.
         if judgement.recent.metrics.is_none() {
             judgement = Some(judge(true)).filter(|it| !it.warnings.is_empty()).unwrap_or(judgement);
         }
@@ -210,7 +210,8 @@ impl Judgement {
     /// Overrides the verdict of the ranking with the verdict of the hit rates, if they disagree.
     fn apply_hit_rates(&mut self, verdict: Verdict, selections: Selections) {
         let not_better = Verdict::NotBetterThanRandom;
-        // Only the hit rate of recent selections can overrule a negative verdict from the ranking.
+        // Only the hit rate of recent selections can overrule the ranking's verdict against the
+        // model.
         let can_overrule_ranking = self.verdict == not_better && selections.days == RECENT_DAYS;
         if verdict == not_better && self.verdict != not_better {
             self.summary = format!(
@@ -238,6 +239,7 @@ impl Judgement {
         include_outdated: bool,
     ) -> Judgement {
         let card = model.card().and_then(|it| it.evaluation.as_ref());
+        // `all` has the controls of every kind, but only from days on which no model was in use.
         let [random, all] =
             [true, false].map(|random| RecentCases::new(cases, random, include_outdated));
         // Selected and random controls differ, so each kind is compared with the same kind on the
@@ -376,5 +378,5 @@ fn is_clearly_below(now: Estimate, on_card: Estimate) -> bool {
     let standard_error = |auc: Estimate| (auc.high.0 - auc.low.0) / (2.0 * 1.96);
     // Avoid `hypot`, which would need glibc 2.35.
     let combined_error = (standard_error(now).powi(2) + standard_error(on_card).powi(2)).sqrt();
-    on_card.value.0 - now.value.0 >= MIN_AUC_DROP.max(STANDARD_ERRORS * combined_error)
+    on_card.value.0 - now.value.0 >= MIN_AUC_DROP.max(MIN_DROP_STANDARD_ERRORS * combined_error)
 }

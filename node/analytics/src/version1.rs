@@ -61,12 +61,13 @@ fn amounts(line: &Line) -> [Option<(Key, f32)>; 2] {
 /// Returns the label of each line: `true` for a finding, `false` if clean, and `None` if unknown.
 /// Only an examination of the goods shows that a line is clean.
 fn labels(result: &ControlResult) -> Vec<Option<bool>> {
-    let is_clean = match result.outcome {
+    let lines_without_finding_are_clean = match result.outcome {
         Outcome::Found => matches!(result.check, Check::Goods | Check::Scan),
         Outcome::Satisfactory => true,
         Outcome::Passed | Outcome::Unknown => false,
     };
-    let label = |share: f64| (share > 0.0 || is_clean).then_some(share > 0.0);
+    let label =
+        |share: f64| (share > 0.0 || lines_without_finding_are_clean).then_some(share > 0.0);
     result.finding_shares(OVERALL).into_iter().map(label).collect()
 }
 

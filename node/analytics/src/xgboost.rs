@@ -36,8 +36,8 @@ const PROFILE: &str = "precinto_profile";
 /// Attribute of the holdout model with the first day of its test.
 const TESTED_FROM: &str = "precinto_tested_from";
 
-/// Attribute with the SHA-256 that an imported file had before it was amended.
-const IMPORTED: &str = "precinto_imported_sha256";
+/// Attribute with the SHA-256 that an imported file had before it was changed by [`amend`].
+const IMPORTED_SHA256: &str = "precinto_imported_sha256";
 
 /// Smallest allowed cover (sum of Hessians) of a tree node. TreeSHAP divides by the cover.
 const MIN_COVER: f32 = 1e-9;
@@ -150,12 +150,16 @@ pub(crate) fn read(file: &[u8]) -> Result<Model, ModelError> {
         .unwrap_or(FEATURE_VERSION);
     let is_version_assumed = stated_version.is_none() && !learner.attributes.contains_key(CHECKSUM);
     let currency = learner.attributes.get(CURRENCY).and_then(|it| Currency::parse(it));
-    let head = |(threat, file): (Threat, HeadFile)| match read_head(file.learner, version) {
-        Ok(head) => Ok((threat, head)),
-        Err(error) => Err(ModelError(format!("head {threat}: {error}"))),
-    };
-    let threats =
-        threats.into_iter().filter(|_| version > 1).map(head).collect::<Result<_, _>>()?;
+    let read_threat_head =
+        |(threat, file): (Threat, HeadFile)| match read_head(file.learner, version) {
+            Ok(head) => Ok((threat, head)),
+            Err(error) => Err(ModelError(format!("head {threat}: {error}"))),
+        };
+    let threats = threats
+        .into_iter()
+        .filter(|_| version > 1)
+        .map(read_threat_head)
+        .collect::<Result<_, _>>()?;
     let profile = learner.attributes.get(PROFILE).map(|it| serde_json::from_str(it)).transpose();
     let profile = profile.map_err(|error| ModelError(format!("{PROFILE} is invalid: {error}")))?;
     let read_holdout = |HeadFile { learner }| {
@@ -261,6 +265,7 @@ impl Nodes {
             })?;
             let children = [self.left_children[node_index], self.right_children[node_index]];
             let is_leaf = children == [NO_CHILD; 2];
+            // The index that the left child gets in the new tree. The right child follows it.
             let left = queue.len();
             let limit = if is_leaf { MAX_MAGNITUDE } else { f32::MAX };
             ensure(value.abs() <= limit && self.loss_changes[node_index].is_finite(), || {
@@ -316,7 +321,7 @@ pub(crate) fn amend(imported: &[u8], model: &Model) -> Result<Vec<u8>, ModelErro
     for (threat, head) in &model.threats {
         set_base(&mut file["threats"][threat.name()], head);
     }
-    file["learner"]["attributes"][IMPORTED] = json!(sha256(&[imported]).to_hex());
+    file["learner"]["attributes"][IMPORTED_SHA256] = json!(sha256(&[imported]).to_hex());
     Ok(finish(file, model))
 }
 

@@ -165,14 +165,17 @@ impl Extender {
 
     /// Returns the register with its removals, after a short attempt to record the missing
     /// extensions.
-    pub(crate) async fn snapshot(&self, naming: NameRequirement) -> Result<Snapshot, ApiError> {
-        let snapshot = self.read_snapshot(naming).await?;
+    pub(crate) async fn snapshot(
+        &self,
+        name_requirement: NameRequirement,
+    ) -> Result<Snapshot, ApiError> {
+        let snapshot = self.read_snapshot(name_requirement).await?;
         if !self.can_record(&snapshot.extended).await? {
             return Ok(snapshot);
         }
         drop(snapshot);
         self.try_record_extensions().await;
-        self.read_snapshot(naming).await
+        self.read_snapshot(name_requirement).await
     }
 
     /// Tries for a short time to record the missing extensions. After a failure, the background
@@ -187,11 +190,12 @@ impl Extender {
         learn(&mut *self.extensions.lock().await) && self.has_withheld.load(Ordering::Relaxed)
     }
 
-    async fn read_snapshot(&self, naming: NameRequirement) -> Result<Snapshot, ApiError> {
+    async fn read_snapshot(&self, name_requirement: NameRequirement) -> Result<Snapshot, ApiError> {
         loop {
             let has_withheld = self.has_withheld.load(Ordering::Relaxed);
-            let names =
-                self.names(if has_withheld { NameRequirement::Required } else { naming }).await?;
+            let names = self
+                .names(if has_withheld { NameRequirement::Required } else { name_requirement })
+                .await?;
             let register = self.search.register().await?;
             let removals = self.recorded_removals().await?;
             let snapshot = Snapshot { names, register, removals, extended: Arc::default() };
@@ -208,9 +212,9 @@ impl Extender {
 
     async fn names(
         &self,
-        naming: NameRequirement,
+        name_requirement: NameRequirement,
     ) -> Result<Option<IndexGuard<NameIndex>>, ApiError> {
-        match naming {
+        match name_requirement {
             NameRequirement::Required => match self.search.names(INDEX_WAIT).await {
                 // The name index is unavailable after a restart without a quorum. Continue without
                 // it, so that lookups by identifier or authorization number still work.

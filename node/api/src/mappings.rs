@@ -46,8 +46,8 @@ pub(crate) struct SavedMapping {
 }
 
 impl SavedMapping {
-    /// Returns the mapping's key and value. The value is JSON text, which preserves the order of the
-    /// mapping's fields.
+    /// Returns the mapping's key and value. The value is JSON text, which preserves the order of
+    /// the mapping's fields.
     fn to_entry(&self) -> (String, Value) {
         let text = serde_json::to_string(self).expect("a mapping serializes to JSON");
         (format!("mapping/{}-{}-{}", self.saved_ms, self.version, self.name), text.into())
@@ -68,7 +68,8 @@ impl OldFile {
     }
 }
 
-/// A mapping as it is listed, with the keys of all stored versions that equal it.
+/// A mapping in the list that clients see, with the member store's keys of all versions that have
+/// the same name and content.
 struct Listed {
     saved: SavedMapping,
     keys: Vec<String>,
@@ -173,8 +174,8 @@ impl Mappings {
                     let hint = "Delete a mapping that is no longer used.";
                     return Err(ApiError::new(codes::TOO_MANY_ITEMS, detail).with_hint(hint));
                 }
-                let used = listed.values().map(|it| it.saved.version).chain(decode(values, LAST_VERSION_KEY));
-                let version = self.next_version(used.max().unwrap_or(0));
+                let used_versions = listed.values().map(|it| it.saved.version).chain(decode(values, LAST_VERSION_KEY));
+                let version = self.next_version(used_versions.max().unwrap_or(0));
                 audit_details["version"] = version.into();
                 let saved = SavedMapping { name, version, mapping, saved_by, saved_ms: now_ms() };
                 values.extend([saved.to_entry(), (LAST_VERSION_KEY.into(), version.into())]);

@@ -103,7 +103,7 @@ impl TransactionAnswer {
         self
     }
 
-    /// Whether the status can no longer change. Otherwise the HTTP status is 202 Accepted.
+    /// Whether the status can no longer change. While it can, the response is 202 Accepted.
     pub(crate) fn is_final(&self) -> bool {
         self.status != Status::Pending.to_string() && self.status != Status::Unknown.to_string()
     }

@@ -4,7 +4,7 @@
 /// The urgency of a problem.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Severity {
-    /// The node is not ready.
+    /// The problem stops the node's service, so the node reports that it is not ready.
     Service,
     /// The node serves, but a person must act now.
     Critical,

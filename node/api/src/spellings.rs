@@ -107,8 +107,9 @@ impl Spellings {
 
     /// Returns the current decisions, sorted by spelling, and deletes the outdated ones.
     ///
-    /// A node with siblings may merely lack a name so far. It therefore deletes only a decision
-    /// whose name it has seen before, and hides the others.
+    /// If this node has siblings, a decision may look outdated just because the operator's name has
+    /// not arrived here yet. The node then deletes a decision only if it has verified the name
+    /// before. The other decisions that look outdated stay in the store, but are not returned.
     fn remove_outdated(&self, values: &mut Values, checker: &Checker<'_>) -> Vec<StoredSpelling> {
         let is_only_node = self.siblings.active().is_empty();
         let mut current = Vec::new();
@@ -127,7 +128,7 @@ impl Spellings {
 }
 
 /// Omits each spelling that officers at two nodes have confirmed for different operators. Such a
-/// name is an open question again.
+/// spelling counts as unconfirmed. `decisions` must be sorted by spelling.
 fn undisputed(decisions: Vec<StoredSpelling>) -> Decisions {
     let by_spelling =
         decisions.chunk_by(|one, other| one.decision.spelling == other.decision.spelling);

@@ -102,11 +102,13 @@ pub(crate) struct Shared {
     /// Extends each withholding of benefits to the other operators of the same firm.
     pub(crate) extender: Arc<Extender>,
     pub(crate) watch_lists: WatchLists,
+    /// The entries of checked lists that officers have confirmed to mean an operator.
     pub(crate) spellings: Spellings,
     pub(crate) mappings: Mappings,
     /// The idempotency keys of recent requests.
     pub(crate) idempotency_keys: Arc<IdempotencyKeys>,
     pub(crate) trail: Trail,
+    /// The file downloads in progress.
     pub(crate) files_read: ActiveFileReads,
     pub(crate) trainer: Trainer,
     pub(crate) channels: watch::Receiver<ChannelStates>,

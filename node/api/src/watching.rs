@@ -115,12 +115,12 @@ impl WatchLists {
             let mut watch = before.clone();
             change(&mut watch)?;
             if watch != before {
-                let is_first_time = !values.contains_key("seen")
+                let is_seen_ms_default = !values.contains_key("seen")
                     && before.seen_ms.is_none_or(|seen_ms| Some(seen_ms) == watch.seen_ms);
                 apply_difference(values, &before.to_values(), watch.to_values());
                 // The first value of `seen_ms` is only a default. It gets a key of its own, so that
                 // it cannot replace an earlier value at a sibling, and hide notices there.
-                if is_first_time && let Some(seen_ms) = values.remove("seen") {
+                if is_seen_ms_default && let Some(seen_ms) = values.remove("seen") {
                     values.insert(format!("first-seen/{seen_ms}"), seen_ms);
                 }
             }

@@ -44,6 +44,7 @@ pub(crate) async fn run_and_warn(
 ) -> anyhow::Result<()> {
     HAS_MAX_AGE.store(has_max_age, Ordering::Relaxed);
     let result = track_status(command).await;
+    // `ConditionNotMet` counts as a result: the command ran, and the answer to its check is no.
     let has_result = result.as_ref().err().is_none_or(|it| it.is::<ConditionNotMet>());
     if let Some(notice) =
         notice().filter(|_| has_result && !IS_WARNING_PRINTED.load(Ordering::Relaxed))

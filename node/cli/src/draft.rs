@@ -342,6 +342,7 @@ fn write_question(
 fn write_field(out: &mut String, draft: &Draft, field: &DraftField) {
     let name = toml_key(field.key.as_ref().unwrap_or(&field.name));
     let source = field.key.as_ref().and_then(|it| draft.mapping.fields.get(it));
+    // A field that is supplied by a column with its exact heading needs no entry.
     if field.state == State::Given && source.is_none() {
         return;
     }
@@ -404,11 +405,12 @@ fn write_field(out: &mut String, draft: &Draft, field: &DraftField) {
     };
     let mut steps = json!(rule);
     if field.codes.is_empty() {
-        let is_heading = steps.as_object().is_some_and(|it| it.len() == 1 && rule.column.is_some());
+        let has_only_column =
+            steps.as_object().is_some_and(|it| it.len() == 1 && rule.column.is_some());
         let _ = writeln!(
             out,
             "{name} = {}",
-            toml_value(if is_heading { &steps["column"] } else { &steps })
+            toml_value(if has_only_column { &steps["column"] } else { &steps })
         );
         return;
     }

@@ -185,6 +185,8 @@ impl Cli {
             }
             _ => {
                 let has_max_age = self.target.max_age.is_some();
+                // Warn if the member's other nodes have not stored a change yet, or if the target
+                // node is cut off.
                 let command = unconfirmed::run_and_warn(Box::pin(self.dispatch()));
                 cut_off::run_and_warn(has_max_age, command).await
             }

@@ -22,6 +22,7 @@ const WORKER_THREADS: usize = 2;
 /// If the system cannot start a thread.
 pub fn run(version: &'static str) -> ExitCode {
     if std::env::args_os().nth(1).is_some_and(|it| it == decoding::DECODER_ARGUMENT) {
+        // This process is a decoder child. The call runs one job and never returns.
         decoding::serve();
     }
     let matches = help::command().version(version).get_matches();

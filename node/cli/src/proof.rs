@@ -152,8 +152,8 @@ fn check_unchanged(bundle: &ProofBundle, answered_ms: u64) -> Result<(), Failure
     Ok(())
 }
 
-/// Returns a proof of the node's present state. If members do not sign in time, returns an older
-/// proof with the same results and prints a notice, or fails.
+/// Returns a proof of the node's present state. If members do not sign that state in time, returns
+/// an older proof and prints a notice. Fails if the older proof might show other results.
 pub async fn fetch(client: &Client, subject: ProofOf<'_>) -> anyhow::Result<ProofBundle> {
     Ok(fetch_with(client, subject, &ProofOptions::default()).await?.bundle)
 }

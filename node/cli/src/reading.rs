@@ -178,7 +178,7 @@ pub fn print_notices(file: &str, notices: &[Notice]) {
     });
 }
 
-/// Describes how a file was read.
+/// Describes how a file was read: its format, encoding, sheet and line of headings.
 pub fn describe(head: &Head) -> String {
     let sheet = head.sheet.as_ref().map(|it| format!(", sheet {it:?}")).unwrap_or_default();
     let encoding = head.encoding.map(|it| format!(", {it}")).unwrap_or_default();

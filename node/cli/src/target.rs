@@ -200,6 +200,7 @@ impl Target {
                 Client::new(&format!("{}/channels/{name}", self.url.trim_end_matches('/')), &token)?
             }
         };
+        // `max_age` is an `Option`, so the fold applies it only if it is set.
         self.apply_ca_file(self.max_age.into_iter().fold(client, Client::with_max_age))
     }
 

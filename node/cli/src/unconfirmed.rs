@@ -17,7 +17,8 @@ pub(crate) enum Change {
 
 static CHANGE: Mutex<Change> = Mutex::new(Change::Other);
 
-/// The last header `Precinto-Unconfirmed-Nodes` that the command has received.
+/// The latest value of the response header `Precinto-Unconfirmed-Nodes`, which lists the nodes
+/// that have not stored the change.
 static LAST_HEADER: Mutex<Option<String>> = Mutex::new(None);
 
 /// Selects the wording of the running command's warning.

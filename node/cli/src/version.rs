@@ -3,14 +3,14 @@
 
 use std::sync::LazyLock;
 
-use precinto_protocol::limits::{NEWEST_VERSION, PROTOCOL_VERSION};
+use precinto_protocol::limits::{NEWEST_VERSION, PROTOCOL_VERSION as OLDEST_VERSION};
 
 /// Returns the release, the commit, the supported protocol versions, the storage formats that this
 /// build writes, and its profile.
 pub(crate) fn text() -> &'static str {
     static TEXT: LazyLock<String> = LazyLock::new(|| {
         format!(
-            "{} (commit {}; protocol {PROTOCOL_VERSION} to {NEWEST_VERSION}; storage: ledger {}, snapshot {}, \
+            "{} (commit {}; protocol {OLDEST_VERSION} to {NEWEST_VERSION}; storage: ledger {}, snapshot {}, \
              vault {}, backup {}; profile {})",
             env!("CARGO_PKG_VERSION"),
             option_env!("PRECINTO_COMMIT").unwrap_or("unknown"),

@@ -150,6 +150,7 @@ impl Chain {
 
 /// The replica state that is needed to verify a block.
 pub(crate) struct Verifier<'a> {
+    /// The channel and epoch for which a block must be signed.
     pub(crate) origin: Origin,
     pub(crate) keys: &'a BTreeMap<KeyId, PublicKey>,
     pub(crate) now_ms: u64,

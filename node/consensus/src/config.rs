@@ -22,7 +22,8 @@ pub struct Config {
     pub membership: Membership,
     /// The nodes in the registry. Later changes arrive as [`crate::Input::RegisteredNodes`].
     pub nodes: Vec<Node>,
-    /// Nodes that peers report as registered. Later changes arrive as [`crate::Input::Contacts`].
+    /// Nodes that are in the registry according to peers, even if `nodes` lacks them. Later changes
+    /// arrive as [`crate::Input::Contacts`].
     pub contacts: BTreeSet<NodeId>,
     /// This node's key, to sign the blocks it proposes.
     pub signing_key: SigningKey,

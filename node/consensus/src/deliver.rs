@@ -22,6 +22,7 @@ pub(crate) struct Delivery {
     committed_index: u64,
     /// The index and size of each entry in flight.
     window: VecDeque<(u64, usize)>,
+    /// Total size of the entries in `window`.
     bytes: usize,
     /// The membership changes in flight, by index.
     changes: BTreeMap<u64, MembershipChange>,
@@ -110,8 +111,8 @@ impl<L: LogStore> Replica<L> {
         fits
     }
 
-    /// Returns whether `applied` advances the applied index. Progress that is reported while a
-    /// snapshot replaces the ledger is ignored.
+    /// Returns whether `applied` advances the applied index. While a snapshot replaces the ledger,
+    /// the apply thread's progress is ignored.
     pub(crate) fn advances_applied_index(&self, applied: &Applied) -> bool {
         !self.snapshots.is_installing() && applied.index > self.applied.index
     }

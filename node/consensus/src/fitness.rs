@@ -65,7 +65,8 @@ impl<L: LogStore> Replica<L> {
         }
     }
 
-    /// Returns the longest election timeout that raft-rs accepts, in ticks.
+    /// Returns the longest election timeout that raft-rs accepts, in ticks. A voter that must not
+    /// campaign uses this timeout.
     pub(crate) fn unfit_election_timeout(&self) -> usize {
         2 * self.timing.election_ticks() - 1
     }

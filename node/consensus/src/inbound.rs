@@ -105,8 +105,8 @@ impl<L: LogStore> Replica<L> {
         if message.term > raft.term + MAX_TERM_JUMP {
             return Err(MessageRefusal::ImpossibleTerm(message.term));
         }
-        let is_term_current = message.term >= raft.term;
-        let is_leader = raft.state == StateRole::Leader && message.term == raft.term;
+        let is_term_current_or_newer = message.term >= raft.term;
+        let is_this_node_leader = raft.state == StateRole::Leader && message.term == raft.term;
         let is_from_leader = message.from == raft.leader_id && message.term == raft.term;
         match kind {
             MessageType::MsgRequestVote
@@ -117,15 +117,17 @@ impl<L: LogStore> Replica<L> {
                 Err(MessageRefusal::CannotLead)
             }
             MessageType::MsgAppend | MessageType::MsgHeartbeat | MessageType::MsgSnapshot
-                if is_leader || !self.can_lead(message.from) =>
+                if is_this_node_leader || !self.can_lead(message.from) =>
             {
                 Err(MessageRefusal::CannotLead)
             }
-            MessageType::MsgHeartbeat if is_term_current && message.commit > last_index => {
+            MessageType::MsgHeartbeat
+                if is_term_current_or_newer && message.commit > last_index =>
+            {
                 Err(MessageRefusal::LogLost { claimed: message.commit, last_index })
             }
             MessageType::MsgAppend | MessageType::MsgSnapshot
-                if is_term_current && self.contradicts_committed(message) =>
+                if is_term_current_or_newer && self.contradicts_committed(message) =>
             {
                 Err(MessageRefusal::CommittedConflict(raft.raft_log.committed))
             }
@@ -133,7 +135,7 @@ impl<L: LogStore> Replica<L> {
                 Err(MessageRefusal::BeyondTheLog { claimed: message.index, last_index })
             }
             MessageType::MsgTimeoutNow | MessageType::MsgReadIndexResp
-                if is_term_current && !is_from_leader =>
+                if is_term_current_or_newer && !is_from_leader =>
             {
                 Err(MessageRefusal::NotFromLeader)
             }
@@ -151,9 +153,9 @@ impl<L: LogStore> Replica<L> {
     }
 
     /// Returns whether `peer` may send this type of message. A node that is joining, or was
-    /// offline, does not yet know the newest members. It therefore accepts requests from every
-    /// active registered node, and from nodes that are reported as registered. Replies must come
-    /// from group members.
+    /// offline, does not yet know the newest nodes of the Raft group. It therefore accepts requests
+    /// from every active node in its registry, and from unknown nodes that peers say are in the
+    /// registry (`contacts`). Replies must come from nodes of the Raft group.
     fn may_send(&self, kind: MessageType, peer: NodeId) -> bool {
         let is_reply = matches!(
             kind,

@@ -56,10 +56,10 @@ pub enum Input {
     /// The new list of nodes in the registry. Feed it before reporting the block that changed the
     /// list as applied.
     RegisteredNodes(Vec<Node>),
-    /// The new set of nodes that peers report as registered. A node that is joining, or was
-    /// offline, accepts messages from these nodes, but accepts a block only if its own registry
-    /// lists the block's signer. The set includes a known learner only if peers report that the
-    /// learner has become a voter.
+    /// The new set of nodes that, according to peers, are in the channel's registry. A node that is
+    /// joining, or was offline, accepts messages from these nodes, but accepts a block only if its
+    /// own registry lists the block's signer. A node that the local registry lists as a learner is
+    /// in the set only if peers say that it has become a voter.
     Contacts(BTreeSet<NodeId>),
     /// The active protocol version, which this node writes into its blocks from now on. The initial
     /// version is 1.

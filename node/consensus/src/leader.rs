@@ -105,11 +105,11 @@ impl<L: LogStore> Replica<L> {
             ..BlockContent::new(time_ms, transactions)
         };
         let block = Block::sign(&content, place, &self.signing_key);
-        let link = Link { content: block.header.content, time_ms };
+        let chain_link = Link { content: block.header.content, time_ms };
         self.raw_node
             .propose(Vec::new(), block.encode())
             .expect("`may_propose` checked that raft-rs accepts a proposal");
-        self.chain.set(place.raft_index, Some(link));
+        self.chain.set(place.raft_index, Some(chain_link));
     }
 
     /// Transfers leadership to the active voter with the longest log.
@@ -191,8 +191,8 @@ impl<L: LogStore> Replica<L> {
         let may_commit = self.membership.voters.len() > 1 && self.majority_has_disk_space();
         let raft = &mut self.raw_node.raft;
         let durable_index = raft.raft_log.committed.min(raft.raft_log.persisted);
-        let uncommitted = raft.raft_log.last_index() - durable_index;
-        let awaits_commit = raft.state == StateRole::Leader && uncommitted > 0 && may_commit;
+        let pending_entries = raft.raft_log.last_index() - durable_index;
+        let awaits_commit = raft.state == StateRole::Leader && pending_entries > 0 && may_commit;
         if !awaits_commit || durable_index != self.stall.durable_index {
             self.stall.durable_index = durable_index;
             self.stall.ticks = 0;
@@ -209,7 +209,7 @@ impl<L: LogStore> Replica<L> {
             raft.become_follower(term, INVALID_ID);
             self.stall.ticks = 0;
             self.stall.abstain_ticks_left = self.timing.abstain_ticks();
-            self.output.alarms.push(Alarm::Stalled { uncommitted });
+            self.output.alarms.push(Alarm::Stalled { uncommitted: pending_entries });
         }
     }
 }

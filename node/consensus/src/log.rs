@@ -26,7 +26,8 @@ pub struct HardState {
     pub commit: u64,
 }
 
-/// The entry just before the start of the log. The ledger contains everything up to this entry.
+/// The last Raft entry that a snapshot or a compaction covers. The ledger contains everything up to
+/// this entry, so the log may start just after it.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub struct SnapshotMark {
     /// Raft index.

@@ -105,8 +105,10 @@ impl<L: LogStore> Replica<L> {
                 self.raw_node
                     .propose_conf_change(Vec::new(), to_raft(change))
                     .expect("a leader that is not transferring leadership may propose");
+                // Record that the new entry holds no block.
                 self.chain.set(index, None);
                 let node = self.nodes.get(&change.node());
+                // A deliberate bug for mutation tests: apply the change before it is committed.
                 if mutated("change-when-proposed")
                     && let Some(next_membership) = self.membership.after(change, node)
                 {

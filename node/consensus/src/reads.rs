@@ -79,6 +79,7 @@ pub(crate) struct Reads {
     rounds_begun: u64,
     pending_count: usize,
     queued: Vec<u64>,
+    /// The rounds that await their read index, oldest first.
     rounds: VecDeque<Round>,
     /// The read index and the read ids of each round that waits for its index to be applied.
     confirmed_rounds: Vec<(u64, Vec<u64>)>,
@@ -201,6 +202,8 @@ impl<L: LogStore> Replica<L> {
         self.complete_reads(reads, false);
     }
 
+    /// Outputs the outcome of each read. If `is_ready` is false, the reads have failed, and the
+    /// caller must request them again.
     fn complete_reads(&mut self, reads: Vec<u64>, is_ready: bool) {
         self.output
             .reads

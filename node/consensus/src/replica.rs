@@ -99,6 +99,7 @@ impl<L: LogStore> Replica<L> {
         config.check()?;
         let written_hard_state = store.hard_state()?;
         let mut group = conf_state(&config.membership);
+        // A deliberate bug, which only mutation tests enable.
         if mutated("count-learner") {
             group.voters.append(&mut group.learners);
         }
@@ -115,6 +116,7 @@ impl<L: LogStore> Replica<L> {
             membership: config.membership.into(),
             signing_key: config.signing_key,
             origin: config.origin,
+            // The oldest version, until `Input::Protocol` supplies the active one.
             protocol_version: PROTOCOL_VERSION,
             seed: config.seed,
             margin: config.margin,

@@ -67,8 +67,8 @@ impl Snapshots {
     pub(crate) fn record_offer(&mut self, node: NodeId, after_index: u64, tick: u64) {
         let new_catch_up = || CatchUp { after_index, until_tick: tick + CATCH_UP_TICKS };
         let catch_up = self.catch_ups.entry(node).or_insert_with(new_catch_up);
-        // Restart the retention if it has expired for an older snapshot. That snapshot was unusable
-        // or arrived too late.
+        // If the retention for an older snapshot has expired, start a new one for this snapshot.
+        // The older snapshot was unusable or arrived too late.
         if catch_up.until_tick <= tick && catch_up.after_index < after_index {
             *catch_up = new_catch_up();
         }
@@ -183,6 +183,8 @@ impl<L: LogStore> Replica<L> {
         let raft = &self.raw_node.raft;
         let caught_up_index = raft.raft_log.last_index().saturating_sub(self.margin.entries / 2);
         catch_ups.retain(|node, follower| {
+            // The highest index that the follower is known to have. A follower that raft-rs no
+            // longer tracks counts as caught up.
             let matched = raft.prs().get(*node).map_or(u64::MAX, |progress| progress.matched);
             follower.after_index = follower.after_index.max(matched);
             raft.state == StateRole::Leader && matched < caught_up_index

@@ -51,7 +51,7 @@ pub struct Status {
     pub queued_transactions: usize,
     /// Total bytes of the queued transactions.
     pub queued_bytes: usize,
-    /// Messages dropped since the start.
+    /// Messages dropped since this replica started.
     pub refused_messages: u64,
     /// The membership in effect.
     pub membership: Arc<Membership>,

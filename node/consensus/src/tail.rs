@@ -187,12 +187,13 @@ impl<L: LogStore> TailedLog<L> {
             entries
                 .extend(self.store.entries(low, stored_high, max_bytes)?.into_iter().map(to_raft));
             bytes = entries.iter().map(|entry| entry.data.len() as u64).sum();
+            // If the store stopped early at `max_bytes`, adding the tail would leave a gap.
             if entries.last().is_none_or(|last| last.index + 1 < stored_high) {
                 return Ok(entries);
             }
         }
-        let from = low.max(tail_start) - tail_start;
-        for TailEntry { entry, .. } in self.tail.range(from as usize..) {
+        let tail_offset = low.max(tail_start) - tail_start;
+        for TailEntry { entry, .. } in self.tail.range(tail_offset as usize..) {
             bytes += entry.data.len() as u64;
             if entry.index >= high || (bytes > max_bytes && !entries.is_empty()) {
                 break;

@@ -31,8 +31,9 @@ pub enum MessageRefusal {
     /// The message is addressed to another node.
     #[error("message is for node {0}")]
     WrongRecipient(NodeId),
-    /// The peer is not in the group as this node knows it. Replies from such a peer are always
-    /// refused. Its requests are accepted only if it is registered or reported as registered.
+    /// The peer is not in this node's Raft configuration. Replies from such a peer are always
+    /// refused. Its requests are accepted only if the channel's registry lists it, according to
+    /// this node's ledger or to another peer.
     #[error("the sender is not in the group")]
     UnknownPeer,
     /// The message's term is too high to have been reached.

@@ -164,7 +164,8 @@ impl JobResult {
         let item_results = self.effects.iter().flat_map(|effects| &effects.item_results);
         item_results.filter_map(|item_result| match item_result {
             ItemResult::Executed(id) | ItemResult::Duplicate(id) => Some(*id),
-            // Void and expired items stay pending until ledger time passes their expiry.
+            // Void (invalid) and expired items leave nothing in the ledger. They leave the pending
+            // table only when ledger time passes their expiry.
             ItemResult::Void(_) | ItemResult::Expired(_) => None,
         })
     }
@@ -317,8 +318,8 @@ impl Applier {
         ledger.commit_block(&batch)?;
         let trie = self.executor.trie().clone();
         let view = ledger.view();
-        let writes = batch.state_writes.len() + batch.record_logs.len();
-        self.provable.add_version(Version { block: batch.summary, trie, view }, writes);
+        let write_count = batch.state_writes.len() + batch.record_logs.len();
+        self.provable.add_version(Version { block: batch.summary, trie, view }, write_count);
         self.last_applied =
             Applied { index, term, content: effects.content, time_ms: effects.time_ms };
         self.height = effects.height;

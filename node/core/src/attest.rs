@@ -214,7 +214,7 @@ impl Attestation {
     /// # Errors
     /// Any storage error.
     pub fn draft(&self, is_idle: bool, time_s: u64) -> Result<Option<Draft>, StorageError> {
-        if self.suspended || self.halted || !self.is_registered() {
+        if self.suspended || self.halted || !self.is_active_in_registry() {
             return Ok(None);
         }
         let ledger = self.attester.ledger.get();
@@ -320,7 +320,7 @@ impl Attestation {
     }
 
     /// Returns the header of this node's block at log size `size`. The caller sends it to the peers
-    /// when a checkpoint of that size contradicts this node.
+    /// when a checkpoint of that size contradicts this node's log.
     ///
     /// # Errors
     /// As [`Attestation::receive_header`].
@@ -365,7 +365,7 @@ impl Attestation {
 
     /// Whether this node is active in the registry, so that its signature counts. A joining node
     /// may not have reached its own registration yet.
-    fn is_registered(&self) -> bool {
+    fn is_active_in_registry(&self) -> bool {
         self.nodes.iter().any(|node| node.id == self.attester.node && node.is_active())
     }
 

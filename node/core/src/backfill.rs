@@ -185,7 +185,7 @@ impl Backfill {
             Err(Error::Segment(OpenError::Storage(error))) => Error::Storage(error),
             Err(error) => error,
         };
-        let is_unusable = match &error {
+        let is_segment_unusable = match &error {
             Error::Segment(OpenError::Execution(Fatal::MissingCode(hash))) => {
                 return Ok(Step::FetchModule(*hash));
             }
@@ -204,7 +204,9 @@ impl Backfill {
         };
         self.failed_attempts = self.failed_attempts.saturating_add(1);
         let segment = self.attempt.take().map(|attempt| attempt.segment);
-        if let Some(replay) = segment.filter(|segment| is_unusable && segment.end_height.is_none())
+        // Remove only a replay (a segment without `end_height`), never a replaced ledger.
+        if let Some(replay) =
+            segment.filter(|segment| is_segment_unusable && segment.end_height.is_none())
         {
             self.directory.remove_segment(&replay)?;
         }
@@ -251,6 +253,7 @@ impl Backfill {
             self.attempt = Some(self.start_attempt(ledger, base, histories, has_disk_space)?);
             return Ok(Step::Progressed);
         };
+        // Copy from the segment if it is a replaced ledger, or a replay that has reached the base.
         if attempt.segment.end_height.is_some() || head_height(&attempt.ledger) >= base {
             attempt.audit = None;
             if !ledger.extend_history(&attempt.ledger.view())? {
@@ -350,6 +353,7 @@ impl Backfill {
             ledger: opened?,
             target_height: base,
             audit: None,
+            // A placeholder until `request_blocks` chooses the source.
             source: Source::Archive,
             blocks: VecDeque::new(),
             suppliers: Vec::new(),
@@ -389,7 +393,7 @@ impl Backfill {
             return Ok(Step::Fetch { peer, from });
         }
         // Read one block at a time, so that a peer can take over when the archive reaches blocks
-        // that a recovery discarded.
+        // that a recovery discarded. A limit of 0 bytes still returns the first block.
         match archive.map(|view| read_block_range(&view, from, 0)).transpose() {
             Ok(Some(BlockRead::Available(range))) if !range.blocks.is_empty() => {
                 self.receive(range.blocks);

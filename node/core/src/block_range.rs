@@ -28,9 +28,9 @@ pub fn read_block_range(
 ) -> Result<BlockRead, StorageError> {
     let newest = view.head()?.map_or(0, |head| head.block.height);
     // The block at the snapshot's height is unavailable too: the ledger stores only its summary.
-    let base = view.base_height()?;
-    if from <= base {
-        return Ok(BlockRead::BeforeSnapshot { first: base + 1 });
+    let snapshot_height = view.base_height()?;
+    if from <= snapshot_height {
+        return Ok(BlockRead::BeforeSnapshot { first: snapshot_height + 1 });
     }
     let mut blocks = Vec::new();
     let mut remaining_bytes = max_bytes;

@@ -39,21 +39,22 @@ pub(crate) fn first_block_where(
     view: &LedgerView,
     predicate: impl Fn(&BlockSummary) -> bool,
 ) -> Result<Option<BlockSummary>, StorageError> {
-    let Some(head) = view.head()?.map(|head| head.block).filter(&predicate) else {
+    let Some(newest_block) = view.head()?.map(|head| head.block).filter(&predicate) else {
         return Ok(None);
     };
     let mut min_height = 0;
-    let mut earliest_match = head;
+    let mut earliest_match = newest_block;
     let mut step = 1_u64;
     while min_height < earliest_match.height {
-        // Peers sign recent blocks: search back from the head in doubling steps, then bisect.
-        let middle = (min_height + (earliest_match.height - min_height) / 2)
+        // The match is usually recent, because peers sign recent blocks. Search back from the
+        // newest block in doubling steps, then bisect.
+        let probed_height = (min_height + (earliest_match.height - min_height) / 2)
             .max(earliest_match.height.saturating_sub(step));
         step = step.saturating_mul(2);
-        match view.summary(middle)? {
+        match view.summary(probed_height)? {
             Some(block) if predicate(&block) => earliest_match = block,
             // A ledger that started from a snapshot lacks the oldest blocks.
-            Some(_) | None => min_height = middle + 1,
+            Some(_) | None => min_height = probed_height + 1,
         }
     }
     Ok(Some(earliest_match))

@@ -26,8 +26,9 @@ impl BufferedLedger {
 
     /// Adds the next block, and drops the blocks that have been written to the ledger.
     pub(crate) fn push(&mut self, block: Arc<BlockBatch>) -> Result<(), StorageError> {
-        let written = self.ledger.view().head()?.map(|head| head.block.height);
-        while self.blocks.front().is_some_and(|block| Some(block.summary.height) <= written) {
+        let written_height = self.ledger.view().head()?.map(|head| head.block.height);
+        while self.blocks.front().is_some_and(|block| Some(block.summary.height) <= written_height)
+        {
             self.blocks.pop_front();
         }
         self.blocks.push_back(block);
@@ -56,8 +57,8 @@ impl BufferedState<'_> {
     }
 }
 
-/// Returns the block's write to a plain key, if any. The inner `None` means that the key is
-/// deleted.
+/// Returns the block's write to a plain key (one that is not a record log), if any. The inner
+/// `None` means that the key is deleted.
 fn find_write<'a>(block: &'a BlockBatch, key: &StateKey) -> Option<&'a Option<Vec<u8>>> {
     let writes = &block.state_writes;
     let position =

@@ -13,9 +13,9 @@ use precinto_protocol::{
     registry::{Node, SignerSet},
 };
 
-/// Maximum number of contradicting checkpoints retained per peer. Above the limit, the smallest
-/// checkpoint is dropped. The limit is per peer, so a malicious peer that signs many checkpoints
-/// cannot evict those of other peers.
+/// Maximum number of contradicting checkpoints retained per peer. Above the limit, the checkpoint
+/// with the smallest log size is dropped. The limit is per peer, so a malicious peer that signs
+/// many checkpoints cannot evict those of other peers.
 const MAX_CONTRADICTIONS: usize = 64;
 
 /// Maximum number of checkpoints retained per peer while they are ahead of this node's log. The
@@ -155,9 +155,10 @@ impl PeerComparison {
 
     /// Returns the active nodes with another history, each with a size at which the logs differ.
     pub(crate) fn opponents(&self) -> BTreeMap<NodeId, u64> {
-        let signed = self.contradictions.iter();
-        let signed = signed.filter_map(|(node, sizes)| Some((node, sizes.keys().next_back()?)));
-        let all = self.diverged_at.iter().chain(signed).map(|(node, size)| (*node, *size));
+        let contradicting = self.contradictions.iter();
+        let contradicting =
+            contradicting.filter_map(|(node, sizes)| Some((node, sizes.keys().next_back()?)));
+        let all = self.diverged_at.iter().chain(contradicting).map(|(node, size)| (*node, *size));
         all.filter(|(node, _)| self.member_by_node.contains_key(node)).collect()
     }
 
@@ -229,16 +230,16 @@ impl PeerComparison {
         signers: &SignerSet,
         local_signature: (NodeId, u64),
     ) -> u64 {
-        let mut members: BTreeMap<&MemberId, u64> = BTreeMap::new();
+        let mut size_by_member: BTreeMap<&MemberId, u64> = BTreeMap::new();
         let agreed =
             self.agreed_sizes.iter().filter(|(node, _)| self.evidence_strength(**node).is_none());
         for (node, size) in agreed.map(|(node, size)| (*node, *size)).chain([local_signature]) {
             if let Some(signer) = signers.signer(node) {
-                let signed = members.entry(&signer.member).or_default();
+                let signed = size_by_member.entry(&signer.member).or_default();
                 *signed = size.max(*signed);
             }
         }
-        let mut sizes: Vec<u64> = members.into_values().collect();
+        let mut sizes: Vec<u64> = size_by_member.into_values().collect();
         sizes.sort_unstable();
         sizes.iter().rev().nth(count - 1).copied().unwrap_or_default()
     }

@@ -30,14 +30,14 @@ use crate::{
 /// Builds the strongest available evidence against the signer of `signed`, a checkpoint that
 /// contradicts this ledger.
 ///
-/// Prefers a conflicting checkpoint of the same node. Otherwise, if `may_outvote`, uses the
-/// checkpoints of other members, which may be too few to prove misconduct. Returns `None` if the
-/// signer is unknown, or if this ledger cannot determine the root at that size.
+/// Prefers a conflicting checkpoint of the same node. Otherwise, if `signer_may_be_outvoted`, uses
+/// the checkpoints of other members, which may be too few to prove misconduct. Returns `None` if
+/// the signer is unknown, or if this ledger cannot determine the root at that size.
 pub(crate) fn build_against_signer(
     view: &LedgerView,
     signed: &SignedCheckpoint,
     nodes: &[Node],
-    may_outvote: bool,
+    signer_may_be_outvoted: bool,
 ) -> Result<Option<Evidence>, StorageError> {
     let accused = nodes.iter().find(|node| node.id == signed.node);
     let (Some(accused), Some(root)) = (accused, root_at(view, signed.checkpoint.size)?) else {
@@ -46,7 +46,12 @@ pub(crate) fn build_against_signer(
     let local = Checkpoint { root, ..signed.checkpoint };
     let misconduct = match prove_two_histories(view, signed, &local)? {
         Some(misconduct) => misconduct,
-        None => build_outvoted_claim(view, signed, &local, if may_outvote { nodes } else { &[] })?,
+        None => build_outvoted_claim(
+            view,
+            signed,
+            &local,
+            if signer_may_be_outvoted { nodes } else { &[] },
+        )?,
     };
     Ok(Some(Evidence { node: accused.id, key: accused.attestation_key, misconduct }))
 }
@@ -273,7 +278,7 @@ pub fn report_height(
     Ok(None)
 }
 
-/// Whether the ledger has a report of any misconduct of a node.
+/// Whether the ledger records evidence of any kind of misconduct by `node`.
 ///
 /// # Errors
 /// See [`ProveError`].

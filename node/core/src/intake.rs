@@ -198,6 +198,7 @@ impl Intake {
         now: Now,
     ) {
         match reply {
+            // The default reply accepts and defers nothing, and is treated like no reply.
             Some(reply) if reply != ForwardReply::default() => {
                 let id_at = |position: &u64| ids.get(usize::try_from(*position).ok()?).copied();
                 self.pending.defer(reply.deferred.iter().filter_map(id_at), now.monotonic);
@@ -248,7 +249,7 @@ impl RequestContext<'_> {
         let Intake { pending, limiter, keys, .. } = self.intake;
         // Check the rate limit before the signature, which is the main cost of a flood. Admission
         // reports the error for bytes that do not decode, and for an unknown author.
-        let (item, author) = match Transaction::decode(&bytes) {
+        let (item, id_and_member) = match Transaction::decode(&bytes) {
             Ok(transaction) => {
                 let id = transaction.id();
                 let member = self.admission.member(&transaction.statement.key_id())?;
@@ -264,7 +265,7 @@ impl RequestContext<'_> {
         };
         let admitted = self.admission.admit_prechecked(item);
         let transaction = admitted.map_err(|refusal| self.refine_error(refusal, &bytes))?;
-        let (id, member) = author.expect("an admitted transaction has an author");
+        let (id, member) = id_and_member.expect("an admitted transaction has an author");
         if pending.contains(&id) {
             return Ok(id);
         }

@@ -45,6 +45,7 @@ pub enum Refusal {
 /// # Errors
 /// See [`ProveError`].
 pub fn build(signed: &SignedVersion) -> Result<Vec<u8>, ProveError> {
+    // `Records` means the state entries under a key prefix, not private records.
     Ok(signed.prove(&[ProofQuery::Records(RegistryKey::nodes())])?.encode())
 }
 
@@ -56,6 +57,7 @@ pub fn build(signed: &SignedVersion) -> Result<Vec<u8>, ProveError> {
 pub fn verify(bytes: &[u8], origin: Origin, view: &LedgerView) -> Result<Vec<Node>, Refusal> {
     let mut bundle = ProofBundle::decode(bytes)?;
     let signers = signer_set(view)?;
+    // Skip the handovers up to this node's signer set, where the verification starts.
     bundle.seals.retain(|seal| seal.next.version > signers.version);
     bundle.verify(&Trust { channel: origin.channel, signers, members: None, pin: None })?;
     let block = &bundle.head.block;

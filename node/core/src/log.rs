@@ -74,6 +74,7 @@ fn to_log_batch(task: WriteTask) -> LogBatch {
         snapshot: task.snapshot.map(|mark| SnapshotMark { index: mark.index, term: mark.term }),
         truncate_from: task.truncate_from,
         entries: task.entries.into_iter().map(entry).collect(),
+        // `mutated` is true only in mutation tests, where it enables a deliberate bug.
         hard_state: task.hard_state.filter(|_| !mutated("forget-vote")).map(|state| HardState {
             term: state.term,
             vote: state.vote,

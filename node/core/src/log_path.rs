@@ -1,4 +1,4 @@
-//! Builds Merkle paths in the log's tree from the hashes that a ledger stores.
+//! Builds Merkle paths in the ledger's log (not the Raft log) from the stored hashes.
 
 use precinto_protocol::{hash::Hash, log::LogProofError};
 use precinto_storage::{LedgerView, StorageError};

@@ -16,7 +16,8 @@ use precinto_protocol::{identity::MemberId, transaction::TransactionId};
 
 use crate::mutated::mutated;
 
-/// Maximum number of pending transactions: about ten seconds of load at the target rate.
+/// Maximum number of pending transactions: about ten seconds of load at the throughput for which a
+/// node is designed.
 pub const MAX_PENDING: usize = 65_536;
 
 /// Maximum number of expired transactions to remember, so that their status does not revert to
@@ -107,11 +108,11 @@ impl Pending {
         if state.entries.len() >= MAX_PENDING {
             return Err(LimitReached::Node);
         }
-        let member_count = state.count_by_member.entry(member.clone()).or_default();
-        if *member_count >= member_limit {
+        let pending_of_member = state.count_by_member.entry(member.clone()).or_default();
+        if *pending_of_member >= member_limit {
             return Err(LimitReached::Member);
         }
-        *member_count += 1;
+        *pending_of_member += 1;
         state.by_expiry.insert((expires_ms, id));
         state.unsent.push(id);
         let sequence = state.next_sequence;
@@ -239,8 +240,8 @@ impl Pending {
         }
     }
 
-    /// Delays the resend of every transaction that was sent. A new term still triggers an immediate
-    /// resend.
+    /// Adds `delay` to the time until each sent transaction is resent. A new term still triggers an
+    /// immediate resend.
     pub fn postpone_resends(&self, delay: Duration) {
         for sent in self.0.lock().entries.values_mut().filter_map(|entry| entry.sent.as_mut()) {
             sent.at += delay;
@@ -264,8 +265,8 @@ impl Pending {
 impl State {
     fn remove(&mut self, id: &TransactionId) -> Option<Entry> {
         let entry = self.entries.remove(id)?;
-        if let Some(member_count) = self.count_by_member.get_mut(&entry.member) {
-            *member_count -= 1;
+        if let Some(pending_of_member) = self.count_by_member.get_mut(&entry.member) {
+            *pending_of_member -= 1;
         }
         Some(entry)
     }

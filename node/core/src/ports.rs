@@ -60,9 +60,9 @@ impl StateView for StatePort {
     }
 
     fn record_log(&self, key: &StateKey) -> Result<Option<Frontier>, ViewError> {
-        let head = self.0.record_log(key.as_bytes()).map_err(view_error)?;
+        let stored_log = self.0.record_log(key.as_bytes()).map_err(view_error)?;
         // Here `commitment` is the record log's encoded Merkle frontier, not a salted hash.
-        head.map(|head| decode_frontier(&head.commitment)).transpose()
+        stored_log.map(|log| decode_frontier(&log.commitment)).transpose()
     }
 
     fn record_log_entry(&self, key: &StateKey, index: u64) -> Result<Option<Vec<u8>>, ViewError> {

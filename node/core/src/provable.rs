@@ -45,7 +45,7 @@ const BYTES_PER_KEY: u64 = 100;
 /// view keeps overwritten data on disk.
 const MAX_AGE_BLOCKS: u64 = 100_000;
 
-/// The ledger at the end of a block.
+/// The state of the ledger at the end of a block. In this module, *version* means such a state.
 #[derive(Clone)]
 pub struct Version {
     /// The block's summary.
@@ -219,6 +219,7 @@ impl Versions {
     fn add_waiting(&mut self, version: &Arc<RetainedVersion>) {
         let size = version.block.log_size;
         let is_older = |candidate: &SignedVersion| candidate.version.block.log_size < size;
+        // Add the version only if it is newer than the proven version and all waiting ones.
         if !self.proven.iter().chain(self.waiting.back()).all(is_older) {
             return;
         }

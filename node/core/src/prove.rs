@@ -95,10 +95,12 @@ impl Sealing {
         // Ignore a seal of a different pending set. It comes from a state before the registry's
         // latest change.
         let seal = seal.filter(|seal| cbor::encode(&seal.next) == pending_set);
-        let members = signer_set(view)?.members();
+        let member_count = signer_set(view)?.members();
         Ok(match seal.map(Box::new) {
             None => Sealing::AwaitingSignatures,
-            Some(seal) if seal.head.cosignatures.len() < members => Sealing::SignedByMajority(seal),
+            Some(seal) if seal.head.cosignatures.len() < member_count => {
+                Sealing::SignedByMajority(seal)
+            }
             Some(seal) => Sealing::SignedByAll(seal),
         })
     }
@@ -141,10 +143,10 @@ impl SignedVersion {
         let signers = self.version.signers()?;
         // Refuse the proof while a removed member is still a signer. The bundle's holder could omit
         // the listing that shows the removal, and a verifier would not notice.
-        let is_leaving = |(member, key): (MemberId, StateKey)| {
+        let has_unsealed_removal = |(member, key): (MemberId, StateKey)| {
             has_changed(&key) || (trie.prefix_count(&key) > 0 && is_signer(signers, &member))
         };
-        if member_removal_keys(&bundle).any(is_leaving)
+        if member_removal_keys(&bundle).any(has_unsealed_removal)
             || (is_older && bundle.may_differ(block.time_ms, requested.block.time_ms))
         {
             return Err(ProveError::Outdated(block.height));
@@ -171,6 +173,7 @@ impl SignedVersion {
             });
         }
         let mut bundle = ProofBundle::new(self.seals()?, self.head()?, claims);
+        // For each member that is no signer or has been removed, prove whether it was removed.
         for (member, key) in member_removal_keys(&bundle) {
             if !is_signer(self.version.signers()?, &member)
                 || self.version.trie.prefix_count(&key) > 0
@@ -196,7 +199,8 @@ impl SignedVersion {
         Ok(Some(Seal { head: self.head()?, next: cbor::decode(&next)?, proof }))
     }
 
-    /// Returns the head of a proof, with at most one cosignature per member.
+    /// Returns a proof's [`Head`]: the last block's leaf with its inclusion path, and at most one
+    /// cosignature per member.
     fn head(&self) -> Result<Head, ProveError> {
         let unsigned = cached(&self.version.unsigned_head, || self.unsigned_head())?;
         let signers = self.version.signers()?;

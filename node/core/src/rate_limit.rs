@@ -40,14 +40,14 @@ impl RateLimits {
     /// Reads the limits in force.
     pub(crate) fn read(registry: &Registry<'_>) -> Result<RateLimits, ViewError> {
         let read = |name, default| Ok(registry.parameter(name)?.unwrap_or(default));
-        let pending = read(parameter::MEMBER_PENDING_MAX, DEFAULT_MAX_PENDING)?;
+        let max_pending = read(parameter::MEMBER_PENDING_MAX, DEFAULT_MAX_PENDING)?;
         Ok(RateLimits {
             transactions_per_second: read(
                 parameter::MEMBER_TX_PER_SECOND,
                 DEFAULT_TRANSACTIONS_PER_SECOND,
             )?,
             bytes_per_second: read(parameter::MEMBER_BYTES_PER_SECOND, DEFAULT_BYTES_PER_SECOND)?,
-            max_pending: usize::try_from(pending).unwrap_or(usize::MAX),
+            max_pending: usize::try_from(max_pending).unwrap_or(usize::MAX),
         })
     }
 }
@@ -86,7 +86,7 @@ impl Balance {
     }
 }
 
-/// The token buckets of all members. The map has at most one entry per registered member.
+/// The token buckets of all members. The map has at most one entry per member of the channel.
 #[derive(Default)]
 pub(crate) struct RateLimiter(Mutex<BTreeMap<MemberId, Balance>>);
 

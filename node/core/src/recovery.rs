@@ -148,7 +148,7 @@ impl StatementFile {
         let block = statement.recovery_block(leaf.previous, leaf.time_ms.saturating_sub(1));
         let new_configuration =
             statement.effect(&self.configuration, leaf.time_ms, &verify_signature)?;
-        let next =
+        let next_signers =
             SignerSet::of(seal.next.version, seal.next.attest_members, &new_configuration.nodes);
         let proven = seal.proof.verify_key(&leaf.state_root, &RegistryKey::next_signer_set());
         // The last leaf's inclusion path consists of the roots of the subtrees before it.
@@ -158,7 +158,8 @@ impl StatementFile {
         }) && leaf.channel == cut.genesis
             && cut.size.checked_add(1) == Some(seal.head.size)
             && root_of(&subtree_roots) == cut.root
-            && next.with_roots(new_configuration.protocol, &new_configuration.members) == seal.next
+            && next_signers.with_roots(new_configuration.protocol, &new_configuration.members)
+                == seal.next
             && proven == Ok(Some(Entry::plain(&cbor::encode(&seal.next))));
         let checkpoint = seal.head.checkpoint().ok().filter(|_| is_consistent);
         checkpoint.map(Some).ok_or_else(|| {

@@ -175,9 +175,10 @@ impl Replay {
             let effects = executor.execute(block, &view)?;
             Ok((executor, effects))
         };
-        let (first_executor, first_effects) = run(self.executor.clone())?;
-        if expected_root.is_none_or(|root| root == first_effects.state_root) {
-            return Ok((first_executor, first_effects));
+        // The default is the result with the current membership.
+        let (default_executor, default_effects) = run(self.executor.clone())?;
+        if expected_root.is_none_or(|root| root == default_effects.state_root) {
+            return Ok((default_executor, default_effects));
         }
         let target_membership = Membership::wanted(&Registry::new(&view).nodes()?);
         // Try the leader's usual order first: with seven or more changes, the search below cannot
@@ -191,6 +192,7 @@ impl Replay {
                 return Ok((executor, effects));
             }
         }
+        // Search the other combinations of changes, breadth first.
         let mut tried = vec![self.executor.membership().clone()];
         let mut queue = VecDeque::from([self.executor.clone()]);
         while let Some(before) = queue.pop_front() {
@@ -210,6 +212,6 @@ impl Replay {
                 queue.push_back(after);
             }
         }
-        Ok((first_executor, first_effects))
+        Ok((default_executor, default_effects))
     }
 }

@@ -24,7 +24,8 @@ pub struct SealFile {
     /// The seal, with the cosignatures so far.
     #[n(0)]
     pub seal: Seal,
-    /// The signer set in force. The seal's head contains the digest of this set.
+    /// The signer set in force. The seal's head (its cosigned checkpoint) contains the digest of
+    /// this set.
     #[n(1)]
     pub signers: SignerSet,
 }
@@ -56,7 +57,9 @@ impl SealFile {
     /// The file's parts do not belong together.
     pub fn checkpoint(&self) -> Result<Checkpoint, Objection> {
         let head = &self.seal.head;
-        let verified = self.seal.verify(&head.block.channel, &self.signers, 0, &verify_signature);
+        let members_needed = 0;
+        let verified =
+            self.seal.verify(&head.block.channel, &self.signers, members_needed, &verify_signature);
         let checkpoint = verified.and_then(|_| head.checkpoint().map_err(ProofError::from));
         checkpoint.map_err(|error| bad_statement(format!("the file was altered: {error}")))
     }

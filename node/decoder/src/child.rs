@@ -58,13 +58,13 @@ impl Output {
 
 /// Runs the job that arrives on the standard input, which is a socket, and ends the process.
 pub fn serve(entries: &[Entry]) -> ! {
-    let serve = || {
+    let run_job = || {
         let mut socket = UnixStream::from(io::stdin().as_fd().try_clone_to_owned()?);
         let name = read_frame(&mut socket, MAX_NAME_BYTES)?;
         let entry = entries.iter().find(|entry| entry.name.as_bytes() == name);
         (entry.ok_or(io::ErrorKind::Unsupported)?.run)(socket)
     };
-    exit(serve().is_err().into())
+    exit(run_job().is_err().into())
 }
 
 fn run<J: Job>(mut socket: UnixStream) -> io::Result<()> {
@@ -84,8 +84,8 @@ fn apply_limits(limits: Limits) -> io::Result<()> {
         (Resource::Core, 0),
     ] {
         let inherited = process::getrlimit(resource);
-        let current = Some(limit.min(inherited.current.unwrap_or(u64::MAX)));
-        process::setrlimit(resource, Rlimit { current, ..inherited })?;
+        let soft_limit = Some(limit.min(inherited.current.unwrap_or(u64::MAX)));
+        process::setrlimit(resource, Rlimit { current: soft_limit, ..inherited })?;
     }
     #[cfg(target_os = "linux")]
     {

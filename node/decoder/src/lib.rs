@@ -2,9 +2,9 @@
 //!
 //! # Mental model
 //! A [`Decoder`] starts the running binary again for each file, and sends it a [`Job`] and the file
-//! through a socket. The child calls [`serve`], limits itself, and writes messages to an
-//! [`Output`]. The parent reads them from the [`Child`]. A failed allocation, a panic or an endless
-//! loop in a parser thus becomes a [`Failure`].
+//! through a socket. The child calls [`serve`], sets its own resource limits, and writes messages
+//! to an [`Output`]. The parent reads them from the [`Child`]. A failed allocation, a panic or an
+//! endless loop in a parser thus becomes a [`Failure`].
 //!
 //! # Invariants
 //! * The limits apply before the child reads the file.

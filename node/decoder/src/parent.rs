@@ -68,7 +68,7 @@ impl Decoder {
     ) -> Result<T, E> {
         let slot = self.slots.acquire().await.expect("the semaphore is never closed");
         let sockets = UnixStream::pair().map_err(Failure::from)?;
-        let _shutdown = ShutdownGuard(sockets.0.try_clone().map_err(Failure::from)?);
+        let _shutdown_on_drop = ShutdownGuard(sockets.0.try_clone().map_err(Failure::from)?);
         let task = spawn_blocking(move || {
             let _slot = slot;
             read(&mut Child::spawn_with_sockets(sockets, self.arguments, &job, file)?)
@@ -180,6 +180,7 @@ impl Child {
         // open until the child exits. Killing the child here therefore cannot hide the real cause.
         let Ok(status) = self.kill_and_wait() else { return error.into() };
         match status.signal().and_then(Signal::from_named_raw) {
+            // A Rust process aborts when an allocation fails.
             Some(Signal::ABORT) => Failure::Memory(self.limits.memory_mib),
             Some(Signal::XCPU) => Failure::Time(self.limits.cpu_seconds),
             Some(Signal::SEGV) => Failure::Crashed,

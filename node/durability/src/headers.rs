@@ -14,7 +14,7 @@ use std::{
 
 use crate::VerifyError;
 
-/// Size of a log block. No record crosses a block boundary.
+/// Size of a block in RocksDB's log files. No record crosses a block boundary.
 const BLOCK_BYTES: u64 = 32 * 1024;
 
 /// Size of a record header: a checksum (4 bytes), a little-endian length (2 bytes) and a type (1
@@ -67,16 +67,16 @@ fn is_wal_or_manifest(path: &Path) -> bool {
 fn misleading_offsets(file: File) -> Vec<u64> {
     let mut offsets = Vec::new();
     let mut block = Vec::new();
-    let mut start = 0;
+    let mut block_start = 0;
     while (&file).take(BLOCK_BYTES).read_to_end(&mut block).is_ok_and(|read| read > 0) {
         match first_recycled_header(&block) {
             // Skip a file whose first record has a recycled type. RocksDB reads it as a recycled
             // log, and does not loop.
-            Some(0) if start == 0 => break,
-            Some(header) => offsets.push(start + (header + HEADER_BYTES - 1) as u64),
+            Some(0) if block_start == 0 => break,
+            Some(header) => offsets.push(block_start + (header + HEADER_BYTES - 1) as u64),
             None => {}
         }
-        start += BLOCK_BYTES;
+        block_start += BLOCK_BYTES;
         block.clear();
     }
     offsets
@@ -88,6 +88,7 @@ fn first_recycled_header(block: &[u8]) -> Option<usize> {
     let mut position = 0;
     loop {
         let [_, _, _, _, low, high, kind] = *block.get(position..)?.first_chunk()?;
+        // The record types that RocksDB writes only to recycled log files.
         if matches!(kind, 5..=8 | 11 | 131) {
             return Some(position);
         }

@@ -195,6 +195,7 @@ mod tests {
     /// Returns the offset of the type byte of a block's second record.
     fn second_record_type_offset(bytes: &[u8], block: usize) -> usize {
         let start = block * 32 * 1024;
+        // A header has 7 bytes: checksum (4), payload length (2) and type (1).
         start + 7 + usize::from(u16::from_le_bytes([bytes[start + 4], bytes[start + 5]])) + 6
     }
 

@@ -23,8 +23,8 @@ pub struct FetchQueue {
 }
 
 impl FetchQueue {
-    /// Queues the records that are missing in the state at `height`. A full queue drops the records
-    /// that sort last.
+    /// Queues the records that the ledger lists at `height`, but that this node lacks. A full queue
+    /// drops the records that sort last.
     pub fn add(&mut self, missing: Vec<VersionRef>, height: u64) {
         self.height = height.max(self.height);
         for record in missing {

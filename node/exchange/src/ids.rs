@@ -16,8 +16,8 @@ use crate::vault::{Cipher, hmac_with_key};
 /// from them are found through the vault's index.
 const MAX_KEYS: usize = 64;
 
-/// A note is a private text about a record. Before encryption, it is padded with spaces to a
-/// multiple of this size, which hides its length.
+/// Padding unit of a note, which is a private text about a record. Before encryption, a note is
+/// padded with spaces to a multiple of this size, which hides its length.
 const NOTE_BLOCK_BYTES: usize = 512;
 
 /// A key, ordered by the node that introduced it and then by time.

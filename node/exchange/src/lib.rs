@@ -2,11 +2,11 @@
 //! sharing them.
 //!
 //! # Mental model
-//! The ledger holds only a record's commitment. The document and its secret are in the [`Vault`] of
-//! the owner's node, encrypted under their own key and addressed by the commitment. Only the ledger
-//! says whether a version is notarized, corrected or withdrawn, so the vault and the ledger cannot
-//! disagree. A version is stored before its transaction is sent; if the transaction never commits,
-//! the vault entry is merely unused.
+//! The ledger holds only a record's commitment. The document and the commitment's secret are in the
+//! [`Vault`] of the owner's node, encrypted under their own key and addressed by the commitment.
+//! Only the ledger says whether a version is notarized, corrected or withdrawn, so the vault and
+//! the ledger cannot disagree. A version is stored before its transaction is sent; if the
+//! transaction never commits, the vault entry is merely unused.
 //!
 //! The vault also holds copies of partners' records. Delivery is pull-based: the ledger lists all
 //! versions and agreements, so a receiver can determine at any time which records it is missing,

@@ -49,7 +49,7 @@ impl MemoryStore {
         self.lock_and_sync().contents.entries.insert(entry.commitment, entry);
     }
 
-    /// See [`crate::Vault::deliveries_of`].
+    /// Returns a record's deliveries, like [`crate::Vault::deliveries_of`].
     pub fn holders(&self, record_type: RecordType, id: &RecordId) -> Vec<DeliveryEntry> {
         let disk = self.0.lock();
         let deliveries = disk.contents.deliveries.values();
@@ -150,8 +150,11 @@ impl Store for MemoryStore {
 
     fn pending_acks(&self, owner: &MemberId, limit: usize) -> Result<Vec<DeliveryAck>, VaultError> {
         let disk = self.0.lock();
-        let acks =
-            disk.contents.pending_acks.iter().filter(|((recipient, ..), _)| recipient == owner);
+        let acks = disk
+            .contents
+            .pending_acks
+            .iter()
+            .filter(|((record_owner, ..), _)| record_owner == owner);
         Ok(acks.map(|(_, ack)| ack.clone()).take(limit).collect())
     }
 

@@ -178,9 +178,10 @@ pub struct DeliveryEntry {
 }
 
 impl DeliveryEntry {
-    /// Adopts the time of the last delivery of this version to the same member. A node that
-    /// acknowledges a version again may have erased it, and then copied it from that delivery's
-    /// receiver. Its earlier declaration of erasure must not count for the new copy.
+    /// Raises `delivered_ms` to the time of the last delivery of this version to any node of the
+    /// same member. A node that acknowledges a version again may have erased it, and then copied it
+    /// from the sibling that got that delivery. The node's earlier declaration of erasure must not
+    /// count for the new copy.
     pub(crate) fn renew_from(&mut self, deliveries: &[DeliveryEntry]) {
         let same =
             deliveries.iter().filter(|it| it.member == self.member && it.record == self.record);

@@ -65,7 +65,7 @@ pub trait Ledger {
 }
 
 /// Storage for records and their delivery bookkeeping: the part of a [`Vault`] that the exchange
-/// needs. Each method behaves and fails like the vault's method of the same name.
+/// needs. A method that has the name of a vault's method behaves and fails like that method.
 pub trait Store {
     /// Returns the record with this commitment.
     fn get(&self, commitment: &Hash) -> Result<Option<Entry>, VaultError>;

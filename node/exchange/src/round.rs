@@ -44,6 +44,7 @@ impl FetchRound {
         self.nodes_replied += 1;
         let missing: Vec<usize> = self.missing_indices().collect();
         for (index, reply) in missing.into_iter().zip(node_replies) {
+            // `NOT_HELD` is the default, and must not overwrite the `LOST` of an earlier node.
             if !reply.has_reason(NOT_HELD) {
                 self.replies[index] = reply;
             }

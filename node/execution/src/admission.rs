@@ -2,7 +2,7 @@
 //! The checks are the same as in execution.
 //!
 //! Admission guarantees nothing, because the state may change before the transaction is executed.
-//! It only keeps a transaction out of blocks if the transaction would be void, expired, a
+//! It keeps a transaction out of blocks only if the transaction would be void, expired, a
 //! duplicate, or rejected before the contract call.
 //!
 //! A *void* transaction, such as a malformed one, adds no leaf to the ledger's log and does not use

@@ -294,7 +294,7 @@ impl<'a> BlockRun<'a> {
             outcome: executed.outcome.clone(),
             events: events_digest(&executed.events),
         };
-        let leaf = self.output.log.append(cbor::encode(&leaf));
+        let leaf_index = self.output.log.append(cbor::encode(&leaf));
         let replay_key = SystemKey::replay(statement.call().expires_ms, &item.id);
         self.state.set(replay_key, cbor::encode(&self.position.height));
         let record = OutcomeRecord {
@@ -306,7 +306,7 @@ impl<'a> BlockRun<'a> {
             member: author.member,
             result: executed.result,
             message: executed.message,
-            leaf,
+            leaf: leaf_index,
             fuel: executed.fuel,
         };
         self.output.outcomes.push((item.id, record));
@@ -325,7 +325,8 @@ impl<'a> BlockRun<'a> {
     }
 
     /// Fails if a module that the block activates is missing on this node, so that a node never
-    /// stores a state that it cannot open. An on-demand runtime skips this check.
+    /// stores a state that it cannot open. A runtime that compiles each contract only at its first
+    /// call ([`Runtime::on_demand`]) skips this check.
     fn require_activated_code(&self) -> Result<(), Fatal> {
         let contracts = RegistryKey::contracts();
         let changed = self
@@ -369,6 +370,7 @@ impl<'a> BlockRun<'a> {
         }
         let attest_members = registry.parameter(parameter::ATTEST_MEMBERS)?;
         let mut nodes = registry.nodes()?;
+        // Awaited members are not signers yet, because none of their nodes has run.
         let awaited = registry.awaited_members()?;
         nodes.retain(|node| !awaited.contains(&node.member));
         let required_set = SignerSet::of(current.version + 1, attest_members, &nodes)

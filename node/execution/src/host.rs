@@ -20,6 +20,7 @@ use crate::{
 /// the contract's id, so the contract cannot access other keys.
 pub(crate) struct CallHost<'a> {
     context: CallContext,
+    /// The contract's name. Its numeric id is `context.contract`.
     contract: &'a str,
     overlay: Overlay<'a>,
     events: Vec<Event>,

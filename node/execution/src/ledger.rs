@@ -208,6 +208,7 @@ impl Ledger {
         let before = CheckedView { trie: &self.trie, view };
         let tools = Tools { runtime: &self.runtime, keys: &self.keys, substitutes };
         let mut run = BlockRun::new(position, &before, self.log.clone(), tools)?;
+        // The block may name any version from the oldest (`PROTOCOL_VERSION`) to the active one.
         if !(PROTOCOL_VERSION..=require_supported(run.protocol())?)
             .contains(&prepared.content.version)
         {

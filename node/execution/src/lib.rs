@@ -8,7 +8,8 @@
 //! Block + items --Ledger::execute--> BlockEffects --store, one atomic write--> next StateView
 //! ```
 //! An *item* is one encoded transaction in a block, which may be invalid. The module `validator`
-//! lists the checks of an item, their order, and the result of each failure.
+//! lists the checks of an item, their order, and the result of each failure. A *void* item fails
+//! a check that does not consume its transaction id, such as the check of its signature.
 //!
 //! A [`Ledger`] holds the data that carries over between blocks: the state tree, the log's frontier
 //! and the tip. Values are read through [`StateView`], a trait that storage implements, and each

@@ -30,7 +30,7 @@ impl Runtime {
     /// However, if no call succeeds or is rejected with another code, all methods count as missing.
     ///
     /// # Errors
-    /// The module is not stored, or fails admission.
+    /// The module is not stored, or fails the VM's checks of a module.
     pub fn missing_methods(&self, installation: &Installation) -> Result<Vec<String>, Fatal> {
         let Installation { name, id, code_hash, policies } = installation.clone();
         let contract = ContractEntry { id, name, version: 1, code_hash, policies };
@@ -51,7 +51,7 @@ impl Runtime {
         };
         let methods = contract.policies.iter().map(|policy| policy.method.clone());
         let mut unknown = Vec::new();
-        let mut has_working_method = false;
+        let mut has_recognized_method = false;
         for method in methods.clone() {
             let input = ContractInput { method: method.clone(), args: Vec::new() };
             let call = ContractCall {
@@ -62,11 +62,11 @@ impl Runtime {
             };
             match self.call(call, &EmptyState)?.output {
                 Err(failure) if failure.code() == code::UNKNOWN_METHOD => unknown.push(method),
-                Ok(_) | Err(Failure::Rejected { .. }) => has_working_method = true,
+                Ok(_) | Err(Failure::Rejected { .. }) => has_recognized_method = true,
                 Err(_) => {}
             }
         }
-        Ok(if has_working_method { unknown } else { methods.collect() })
+        Ok(if has_recognized_method { unknown } else { methods.collect() })
     }
 }
 

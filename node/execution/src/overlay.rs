@@ -266,17 +266,17 @@ mod tests {
             limit in 0..6_usize,
         ) {
             let mut model = base.clone();
-            let mut first = Overlay::new(&base);
-            apply_changes(&mut first, &mut model, &block_changes);
-            let mut second = Overlay::new(&first);
-            apply_changes(&mut second, &mut model, &call_changes);
+            let mut block_overlay = Overlay::new(&base);
+            apply_changes(&mut block_overlay, &mut model, &block_changes);
+            let mut call_overlay = Overlay::new(&block_overlay);
+            apply_changes(&mut call_overlay, &mut model, &call_changes);
             let prefix = if use_prefix { prefix } else { StateKey::new(7) };
             let expected = model.scan(&prefix, after.as_ref(), limit);
-            prop_assert_eq!(second.scan(&prefix, after.as_ref(), limit), expected);
-            prop_assert_eq!(second.get(&prefix), Ok(model.get(&prefix).cloned()));
-            let changes = second.into_changes();
-            first.merge(changes);
-            prop_assert_eq!(first.scan(&StateKey::new(7), None, 100), model.scan(&StateKey::new(7), None, 100));
+            prop_assert_eq!(call_overlay.scan(&prefix, after.as_ref(), limit), expected);
+            prop_assert_eq!(call_overlay.get(&prefix), Ok(model.get(&prefix).cloned()));
+            let changes = call_overlay.into_changes();
+            block_overlay.merge(changes);
+            prop_assert_eq!(block_overlay.scan(&StateKey::new(7), None, 100), model.scan(&StateKey::new(7), None, 100));
         }
     }
 

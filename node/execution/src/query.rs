@@ -5,7 +5,7 @@ use std::sync::Arc;
 use precinto_protocol::{
     call::{CallContext, ContractInput},
     hash::Hash,
-    limits::CALL_FUEL,
+    limits::CALL_FUEL as DEFAULT_CALL_FUEL,
     registry::parameter,
 };
 use precinto_vm::Failure;
@@ -122,7 +122,7 @@ impl Queries {
             contract: &contract,
             context,
             input: ContractInput { method: query.method, args: query.args },
-            fuel: registry.parameter(parameter::CALL_FUEL)?.unwrap_or(CALL_FUEL),
+            fuel: registry.parameter(parameter::CALL_FUEL)?.unwrap_or(DEFAULT_CALL_FUEL),
         };
         Ok(self.runtime.query(call, state)?.output?)
     }

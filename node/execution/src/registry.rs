@@ -177,6 +177,8 @@ impl<'a> Registry<'a> {
 
     /// Returns the members that are not signers yet, because none of their nodes has run.
     pub fn awaited_members(&self) -> Result<Vec<MemberId>, ViewError> {
+        // Before this protocol version, a new member becomes a signer even if no node of it has
+        // run.
         if self.protocol()? < REPAIRABLE_VERSION {
             return Ok(Vec::new());
         }

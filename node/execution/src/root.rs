@@ -52,20 +52,23 @@ pub fn verify_root_statement(
     let registry = Registry::new(state);
     let configuration = registry.configuration()?;
     let epoch = registry.epoch()?;
-    let recovery = registry.pending_recovery()?;
+    let awaited_recovery = registry.pending_recovery()?;
     let next_signer_set = registry.next_signer_set()?;
     let bad_statement =
         |message: &str| Objection { code: code::BAD_ROOT_STATEMENT, message: message.into() };
     let Ok(signed) = cbor::decode::<SignedStatement>(args) else {
         return Ok(Err(bad_statement("not a signed root statement")));
     };
+    // A repair replaces the governance module or a lost root key, and needs `REPAIRABLE_VERSION`.
     let is_repair = signed.statement.action.protocol() >= REPAIRABLE_VERSION;
     let verify = || {
         let statement = &signed.statement;
         if statement.checkpoint.genesis != *channel {
             return Err(bad_statement("the statement is for another channel"));
         }
-        if is_repair && (recovery.is_some() || statement.checkpoint.epoch != u64::from(epoch)) {
+        if is_repair
+            && (awaited_recovery.is_some() || statement.checkpoint.epoch != u64::from(epoch))
+        {
             return Err(bad_statement(
                 "the statement was drafted before the last recovery was complete",
             ));
@@ -79,7 +82,7 @@ pub fn verify_root_statement(
         }
         let mut writes = Vec::new();
         if let RootAction::Recover(_) = statement.action {
-            if recovery != Some(statement.digest()) {
+            if awaited_recovery != Some(statement.digest()) {
                 return Err(bad_statement(
                     "the ledger does not await this recovery: it is complete, or was not applied",
                 ));
@@ -99,9 +102,8 @@ pub fn verify_root_statement(
         signed.verify(&configuration, &verify_signature)?;
         Ok(VerifiedStatement { signed, writes })
     };
-    // Repairs are the root actions that need `REPAIRABLE_VERSION`. An older binary cannot decode
-    // them, and all nodes must return the same code. So until that version is active, an invalid
-    // repair gets the same code as an undecodable statement.
+    // An older binary cannot decode a repair, and all nodes must return the same code. So until
+    // `REPAIRABLE_VERSION` is active, an invalid repair gets the code of an undecodable statement.
     let is_premature_repair = is_repair && configuration.protocol < REPAIRABLE_VERSION;
     Ok(verify().map_err(|objection| {
         if is_premature_repair { bad_statement(&objection.message) } else { objection }

@@ -112,6 +112,7 @@ impl<'a> Simulation<'a> {
         let AdmittedItem { item, signers, contract, policy, root_statement } =
             require_admitted(verdict, &item)?;
         let policy = (*policy).clone();
+        // Nodes execute a root statement natively, so there is no contract call to simulate.
         if root_statement.is_some() {
             return Ok(SimulatedTransaction {
                 transaction: item.transaction.clone(),

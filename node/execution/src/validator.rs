@@ -187,6 +187,7 @@ impl<'k> Validator<'k> {
         let Some(identity) = self.identity(state, &statement.key_id())? else {
             return Ok(Verdict::Void(VoidReason::UnknownIdentity));
         };
+        // `mutated` is true only in mutation tests, where it enables a deliberate bug.
         if !item.is_signed(&identity.public_key, self.keys) && !mutated("apply-void") {
             return Ok(Verdict::Void(VoidReason::BadSignature));
         }
@@ -240,6 +241,7 @@ impl<'k> Validator<'k> {
                 Err(objection) if self.parameters.protocol >= GOVERNED_VERSION => {
                     return rejected(author, objection.code);
                 }
+                // Protocol version 1 treats an invalid root statement as an ordinary call.
                 Err(_) => {}
             }
         } else if self.parameters.is_recovery_pending {

@@ -94,11 +94,11 @@ impl StateView for CheckedView<'_> {
         after: Option<&StateKey>,
         limit: usize,
     ) -> Result<Vec<(StateKey, Vec<u8>)>, ViewError> {
-        let is_empty = match after {
+        let tree_has_no_match = match after {
             None => self.trie.iter_prefix(prefix).next().is_none(),
             Some(after) => self.trie.iter_after(prefix, after).next().is_none(),
         };
-        if is_empty {
+        if tree_has_no_match {
             return Ok(Vec::new());
         }
         let items = self.view.scan(prefix, after, limit)?;

@@ -73,7 +73,8 @@ pub struct BoundField {
     origin: Origin,
     /// The field's [`Rule`], ready to apply to each cell.
     steps: Steps,
-    /// Index of the field named in [`Rule::when`]. If that field is empty, this one is too.
+    /// Index in [`Binding::fields`] of the field named in [`Rule::when`]. In a row where that field
+    /// is empty, this field is treated as empty too.
     when: Option<usize>,
 }
 
@@ -121,6 +122,7 @@ impl Mapping {
         self.try_bind(head, field, |_| Class::Unchecked).map(|(binding, _)| binding)
     }
 
+    /// Returns the binding and the problems with its columns. Such problems do not fail the call.
     fn try_bind(
         &self,
         head: &Head,
@@ -341,6 +343,7 @@ impl BoundField {
     pub(crate) fn rule(&self) -> Rule {
         match self.columns() {
             [index] if self.is_matched_by_heading() => {
+                // With an empty heading, `label` names the column by its position, such as `#7`.
                 Rule { column: Some(label(*index, "")), ..Rule::default() }
             }
             _ => Rule { when: None, ..self.steps.rule.clone() },

@@ -198,11 +198,11 @@ impl Mapping {
         self.harmless.iter().any(|it| eq_folded(it, remark))
     }
 
-    /// Whether a heading is used in the mapping, or is recognized by the function `field`.
-    pub fn is_known(&self, heading: &str, field: impl Fn(&str) -> Option<String>) -> bool {
+    /// Whether a heading is used in the mapping, or `field_for` finds a field for it.
+    pub fn is_known(&self, heading: &str, field_for: impl Fn(&str) -> Option<String>) -> bool {
         let mut mapped_columns =
             self.fields.values().flat_map(|it| it.0.column.iter().chain(&it.0.columns));
-        field(heading).is_some() || mapped_columns.any(|column| eq_folded(column, heading))
+        field_for(heading).is_some() || mapped_columns.any(|column| eq_folded(column, heading))
     }
 }
 

@@ -22,9 +22,11 @@ const ABBREVIATIONS: [&str; 9] = ["n/a", "n.a", "n/d", "n.d", "s/n", "s/d", "k.a
 
 /// Whether the text is a null or error marker that software writes in place of a value.
 pub(crate) fn is_marker(text: &str) -> bool {
+    // Matches the text after the first `#` of `#REF!`, `#NAME?` or `###`.
     let is_error = |rest: &str| {
-        let is_name = !rest.contains(|it: char| it.is_lowercase() || it.is_whitespace());
-        (is_name && rest.ends_with(['!', '?']))
+        let could_be_error_name =
+            !rest.contains(|it: char| it.is_lowercase() || it.is_whitespace());
+        (could_be_error_name && rest.ends_with(['!', '?']))
             || (rest.len() > 1 && rest.bytes().all(|it| it == b'#'))
     };
     NULLS.contains(&text)

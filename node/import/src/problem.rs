@@ -186,7 +186,7 @@ impl RowError {
         RowError { remedy: Some(remedy), ..self }
     }
 
-    /// Returns the place of the row.
+    /// Returns the row's location in its file.
     pub fn place(&self) -> Place {
         Place { line: self.line, position: self.position }
     }

@@ -1,4 +1,6 @@
 //! The sheets of a workbook that an import does not read.
+//!
+//! A [`Head`] has a table's headings, and says which sheet was read and which were not.
 
 use precinto_tabular::{Error, Head, OtherSheet, Remedy};
 

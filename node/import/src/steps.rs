@@ -27,9 +27,10 @@ pub(crate) const RESTORE_DECIMALS_HINT: &str =
 /// The kind of value in a field, which determines how its column is read.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Class {
-    /// The import handles the field's placeholders itself.
+    /// A value whose placeholders, such as `n/a`, are left to the caller. They are refused here
+    /// only if the rule pads, truncates or prefixes the value.
     Unchecked,
-    /// Free text, in which `pending` is a value.
+    /// Free text, in which a word such as `pending` is a real value and not a placeholder.
     Text,
     /// A name. Placeholders are refused.
     Name,
@@ -118,6 +119,7 @@ impl Steps {
     pub(crate) fn apply(&self, cell: &Cell, spelling: &Spelling) -> Result<Cell, Misread> {
         let cell = match self.translate(cell)? {
             Some(translation) => translation,
+            // The value is a constant from the mapping, so it cannot be a damaged cell.
             None if self.rule.value.is_some() => cell.clone(),
             None => self.validate_untranslated(cell)?,
         };

@@ -62,11 +62,11 @@ impl<R: Read + Seek> Table<'_, R> {
             },
         )?;
         let binding = columns.as_mut();
-        let (spelling, reasons) = evidence.decide();
+        let (spelling, convention_notices) = evidence.decide();
         binding.spelling = spelling;
         let mut notices = observations.notices(&head, binding);
-        let typed_cell_reasons = binding.resolve_converted_columns()?;
-        notices.extend(reasons.into_iter().chain(typed_cell_reasons).map(Notice::from));
+        let typed_cell_notices = binding.resolve_converted_columns()?;
+        notices.extend(convention_notices.into_iter().chain(typed_cell_notices).map(Notice::from));
         Ok((head, columns, notices))
     }
 

@@ -10,7 +10,7 @@ const MAX_DIGITS: usize = 40;
 /// A histogram of the lengths of a column's all-digit codes.
 #[derive(Debug)]
 pub(crate) struct Lengths {
-    /// Whether the codes extend the Harmonized System.
+    /// Whether the column holds commodity codes: HS codes, possibly with further national digits.
     is_commodity: bool,
     /// Number of codes of each length. Commodity codes that may have lost a zero are left out.
     counts: [u32; MAX_DIGITS + 1],

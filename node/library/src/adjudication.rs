@@ -92,11 +92,21 @@ fn with_shapes(
     annotator_count: usize,
 ) -> Result<Value, EditError> {
     let mut document = with_taxonomy(source, decision.taxonomy, shapes)?;
-    let answers = annotator_annotations(source).filter(|it| it["author"] != decision.adjudicator);
-    set_answers(&mut document, answers.cloned().collect(), other_annotators, annotator_count)?;
-    let answers = Vec::from_iter(entries(&document["annotations"]));
-    let annotations =
-        replace_annotations_of_author(&answers, decision.adjudicator, shapes, FINAL_PREFIX)?;
+    let others_annotations =
+        annotator_annotations(source).filter(|it| it["author"] != decision.adjudicator);
+    set_answers(
+        &mut document,
+        others_annotations.cloned().collect(),
+        other_annotators,
+        annotator_count,
+    )?;
+    let others_annotations = Vec::from_iter(entries(&document["annotations"]));
+    let annotations = replace_annotations_of_author(
+        &others_annotations,
+        decision.adjudicator,
+        shapes,
+        FINAL_PREFIX,
+    )?;
     if annotations.is_empty() {
         // Everyone agrees that the scan shows no object.
         return Ok(document);

@@ -307,7 +307,7 @@ impl Catalogue {
         self.records.remove(&(key.member.clone(), key.id));
     }
 
-    /// Whether the catalogue has a record.
+    /// Whether the catalogue has the scan with this owner and record id.
     pub fn has(&self, member: &str, id: RecordId) -> bool {
         self.records.contains(&(member.into(), id))
     }
@@ -366,6 +366,7 @@ fn label_uses(matching: &Matching<'_>, review: &ScanReview) -> Vec<(String, Labe
         uses.entry(label).or_default().images += 1;
     }
     for object in matching.compared_objects() {
+        // A final annotation is the adjudicator's, and does not count as a vote.
         let votes = matching.annotations_of(object).into_iter().filter(|it| !it.is_final);
         for label in BTreeSet::from_iter(votes.filter_map(|it| it.label)) {
             let counts = uses.entry(label).or_default();

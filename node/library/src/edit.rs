@@ -96,6 +96,7 @@ pub fn annotate(
     if !is_new_annotator && annotations.iter().eq(old_annotations.iter().copied()) {
         return Ok(document);
     }
+    // The id's prefix marks a shape as the adjudicator's. Give those shapes ordinary ids.
     let mut ids = unused_ids(&Vec::from_iter(&annotations), "a");
     for annotation in annotations.iter_mut().filter(|it| is_final(source, it)) {
         annotation["id"] = ids.next().into();
@@ -210,8 +211,8 @@ pub(crate) fn set_answers(
     Ok(())
 }
 
-/// Sorts annotations by their content. The comparison breaks ties by position, which must not
-/// depend on who answered first.
+/// Sorts annotations by their content. [`Matching`] breaks ties by position in this list, so the
+/// order must not depend on who answered first.
 fn sort(annotations: &mut [Value]) {
     annotations.sort_by_cached_key(|annotation| {
         let left = Shape::read(&annotation["shape"]).map(|shape| shape.left() as u64);

@@ -287,8 +287,9 @@ impl LabelTables {
             .map(|(index, _)| index)
     }
 
-    /// Returns the position of a scan's table. Among the versions with that name, this is the one
-    /// that was in force when the scan was filed, or else the first that was published.
+    /// Returns the position of a scan's table. Among the versions that match the scan's `taxonomy`,
+    /// prefers one that was published and not withdrawn when the scan was filed. Otherwise takes
+    /// the earliest publication, preferably one that is not withdrawn.
     fn find_scan_table(&self, labelling: &Labelling) -> Option<usize> {
         let LabelTableName { table, version } = labelling.taxonomy.as_ref()?;
         let keys = match table.split_once('/') {
@@ -301,9 +302,9 @@ impl LabelTables {
                 .flat_map(|(owner, name)| self.positions_by_key((owner, name, version)))
         };
         let version = |index: &usize| &self.tables[*index].version;
-        let in_force =
+        let valid_at_filing =
             same_name_versions().find(|index| version(index).counted_at(labelling.filed_ms));
-        in_force.or_else(|| {
+        valid_at_filing.or_else(|| {
             same_name_versions().min_by_key(|index| {
                 (version(index).withdrawn.is_some(), version(index).published_ms)
             })

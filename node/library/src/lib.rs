@@ -14,7 +14,8 @@
 //! * Any JSON value can be reviewed: a sharing agreement may withhold any field of a partner's
 //!   document.
 //! * The work for one document and the memory for one image are bounded.
-//! * The order in which annotators answer changes neither the review nor the accepted shapes.
+//! * The order in which annotators submit their shapes changes neither the review nor the accepted
+//!   shapes.
 //! * [`annotate`] and [`adjudicate`] group shapes as the Python package `precinto.annotations`
 //!   does.
 //!

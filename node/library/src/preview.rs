@@ -29,7 +29,7 @@ const MAX_REDUCTION: u32 = 200;
 
 /// A bit depth still fits an image if at most one sample in this many is out of range, for example
 /// because of defective detector cells.
-const OUTLIER_RATIO: usize = 100;
+const MIN_SAMPLES_PER_OUTLIER: usize = 100;
 
 /// The requested width and bit depth of a preview.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -81,10 +81,10 @@ pub fn preview(
         DynamicImage::ImageRgba16(samples) => stretch_to_16_bits(samples, 4, bit_depth),
         _ => {}
     }
-    let height = size.width.saturating_mul(MAX_HEIGHT_RATIO);
-    while image.width() > size.width || image.height() > height {
+    let max_height = size.width.saturating_mul(MAX_HEIGHT_RATIO);
+    while image.width() > size.width || image.height() > max_height {
         let [min_width, min_height] = [image.width(), image.height()].map(|it| it / MAX_REDUCTION);
-        image = image.thumbnail(size.width.max(min_width), height.max(min_height));
+        image = image.thumbnail(size.width.max(min_width), max_height.max(min_height));
     }
     let image: DynamicImage = match image.color() {
         color if color.has_color() => image.into_rgb8().into(),
@@ -133,8 +133,8 @@ fn stretch_to_16_bits(samples: &mut [u16], channels: usize, bit_depth: Option<u8
     }
 }
 
-/// Returns the values of black and white. The recorded depth decides, unless the samples contradict
-/// it.
+/// Returns the values of black and white. They follow from the record's `bit_depth`, unless the
+/// samples contradict it.
 fn black_and_white_levels(samples: &[u16], channels: usize, bit_depth: Option<u8>) -> (u16, u16) {
     // Ignore saturated samples and the alpha channel, which say nothing about the depth.
     let colour_channels = if channels < 3 { 1 } else { 3 };
@@ -142,7 +142,7 @@ fn black_and_white_levels(samples: &[u16], channels: usize, bit_depth: Option<u8
         let values = samples.chunks_exact(channels).flat_map(|it| &it[..colour_channels]);
         let outliers = values
             .filter(|value| !(black..=white).contains(value) && ![0, u16::MAX].contains(value));
-        outliers.count() * OUTLIER_RATIO <= samples.len() / channels * colour_channels
+        outliers.count() * MIN_SAMPLES_PER_OUTLIER <= samples.len() / channels * colour_channels
     };
     let bottom_range = |bits: u8| (0, u16::MAX >> (16 - bits));
     // If zero is white in a TIFF file, the decoder inverts all 16 bits, which moves the samples to

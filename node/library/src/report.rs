@@ -1,4 +1,5 @@
-//! The library report: counts of images, agreement between annotators, and gaps.
+//! The library report: counts of images, agreement between annotators, and gaps (labels of which
+//! this member has few images, and its partners have more).
 
 use std::collections::BTreeMap;
 
@@ -171,8 +172,9 @@ impl Catalogue {
                 count.synthetic += images_if(scan.nature == Nature::Synthetic.name());
             }
         }
-        let named = counts.into_iter().map(|(name, it)| LibraryCount { name: name.into(), ..it });
-        let mut counts = Vec::from_iter(named);
+        let counts_with_names =
+            counts.into_iter().map(|(name, it)| LibraryCount { name: name.into(), ..it });
+        let mut counts = Vec::from_iter(counts_with_names);
         counts.sort_by_key(|it| std::cmp::Reverse(it.images));
         counts
     }

@@ -185,6 +185,7 @@ fn is_clean(goods: &Value, state: ReviewState, may_have_objects: bool) -> bool {
 
 /// Returns the accepted annotations of an object, one for each label; `None` if the object is
 /// undecided. The record's stated consensus takes precedence, then the reviews, then the majority.
+/// An empty list means that the object was rejected.
 fn accepted_annotations<'m, 'a>(
     matching: &'m Matching<'a>,
     object: &Object,

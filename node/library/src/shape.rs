@@ -70,7 +70,7 @@ impl Shape {
         Some(Shape { corners, bounds })
     }
 
-    /// Returns the left edge.
+    /// Returns the shape's smallest x coordinate.
     pub(crate) fn left(&self) -> f64 {
         self.bounds[0]
     }
@@ -100,9 +100,9 @@ impl Shape {
         for strip in cuts.windows(2) {
             let top = strip[0];
             let bottom = strip[1];
-            let crossing = edges.iter().filter(|it| it.top <= top && bottom <= it.bottom);
+            let spanning_edges = edges.iter().filter(|it| it.top <= top && bottom <= it.bottom);
             sides.clear();
-            sides.extend(crossing.map(|it| (it.x_at(top.midpoint(bottom)), it.shape)));
+            sides.extend(spanning_edges.map(|it| (it.x_at(top.midpoint(bottom)), it.shape)));
             sides.sort_unstable_by(|a, b| a.0.total_cmp(&b.0));
             // Sweep the strip from left to right. Each side enters or leaves its shape.
             let mut inside = [false; 2];

@@ -8,8 +8,8 @@ use std::{
 /// The first delay: long enough to avoid a busy loop, and short enough to go unnoticed.
 const INITIAL_DELAY: Duration = Duration::from_millis(100);
 
-/// The longest delay. A peer that comes back online is reached within two seconds, even if only
-/// this node can dial.
+/// The longest delay. A peer that comes back online is reached within two seconds, even if that
+/// peer cannot open a connection to this node.
 pub(crate) const MAX_DELAY: Duration = Duration::from_secs(2);
 
 /// Delays that double from [`INITIAL_DELAY`] to [`MAX_DELAY`]. Each is randomly shortened by up to

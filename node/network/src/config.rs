@@ -72,8 +72,8 @@ pub(crate) fn check_peers(
     local_node: NodeId,
     peers: Vec<Peer>,
 ) -> Result<Vec<KnownPeer>, NetworkError> {
-    let mut nodes = BTreeSet::new();
-    let mut ids = BTreeSet::new();
+    let mut node_ids = BTreeSet::new();
+    let mut libp2p_ids = BTreeSet::new();
     let mut known_peers = Vec::with_capacity(peers.len());
     for peer in peers.into_iter().filter(|peer| peer.node != local_node) {
         let invalid = NetworkError::InvalidKey(peer.node);
@@ -82,7 +82,7 @@ pub(crate) fn check_peers(
             .and_then(|key| identity::ed25519::PublicKey::try_from_bytes(&key.to_bytes()).ok())
             .ok_or(invalid)?;
         let id = identity::PublicKey::from(key).to_peer_id();
-        if !nodes.insert(peer.node) || !ids.insert(id) {
+        if !node_ids.insert(peer.node) || !libp2p_ids.insert(id) {
             return Err(NetworkError::Duplicate(peer.node));
         }
         known_peers.push(KnownPeer { id, peer });

@@ -22,7 +22,7 @@ const RECEIVING_NODE: u64 = 1;
 /// The id of the sending node.
 pub const PEER: u64 = 2;
 
-/// Returns the hello that `node` uses in fuzz tests.
+/// Returns the message with which `node` identifies itself in fuzz tests.
 pub fn hello(node: u64) -> Hello {
     Hello {
         genesis: Hash::ZERO,

@@ -2,8 +2,8 @@
 //! has enabled them.
 //!
 //! After its first connection is refused, an unknown peer may reconnect as a *guest* for a short
-//! time. A guest gets no lane and no hello. The node requests one frame from it, the
-//! *introduction*, which the caller verifies before changing the allow-list.
+//! time. A guest gets no lane (a stream for messages) and no hello message. The node requests one
+//! frame from it, the *introduction*, which the caller verifies before changing the allow-list.
 
 use std::{collections::BTreeMap, time::Duration};
 
@@ -41,6 +41,7 @@ pub struct Introductions {
 
 struct Guest {
     expires_at: Instant,
+    /// The task that reads the introduction. It stays set after it has finished.
     reader: Option<Task>,
     /// The keep-alive stream. Nothing is written to it, but it stays open, because a guest closes a
     /// connection whose keep-alive stream breaks.

@@ -87,7 +87,7 @@ impl NetworkHandle {
         peer.send(lane.into(), Outgoing { envelope: None, body: bytes.into() })
     }
 
-    /// Sends a request to a node and waits up to `deadline` for the reply. Waits up to two more
+    /// Sends a request to a node and waits up to `base_timeout` for the reply. Waits up to two more
     /// minutes while bulk data is in transit to or from the node, because the request or the reply
     /// may be part of that data, or queued behind it. Dropping the future abandons the request.
     ///
@@ -98,15 +98,15 @@ impl NetworkHandle {
         node: NodeId,
         lane: RequestLane,
         body: impl Into<Bytes>,
-        deadline: Duration,
+        base_timeout: Duration,
     ) -> Result<Bytes, RequestError> {
         let peer = self.shared.peer(node).ok_or(RequestError::NotConnected)?;
         let lane = Lane::from(lane);
         let mut ticket = peer.lane(lane).pending_requests.register()?;
         let envelope = Some(Envelope { kind: Kind::Request, id: ticket.id });
         peer.send(lane, Outgoing { envelope, body: body.into() })?;
-        let final_deadline = Instant::now() + deadline + MAX_EXTENSION;
-        let mut wait = deadline;
+        let final_deadline = Instant::now() + base_timeout + MAX_EXTENSION;
+        let mut wait = base_timeout;
         loop {
             match timeout(wait, &mut ticket.reply).await {
                 Ok(Ok(reply)) => return reply,

@@ -33,7 +33,7 @@ impl Drop for Task {
     }
 }
 
-/// A writer that waits for its stream.
+/// A lane writer's pending request for a stream.
 struct StreamRequest {
     connection: ConnectionId,
     reply: oneshot::Sender<OpenedStream>,
@@ -229,10 +229,10 @@ impl Link {
     /// Returns the time of the next dial attempt, or `None` if the peer is connected, is being
     /// dialed, or has no address.
     pub(crate) fn dial_at(&self) -> Option<Instant> {
-        let idle = !self.is_dialing
+        let needs_dialing = !self.is_dialing
             && self.newest_connection().is_none()
             && !self.peer.addresses.is_empty();
-        idle.then_some(self.dial_at)
+        needs_dialing.then_some(self.dial_at)
     }
 
     /// Records that a dial attempt has started.

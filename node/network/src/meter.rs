@@ -42,6 +42,7 @@ pub(crate) struct Flow(Mutex<FlowState>);
 #[derive(Default)]
 struct FlowState {
     window_start: Option<Instant>,
+    /// Bytes that have passed since `window_start`.
     bytes: usize,
     last_traffic: Option<Instant>,
     last_bulk: Option<Instant>,
@@ -66,7 +67,7 @@ impl Flow {
         self.0.lock().last_bulk.is_some_and(|instant| instant.elapsed() <= period)
     }
 
-    fn had_bytes(&self, period: Duration) -> bool {
+    fn had_traffic_within(&self, period: Duration) -> bool {
         self.0.lock().last_traffic.is_some_and(|instant| instant.elapsed() <= period)
     }
 }
@@ -83,7 +84,7 @@ impl Meter {
     pub(crate) fn is_busy(&self) -> bool {
         self.received.had_bulk_data_within(MAX_STALL)
             || (self.sent.had_bulk_data_within(MAX_DRAIN_TIME)
-                && self.received.had_bytes(MAX_STALL))
+                && self.received.had_traffic_within(MAX_STALL))
     }
 }
 
@@ -217,7 +218,7 @@ mod tests {
         for step in 0..100_u32 {
             flow.add(500, start + step * WINDOW / 2);
         }
-        assert!(flow.had_bytes(ONE_HOUR) && !flow.had_bulk_data_within(ONE_HOUR));
+        assert!(flow.had_traffic_within(ONE_HOUR) && !flow.had_bulk_data_within(ONE_HOUR));
         for _ in 0..2 {
             flow.add(1_400, start + 100 * WINDOW);
         }

@@ -71,6 +71,7 @@ struct ConnectionState {
     connected: bool,
     /// Number of times that the peer has connected.
     connects: u64,
+    /// The reason why this node refused the peer's latest handshake message, if it did.
     refusal: Option<Refusal>,
     storage_id: Option<StorageId>,
     /// Whether the peer runs a different contract engine.
@@ -108,7 +109,7 @@ impl PeerState {
         &self.lanes[lane.index()]
     }
 
-    /// Queues a frame. If the queue is full, counts the refusal.
+    /// Queues a frame. If the queue is full, counts the failure in the lane's statistics.
     pub(crate) fn send(&self, lane: Lane, frame: Outgoing) -> Result<(), SendError> {
         let lane = self.lane(lane);
         let result = lane.queue.push(frame);

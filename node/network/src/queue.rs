@@ -43,6 +43,7 @@ enum Phase {
 struct State {
     phase: Phase,
     frames: VecDeque<Outgoing>,
+    /// Total size of the queued bodies, plus [`FRAME_OVERHEAD_BYTES`] for each frame.
     bytes: usize,
 }
 
@@ -81,8 +82,8 @@ impl SendQueue {
         Ok(())
     }
 
-    /// Waits for a frame and removes the oldest one. Returns `None` when the queue is finished and
-    /// empty. Cancel-safe, and supports only one consumer.
+    /// Waits for a frame and removes the oldest one. Returns `None` if the queue is empty and
+    /// `finish` was called. Cancel-safe, and supports only one consumer.
     pub(crate) async fn pop(&self) -> Option<Outgoing> {
         loop {
             if let Some(frame) = self.try_pop() {

@@ -134,7 +134,8 @@ pub struct Request {
     pub responder: Responder,
 }
 
-/// Replies to one request. Until then, the request counts against the requesting peer's budget.
+/// Replies to one request. Until then, the request counts against the requesting peer's budget of
+/// received bytes on this lane.
 pub struct Responder {
     peer: Arc<PeerState>,
     lane: Lane,

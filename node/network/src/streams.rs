@@ -1,4 +1,5 @@
-//! The libp2p behaviour that opens and accepts the streams of the lanes.
+//! The libp2p behaviour that opens and accepts the streams of the lanes. The *driver* is the task
+//! that owns all connections.
 //!
 //! The crate `libp2p-stream` is not used, for three reasons. First, the driver must know the
 //! connection of each stream, so that it can close a silent connection. Second, the crate drops
@@ -32,7 +33,7 @@ use libp2p::{
 use crate::lane::Lane;
 
 /// Maximum number of negotiated streams that one connection queues for the driver: two for each
-/// purpose.
+/// purpose. The purposes are the lanes, the keep-alive and the introduction.
 const MAX_WAITING_STREAMS: usize = 2 * (Lane::COUNT + 2);
 
 /// The purpose of a stream.

@@ -47,14 +47,14 @@ impl Envelope {
 
     /// Splits a frame into envelope and body; `None` if it is malformed.
     pub(crate) fn split(mut frame: Bytes) -> Option<(Envelope, Bytes)> {
-        let (head, _) = frame.split_first_chunk::<{ Self::BYTES }>()?;
-        let kind = match head[0] {
+        let (envelope_bytes, _) = frame.split_first_chunk::<{ Self::BYTES }>()?;
+        let kind = match envelope_bytes[0] {
             0 => Kind::Request,
             1 => Kind::Response,
             2 if frame.len() == Self::BYTES => Kind::Refused,
             _ => return None,
         };
-        let (_, id) = head.split_last_chunk::<8>()?;
+        let (_, id) = envelope_bytes.split_last_chunk::<8>()?;
         let id = u64::from_be_bytes(*id);
         Some((Envelope { kind, id }, frame.split_off(Self::BYTES)))
     }
@@ -106,12 +106,12 @@ pub(crate) async fn write_frame<W: AsyncWrite + Unpin>(
     stream: &mut W,
     frame: &Outgoing,
 ) -> io::Result<()> {
-    let head = frame.envelope.map(Envelope::encode);
-    let head = head.as_ref().map_or(&[][..], |bytes| &bytes[..]);
-    let length = u32::try_from(head.len() + frame.body.len())
+    let envelope_bytes = frame.envelope.map(Envelope::encode);
+    let envelope_bytes = envelope_bytes.as_ref().map_or(&[][..], |bytes| &bytes[..]);
+    let length = u32::try_from(envelope_bytes.len() + frame.body.len())
         .expect("the send queue limits each body to far less than 4 GiB");
     stream.write_all(&length.to_be_bytes()).await?;
-    stream.write_all(head).await?;
+    stream.write_all(envelope_bytes).await?;
     stream.write_all(&frame.body).await
 }
 

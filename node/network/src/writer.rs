@@ -34,13 +34,13 @@ pub(crate) struct LaneWriter {
 }
 
 enum StreamEnd {
-    /// The queue was finished, and the peer has read all its frames.
+    /// The queue accepts no more frames, and the peer has read all that were queued.
     Finished,
     Broken,
 }
 
 impl LaneWriter {
-    /// Runs until the queue is finished or the driver is gone.
+    /// Runs until the queue is finished (closed and drained), or the driver has stopped.
     pub(crate) async fn run(mut self) {
         let mut backoff = Backoff::default();
         while self.connections.wait_for(|live| !live.is_empty()).await.is_ok() {
@@ -56,7 +56,7 @@ impl LaneWriter {
             }
             tokio::select! {
                 () = sleep(backoff.next()) => {}
-                // Try the next connection without a delay.
+                // Once the peer has disconnected, skip the delay and wait for a new connection.
                 () = wait_until_disconnected(&mut self.connections) => backoff.reset(),
             }
         }

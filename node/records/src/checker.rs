@@ -125,7 +125,7 @@ impl Checker {
     }
 
     /// Like [`Checker::check`], for a record that is already notarized: also accepts the spellings
-    /// of identifiers that only earlier releases allow in new records.
+    /// of identifiers that earlier releases allowed, and that this release refuses in new records.
     ///
     /// # Errors
     /// See [`Checker::check`].

@@ -1,8 +1,8 @@
 //! Changes a document before validation: fills in the omitted fields of a control result, and
 //! normalizes an authorization number.
 //!
-//! The changes are made in the text, so that validation sees everything else as the author wrote
-//! it.
+//! The changes are made directly in the JSON text, so that validation sees everything else as the
+//! author wrote it.
 
 use std::collections::BTreeMap;
 
@@ -58,8 +58,9 @@ pub fn with_normalized_number(document: &str) -> String {
 /// Returns the HS edition in force at the time of the control. Returns `None` if the result
 /// contains an HS code, because only the author knows which edition that code is from.
 fn default_edition(document: &str) -> Option<&'static str> {
-    let result = serde_json::from_str::<Value>(document).ok().filter(|it| !has_hs_code(it))?;
-    match result["controlled"].as_str().filter(|it| time::parse(it).is_some()) {
+    let control_result =
+        serde_json::from_str::<Value>(document).ok().filter(|it| !has_hs_code(it))?;
+    match control_result["controlled"].as_str().filter(|it| time::parse(it).is_some()) {
         Some(control_time) => {
             HS_EDITIONS.into_iter().rfind(|edition| *edition <= &control_time[..4])
         }

@@ -22,6 +22,7 @@ pub fn equivalent_identifiers(scheme: Scheme, identifier: &str) -> Vec<(Scheme, 
 /// Returns the one identifier that represents all [`equivalent_identifiers`]: the national number
 /// of the head office.
 pub fn canonical(scheme: Scheme, identifier: &str) -> (Scheme, String) {
+    // Search from the end, because the head office's identifiers come last.
     let national = equivalent_identifiers(scheme, identifier)
         .into_iter()
         .rfind(|(scheme, _)| *scheme != Scheme::Tin);

@@ -30,7 +30,8 @@ macro_rules! lists {
             pub const NAMES: &[&str] = &[$($name),+];
         }
 
-        const TEXTS: &[&str] =
+        /// The content of each list's file, in the order of `CodeList::NAMES`.
+        const JSON_FILES: &[&str] =
             &[$(include_str!(concat!("../../../schemas/codes/", $name, ".json"))),+];
     };
 }
@@ -54,7 +55,7 @@ impl CodeList {
     /// If the name is not one of the [`NAMES`](Self::NAMES).
     pub fn named(name: &str) -> CodeList {
         let index = CodeList::NAMES.iter().position(|known| *known == name);
-        let text = TEXTS[index.expect("the name is one of CodeList::NAMES")];
+        let text = JSON_FILES[index.expect("the name is one of CodeList::NAMES")];
         serde_json::from_str(text).expect("the built-in code lists are valid")
     }
 }

@@ -18,8 +18,8 @@ pub fn nearest<'a>(text: &str, known: &[&'a str]) -> Vec<&'a str> {
     let mut similar_names: Vec<_> = known
         .iter()
         .map(|name| (strsim::levenshtein(&text, &name.to_lowercase()), *name))
-        // At most a third of the letters may differ. A higher limit would suggest names only
-        // because they are short.
+        // At most a third of the letters may differ, or one letter in a very short name. A higher
+        // limit would suggest names only because they are short.
         .filter(|(distance, name)| *distance <= (name.len() / 3).max(1))
         .collect();
     similar_names.sort_by_key(|(distance, _)| *distance);

@@ -130,6 +130,7 @@ impl Facts {
     /// `recorded_ms`. They include only what the record itself states. For an operator's details,
     /// the facts about the authorization must come from the ledger.
     pub fn scope(&self, recorded_ms: u64) -> ScopeFacts<'_> {
+        // The HS chapter 0 means that the record has no single chapter.
         let (chapter, categories) = match self {
             Facts::Control(facts) => (facts.chapter, &facts.categories[..]),
             Facts::Reference(facts) => (0, &facts.categories[..]),

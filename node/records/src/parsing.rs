@@ -59,6 +59,7 @@ struct ValueParser<'p> {
 }
 
 impl ValueParser<'_> {
+    /// Adds a validation error for this path to `problems`.
     fn report(&mut self, code: Fault, hint: impl Into<String>) {
         self.problems.add(self.path.pointer(), code, hint);
     }

@@ -27,8 +27,8 @@ impl fmt::Display for Problem {
 
 macro_rules! faults {
     ($($(#[$doc:meta])* $variant:ident = $code:literal;)+) => {
-        /// Kinds of validation errors. If one location has several errors, only the kind that is
-        /// declared first is reported, because it causes the others.
+        /// Kinds of validation errors. If one location has several errors, only the kind that comes
+        /// first in this enum is reported, because it causes the others.
         #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize)]
         #[serde(rename_all = "kebab-case")]
         pub enum Fault {

@@ -95,18 +95,18 @@ impl Schema {
     /// entries of an array.
     pub fn has_field(&self, pointer: &str) -> bool {
         let root: Value = serde_json::from_str(self.text).expect("built-in schemas are valid JSON");
-        let mut node = &root;
+        let mut subschema = &root;
         for name in pointer.split('/').skip(1) {
             let child = match name {
-                "*" => node.get("items"),
-                name => node.get("properties").and_then(|it| it.get(name)),
+                "*" => subschema.get("items"),
+                name => subschema.get("properties").and_then(|it| it.get(name)),
             };
             let Some(child) = child else { return false };
             // Every `$ref` points to a definition in the same file.
             let definition = child
                 .get("$ref")
                 .and_then(|target| root.pointer(target.as_str()?.strip_prefix('#')?));
-            node = definition.unwrap_or(child);
+            subschema = definition.unwrap_or(child);
         }
         !pointer.is_empty()
     }

@@ -44,7 +44,7 @@ pub struct Seized<'a> {
 
 impl<'a> Seized<'a> {
     /// Returns the seized quantities of a control result. Returns `None` if it has quantities, but
-    /// does not say whether the goods were seized: its measures are absent or withheld.
+    /// does not say whether the goods were seized: its customs measures are absent or withheld.
     pub fn from_control_result(document: &'a Value) -> Option<Vec<Seized<'a>>> {
         let irregularities = document["irregularities"].as_array().into_iter().flatten();
         let quantities: Vec<_> = irregularities.filter_map(Seized::from_irregularity).collect();

@@ -7,8 +7,8 @@
 //! 1. Add a method to [`Terms`], and call it from [`Record::terms`].
 //! 2. Add a vault format with a reindex pass for the stored records
 //!    (`node/exchange/src/vault/{format,reindex}.rs`).
-//! 3. Return that format from [`Terms::min_index_format`], so that a node refuses such queries until
-//!    the pass is complete. Name the term in that refusal
+//! 3. Return that format from [`Terms::min_index_format`], so that a node refuses such queries
+//!    until the pass is complete. Name the term in that refusal
 //!    (`node/server/src/node/services/records/finding.rs`).
 //! 4. Add the parameter in `node/api/src/routes/records/filter.rs`, and regenerate the OpenAPI
 //!    document.
@@ -157,8 +157,8 @@ impl Terms {
     /// that a search for a rare route between two busy countries reads only its matches.
     pub fn add_route(&mut self, departure: Option<&str>, destination: Option<&str>) {
         if departure.or(destination).is_some() {
-            let ends = [departure, destination].map(Option::unwrap_or_default);
-            self.add("route", &ends.join(">"));
+            let countries = [departure, destination].map(Option::unwrap_or_default);
+            self.add("route", &countries.join(">"));
         }
     }
 
@@ -360,12 +360,12 @@ impl Record {
     pub fn terms(&self) -> Terms {
         let record = self.root();
         let mut terms = Terms::default();
-        let number = match self.schema().record_type {
+        let second_reference = match self.schema().record_type {
             RecordType::Document => record.text("number"),
             RecordType::ReferenceTable => record.text("name"),
             _ => None,
         };
-        for reference in self.reference().into_iter().chain(number) {
+        for reference in self.reference().into_iter().chain(second_reference) {
             terms.add_reference(reference);
         }
         for (scheme, identifier) in self.identifiers() {

@@ -12,13 +12,13 @@ pub fn parse(text: &str) -> Option<u64> {
     let clock = text[10..19].strip_prefix('T')?;
     let seconds =
         clock_seconds(&clock[..5])? + parse_two_digits(clock[5..].strip_prefix(':')?, 59)?;
-    let zone_seconds = match text[19..].split_at(1) {
+    let utc_offset_seconds = match text[19..].split_at(1) {
         ("Z", "") => 0,
         ("+", zone) => clock_seconds(zone)?,
         ("-", zone) => -clock_seconds(zone)?,
         _ => return None,
     };
-    day.start_ms().checked_add_signed((seconds - zone_seconds) * 1000)
+    day.start_ms().checked_add_signed((seconds - utc_offset_seconds) * 1000)
 }
 
 /// Parses `HH:MM` into seconds.

@@ -13,9 +13,9 @@ use crate::{
 pub(crate) fn explain(schema: &Value, violation: &ValidationError<'_>, problems: &mut Problems) {
     let pointer = violation.instance_path().as_str();
     let keyword_path = violation.schema_path().as_str();
-    let node =
-        keyword_path.rsplit_once('/').and_then(|(node, _)| schema.pointer(node)).unwrap_or(schema);
-    let expected = || describe_expected(node);
+    let subschema =
+        keyword_path.rsplit_once('/').and_then(|(path, _)| schema.pointer(path)).unwrap_or(schema);
+    let expected = || describe_expected(subschema);
     let value = violation.instance();
     let (code, hint) = match violation.kind() {
         Kind::Required { property } => {
@@ -24,7 +24,7 @@ pub(crate) fn explain(schema: &Value, violation: &ValidationError<'_>, problems:
             return problems.add(child_pointer(pointer, name), Fault::Missing, hint);
         }
         Kind::AdditionalProperties { unexpected } => {
-            let fields = node["properties"].as_object().into_iter().flatten();
+            let fields = subschema["properties"].as_object().into_iter().flatten();
             let fields: Vec<&str> = fields.map(|(name, _)| name.as_str()).collect();
             let hint = format!("is not a known field; allowed fields: {}", fields.join(", "));
             for name in unexpected {
@@ -33,7 +33,7 @@ pub(crate) fn explain(schema: &Value, violation: &ValidationError<'_>, problems:
             return;
         }
         Kind::Type { .. } => {
-            let kind = node["type"].as_str().unwrap_or_default();
+            let kind = subschema["type"].as_str().unwrap_or_default();
             let kind = if kind == "string" { "text in quotes" } else { kind };
             (Fault::WrongType, format!("must be {kind}: {}", expected()))
         }
@@ -47,7 +47,7 @@ pub(crate) fn explain(schema: &Value, violation: &ValidationError<'_>, problems:
         Kind::Enum { options } => {
             let options: Vec<&str> =
                 options.as_array().into_iter().flatten().filter_map(Value::as_str).collect();
-            let reason = node["description"]
+            let reason = subschema["description"]
                 .as_str()
                 .map(|reason| format!("; {reason}"))
                 .unwrap_or_default();
@@ -104,8 +104,8 @@ fn describe_expected(node: &Value) -> String {
 /// Returns the title of a required field. Searches from the schema node that requires the field up
 /// to the root, and falls back to the field's name.
 fn title<'s>(schema: &'s Value, keyword_path: &str, name: &'s str) -> &'s str {
-    let nodes = keyword_path.match_indices('/').map(|(end, _)| &keyword_path[..end]).rev();
-    let titles =
-        nodes.filter_map(|node| schema.pointer(node)?["properties"][name]["title"].as_str());
+    let ancestor_paths = keyword_path.match_indices('/').map(|(end, _)| &keyword_path[..end]).rev();
+    let titles = ancestor_paths
+        .filter_map(|path| schema.pointer(path)?["properties"][name]["title"].as_str());
     titles.into_iter().next().unwrap_or(name)
 }

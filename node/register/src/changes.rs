@@ -85,11 +85,11 @@ impl Entry {
     /// Returns the last of `change_times` at which validity was lost or regained, or a loss was
     /// backdated further. Reaching the first day of validity does not count.
     pub(crate) fn last_change_ms(&self, change_times: &[u64]) -> Option<u64> {
-        let is_valid = self.status_at(*change_times.last()?)? == Standing::Valid;
+        let is_valid_at_end = self.status_at(*change_times.last()?)? == Standing::Valid;
         for pair in change_times.windows(2).rev() {
             match self.status_at(pair[0])? {
                 Standing::NotYetValid => return None,
-                earlier if (earlier == Standing::Valid) != is_valid => return Some(pair[1]),
+                earlier if (earlier == Standing::Valid) != is_valid_at_end => return Some(pair[1]),
                 _ if self.widens_loss(change_times, pair[0], pair[1]) => return Some(pair[1]),
                 _ => {}
             }
@@ -154,9 +154,9 @@ impl Register {
                 |effective_ms| Some(entry.authorization_at(AsOf { effective_ms, ..now })?.standing);
             let future_moments =
                 entry.moments.iter().filter(|it| it.effective_ms > now.effective_ms);
-            let losses =
+            let moments_while_valid =
                 future_moments.filter(|it| status_at(it.effective_ms - 1) == Some(Standing::Valid));
-            let (next, standing) = losses
+            let (next, standing) = moments_while_valid
                 .filter_map(|it| Some((it, status_at(it.effective_ms)?)))
                 .filter(|(_, standing)| !matches!(standing, Standing::Valid | Standing::Expired))
                 .min_by_key(|(moment, _)| {

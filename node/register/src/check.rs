@@ -86,7 +86,7 @@ pub struct Checker<'a> {
     pub register: &'a Register,
     /// The names, if the caller may read them.
     pub names: Option<&'a NameIndex>,
-    /// The former members.
+    /// The former members and the withholdings.
     pub removals: &'a Removals,
     /// The members' ids.
     pub members: &'a [MemberId],
@@ -117,6 +117,7 @@ impl Checker<'_> {
                 format!("the entry has more than {MAX_ENTRY_CHARS} characters"),
             );
         }
+        // An entry with only a country counts as empty.
         if !cells[..3].iter().any(|it| is_filled(it)) {
             return invalid("empty", "the entry has no letter or digit".into());
         }
@@ -341,13 +342,13 @@ impl Checker<'_> {
     /// issuer's country is used.
     pub(crate) fn is_in_country(&self, hit: &Hit, country: &str) -> bool {
         hit.authorizations.iter().map(|it| &it.authorization).any(|authorization| {
-            let registered = self.names.and_then(|names| {
+            let address_country = self.names.and_then(|names| {
                 names.details(&authorization.member, &authorization.number)?.country.as_ref()
             });
-            let issuer = || {
+            let issuer_country = || {
                 self.countries.get(self.members.iter().position(|id| *id == authorization.member)?)
             };
-            registered.or_else(issuer).is_none_or(|it| it == country)
+            address_country.or_else(issuer_country).is_none_or(|it| it == country)
         })
     }
 
@@ -392,14 +393,14 @@ impl Checker<'_> {
         let matched =
             if readings.flaw.is_some() && !may_be_valid { Match::Invalid } else { Match::None };
         // To show that a branch has no authorization, the result must also cover its head office.
-        let head = readings
+        let head_office_identifier = readings
             .likely_identifier
             .as_ref()
             .and_then(|(scheme, value)| Some((*scheme, head_office(*scheme, value)?)));
         let subjects = readings
             .likely_identifier
             .into_iter()
-            .chain(head)
+            .chain(head_office_identifier)
             .map(|it| ((self.tag)(it.0, &it.1), Some(it)))
             .collect();
         CheckedEntry {
@@ -466,9 +467,9 @@ impl Checker<'_> {
 
 /// Whether an authorization was annulled, and one of `authorizations` is its successor.
 fn has_successor(old: &StandingAuthorization, authorizations: &[StandingAuthorization]) -> bool {
-    let mut current = authorizations.iter().filter(|it| it.standing != Standing::Annulled);
+    let mut not_annulled = authorizations.iter().filter(|it| it.standing != Standing::Annulled);
     old.standing == Standing::Annulled
-        && current.any(|it| is_successor_of(&it.authorization, &old.authorization))
+        && not_annulled.any(|it| is_successor_of(&it.authorization, &old.authorization))
 }
 
 fn is_filled(cell: &str) -> bool {

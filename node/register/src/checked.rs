@@ -17,7 +17,7 @@ pub(crate) const MAX_OTHER_AUTHORIZATIONS: usize = 10;
 pub enum Part {
     /// An identifier of the operator.
     Identifier,
-    /// The identifier of a branch, which leads to the head office.
+    /// The identifier of a company's branch, through which its head office was found.
     Branch,
     /// An authorization number.
     Number,

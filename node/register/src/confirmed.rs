@@ -41,9 +41,9 @@ impl Checker<'_> {
         Some(self.keyed_hash(&format!("name\n{spelling}\n{name}")))
     }
 
-    /// Resolves an undecided name to the holder of the given authorization. Returns `None` if that
-    /// holder is not a candidate, is in another country, or has another name in the authorization
-    /// that decides the verdict.
+    /// Resolves an undecided name to the holder of the authorization `number` that `member` issued.
+    /// Returns `None` if that holder is not among the entry's candidates, is outside the entry's
+    /// country, or has a different name in the authorization that decides the verdict.
     pub fn apply_confirmation(
         &self,
         unresolved: &CheckedEntry,

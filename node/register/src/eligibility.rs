@@ -70,10 +70,10 @@ impl Rows {
         view: &'a View<'_>,
         sequence: u64,
     ) -> impl Iterator<Item = (u64, Verdict, usize)> + 'a {
-        let elapsed_points = view.shared_change_times().range(..=view.now.effective_ms).count();
-        let aliases = view.register.alias_update_count;
-        let decisions = view.removals.withholdings().recorded();
-        let decision_count = decisions.partition_point(|it| *it <= view.now.recorded_ms);
+        let past_change_count = view.shared_change_times().range(..=view.now.effective_ms).count();
+        let alias_update_count = view.register.alias_update_count;
+        let decision_times = view.removals.withholdings().recorded();
+        let decision_count = decision_times.partition_point(|it| *it <= view.now.recorded_ms);
         let former_members = view.removals.former();
         // Include the grounds of each decision in the fingerprint, because a supervisor can erase
         // them without a transaction.
@@ -86,8 +86,8 @@ impl Rows {
         let shared_fingerprint = Some(fingerprint(&(
             view.register.mras(),
             former_members,
-            elapsed_points,
-            aliases,
+            past_change_count,
+            alias_update_count,
             withholdings,
         )));
         if std::mem::replace(&mut self.shared_fingerprint, shared_fingerprint) != shared_fingerprint
@@ -201,7 +201,7 @@ impl<'a> View<'a> {
     /// authorizations that stayed valid. A change that an arrangement caused is listed only if it
     /// is a loss for a `watched` operator.
     pub fn eligibility_changes(&self, after_ms: u64, watched: &BTreeSet<Hash>) -> Vec<Change<'a>> {
-        let shared_points = self.shared_change_times();
+        let shared_change_times = self.shared_change_times();
         let mut changes = Vec::new();
         for entry in &self.register.entries {
             let is_watched = watched.contains(&entry.current.authorization.operator);
@@ -210,16 +210,16 @@ impl<'a> View<'a> {
             {
                 continue;
             }
-            let Some(present) = self.benefits(entry, self.now) else { continue };
-            let entry_points = entry.change_points();
+            let Some(current_benefits) = self.benefits(entry, self.now) else { continue };
+            let entry_change_times = entry.change_points();
             let mut change_times =
-                BTreeSet::from_iter(entry_points.iter().chain(&shared_points).copied());
+                BTreeSet::from_iter(entry_change_times.iter().chain(&shared_change_times).copied());
             change_times.retain(|it| after_ms < *it && *it <= self.now.effective_ms);
             // The changes to report that have not been reversed. Maps each benefit to whether it
             // was lost (or gained), and when.
             let mut unreversed = BTreeMap::new();
             for time_ms in change_times {
-                let is_entry_change = entry_points.contains(&time_ms);
+                let is_entry_change = entry_change_times.contains(&time_ms);
                 if !is_entry_change && !is_watched && unreversed.is_empty() {
                     continue;
                 }
@@ -233,7 +233,7 @@ impl<'a> View<'a> {
                     }
                 }
             }
-            unreversed.retain(|benefit, (lost, _)| *lost != present.contains(benefit));
+            unreversed.retain(|benefit, (lost, _)| *lost != current_benefits.contains(benefit));
             for is_loss in [true, false] {
                 let matching = unreversed.iter().filter(|(_, (lost, _))| *lost == is_loss);
                 let Some(changed_ms) = matching.clone().map(|(_, (_, time_ms))| *time_ms).max()
@@ -264,7 +264,8 @@ impl<'a> View<'a> {
             };
             let changed_ms = *change_times.iter().rfind(|it| applies(**it - 1) != applies(**it))?;
             let is_covered = |entry: &&Entry| {
-                entry.key().0 == partner
+                let (issuer, _) = entry.key();
+                issuer == partner
                     && entry.current.standing == Standing::Valid
                     && entry.first_recorded_ms() <= changed_ms
                     && mra.terms.covers(&entry.current.authorization)

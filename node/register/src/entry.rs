@@ -91,8 +91,9 @@ pub(crate) fn take_codes<T>(line: &str, find: impl Fn(&str) -> Option<T>) -> (Ve
             _ => words.push(index..index + character.len_utf8()),
         }
     }
+    // `words` holds byte ranges of `line`, and a span is a range of indexes into `words`.
     let text = |span: &Range<usize>| &line[words[span.start].start..words[span.end - 1].end];
-    let is_numeric = |index: usize| has_digit(&line[words[index].clone()]);
+    let word_has_digit = |index: usize| has_digit(&line[words[index].clone()]);
     let mut results = Vec::new();
     let mut rest = String::new();
     let mut consumed_end = 0;
@@ -101,15 +102,15 @@ pub(crate) fn take_codes<T>(line: &str, find: impl Fn(&str) -> Option<T>) -> (Ve
     while index < words.len() && lookup_count < MAX_LOOKUPS_PER_LINE {
         // Try the whole run of words with digits, because an identifier may be written in groups.
         // Then try the first word alone, which may be an authorization number.
-        let run = index..index + (index..words.len()).take_while(|it| is_numeric(*it)).count();
-        let is_code = |span: &Range<usize>| {
+        let run = index..index + (index..words.len()).take_while(|it| word_has_digit(*it)).count();
+        let may_be_code = |span: &Range<usize>| {
             text(span).chars().filter(char::is_ascii_digit).count() >= MIN_EMBEDDED_DIGITS
                 || (span.len() == 1
                     && text(span).len() > 2
                     && text(span).contains(char::is_alphabetic))
         };
         let spans =
-            [run.clone(), index..index + 1].into_iter().take(run.len().min(2)).filter(is_code);
+            [run.clone(), index..index + 1].into_iter().take(run.len().min(2)).filter(may_be_code);
         let hit =
             spans.inspect(|_| lookup_count += 1).find_map(|span| Some((find(text(&span))?, span)));
         index = match hit {

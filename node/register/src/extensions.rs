@@ -49,6 +49,7 @@ pub struct ExtendedWithholdings {
 #[derive(PartialEq)]
 struct Revisions {
     identities: (u64, u64),
+    /// Number of acceptances of all arrangements, which serves as their revision.
     acceptances: usize,
     names: Option<u64>,
 }
@@ -180,7 +181,7 @@ fn awaits_release(
     let released_ms = release.decision.effective_ms.max(period.start.decision.effective_ms);
     is_direct_withholding(period.start)
         && match withholding_at(log, u64::MAX) {
-            Some(open) => period.end_ms() == u64::MAX && is_extension(open),
+            Some(unlifted) => period.end_ms() == u64::MAX && is_extension(unlifted),
             None => withholding_at(log, released_ms).is_some_and(is_extension),
         }
 }

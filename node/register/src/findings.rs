@@ -155,7 +155,8 @@ pub struct Revision {
     pub replaced_findings: Vec<(Arc<Finding>, u64)>,
 }
 
-/// The reason why a node lacks a finding that a consumer may have from another node of the member.
+/// The reason why a node lacks a finding that a client of the feed may have received from another
+/// node of the member.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Absence {
     /// The other node may hold the finding's newest version.

@@ -43,7 +43,8 @@ impl Firm {
         !self.tags.is_subset(&self.identified_tags)
     }
 
-    /// Adds an identifier for which [`Firm::has_identifier`] is true.
+    /// Adds the text of an identifier that the firm already has by its tag, as
+    /// [`Firm::has_identifier`] shows.
     pub(crate) fn add_identifier(
         &mut self,
         (scheme, identifier): &Identifier,
@@ -214,6 +215,7 @@ impl Checker<'_> {
         let mut firms: BTreeSet<_> =
             self.claimants(identifier).into_iter().map(|it| links.firm_id(it)).collect();
         firms.retain(|firm| spelling_tags.iter().all(|it| links.firm_id(*it) != *firm));
+        // The set is empty after the pop only if it held at most one firm.
         firms.pop_first().filter(|_| firms.is_empty())
     }
 

@@ -46,15 +46,15 @@ impl<K: Ord + Clone> Journal<K> {
         if previous.and_then(|change| change.content) == content {
             return;
         }
-        if let Some(LastChange { sequence, .. }) = previous {
-            self.by_sequence.remove(&sequence);
+        if let Some(previous_change) = previous {
+            self.by_sequence.remove(&previous_change.sequence);
         }
         self.by_key
             .insert(key.clone(), LastChange { sequence, content, is_first: previous.is_none() });
         self.by_sequence.insert(sequence, key);
     }
 
-    /// Returns a key's current content.
+    /// Returns the fingerprint of a key's current content; `None` if the key is unknown or removed.
     pub fn content(&self, key: &K) -> Option<Fingerprint> {
         self.by_key.get(key)?.content
     }

@@ -18,7 +18,7 @@
 //! # Invariants
 //! * Statuses and eligibility come from the functions of `precinto_protocol`, which verifiers use
 //!   too.
-//! * An entry gets no verdict if it only resembles a name, fits several operators, or has
+//! * An entry of a list gets no verdict if it only resembles a name, fits several operators, or has
 //!   contradictory parts. Only an officer's decision ([`Checker::apply_confirmation`]) settles a
 //!   name that is similar or ambiguous.
 //!

@@ -89,6 +89,8 @@ impl Register {
             neighbours.entry(from).or_default().push(to);
         }
         let mut links = Links { viewer: viewer.into(), ..Links::default() };
+        // Tags are visited in ascending order, so each firm is first reached through its smallest
+        // tag, which becomes its id.
         for firm in BTreeSet::from_iter(neighbours.keys().copied()) {
             let mut pending = vec![firm];
             while let Some(next) = pending.pop() {

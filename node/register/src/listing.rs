@@ -72,6 +72,7 @@ pub struct Page {
 /// An authorization with the value by which it is sorted.
 #[derive(Clone, Copy)]
 struct Row<'a> {
+    /// Whether the list is sorted by name and this row has none. Such rows come last.
     is_unnamed: bool,
     /// The sort value. A time column uses only the number, and a text column only the text.
     value: (u64, &'a str),
@@ -176,6 +177,7 @@ impl Register {
             {
                 rows.push(row);
             }
+            // To save memory, keep only the first `limit` rows. The next becomes `upper_bound`.
             if rows.len() > 2 * limit {
                 upper_bound =
                     Some(*rows.select_nth_unstable_by(limit, |a, b| order.compare(a, b)).1);

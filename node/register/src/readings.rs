@@ -76,12 +76,12 @@ impl Readings {
                 readings.completed_nit = completed_nit(text);
                 // Try no national scheme if the text begins with a plus sign: it is probably a
                 // telephone number.
-                let is_local = |it: &Scheme| {
+                let should_try_scheme = |it: &Scheme| {
                     !text.starts_with('+')
                         && countries.iter().any(|country| is_tax_register_of(*it, country))
                 };
                 readings.classify(
-                    &Scheme::ALL.iter().copied().filter(is_local).collect::<Vec<_>>(),
+                    &Scheme::ALL.iter().copied().filter(should_try_scheme).collect::<Vec<_>>(),
                     text,
                     false,
                 );
@@ -100,10 +100,10 @@ impl Readings {
         let text = &with_ascii_digits(text);
         let number = normalize_number(text).filter(|_| scheme == Scheme::Aeo);
         let mut readings = Readings { number, ..Readings::default() };
-        let unlabelled = split_labels(text)
+        let without_labels = split_labels(text)
             .filter(|(schemes, _)| schemes.contains(&scheme))
             .map(|(_, rest)| rest);
-        let text = unlabelled.filter(|_| normalize(scheme, text).is_err()).unwrap_or(text);
+        let text = without_labels.filter(|_| normalize(scheme, text).is_err()).unwrap_or(text);
         readings.add(scheme, text, true);
         readings.classify(&[scheme], text, true);
         readings.head_office_cnpj = head_office_cnpj(text).filter(|_| scheme == Scheme::BrCnpj);
@@ -154,6 +154,7 @@ impl Readings {
             damaged = Some((Vec::new(), format!("{text:?} lacks its check digit")));
         }
         if !valid.is_empty() {
+            // An identifier is likely only if the text is valid in exactly one scheme.
             self.likely_identifier = valid.pop().filter(|_| valid.is_empty());
         } else if !mistyped.is_empty() {
             let names: Vec<_> = mistyped.iter().map(|it| it.name()).collect();

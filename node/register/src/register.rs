@@ -214,6 +214,7 @@ impl Register {
             Some(index) => self.entries[index] = entry,
             None => self.entries.push(entry),
         }
+        // Force the next status refresh, and discard the cached links.
         self.next_status_change_ms = 0;
         self.links = Mutex::default();
     }
@@ -466,6 +467,7 @@ impl Register {
         self.standing(self.position(member, number)?, as_of)
     }
 
+    /// Returns every declaration of `tag` as an alias, including retired ones.
     pub(crate) fn declarations(&self, tag: &Hash) -> impl Iterator<Item = &Alias> + use<'_> {
         self.aliases.get(tag).into_iter().flat_map(BTreeMap::values)
     }
@@ -474,6 +476,7 @@ impl Register {
         self.entries[index].authorization_at(as_of).map(Cow::into_owned)
     }
 
+    /// Returns the index in `entries` of the authorization that `member` issued under `number`.
     pub(crate) fn position(&self, member: &str, number: &str) -> Option<usize> {
         let mut entries = self.by_number.get(number)?.iter().copied();
         entries.find(|index| self.entries[*index].current.authorization.member == member)

@@ -41,8 +41,8 @@ impl Calendar {
         self.clamp_to_period(declared_at + delay)
     }
 
-    /// Returns the time at which an event is entered: mostly within an hour, sometimes within 10
-    /// hours, and rarely after up to 30 days.
+    /// Returns the time at which an officer records an event that happened at `moment`: mostly
+    /// within an hour, sometimes within 10 hours, and rarely after up to 30 days.
     pub(crate) fn draw_entry_time(&self, moment: u64, rng: &mut Rng) -> u64 {
         let delay = match rng.below(100) {
             0..75 => rng.between(2 * MINUTE_SECS, HOUR_SECS),

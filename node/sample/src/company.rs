@@ -10,7 +10,7 @@ use crate::{sample::Sample, world::identifier::generate};
 pub struct Company {
     /// Scheme of the identifier.
     pub scheme: &'static str,
-    /// Identifier in the register of the member's country.
+    /// Identifier in the national tax or company register of the member's country.
     pub identifier: String,
     /// D-U-N-S number. Only companies outside [`Sample::authorizations`] have one.
     pub duns: Option<String>,
@@ -29,6 +29,7 @@ struct Words {
     trades: [&'static str; 14],
     broker: &'static str,
     streets: [&'static str; 6],
+    /// The company's foreign trade department, which its record names as the contact.
     office: &'static str,
 }
 

@@ -51,9 +51,10 @@ impl<'w> Consignment<'w> {
             let is_export = rng.chance_per_mille(300);
             if is_export { member } else { draw_other_country(&[member], rng) }
         });
-        let leaves_country =
+        let is_export_or_transit =
             from.code == member.code || pattern.is_none() && rng.chance_per_mille(70);
-        let to = if leaves_country { draw_other_country(&[member, from], rng) } else { member };
+        let to =
+            if is_export_or_transit { draw_other_country(&[member, from], rng) } else { member };
         let goods = Goods::by_hs_code(pattern.map_or_else(|| *rng.pick(from.exports), |it| it.hs));
         let exporter = match pattern.and_then(|it| it.exporter_index) {
             Some(number) => world.operator(from, number),

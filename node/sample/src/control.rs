@@ -200,8 +200,8 @@ fn select_declaration<'w>(
     let range_start = |control: u64| {
         (u128::from(control) * u128::from(declarations) / u128::from(control_results)) as u64
     };
-    let range_end = range_start(number + 1) - 1;
-    let mut draw = || Declaration::draw(sample, rng.between(range_start(number), range_end));
+    let range_last = range_start(number + 1) - 1;
+    let mut draw = || Declaration::draw(sample, rng.between(range_start(number), range_last));
     let targeting =
         if reason.implies_suspicion() { sample.targeting(number) } else { Targeting::Blind };
     let candidate_count = if targeting == Targeting::Blind { 1 } else { CANDIDATES };
@@ -216,8 +216,8 @@ fn select_declaration<'w>(
     let most_suspicious =
         (1..candidate_count).map(|_| draw()).fold(first_candidate, more_suspicious);
     // A tip-off reveals the first irregular declaration near the start of the range, if any.
-    let tip_count = if targeting == Targeting::Tip { MAX_TIP_DECLARATIONS } else { 0 };
-    let tip_indexes = (range_start(number)..=range_end).take(tip_count);
+    let tip_search_limit = if targeting == Targeting::Tip { MAX_TIP_DECLARATIONS } else { 0 };
+    let tip_indexes = (range_start(number)..=range_last).take(tip_search_limit);
     let mut tip_candidates = tip_indexes.map(|index| Declaration::draw(sample, index));
     tip_candidates.find(|it| it.consignment.irregularity.is_some()).unwrap_or(most_suspicious)
 }

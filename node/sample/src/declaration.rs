@@ -20,7 +20,7 @@ pub(crate) struct Declaration<'w> {
     pub(crate) consignment: Consignment<'w>,
     /// The declared lines, numbered from 1.
     pub(crate) items: Vec<Item>,
-    /// Number of the line that holds the goods of `consignment`. All other lines are regular.
+    /// Number of the line that holds the goods of `consignment`. No other line has an irregularity.
     main_line: u32,
 }
 

@@ -17,8 +17,8 @@
 //!
 //! # Planted patterns
 //! Of 1,000 ordinary consignments, 12 are irregular, or 4 if an AEO is involved. A sample also
-//! contains the patterns below. [`Sample::planted_patterns`] returns their details, such as the identifiers
-//! of the exporters.
+//! contains the patterns below. [`Sample::planted_patterns`] returns their details, such as the
+//! identifiers of the exporters.
 //!
 //! * `cocaine-with-bananas`: one exporter in Ecuador, by way of Panama. Every member sees it, but
 //!   seldom; 35 % are irregular.
@@ -39,7 +39,7 @@
 //! the ordinary rate.
 //!
 //! Each member also has repeat offenders in its own country, which [`Sample::repeat_offenders`]
-//! lists. Their rate applies to any goods and any type of irregularity, unless the consignment
+//! lists. The rates below apply to any goods and any type of irregularity, unless the consignment
 //! belongs to a pattern. The selection of controls does not target the offenders.
 //!
 //! | repeat offenders | share of the member's consignments | irregular |

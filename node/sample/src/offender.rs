@@ -22,7 +22,7 @@ const DECLARANT_IRREGULAR_PER_MILLE: u64 = 50;
 pub struct RepeatOffender {
     /// Role in declarations and control results: `importer` or `declarant`.
     pub role: &'static str,
-    /// Identifier in the register of the member's country.
+    /// The operator's national identifier in the member's country.
     pub identifier: String,
     /// Out of 1,000 consignments in which the operator has this role, this many are irregular.
     pub irregular_per_mille: u64,

@@ -19,7 +19,9 @@ pub(crate) struct Pattern {
     only_country: Option<&'static str>,
     /// Whether the pattern occurs only in the second half of the period.
     starts_late: bool,
+    /// Country of departure.
     pub(crate) from: &'static str,
+    /// Country of transit, if it is always the same.
     pub(crate) via: Option<&'static str>,
     pub(crate) hs: &'static str,
     /// Index of the exporter among its country's operators, if the pattern has a fixed exporter.
@@ -130,7 +132,7 @@ const PATTERNS: &[Pattern] = &[
 pub(crate) const ORDINARY_IRREGULAR_PER_MILLE: u64 = 12;
 
 /// Returns the pattern that `ticket`, a random number from 0 to 999, selects for `member`. Most
-/// numbers select no pattern. `is_second_half` refers to the sample's period.
+/// numbers select no pattern. `is_second_half` is true in the second half of the sample's period.
 pub(crate) fn select(
     mut ticket: u64,
     member: &Country,

@@ -54,8 +54,8 @@ impl Shape {
 /// At members that receive tip-offs, this many of 1,000 targeted controls act on one.
 const TIPS_PER_MILLE: u64 = 333;
 
-/// For the affected goods, this many of 1,000 inspections and scans are replaced by a document
-/// check.
+/// For the goods that [`Shape::DocumentaryChecks`] affects, this many of 1,000 inspections and
+/// scans are replaced by a document check.
 const DOCUMENTARY_PER_MILLE: u64 = 800;
 
 /// Each optional field is missing from this many of 1,000 declarations.
@@ -89,7 +89,7 @@ const CURRENCIES: [Currency; 12] = [
 pub(crate) enum Targeting {
     /// No better than chance.
     Blind,
-    /// By the suspicion of the risk system.
+    /// By how suspicious the member's risk system finds the declaration.
     Suspicion,
     /// By a tip-off about an irregularity that the declared fields do not reveal.
     Tip,

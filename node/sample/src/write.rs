@@ -39,7 +39,7 @@ pub struct Manifest {
     /// Number of documents in `reference-data.jsonl`. Their files are in `images`, named by their
     /// digests.
     pub images: u64,
-    /// Patterns that a model could find in the control results.
+    /// Patterns that the generator put into the control results on purpose, for a model to find.
     pub planted: Vec<PlantedPattern>,
     /// Planted operators whose consignments are irregular more often, whatever the goods.
     pub repeat_offenders: Vec<RepeatOffender>,

@@ -22,6 +22,7 @@ pub const DECODER_ARGUMENT: &str = "internal-decoder";
 /// Reads the tables that users upload.
 pub(crate) static UPLOAD_DECODER: Decoder = Decoder::new(&[DECODER_ARGUMENT], 2);
 
+/// Renders the previews of images.
 static IMAGE_DECODER: Decoder = Decoder::new(&[DECODER_ARGUMENT], 2);
 
 /// Ensures that only one published table is read at a time. These reads bypass the queue of
@@ -65,6 +66,7 @@ impl Job for Render {
             PreviewSize { width: self.width, keeps_16_bits: self.deep },
             self.bit_depth,
         );
+        // Send the error message (`None` on success), and then the image (empty on failure).
         output.send_message(&png.as_ref().err().map(ToString::to_string));
         output.send_bytes(&png.unwrap_or_default());
     }

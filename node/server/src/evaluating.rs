@@ -32,12 +32,12 @@ pub(crate) struct Evaluate;
 impl Job for Evaluate {
     const LIMITS: Limits = Limits { memory_mib: 16 << 10, cpu_seconds: 3600, message_mib: 16 };
 
-    fn run(self, file: &[u8], output: &mut Output) {
+    fn run(self, encoded_assignment: &[u8], output: &mut Output) {
         // Ignore a failure: the priority does not affect the result.
         let _ = rustix::process::nice(NICENESS);
         let (result_sender, result_receiver) = mpsc::sync_channel(1);
         let run = || {
-            Assignment::decode(file)
+            Assignment::decode(encoded_assignment)
                 .map_err(|error| error.to_string())?
                 .run()
                 .map_err(|error| error.to_string())

@@ -237,7 +237,7 @@ pub(crate) mod damage {
         Remove,
         Repeat,
         Value(&'static str),
-        Cut(usize),
+        DropFirstChars(usize),
         Move(usize),
     }
 
@@ -248,7 +248,7 @@ pub(crate) mod damage {
             Just(Mutation::Remove),
             Just(Mutation::Repeat),
             prop::sample::select(VALUES).prop_map(Mutation::Value),
-            (0..40_usize).prop_map(Mutation::Cut),
+            (0..40_usize).prop_map(Mutation::DropFirstChars),
             (0..lines.len()).prop_map(Mutation::Move),
         ];
         prop::collection::vec((any::<prop::sample::Index>(), mutation), 1..6).prop_map(
@@ -273,7 +273,9 @@ pub(crate) mod damage {
                 let name = lines[index].split('=').next().unwrap_or_default();
                 lines[index] = format!("{name}= {value}");
             }
-            Mutation::Cut(from) => lines[index] = lines[index].chars().skip(from).collect(),
+            Mutation::DropFirstChars(from) => {
+                lines[index] = lines[index].chars().skip(from).collect()
+            }
             Mutation::Move(to) => {
                 let line = lines.remove(index);
                 lines.insert(to.min(lines.len()), line);

@@ -24,7 +24,7 @@ pub fn remove_marker(node: &NodeConfig, name: &str) -> io::Result<bool> {
     file.try_exists()?.then(|| fs::remove_file(&file)).transpose().map(|it| it.is_some())
 }
 
-/// Returns the recorded channels whose directories are missing.
+/// Returns the channels that have a marker file, but whose directories are missing.
 pub fn missing_channels(node: &NodeConfig) -> Vec<String> {
     let entries = marker_directory(node).read_dir().into_iter().flatten().flatten();
     let names = entries.filter_map(|it| it.file_name().into_string().ok());

@@ -54,7 +54,7 @@ impl FromStr for LogFormat {
     }
 }
 
-/// A validated log filter.
+/// A validated log filter: a level such as `info`, or directives for single modules.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct LogLevel(String);
 

@@ -63,7 +63,8 @@ impl Manifest {
     /// Returns `None` if the manifest is invalid.
     fn parse(table: Table, problems: &mut Vec<String>) -> Option<Manifest> {
         let mut fields = Fields::new(table, "", problems);
-        let id = fields.number("id", u64::from(GOVERNANCE_CONTRACT));
+        let min_id = u64::from(GOVERNANCE_CONTRACT);
+        let id = fields.number("id", min_id);
         if let Some(id) = id.filter(|id| u32::try_from(*id).is_err()) {
             fields.add_problem("id", format_args!("expected at most {}, found {id}", u32::MAX));
         }

@@ -147,15 +147,16 @@ fn parse_node(fields: &mut Fields<'_>) -> Option<NodeEntry> {
             None
         }
     });
+    // The file's `p2p` is the address that peers dial. `NodeEntry::p2p` is the listen address.
     let address = fields.text("p2p");
-    let default = address.as_deref().and_then(|address| {
-        let default = default_listen_address(address);
-        if default.is_none() {
+    let default_listen = address.as_deref().and_then(|address| {
+        let derived = default_listen_address(address);
+        if derived.is_none() {
             fields.add_problem("p2p", format_args!("{address:?}: expected host:port"));
         }
-        default
+        derived
     });
-    let p2p = if fields.has("listen") { fields.parsed("listen") } else { default };
+    let p2p = if fields.has("listen") { fields.parsed("listen") } else { default_listen };
     let api = fields.parsed("api");
     let addresses = vec![address?];
     Some(NodeEntry { id: id?, member: member?, role: role?, addresses, p2p: p2p?, api: api? })

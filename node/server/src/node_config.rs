@@ -118,11 +118,11 @@ pub struct NodeConfig {
     pub sso: Option<SsoSettings>,
     /// Raft's time-outs.
     pub timing: Timing,
-    /// Local accounts of the administration's own staff.
+    /// File with the accounts of the administration's own staff.
     pub users: PathBuf,
     /// File with the webhooks that the node notifies.
     pub webhooks: PathBuf,
-    /// Watch lists and saved import mappings.
+    /// Directory of the watch lists and saved import mappings.
     pub saved_dir: PathBuf,
     /// Directory of the private records.
     pub vault: PathBuf,
@@ -204,7 +204,7 @@ impl NodeConfig {
         })
     }
 
-    /// Reads a key in the directory `keys`.
+    /// Reads the key file `name` in the directory `keys`.
     ///
     /// # Errors
     /// If the file is unusable, or `key_source` does not supply its key.

@@ -48,8 +48,8 @@ impl fmt::Debug for Secrets {
 }
 
 impl Secrets {
-    /// Creates the storage whose key comes from `source`. With [`KeySource::File`], nothing is
-    /// encrypted.
+    /// Creates a `Secrets` whose encryption key comes from `source`. With [`KeySource::File`],
+    /// nothing is encrypted.
     pub fn new(source: KeySource) -> Secrets {
         Secrets { source, key: Arc::default() }
     }

@@ -119,6 +119,7 @@ impl Layered {
     /// and the rest take their defaults. If a section is not a TOML table, it is left unchanged so
     /// that the parser rejects it.
     pub fn new(mut file: Table, node: Option<&Table>) -> Layered {
+        // `node` is set only for an additional channel, whose file cannot set process-wide values.
         file.retain(|name, _| node.is_none() || !PROCESS_WIDE.contains(&name));
         let mut layered = Layered { table: file, origins: BTreeMap::new() };
         for &Setting { name, default, .. } in SETTINGS {

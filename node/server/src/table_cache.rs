@@ -25,6 +25,7 @@ use crate::decoding::{DECODER_ARGUMENT, unavailable};
 /// memory.
 const RETENTION: Duration = Duration::from_secs(300);
 
+/// Maximum number of results in each cache.
 const MAX_ENTRIES: usize = 32;
 
 static DECODER: Decoder = Decoder::new(&[DECODER_ARGUMENT], 1);
@@ -91,8 +92,8 @@ struct Refusal {
 
 impl From<Error> for Refusal {
     fn from(error: Error) -> Refusal {
-        let is_known = ["bad-layout", "bad-rows", "no-codes"].contains(&error.code);
-        let code = if is_known { error.code } else { codes::BAD_FILE };
+        let is_api_code = ["bad-layout", "bad-rows", "no-codes"].contains(&error.code);
+        let code = if is_api_code { error.code } else { codes::BAD_FILE };
         Refusal { code: code.into(), message: error.to_string() }
     }
 }

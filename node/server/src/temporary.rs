@@ -88,7 +88,7 @@ impl Drop for Temporary {
     }
 }
 
-/// Whether a file name is that of a temporary directory.
+/// Whether a file name has the pattern that [`Temporary::directory_in`] uses.
 pub fn is_temporary(name: &str) -> bool {
     let id = name.strip_prefix("precinto-").and_then(|it| it.strip_suffix(".unfinished"));
     id.is_some_and(|digits| digits.len() == 16 && digits.bytes().all(|it| it.is_ascii_hexdigit()))

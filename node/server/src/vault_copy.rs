@@ -54,7 +54,7 @@ const FINISH_TIMEOUT: Duration = Duration::from_secs(10 * 60);
 
 /// Maximum lifetime of a copy. The node does not declare any record destroyed while a copy exists,
 /// so this limits the delay that a backup can cause.
-const RETENTION: Duration = Duration::from_secs(24 * 60 * 60);
+const MAX_COPY_AGE: Duration = Duration::from_secs(24 * 60 * 60);
 
 /// Whether a copy, or a part of one, is in the vault's directory.
 pub(crate) fn exists(vault: &Vault) -> bool {
@@ -94,7 +94,7 @@ fn serve_in(
         other => return remove(&copy).and(other.map(drop)),
     };
     if let Ok(reply) = fs::metadata(copy.join(&id)) {
-        let is_overdue = reply.modified()?.elapsed().is_ok_and(|age| age > RETENTION);
+        let is_overdue = reply.modified()?.elapsed().is_ok_and(|age| age > MAX_COPY_AGE);
         return if is_overdue { remove(&content) } else { Ok(()) };
     }
     remove(&copy)?;
@@ -115,6 +115,7 @@ fn active_request_id(location: &Path) -> io::Result<Option<String>> {
         opened => opened?,
     };
     match file.try_lock_shared() {
+        // The lock was free, so no command is waiting for a copy.
         Ok(()) => Ok(None),
         Err(TryLockError::Error(error)) => Err(error),
         Err(TryLockError::WouldBlock) => {
@@ -227,6 +228,7 @@ impl StableCopy {
         let start = Instant::now();
         let mut request: Option<Request> = None;
         loop {
+            // `Vault::lock` takes RocksDB's lock, so it also works for the Raft log and the ledger.
             if let Some(lock) =
                 Vault::lock(database).with_context(|| format!("cannot lock {name}"))?
             {

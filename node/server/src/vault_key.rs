@@ -51,6 +51,7 @@ impl VaultKey {
                 let previous_key =
                     previous_key.with_context(|| format!("the key comes from {}", self.source))?;
                 let vault = Vault::open(directory, &previous_key)?;
+                // Finish any earlier rotation, because a new one is refused until then.
                 vault.rewrap()?;
                 vault.rotate_key(&key)?;
                 vault
@@ -79,7 +80,7 @@ impl VaultKey {
         })
     }
 
-    /// Returns the key, if a variable or a program supplies it.
+    /// Returns the key, if an environment variable or an external program supplies it.
     ///
     /// # Errors
     /// If that source supplies none.

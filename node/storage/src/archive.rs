@@ -75,6 +75,7 @@ impl ChannelDirectory {
         let mark =
             head.map(|head| SnapshotMark { index: head.applied.index, term: head.applied.term });
         let name = ledger_name(0);
+        // Move the archived ledger into the channel's directory.
         self.volume().publish(&format!("{DIRECTORY}/{name}"), &name)?;
         self.remove_archive()?;
         identity.write(&self.volume().open_store(&name, LEDGER_TABLES)?, Table::Meta)?;

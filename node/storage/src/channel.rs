@@ -388,10 +388,12 @@ impl Swap {
         SWAP_STEPS.iter().take(steps).try_for_each(|step| step(self))
     }
 
+    /// Records in this node's Raft store that the installation has begun.
     fn announce(&self) -> Result<(), StorageError> {
         self.raft_log.announce_install(self.mark)
     }
 
+    /// Renames the new ledger's temporary directory to its final name.
     fn publish(&self) -> Result<(), StorageError> {
         let temporary = temporary_name(self.mark.index);
         let name = ledger_name(self.mark.index);

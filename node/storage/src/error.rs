@@ -88,7 +88,8 @@ pub enum StorageError {
         /// The last index.
         last: u64,
     },
-    /// The checkpoint is smaller than one that this node has signed, or conflicts with it.
+    /// The checkpoint covers a shorter log than one that this node has signed, or conflicts with
+    /// that checkpoint.
     #[error(
         "cannot sign a checkpoint of size {requested}: it conflicts with the signed checkpoint of size {signed}"
     )]

@@ -28,7 +28,7 @@ pub(crate) fn replace(directory: &Path, name: &str, bytes: &[u8]) -> io::Result<
     sync_directory(directory)
 }
 
-/// Renames a finished directory to its final name, durably.
+/// Renames the finished subdirectory `temporary` of `directory` to `name`, durably.
 pub(crate) fn publish(directory: &Path, temporary: &str, name: &str) -> io::Result<()> {
     fs::rename(directory.join(temporary), directory.join(name))?;
     sync_directory(directory)

@@ -15,7 +15,8 @@ use crate::{
 /// returns with a different id has lost its votes and acknowledged entries, so its peers refuse it.
 pub type StorageId = [u8; 16];
 
-/// The identity of a storage directory. Written once, at creation, into both databases.
+/// The identity of a storage directory. Written once, at creation, into both databases: the Raft
+/// log's and the ledger's.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct StorageIdentity {
     /// The id of this installation's storage.
@@ -53,14 +54,14 @@ impl StorageIdentity {
         genesis: &Hash,
         path: &Path,
     ) -> Result<(), StorageError> {
-        let foreign = |what, expected: String, found: String| {
+        let mismatch_error = |what, expected: String, found: String| {
             Err(StorageError::Foreign { path: path.into(), what, expected, found })
         };
         if self.genesis != *genesis {
-            return foreign("network", genesis.to_hex(), self.genesis.to_hex());
+            return mismatch_error("network", genesis.to_hex(), self.genesis.to_hex());
         }
         if self.node != node {
-            return foreign("node", node.to_string(), self.node.to_string());
+            return mismatch_error("node", node.to_string(), self.node.to_string());
         }
         Ok(())
     }

@@ -70,7 +70,7 @@ pub(crate) fn parse_record_entry(key: &[u8]) -> Option<(&[u8], u64)> {
     (state_key.len() == length as usize).then(|| (state_key, u64::from_be_bytes(*index)))
 }
 
-/// Returns a checkpoint's key: the node that signed it, then its size.
+/// Returns a checkpoint's key: the node that signed it, then the size of the log.
 pub(crate) fn checkpoint(node: u64, size: u64) -> [u8; 16] {
     let mut key = [0; 16];
     key[..8].copy_from_slice(&node.to_be_bytes());

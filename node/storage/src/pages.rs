@@ -95,7 +95,7 @@ pub(crate) fn read_adjacent(
                 selected_items.push(Item { prefix: Vec::new(), index, bytes: bytes.to_vec() });
             }
         }
-        if first <= index {
+        if first <= index_range.start {
             break;
         }
     }
@@ -183,7 +183,7 @@ mod tests {
         #[test]
         fn every_item_is_found_at_its_index(
             sizes in prop::collection::vec(prop_oneof![0usize..40, 3000usize..9000], 0..40),
-            runs in prop::collection::vec(1usize..12, 1..8),
+            append_lengths in prop::collection::vec(1usize..12, 1..8),
             limit in 1usize..30,
         ) {
             let all: Vec<Vec<u8>> =
@@ -191,11 +191,11 @@ mod tests {
             let store = Store::new(MemoryDisk::new());
             let mut batch = Batch::default();
             let mut first = 0;
-            for run in runs.iter().cycle().take_while(|_| !all.is_empty()) {
+            for length in append_lengths.iter().cycle().take_while(|_| !all.is_empty()) {
                 if first == all.len() {
                     break;
                 }
-                let end = (first + run).min(all.len());
+                let end = (first + length).min(all.len());
                 put(&mut batch, Table::Leaves, &[7], first as u64, &all[first..end]);
                 first = end;
             }

@@ -89,6 +89,7 @@ impl Rebuild {
             "the damaged ledger must not have the ledger prefix, or the next start removes it"
         );
         let damaged_name = (1..).map(numbered_name).find(is_unused).ok_or_else(missing_error)?;
+        // Rename the damaged ledger, so that the next start does not remove it.
         volume.publish(&current, &damaged_name)?;
         Ok(volume.path().join(damaged_name))
     }

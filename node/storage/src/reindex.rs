@@ -55,7 +55,8 @@ fn corruption_error(height: u64, reason: &str) -> StorageError {
 }
 
 /// Deletes all log nodes except those of the first block, which the ledger's leaves alone cannot
-/// reproduce. Returns the log's frontier after that block.
+/// reproduce. Returns the log's frontier after that block. The first block is the oldest one with a
+/// summary: the genesis, or the block of the snapshot from which the ledger started.
 fn reset_log_nodes(
     store: &Store,
     view: &LedgerView,

@@ -32,7 +32,7 @@ impl Segment {
 }
 
 /// Returns the name of the marker file that protects a replaced ledger from removal. The file
-/// contains the base and the last height.
+/// contains the segment's `base_height` and `end_height`.
 fn keep_marker_name(name: &str) -> String {
     format!("{name}.keep")
 }

@@ -17,11 +17,11 @@ const SEPARATORS: [u8; 4] = *b",;\t|";
 pub(crate) fn read<S, E: From<Error>>(
     source: &mut Source<'_>,
     options: &Options,
-    is_known: &dyn Fn(&str) -> bool,
+    is_known_heading: &dyn Fn(&str) -> bool,
     start: impl FnOnce(Head) -> Result<S, E>,
     mut visit_row: impl FnMut(&mut S, Row) -> Result<(), E>,
 ) -> Result<S, E> {
-    let (separator, headings) = detect_layout(source, options, is_known)?;
+    let (separator, headings) = detect_layout(source, options, is_known_heading)?;
     let encoding = Some(source.encoding.name());
     let mut state = start(Head { encoding, ..headings.to_head(Format::Delimited(separator)) })?;
     let mut parser = Parser::new(source, separator, headings.line)?;
@@ -65,7 +65,7 @@ fn check_separator(options: &Options) -> Result<(), Error> {
 fn detect_layout(
     source: &mut Source<'_>,
     options: &Options,
-    is_known: &dyn Fn(&str) -> bool,
+    is_known_heading: &dyn Fn(&str) -> bool,
 ) -> Result<(u8, Headings), Error> {
     check_separator(options)?;
     let declared = declared_separator(source)?;
@@ -103,7 +103,7 @@ fn detect_layout(
                 other => break other.err(),
             }
         };
-        match sample.find_headings(is_known) {
+        match sample.find_headings(is_known_heading) {
             Ok(headings)
                 if best.as_ref().is_none_or(|(_, best)| score(&headings) > score(best)) =>
             {

@@ -15,7 +15,7 @@ pub struct Error {
     pub message: String,
     /// Advice for the user.
     pub hint: String,
-    /// The option to which the hint refers.
+    /// The import option that the hint advises the user to set, with the values to choose from.
     pub remedy: Option<Box<Remedy>>,
 }
 

@@ -11,10 +11,10 @@ const CELL_BREAKS: [char; 5] = [',', ';', '\t', '\r', '\n'];
 /// Inserts an apostrophe before each part of a CSV cell that a spreadsheet could run as a formula.
 /// [`read`](crate::read) removes these apostrophes.
 pub fn escape_formulas(text: &str) -> Cow<'_, str> {
-    let is_number = text
+    let is_signed_number = text
         .strip_prefix(['+', '-'])
         .is_some_and(|unsigned| unsigned.splitn(2, '.').all(crate::values::is_digits));
-    if is_number || !text.split_inclusive(CELL_BREAKS).any(is_formula) {
+    if is_signed_number || !text.split_inclusive(CELL_BREAKS).any(is_formula) {
         return text.into();
     }
     text.split_inclusive(CELL_BREAKS)
@@ -32,6 +32,8 @@ pub(crate) fn unescape_formulas(text: &str) -> Cow<'_, str> {
         .collect()
 }
 
+/// Whether the text starts with `=`, `+`, `-`, `@` or a full-width form of these. Leading
+/// whitespace, quotes and ASCII separator controls are ignored.
 fn is_formula(part: &str) -> bool {
     part.trim_start_matches(|character: char| {
         character.is_whitespace() || matches!(character, '\'' | '"' | '\u{1c}'..='\u{1f}')

@@ -64,11 +64,11 @@ impl Kind {
         {
             return Err(unsupported(what, hint));
         }
-        let marked_encoding = Encoding::for_bom(&start)
+        let detected_encoding = Encoding::for_bom(&start)
             .map(|(encoding, _)| encoding)
             .or_else(|| detect_utf16(&start));
         let text =
-            marked_encoding.unwrap_or(encoding_rs::UTF_8).decode(&start).0.to_ascii_lowercase();
+            detected_encoding.unwrap_or(encoding_rs::UTF_8).decode(&start).0.to_ascii_lowercase();
         let starts_with_any =
             |tags: &[&str]| tags.iter().any(|it| text.trim_start().starts_with(it));
         if starts_with_any(&[
@@ -84,14 +84,14 @@ impl Kind {
             return Err(unsupported("an HTML page", SAVE_HINT));
         }
         if starts_with_any(&["<?xml", "<!"]) || (starts_with_any(&["<"]) && text.contains("</")) {
-            return Ok(Kind::Xml(marked_encoding));
+            return Ok(Kind::Xml(detected_encoding));
         }
         // One stray control character does not make a file binary.
         let control_count = text.bytes().filter(|it| matches!(it, 0..=8 | 14..=25)).count();
         if control_count > 1 && control_count * 50 > start.len() {
             return Err(unsupported("binary data of an unknown kind", SAVE_HINT));
         }
-        Ok(Kind::Text(marked_encoding))
+        Ok(Kind::Text(detected_encoding))
     }
 }
 

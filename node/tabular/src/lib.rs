@@ -162,9 +162,9 @@ fn visit_table(
         }
         Kind::Xml(_) => Err(unsupported_xml().into()),
         Kind::UnsupportedTable(error) => Err(error.into()),
-        Kind::Text(marked_encoding) => {
+        Kind::Text(detected_encoding) => {
             let (encoding, encoding_guessed) =
-                encoding::choose(&mut input, marked_encoding, options)?;
+                encoding::choose(&mut input, detected_encoding, options)?;
             let start = |head| start(Head { encoding_guessed, ..head });
             let mut source = Source { input: &mut input, encoding };
             if json::starts_like_json(&mut source)? {
@@ -208,9 +208,9 @@ fn visit_lines(
         }
         Kind::Xml(_) => Err(unsupported_xml()),
         Kind::UnsupportedTable(error) => Err(error),
-        Kind::Text(marked_encoding) => {
+        Kind::Text(detected_encoding) => {
             let (encoding, encoding_guessed) =
-                encoding::choose(&mut input, marked_encoding, options)?;
+                encoding::choose(&mut input, detected_encoding, options)?;
             let mut source = Source { input: &mut input, encoding };
             if json::starts_like_json(&mut source)? {
                 let hint = "save the list as text, CSV or XLSX, or check declarations with \
@@ -249,14 +249,14 @@ pub fn json_documents(bytes: &[u8]) -> Result<Vec<(u64, String)>, Error> {
     let table_error = |hint: &str| Error::new("is-a-table", "the file is a table, not JSON", hint);
     let import_hint = "file the rows of a table with `precinto record import`";
     let mut input = Cursor::new(bytes);
-    let marked_encoding = match Kind::detect(&mut input)? {
-        Kind::Text(marked_encoding) => marked_encoding,
+    let detected_encoding = match Kind::detect(&mut input)? {
+        Kind::Text(detected_encoding) => detected_encoding,
         Kind::Xml(_) => return Err(unsupported_xml()),
         Kind::Workbook(_) => return Err(table_error(import_hint)),
         Kind::UnsupportedTable(error) => return Err(table_error(&error.hint)),
     };
     // Replace the usual hint, because the commands that read documents have no `--encoding` option.
-    let (encoding, _) = encoding::choose(&mut input, marked_encoding, &Options::default())
+    let (encoding, _) = encoding::choose(&mut input, detected_encoding, &Options::default())
         .map_err(|error| Error { hint: "save the file as UTF-8".into(), remedy: None, ..error })?;
     let mut source = Source { input: &mut input, encoding };
     if source.read_from_start()?.peek_after_whitespace()?.is_none() {

@@ -66,7 +66,7 @@ impl Lines {
     }
 }
 
-/// State of the input after the decoded chunk.
+/// State of the input that follows the decoded chunk.
 enum RemainingInput {
     Unread,
     Malformed,

@@ -95,6 +95,7 @@ pub fn xml_elements(
                 element.text = trim(&element.text).to_owned();
                 match &mut open_elements[..] {
                     [] => {}
+                    // Only the root is still open, so the closed element is a child of the root.
                     [_] => visit(element)?,
                     [.., parent] => parent.children.push(element),
                 }

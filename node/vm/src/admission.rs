@@ -302,8 +302,9 @@ impl<'a> Admission<'a> {
 
     /// Writes the global section, with the stack height added as the last global.
     fn write_globals(&mut self, mut globals: GlobalSection) {
-        let height = GlobalType { val_type: EncodedType::I32, mutable: true, shared: false };
-        globals.global(height, &ConstExpr::i32_const(0));
+        let stack_height_type =
+            GlobalType { val_type: EncodedType::I32, mutable: true, shared: false };
+        globals.global(stack_height_type, &ConstExpr::i32_const(0));
         self.metered.section(&globals);
         self.globals_written = true;
     }

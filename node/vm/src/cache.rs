@@ -26,10 +26,11 @@ pub enum LoadError {
 /// A cache of compiled modules, by code hash. A lookup tries memory, then a file, and then compiles
 /// the module.
 ///
-/// A file holds the SHA-256 of the compiled code, followed by the code. The file is named after the
-/// code hash, and its directory after the engine's fingerprint. If a file is invalid, the module is
-/// compiled again and the file is overwritten. The directory can safely be deleted, but must be
-/// protected like the binary: anyone who can write to it can run code in the node.
+/// The *code hash* is the SHA-256 of the WASM module. A cache file is named after that hash, and
+/// its directory after the engine's fingerprint. The file holds the SHA-256 of the machine code,
+/// followed by the machine code. If a file is invalid, the module is compiled again and the file is
+/// overwritten. The directory can safely be deleted, but must be protected like the binary: anyone
+/// who can write to it can run code in the node.
 pub struct ModuleCache {
     engine: Arc<Engine>,
     directory: PathBuf,

@@ -315,6 +315,7 @@ impl wasmtime::ResourceLimiter for MemoryLimit {
     }
 
     fn memory_grow_failed(&mut self, error: wasmtime::Error) -> wasmtime::Result<()> {
+        // `Ok` lets the call continue: the contract sees that `memory.grow` has failed.
         if error.to_string() == ADDRESS_SPACE_EXCEEDED {
             return Ok(());
         }
@@ -374,6 +375,7 @@ const METER_VERSION: u32 = 1;
 fn fingerprint(engine: &wasmtime::Engine) -> Hash {
     let mut compatibility = ByteCollector(Vec::new());
     engine.precompile_compatibility_hash().hash(&mut compatibility);
+    // `PROTOCOL_VERSION` is the first version. Later versions share its limits and fuel table.
     tagged(
         "precinto/engine",
         &[&PROTOCOL_VERSION.to_be_bytes(), &METER_VERSION.to_be_bytes(), &compatibility.0],

@@ -8,8 +8,8 @@
 
 use wasmtime::{OperatorCost, VariableOperatorCost};
 
-/// Fuel for instantiation. It is not charged to the caller, because admission bounds a module's
-/// data segments.
+/// The practically unlimited fuel that instantiation may use. Instantiation is not charged to the
+/// caller, because admission bounds a module's data segments.
 pub(crate) const INSTANTIATION: u64 = u64::MAX / 2;
 
 /// Cost per byte that is copied into or out of a module's memory.

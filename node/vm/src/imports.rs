@@ -3,7 +3,9 @@
 //! Each function charges fuel for its arguments before it does the work, and for its result before
 //! it returns. The host buffers the bytes of a result until the module fetches them.
 //!
-//! The functions `log_append`, `log_read` and `log_len` access a contract's record logs.
+//! The functions `log_append`, `log_read` and `log_len` access a contract's record logs. In every
+//! host function, a `u32` parameter that names data, such as `key`, is a pointer into the module's
+//! memory.
 
 use core::ptr::NonNull;
 

@@ -43,7 +43,7 @@ pub const MAX_EXPORTS: u32 = 64;
 /// taken.
 pub const MAX_TABLE_ELEMENTS: u64 = 4_096;
 
-/// Maximum number of data segments, and separately of element segments.
+/// Maximum number of data segments. Element segments are counted separately, with the same limit.
 pub const MAX_SEGMENTS: u32 = 1_024;
 
 /// Size of a page of memory, in bytes.

@@ -1,8 +1,8 @@
-//! Bounds how many calls run at a time.
+//! Bounds how many contract calls run at a time.
 
 use parking_lot::{Condvar, Mutex};
 
-/// A counting semaphore: a call waits for a free instance instead of failing.
+/// A counting semaphore: a call waits for a free WASM instance instead of failing.
 pub(crate) struct Semaphore {
     free_permits: Mutex<u32>,
     permit_released: Condvar,

@@ -23,7 +23,7 @@ use crate::limits::{FRAME_BASE_BYTES, SLOT_BYTES, STACK_BYTES};
 /// Name of the exported global that holds the metered stack's height.
 pub(crate) const STACK_EXPORT: &str = "precinto_stack";
 
-/// Returns the metered size, in bytes, of a frame with `slots` slots.
+/// Returns the metered size, in bytes, of a frame with `slots` parameters, locals and operands.
 pub(crate) fn frame_bytes(slots: u32) -> u32 {
     FRAME_BASE_BYTES + SLOT_BYTES * slots
 }

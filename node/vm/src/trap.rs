@@ -3,7 +3,8 @@
 
 use wasmtime::Trap;
 
-/// A trap that is an outcome: it depends on the module and its input alone.
+/// A deterministic trap, which becomes the call's outcome. It depends only on the module and its
+/// input.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum TrapCode {
     /// An access outside the memory, by the module or by the host on its behalf.

@@ -6,7 +6,7 @@
 //! response of which the CLI needs only a few newer fields, [`additions`] has a partial view.
 //!
 //! # Invariants
-//! * The crate is private: a release freezes the JSON, but not the Rust names.
+//! * The crate is internal: later releases must keep the JSON, but may change the Rust names.
 //! * A request refuses unknown fields. A response accepts them, because a later node may add some.
 //! * A field that an older node omits is an `Option`, or has `#[serde(default)]`.
 //!

@@ -72,9 +72,9 @@ impl ResultOutline {
         let route = &document["route"];
         let mut irregularities =
             Vec::from_iter(document["irregularities"].as_array().into_iter().flatten());
-        let rank =
+        let severity_index =
             |entry: &&Value| SEVERITIES.iter().position(|severity| entry["severity"] == *severity);
-        irregularities.sort_by_key(|entry| rank(entry).unwrap_or(SEVERITIES.len()));
+        irregularities.sort_by_key(|entry| severity_index(entry).unwrap_or(SEVERITIES.len()));
         ResultOutline {
             place: text(&document["place"]),
             departure: text(&route["departure"]),

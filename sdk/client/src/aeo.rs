@@ -217,8 +217,8 @@ impl Client {
     }
 
     /// Returns a page of the history of the authorization that `member` granted under `number`,
-    /// starting at index `from`. The last page is empty. If `known` is set, only the changes
-    /// recorded by that time are returned.
+    /// starting at index `from`. The last page is empty. `known` is a recorded time: if it is set,
+    /// only the changes that the ledger had recorded by then are returned.
     ///
     /// # Errors
     /// `unknown-authorization` if there is none.
@@ -276,7 +276,7 @@ impl Client {
     /// the reason.
     ///
     /// # Errors
-    /// See [`ClientError`]. "Not due" is a result, not an error.
+    /// See [`ClientError`]. A benefit that is not owed is a result, not an error.
     pub async fn aeo_benefit(
         &self,
         question: &BenefitQuestion,

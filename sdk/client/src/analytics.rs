@@ -1,4 +1,7 @@
 //! Training data, scoring and the model registry. Model cards are records of type `model`.
+//!
+//! An *external model* is a model file that a member stores at its node, but runs in its own
+//! system.
 
 use std::{collections::BTreeMap, time::Duration};
 

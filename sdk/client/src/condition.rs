@@ -55,7 +55,7 @@ pub async fn on_cut_off<F: Future>(
     OBSERVER.scope(Box::new(observer), calls).await
 }
 
-/// Reports the cut-off marker of a response, if the caller is within [`on_cut_off`].
+/// Passes the cut-off marker of a response to the observer, if the caller is within [`on_cut_off`].
 pub(crate) fn report_if_cut_off(headers: &HeaderMap) {
     let Some(marker) = headers.get("precinto-cut-off") else { return };
     let mut parts = marker.to_str().unwrap_or_default().split(';').map(str::trim);
@@ -74,7 +74,8 @@ pub async fn on_unconfirmed_nodes<F: Future>(observer: fn(&str), calls: F) -> F:
     UNCONFIRMED_OBSERVER.scope(observer, calls).await
 }
 
-/// Reports the nodes that lack a change, if the caller is within [`on_unconfirmed_nodes`].
+/// Passes the member's nodes that have not confirmed a change to the observer, if the caller is
+/// within [`on_unconfirmed_nodes`].
 pub(crate) fn report_unconfirmed_nodes(headers: &HeaderMap) {
     if let Some(nodes) = headers.get("precinto-unconfirmed-nodes").and_then(|it| it.to_str().ok()) {
         let _ = UNCONFIRMED_OBSERVER.try_with(|observer| observer(nodes));

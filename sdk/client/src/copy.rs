@@ -61,6 +61,7 @@ where
     cbor::decode(body).map_err(|error| unexpected(error.to_string()))
 }
 
+/// Returns the error for a successful response whose body cannot be used.
 fn unexpected(reason: String) -> ClientError {
     ClientError::Unexpected { status: 200, reason }
 }

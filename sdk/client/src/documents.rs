@@ -144,7 +144,8 @@ impl Client {
         self.write(&["v1", "documents", &carnet.to_hex(), "movements"], wait, &body).await
     }
 
-    /// Cancels a movement that the node's member recorded.
+    /// Cancels a movement that the node's member recorded. `number` is its position among the
+    /// carnet's movements, not its voucher number.
     ///
     /// # Errors
     /// `unknown-movement`, `movement-not-cancellable`, `contract-outdated`.

@@ -88,8 +88,8 @@ pub enum Retry {
     /// The request had no effect; after this pause it may succeed.
     After(Duration),
     /// The request may have taken effect. Queries and signed transactions can be repeated unchanged
-    /// after this pause. Before repeating an officer's command, check whether the command has taken
-    /// effect.
+    /// after this pause. Before repeating an officer's command, first ask the node whether the
+    /// command has taken effect.
     AskFirst(Duration),
 }
 

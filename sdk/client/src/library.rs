@@ -1,5 +1,5 @@
-//! The X-ray library: scans, their annotations, and the report. A scan is a record of type
-//! `reference-data`.
+//! The X-ray library: scans, their annotations, and the library's counts. A scan is a record of
+//! type `reference-data`.
 
 use std::time::Duration;
 
@@ -13,8 +13,8 @@ use crate::{
 };
 
 impl Client {
-    /// Returns a page of the scans that the node's member may use, the newest capture first. No
-    /// read is reported to their owners.
+    /// Returns a page of the scans that the node's member may use, the newest capture first. The
+    /// call does not appear in the access reports that their owners receive.
     ///
     /// # Errors
     /// See [`ClientError`].

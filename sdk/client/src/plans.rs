@@ -102,7 +102,8 @@ impl Client {
     }
 
     /// Sends an import file and its column mapping to the node, and returns the import plan for the
-    /// rows. Changes nothing.
+    /// rows. Changes nothing. With `accept_irregular_rfc`, a Mexican tax number (RFC) may have a
+    /// wrong check digit.
     ///
     /// # Errors
     /// If the node cannot read the file, or the mapping does not match the file.

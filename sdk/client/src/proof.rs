@@ -67,8 +67,8 @@ pub struct ProofOptions {
     pub effective: Option<String>,
     /// The recorded time; default: all recorded data. Not allowed for the proof of a document.
     pub known: Option<String>,
-    /// Whether the proof of an operator, an authorization or a benefit discloses the issuer's
-    /// details.
+    /// Whether the proof of an operator, an authorization or a benefit discloses the operator's
+    /// legal name and identifier, from the issuer's private `aeo` record.
     pub names: bool,
     /// Whether to omit the query from the proof, for verifiers before release 0.4.
     pub bare: bool,

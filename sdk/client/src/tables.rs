@@ -16,7 +16,7 @@ use crate::{
     },
 };
 
-/// `owner` is a member's id, or `common` for tables of all members.
+/// In these methods, `owner` is a member's id, or the text `"common"` for tables of all members.
 impl Client {
     /// Publishes a version of a table. The member's own tables need the role `officer`. Common
     /// tables need the role `supervisor`, and the endorsements that the method's policy requires.

@@ -21,8 +21,8 @@ impl Client {
         self.get_bytes(&["v1", "transactions", &id.to_string(), "receipt"], &[]).await
     }
 
-    /// Like [`Client::receipt`], but also includes the receipts of every other node that the node
-    /// can reach.
+    /// Like [`Client::receipt`], but also includes the receipts of every other node that the
+    /// responding node can reach.
     ///
     /// # Errors
     /// As [`Client::receipt`], if no node has a receipt.

@@ -17,7 +17,7 @@ pub(crate) fn build_http_client(
     builder: impl Fn() -> ClientBuilder,
     ca: Option<&[u8]>,
 ) -> reqwest::Result<reqwest::Client> {
-    // An error only means that a provider is already installed.
+    // An error only means that this process already has a default cryptography provider.
     let _ = rustls::crypto::ring::default_provider().install_default();
     let Some(ca) = ca else {
         // On a system without CA certificates, reqwest refuses to build a client. Retry with an

@@ -76,7 +76,7 @@ impl Client {
     }
 
     /// Returns a page of a model's status history. `id` is the record id of one of the member's
-    /// models.
+    /// models. `from` is the previous page's [`ModelHistory::next`].
     ///
     /// # Errors
     /// `unknown-record`.

@@ -349,13 +349,14 @@ pub struct Node {
     pub addresses: Vec<String>,
     /// Ed25519 key that signs its checkpoints.
     pub attestation_key: String,
-    /// Whether this is the responding node.
+    /// Whether the listed node is the responding node.
     pub this: bool,
-    /// Whether the responding node has an open connection to this node.
+    /// Whether the responding node has an open connection to the listed node.
     pub connected: bool,
-    /// Whether this node is the Raft leader, as far as the responding node knows.
+    /// Whether the listed node is the Raft leader, as far as the responding node knows.
     pub leader: bool,
-    /// Whether this node already counts towards the Raft quorum. A promoted node first catches up.
+    /// Whether the listed node counts towards the Raft quorum. A newly promoted node counts only
+    /// after it has caught up.
     pub votes: bool,
     /// Number of Raft entries by which the node is behind; absent if unknown.
     pub lag: Option<u64>,

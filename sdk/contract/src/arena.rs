@@ -88,7 +88,8 @@ unsafe impl GlobalAlloc for Arena {
     }
 }
 
-/// Returns the start address of a block with this layout between `free` and `end`, if it fits.
+/// Returns the start address of a block with this layout between the addresses `free` and `end`, if
+/// it fits.
 fn fit_block(free: usize, layout: Layout, end: usize) -> Option<usize> {
     let start = free.checked_next_multiple_of(layout.align())?;
     (layout.size() <= end.checked_sub(start)?).then_some(start)
@@ -102,6 +103,7 @@ fn grow(free: &mut usize, end: &mut usize, layout: Layout) -> bool {
     };
     let pages = bytes.div_ceil(PAGE_BYTES);
     let old_pages = wasm32::memory_grow(0, pages);
+    // `memory_grow` returns the previous size in pages, or `usize::MAX` on failure.
     if old_pages == usize::MAX {
         return false;
     }

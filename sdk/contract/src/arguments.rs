@@ -13,7 +13,7 @@ use crate::{Rejection, Result};
 /// Maximum number of items in a page. It keeps a query far below its fuel limit.
 pub const MAX_PAGE: u32 = 100;
 
-/// Returns the signer who is the author of the transaction.
+/// Returns the transaction's author, as opposed to the signers who only endorsed it.
 ///
 /// # Errors
 /// [`Rejection::NO_AUTHOR`].

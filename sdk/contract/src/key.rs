@@ -9,8 +9,8 @@ use precinto_protocol::state::{StateKey, escape_component};
 ///
 /// Components are arbitrary bytes. Keys sort like their sequences of components, so a prefix of
 /// components is a prefix of keys. The encoded key, including the contract's id, has at most 128
-/// bytes; the host refuses a longer key. Each component takes its length, plus one byte for each
-/// zero byte in it, plus two bytes.
+/// bytes; the host refuses a longer key. Encoding adds a two-byte terminator to each component, and
+/// one escape byte for each zero byte in it.
 ///
 /// ```
 /// use precinto_contract::Key;

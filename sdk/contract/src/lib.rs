@@ -3,10 +3,10 @@
 //! # Mental model
 //! A contract is a WASM module with methods. Each call runs in a fresh instance: [`Contract::call`]
 //! receives the method's name, its CBOR arguments and a [`Host`], and returns CBOR bytes or a
-//! [`Rejection`]. A rejected call leaves no writes and no events. Its code is part of the outcome
-//! on which all nodes agree; its message is only for people. The only data that outlives a call is
-//! the state that the host stores under the contract's id: plain keys, which can be overwritten and
-//! removed, and record logs, which are append-only.
+//! [`Rejection`]. A rejected call leaves no writes and no events. The rejection's code is part of
+//! the outcome on which all nodes agree; its message is only for people. The only data that
+//! outlives a call is the state that the host stores under the contract's id: plain keys, which can
+//! be overwritten and removed, and record logs, which are append-only.
 //!
 //! [`export_contract!`] turns a type that implements [`Contract`] into the module's exports. The
 //! same type compiles natively, where `testing::MockLedger` (feature `testing`) runs it in unit

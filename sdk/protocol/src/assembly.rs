@@ -15,10 +15,10 @@ pub(crate) fn is_faster() -> bool {
     false
 }
 
-/// Returns the SHA-256 digest of `head` followed by `parts`.
-pub(crate) fn digest(head: &[&[u8]], parts: &[&[u8]]) -> Hash {
+/// Returns the SHA-256 digest of `prefix_parts` followed by `parts`.
+pub(crate) fn digest(prefix_parts: &[&[u8]], parts: &[&[u8]]) -> Hash {
     let mut context = Context::new(&SHA256);
-    for part in head.iter().chain(parts) {
+    for part in prefix_parts.iter().chain(parts) {
         context.update(part);
     }
     Hash(context.finish().as_ref().try_into().expect("a SHA-256 digest has 32 bytes"))

@@ -40,7 +40,7 @@ pub struct BlockContent {
     /// stops before the block.
     #[n(0)]
     pub version: u32,
-    /// Ledger time, Unix time in milliseconds: `max(last + 1, leader's clock)`.
+    /// Ledger time, Unix time in milliseconds: `max(previous block's time + 1, leader's clock)`.
     #[n(1)]
     pub time_ms: u64,
     /// Encoded [`crate::transaction::Transaction`]s, in order.
@@ -49,7 +49,7 @@ pub struct BlockContent {
 }
 
 impl BlockContent {
-    /// Creates the content of a block for protocol version 1.
+    /// Creates the content of a block for protocol version 1, the oldest ([`PROTOCOL_VERSION`]).
     pub fn new(time_ms: u64, items: Vec<Vec<u8>>) -> BlockContent {
         BlockContent {
             version: PROTOCOL_VERSION,

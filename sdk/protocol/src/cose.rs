@@ -4,7 +4,7 @@ use alloc::vec::Vec;
 
 use minicbor::{Decode, Encode, Encoder, bytes::ByteSlice};
 
-/// Algorithm EdDSA (RFC 9053), the value of the header parameter 1.
+/// Algorithm EdDSA (RFC 9053), the value of the header parameter `alg` (label 1).
 pub(crate) const EDDSA: i64 = -8;
 
 /// A COSE_Sign1 with tag 18. `U` is its unprotected header.

@@ -273,21 +273,23 @@ impl EvidenceChecker<'_> {
             Block::decode(block).map_err(|_| ProofError::Mismatch("the block is malformed"))?;
         self.check_block_signature(&block.signed_header())?;
         let content = block.content();
+        // `PROTOCOL_VERSION` is the oldest version, so this range covers all known versions.
         if !(PROTOCOL_VERSION..=NEWEST_VERSION).contains(&content.version) {
             return Err(ProofError::Mismatch("the block has a different protocol version"));
         }
         let item = usize::try_from(item).ok().and_then(|item| content.items.get(item));
         let item = item.ok_or(ProofError::Mismatch("the block has no such item"))?;
-        let is_innocent = match (Transaction::decode(item), author) {
+        let shows_no_violation = match (Transaction::decode(item), author) {
             (Err(_), None) => false,
             (Ok(transaction), None) => transaction.statement.call().channel == *self.channel,
             (Ok(transaction), Some(author)) => {
                 let statement = transaction.statement;
+                // A signature that fails under a key other than the author's proves nothing.
                 KeyId::of(author) != statement.key_id() || statement.verify_with(author, self.check)
             }
             (Err(_), Some(_)) => return Err(ProofError::Unneeded),
         };
-        require_violation(!is_innocent, "the block item shows no violation")
+        require_violation(!shows_no_violation, "the block item shows no violation")
     }
 
     /// Checks that more than half of the members of `signers` signed the checkpoint.

@@ -78,6 +78,7 @@ impl Genesis {
     /// Returns all validation errors as messages; empty if the genesis is valid.
     pub fn problems(&self) -> Vec<String> {
         let mut problems = Vec::new();
+        // `PROTOCOL_VERSION` is the oldest version, not the current one.
         if !(PROTOCOL_VERSION..=NEWEST_VERSION).contains(&self.version) {
             problems.push(format!(
                 "protocol version {} is not supported: this binary executes versions up to {NEWEST_VERSION}",
@@ -237,7 +238,7 @@ impl Genesis {
         }
     }
 
-    /// The signer set that the channel begins with.
+    /// The signer set that the channel begins with, which is version 1 of the set.
     pub fn signer_set(&self) -> SignerSet {
         let attest_members = self.parameters.iter().find(|p| p.name == parameter::ATTEST_MEMBERS);
         SignerSet::of(1, attest_members.map(|p| p.value), &self.nodes)
@@ -267,8 +268,9 @@ impl Genesis {
         for identity in &self.identities {
             let id = KeyId::of(&identity.public_key);
             entries.insert(RegistryKey::identity(&id), cbor::encode(identity));
-            let index = RegistryKey::member_identity(&identity.member, &id).expect(panic_message);
-            entries.insert(index, cbor::encode(&identity.roles));
+            let index_key =
+                RegistryKey::member_identity(&identity.member, &id).expect(panic_message);
+            entries.insert(index_key, cbor::encode(&identity.roles));
         }
         for contract in &self.contracts {
             entries.insert(

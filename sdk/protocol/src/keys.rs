@@ -1,7 +1,7 @@
 //! Ed25519 keys with strict verification. A signature is valid if and only if S, A and R are
 //! canonical, A and R are not of small order, and the cofactorless equation holds. This is the rule
 //! of `verify_strict` in `ed25519-dalek`. Precinto's verifiers in other languages apply the same
-//! rule.
+//! rule. As in RFC 8032, A is the public key, and R and S are the two halves of the signature.
 
 use ed25519_dalek::{Signer, SigningKey as DalekSigningKey, Verifier, VerifyingKey};
 

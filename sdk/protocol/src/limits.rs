@@ -1,8 +1,8 @@
 //! Limits of protocol version 1. Each is consensus-relevant: changing one is a new protocol
 //! version.
 
-/// The first protocol version. All later versions share its encodings, limits, fuel table and host
-/// interface.
+/// The oldest protocol version; [`NEWEST_VERSION`] is the newest. All versions share the same
+/// encodings, limits, fuel table and host interface.
 pub const PROTOCOL_VERSION: u32 = 1;
 
 /// The protocol version that adds root keys to the signer set, recovery, the removal of members and

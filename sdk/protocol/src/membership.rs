@@ -70,6 +70,7 @@ impl Membership {
     pub fn after(&self, change: MembershipChange, node: Option<&Node>) -> Option<Membership> {
         let node = node.filter(|node| node.is_active());
         let mut after = self.clone();
+        // Each arm also applies the change to `after`, through `insert` and `remove`.
         let is_required = match change {
             MembershipChange::AddLearner(id) => {
                 let is_demoted = node.is_some_and(|node| node.role == NodeRole::Learner)

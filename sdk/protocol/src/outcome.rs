@@ -135,7 +135,7 @@ pub struct OutcomeRecord {
 pub enum Status {
     /// The node has never seen the transaction.
     Unknown,
-    /// Accepted, not yet final.
+    /// Admitted by the node, but not yet executed or expired.
     Pending,
     /// Executed; its writes are in the state.
     Committed,

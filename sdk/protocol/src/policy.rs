@@ -47,8 +47,11 @@ struct Term {
 
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 enum MemberScope {
+    /// The author's member.
     Owner,
+    /// Any member except the author's.
     Other,
+    /// Any member, including the author's.
     Member,
 }
 
@@ -241,18 +244,18 @@ impl<'a> Parser<'a> {
             return Err(self.error("parentheses nested too deep"));
         }
         let mut parts = vec![self.parse_term(depth)?];
-        let operator = match self.tokens.get(self.position) {
+        let connective = match self.tokens.get(self.position) {
             Some(&"and") => "and",
             Some(&"or") => "or",
             _ => return Ok(parts.remove(0)),
         };
-        while self.consume(operator) {
+        while self.consume(connective) {
             parts.push(self.parse_term(depth)?);
         }
         if matches!(self.tokens.get(self.position), Some(&"and" | &"or")) {
             return Err(self.error("put parentheses around a mix of `and` and `or`"));
         }
-        Ok(if operator == "and" { Expression::All(parts) } else { Expression::Any(parts) })
+        Ok(if connective == "and" { Expression::All(parts) } else { Expression::Any(parts) })
     }
 
     fn parse_term(&mut self, depth: usize) -> Result<Expression, PolicyError> {

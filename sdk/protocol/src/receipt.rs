@@ -1,10 +1,10 @@
 //! Receipts: signed inclusion and consistency proofs that standard tools can verify. They are COSE
 //! Receipts (RFC 9942) over RFC9162_SHA256.
 //!
-//! A receipt is a signed [`Checkpoint`] in COSE format. Its protected header has the origin as
-//! issuer and the size as subject. The signed payload is the root, which is detached: the verifier
-//! computes it from the proof and the leaf or old root. A receipt therefore binds its signer only
-//! to the checkpoint, and its signature cannot be checked without the proof.
+//! A receipt is a signed [`Checkpoint`] in COSE format. Its protected header has the origin
+//! (channel and epoch) as issuer and the size as subject. The signed payload is the root, which is
+//! detached: the verifier computes it from the proof and the leaf or old root. A receipt therefore
+//! binds its signer only to the checkpoint, and its signature cannot be checked without the proof.
 //!
 //! A statement with receipts of any number of nodes is a [`TransparentStatement`] (RFC 9943).
 
@@ -56,7 +56,7 @@ pub enum ReceiptError {
 }
 
 /// The proof in a receipt, for the log of the receipt's [`size`](Receipt::size). Paths are as in
-/// [`log`](crate::log).
+/// [`log`](crate::log). This type is unrelated to evidence of misconduct.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Evidence {
     /// Proof that the log contains a leaf.

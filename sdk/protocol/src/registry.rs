@@ -302,7 +302,7 @@ impl SignerSet {
         self.attest_members == other.attest_members && self.signers == other.signers
     }
 
-    /// The signer of this node.
+    /// Returns the signer with the id `node`, if it is in the set.
     pub fn signer(&self, node: NodeId) -> Option<&Signer> {
         self.signers.iter().find(|signer| signer.node == node)
     }
@@ -339,7 +339,8 @@ const NEXT_SIGNER_SET: &[u8] = b"next-signer-set";
 const SEALS: &[u8] = b"seals";
 const MISCONDUCT: &[u8] = b"misconduct";
 
-/// Keys of the registry. Each value is the CBOR of the named type.
+/// Keys of the registry. The value under each key is the CBOR of the type that its function's
+/// comment names.
 pub struct RegistryKey;
 
 impl RegistryKey {

@@ -5,8 +5,8 @@ import { element } from "./dom.js";
 const PAGE_SIZE = 100;
 
 export function cell({ text, tone, detail, isCode }: Cell): HTMLElement[] {
-  const main = element(isCode ? "code" : tone ? `strong.${tone}` : "bdi", text);
-  return detail ? [main, element("div.hint", detail)] : [main];
+  const textElement = element(isCode ? "code" : tone ? `strong.${tone}` : "bdi", text);
+  return detail ? [textElement, element("div.hint", detail)] : [textElement];
 }
 
 export function facts(all: Fact[]): HTMLElement {

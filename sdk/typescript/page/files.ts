@@ -96,6 +96,7 @@ export async function checkAll(
     // A read error can be ignored here, because `checked` already reports it.
     items.push({ path, checked, parts, digest: await digestOf(file).catch(() => "") });
     signal.throwIfAborted();
+    // Report this file as done: `items` now includes it, and the next file has not started.
     onProgress(0, 1);
   }
   return items;

@@ -78,17 +78,17 @@ const readTrustBytes = async (file: File): Promise<Uint8Array> =>
 
 async function checkChosenFiles(signal: AbortSignal): Promise<void> {
   for (const area of [trustState, result]) show(area, () => []); // Clear the previous results.
-  const trustInputs = [...(trustInput.files ?? [])].slice(0, 4);
-  const isNamesProof = (file: File): boolean => file.name.endsWith(".precinto");
-  const trustFiles = await Promise.all(trustInputs.filter((it) => !isNamesProof(it)).map(readTrustBytes));
-  const nameFiles = await Promise.all(trustInputs.filter(isNamesProof).map(readTrustBytes));
+  const trustInputFiles = [...(trustInput.files ?? [])].slice(0, 4);
+  const isMemberProof = (file: File): boolean => file.name.endsWith(".precinto");
+  const trustFiles = await Promise.all(trustInputFiles.filter((it) => !isMemberProof(it)).map(readTrustBytes));
+  const memberProofs = await Promise.all(trustInputFiles.filter(isMemberProof).map(readTrustBytes));
   signal.throwIfAborted();
   if (trustFiles.length === 0) {
     return show(trustState, (words) =>
-      chosenFiles.length + trustInputs.length > 0 ? [element("p.problem", words.t("needsTrust"))] : [],
+      chosenFiles.length + trustInputFiles.length > 0 ? [element("p.problem", words.t("needsTrust"))] : [],
     );
   }
-  const trusted = loadTrust(trustFiles, nameFiles);
+  const trusted = loadTrust(trustFiles, memberProofs);
   if (trusted === null) return;
   const { trust, network } = trusted;
   if (chosenFiles.length === 0) return show(result, (words) => [facts(network(words))]);
@@ -137,6 +137,7 @@ function loadTrust(
 ): { trust: Trust; network: (words: Words) => Fact[] } | null {
   let cause: MessageKey = "cause.trust";
   try {
+    // `readNames` succeeds only for a genesis, which serves as the trust file if no other file was chosen.
     const trustFile = files.find((it) => !readNames(it)) ?? (files[0] as Uint8Array);
     const trust = readTrust(trustFile);
     const { signers } = newestSigners(trust);
@@ -148,6 +149,7 @@ function loadTrust(
       throw new Refused("trust", "the trust file has other keys than the genesis");
     }
     const names = genesis && readNames(genesis);
+    // From here on, a refusal concerns a proof of the members, and not the trust file.
     cause = "cause.names";
     const proven = proofs.flatMap((it) => provenMembers(verify(it, trust)));
     if (proofs.length > 0 && proven.length === 0) throw new Refused("trust", "the file lists no members");

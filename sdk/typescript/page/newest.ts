@@ -88,6 +88,7 @@ export class NewestState {
       listings.push(this.#listingsByPrefix.get(this.#sortedPrefixes[position] as string) as FileListing);
     }
     let records: StateRecord[] = [];
+    // Apply the oldest listing first. Each listing replaces all earlier records under its own prefix.
     for (const fileListing of listings.sort((a, b) => a.rank - b.rank)) {
       records = records.filter((it) => !toHex(it.key).startsWith(fileListing.key));
       records = records.concat(fileListing.records.filter((it) => toHex(it.key).startsWith(key)));
@@ -106,7 +107,7 @@ export class NewestState {
     return merged;
   }
 
-  /** Returns the index of the first key that is greater than `key`. */
+  /** Returns the index of the first entry of `#sortedPrefixes` that is greater than `key`. */
   #firstIndexAfter(key: string): number {
     let low = 0;
     let high = this.#sortedPrefixes.length;

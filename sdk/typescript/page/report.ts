@@ -175,22 +175,22 @@ function row(
   const { path, digest, checked } = item;
   const name = Object.assign(element("button", sanitize(path)), { onclick: () => open(item) });
   const result = words.t(`result.${checked.result}`);
-  const head = checked.result === "verified" && (checked.proven ?? checked.list);
-  const values: Cell[] = head
+  const proof = checked.result === "verified" && (checked.proven ?? checked.list);
+  const values: Cell[] = proof
     ? [{ text: result }, { text: content.subject }, { text: content.question }, content.verdict]
     : [
         { text: result, tone: content.verdict.tone ?? "neutral" },
         { text: joined([content.verdict.detail, content.signed], " "), detail: content.problem },
       ];
   const cells = values.map((value, index) =>
-    titledCell(head || index === 0 ? words.t(COLUMNS[index + 1] ?? "file") : "", ...cell(value)),
+    titledCell(proof || index === 0 ? words.t(COLUMNS[index + 1] ?? "file") : "", ...cell(value)),
   );
-  if (!head) cells.at(-1)?.setAttribute("colspan", "3");
+  if (!proof) cells.at(-1)?.setAttribute("colspan", "3");
   const remarks = note ? [element("strong.suspended", note), ...content.notices] : content.notices;
   const remarksCell = titledCell(
     "",
     ...remarks.map((text) => element("div.notice", text)),
-    element("div.hint", head ? signatures(words, head) : ""),
+    element("div.hint", proof ? signatures(words, proof) : ""),
     element("code.hint", digest && `SHA-256 ${digest}`),
   );
   remarksCell.setAttribute("colspan", `${COLUMNS.length}`);

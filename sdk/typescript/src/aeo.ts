@@ -215,9 +215,9 @@ export class Authorization {
       .filter((it) => it === grant || it.effectiveMs <= effectiveMs)
       .reverse();
     const statusChange = appliedNewestFirst.find(({ action }) => action !== "amend") ?? grant;
-    const period =
+    const termsChange =
       appliedNewestFirst.find(({ action }) => action === "certify" || action === "amend") ?? grant;
-    const { terms, effectiveMs: termsMs, validFrom = this.validFrom } = period;
+    const { terms, effectiveMs: termsMs, validFrom = this.validFrom } = termsChange;
     const startMs = BigInt(validFrom) * DAY_MS;
     const endMs = terms.validUntil === null ? null : BigInt(terms.validUntil + 1) * DAY_MS;
     const result = (standing: Standing["standing"], sinceMs: bigint) => ({
@@ -247,6 +247,7 @@ export class Authorization {
  * amendment's effective time.
  */
 function expiredSince(newestFirst: Transition[]): bigint {
+  // Start with a value that is later than any ledger time.
   let sinceMs = 2n ** 64n;
   for (const { action, effectiveMs, terms } of newestFirst) {
     const applies = action === "certify" || (action === "amend" && effectiveMs < sinceMs);
@@ -275,7 +276,8 @@ export interface Authorizations {
 }
 
 /**
- * Decodes the authorizations in a listing of contract `aeo`; null if the listing is of something else.
+ * Decodes the authorizations in a listing of the AEO contract, whose numeric id is `aeo`. Returns null if the
+ * listing is of something else.
  */
 export function authorizations(
   aeo: number,

@@ -5,7 +5,7 @@ import { decode, type CborReader } from "./cbor.js";
 import type { StateRecord } from "./listing.js";
 import { parseKey } from "./state.js";
 
-const MODES = ["receiver", "sender", "adopted", "common"] as const;
+const ALIAS_MODES = ["receiver", "sender", "adopted", "common"] as const;
 
 /** An arrangement with all acceptances and departures. Days count from 1970-01-01. */
 export interface Arrangement extends Pick<Terms, "types" | "roles" | "validUntil"> {
@@ -32,7 +32,7 @@ export interface Alias {
   operator: string;
   member: string;
   /** The periods in which the declaration was in force. The bounds are recorded times, not effective times. */
-  periods: { fromMs: bigint; untilMs: bigint | null; mode: (typeof MODES)[number] }[];
+  periods: { fromMs: bigint; untilMs: bigint | null; mode: (typeof ALIAS_MODES)[number] }[];
 }
 
 /** All declarations about the identifier with this tag. */
@@ -122,12 +122,12 @@ function readAlias(reader: CborReader): Alias {
   reader.bytes(32); // alias tag
   const operator = toHex(reader.bytes(32));
   const member = reader.text();
-  reader.oneOf(MODES); // latest mode
+  reader.oneOf(ALIAS_MODES); // latest mode
   reader.nullable(() => reader.list(() => reader.text())); // published identifier
   const periods = readStructures(reader, 3, () => ({
     fromMs: reader.u64(),
     untilMs: reader.nullable(() => reader.u64()),
-    mode: reader.oneOf(MODES),
+    mode: reader.oneOf(ALIAS_MODES),
   }));
   return { operator, member, periods };
 }

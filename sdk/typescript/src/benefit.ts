@@ -126,8 +126,8 @@ export function benefits({ claims, timeMs, removals }: Proven, question: Benefit
         (it) => it.reason !== "due" || mayBeEligible,
       );
       const unprovenParties = mra.parties.filter((it) => removals.get(it) === "unproven");
-      // Keep a result if the status of both members is proven. Also keep it if the arrangement is not in force between
-      // them (the reasons up to "mra-ended"), because their status then makes no difference.
+      // Keep a result if the membership of party and issuer is proven. Also keep it if the arrangement is not in force
+      // between them (the reasons up to "mra-ended"), because their membership then makes no difference.
       const results = candidates.filter(
         (it) =>
           REASONS.indexOf(it.reason) <= REASONS.indexOf("mra-ended") ||

@@ -20,6 +20,7 @@ import {
 import type { Pin, Trust } from "./trust.js";
 
 const MAX_FILE_BYTES = 4 * 1024 * 1024;
+/** The format labels of the files that store an officer's query beside the bundle. */
 const ANSWER_LABELS = ["precinto/answer/1", "precinto/answer/2"];
 /**
  * Maps each file label to the domain separation tag of the file's hash. All versions have the same body format. Later
@@ -200,6 +201,7 @@ function unwrap(file: Uint8Array): { label: string; tag: string; body: Uint8Arra
     file,
     "the file",
     (reader) => {
+      // 0x83 is the CBOR header of an array with three items: the label, the body and the hash.
       const beginning = (label: string): Uint8Array => Uint8Array.of(0x83, ...encode(label));
       const [label, tag] =
         [...DOMAIN_TAGS].find((it) => startsWith(file, beginning(it[0]))) ??

@@ -46,11 +46,12 @@ export class CborReader {
     return this.#bytes.subarray(this.#offset - length, this.#offset);
   }
 
+  /** Reads the header of an item of type `major`, and returns the number in it: a value or a length. */
   #argument(major: number): bigint {
-    const initial = this.#bytes[this.#offset];
-    if (initial === undefined) this.fail("unexpected end of data");
-    if (initial >> 5 !== major) this.fail(`${MAJOR_TYPE_NAMES[major]} is expected`);
-    const additionalInfo = initial & 31;
+    const initialByte = this.#bytes[this.#offset];
+    if (initialByte === undefined) this.fail("unexpected end of data");
+    if (initialByte >> 5 !== major) this.fail(`${MAJOR_TYPE_NAMES[major]} is expected`);
+    const additionalInfo = initialByte & 31;
     const smallest = SMALLEST_BY_WIDTH[additionalInfo - 24];
     if (additionalInfo >= 24 && smallest === undefined) this.fail("a definite length is expected");
     this.#offset += 1;
@@ -157,10 +158,10 @@ export class CborReader {
 
   /** Reads a string, a safe integer, a boolean, null, an empty array or an empty map. */
   scalar(): Scalar {
-    const initial = this.#bytes[this.#offset] ?? this.fail("unexpected end of data");
-    if (initial >> 5 === TEXT) return this.text();
-    if (initial >> 5 === UNSIGNED) return this.number(Number.MAX_SAFE_INTEGER);
-    if (initial >> 5 === NEGATIVE) {
+    const initialByte = this.#bytes[this.#offset] ?? this.fail("unexpected end of data");
+    if (initialByte >> 5 === TEXT) return this.text();
+    if (initialByte >> 5 === UNSIGNED) return this.number(Number.MAX_SAFE_INTEGER);
+    if (initialByte >> 5 === NEGATIVE) {
       const value = -1n - this.#argument(NEGATIVE);
       return value >= -Number.MAX_SAFE_INTEGER ? Number(value) : this.fail("a smaller number is expected");
     }
@@ -243,8 +244,9 @@ export function encode(value: Encodable): Uint8Array {
 }
 
 function encodeHeader(major: number, argument: bigint | number): Uint8Array {
-  const size = SMALLEST_BY_WIDTH.filter((smallest) => argument >= smallest).length;
-  if (size === 0) return Uint8Array.of((major << 5) | Number(argument));
-  const width = (1 << (size - 1)) as 1 | 2 | 4 | 8;
-  return concat([Uint8Array.of((major << 5) | (23 + size)), uint(argument, width)]);
+  // 0 if the argument fits into the initial byte; 1 to 4 if it needs 1, 2, 4 or 8 further bytes.
+  const widthRank = SMALLEST_BY_WIDTH.filter((smallest) => argument >= smallest).length;
+  if (widthRank === 0) return Uint8Array.of((major << 5) | Number(argument));
+  const width = (1 << (widthRank - 1)) as 1 | 2 | 4 | 8;
+  return concat([Uint8Array.of((major << 5) | (23 + widthRank)), uint(argument, width)]);
 }

@@ -68,7 +68,7 @@ export function newestSigners(trust: Trust): SignerSet {
   return verifySeals(trustedSeals(trust), trust).at(-1) as SignerSet;
 }
 
-/** Returns the trust file's seals or the bundle's, whichever list is longer. */
+/** Returns the trust file's seals or the bundle's, whichever list is longer. Throws if they conflict. */
 function longerSealChain(bundleSeals: Seal[], trust: Trust): Seal[] {
   const trusted = trustedSeals(trust);
   const conflictingSeal = bundleSeals.find(

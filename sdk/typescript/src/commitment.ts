@@ -135,10 +135,10 @@ function rootFrom(
     for (let position = 0; position < level.length; position += 1) {
       const { index, hash } = level[position] as (typeof level)[0];
       const next = level[position + 1];
-      const isPair = index % 2 === 0 && next?.index === index + 1;
-      const sibling = isPair ? next.hash : hashes[usedHashes];
+      const isNextSibling = index % 2 === 0 && next?.index === index + 1;
+      const sibling = isNextSibling ? next.hash : hashes[usedHashes];
       if (sibling === undefined) return null;
-      if (isPair) position += 1;
+      if (isNextSibling) position += 1;
       else usedHashes += 1;
       parentLevel.push({
         index: Math.floor(index / 2),

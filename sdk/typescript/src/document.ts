@@ -107,6 +107,7 @@ interface OpenContainer {
   names: Set<string> | null;
   /** The key of an object's next value; null if that key has not been read yet. */
   name: string | null;
+  /** The number of values seen so far. */
   length: number;
 }
 
@@ -165,7 +166,7 @@ class FieldCollector {
 
   #addScalar(pointer: string, token: string): void {
     const isNumber = /^[-0-9]/.test(token);
-    // -0 becomes 0.
+    // Adding 0 turns -0 into 0.
     const value = isNumber ? Number(token) + 0 : (JSON.parse(token) as Scalar);
     const unfit = (isNumber ? numberProblem(token) : textProblem(value)) ?? fieldProblem(pointer, value);
     if (unfit !== null) this.addProblem(pointer, unfit);

@@ -22,6 +22,7 @@ const CONTRACTS: Record<RecordType, string> = {
   model: "models",
 };
 const FORMAT = "precinto/record/1";
+/** The top-level properties that an exported file may have. */
 const FIELD_NAMES = [
   "format",
   "type",

@@ -2,7 +2,8 @@ import { fromHex } from "./bytes.js";
 import { Refused } from "./refused.js";
 
 /**
- * Typed access to a JSON object's fields. A value of another type is refused, and the error names its path.
+ * Typed access to the fields of a JSON object in a trust file. A value of an unexpected type is refused,
+ * and the error names its path.
  */
 export class Fields {
   readonly #fields: Record<string, unknown>;

@@ -36,6 +36,7 @@ export type Checked = { kind: FileKind } & (
   | { result: "refused" | "other-network"; error: Refused }
   | {
       result: "not-checked";
+      /** `scan` means that the scanned text of QR codes could not be decoded. */
       cause: "unsupported" | "unknown" | "large" | "unreadable" | "needs-seals" | "scan";
       error?: Error;
     }

@@ -10,7 +10,7 @@ import { Refused } from "./refused.js";
 import { type Signer, signerName, type SignerSet, signerSetHash } from "./signers.js";
 import type { Trust } from "./trust.js";
 
-/** The latest time that can be signed, in seconds. */
+/** The largest timestamp that a cosignature may have, as Unix time in seconds. */
 const MAX_TIME_S = (1n << 63n) - 1n;
 
 export interface Head {

@@ -33,7 +33,10 @@ export interface IssuedDocument {
   validUntil: number | null;
   /** The recorded status, which ignores the days of validity: see `documentStanding`. */
   status: (typeof STATUSES)[number];
-  /** Null unless the document is transferable. `holder` is null after the title's surrender. */
+  /**
+   * The ownership of a transferable document; otherwise null. `holder` is a public key, or null after the
+   * surrender. `number` counts the transfers.
+   */
   title: { holder: string | null; number: number; sinceMs: bigint } | null;
   /** The transaction that issued the document. */
   transaction: string;

@@ -16,7 +16,9 @@ import type { Trust } from "./trust.js";
 
 export const MAX_LIST_BYTES = 128 * 1024 * 1024;
 const MAX_ROWS = 10_000;
+/** The maximum number of subjects (lookup tags) in one row. */
 const MAX_SUBJECTS = 8;
+/** The format versions. Here, `tag` is the domain separator of the file's hash, not a lookup tag. */
 const VERSIONS = [
   { label: "precinto/list/1", tag: "precinto/list", hasDetails: false },
   { label: "precinto/list/2", tag: "precinto/list/2", hasDetails: true },
@@ -81,7 +83,7 @@ export async function verifyList(
     const bundle = readBundle(reader);
     const details = reader.optional(2, fieldCount, () => reader.list(() => readDisclosure(reader)));
     const proven = checkBundle(bundle, details ?? [], trust);
-    // Retain only the head. The other fields are named here just to leave them out.
+    // Keep only the `ProvenHead`. The other fields are destructured just to leave them out.
     const { claims, disclosed, question: bundleQuestion, answer, holders, ...head } = proven;
     const query = { ...question, knownMs: min(question.knownMs, head.timeMs) };
     rows.push(

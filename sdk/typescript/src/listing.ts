@@ -92,6 +92,7 @@ export function readListingClaim(reader: CborReader): ListingClaim {
 function readRecord(reader: CborReader): Leaf & StateRecord {
   reader.array(2);
   const key = readKey(reader);
+  // The variants are a plain value and a record log. Each `1` is a number of fields, not an index.
   return reader.variant<Leaf & StateRecord>(
     [
       1,

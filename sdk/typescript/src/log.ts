@@ -2,18 +2,18 @@
 import { concat, sha256 } from "./bytes.js";
 import type { CborReader } from "./cbor.js";
 
-const LEAF = Uint8Array.of(0);
-const NODE = Uint8Array.of(1);
+const LEAF_PREFIX = Uint8Array.of(0);
+const INNER_NODE_PREFIX = Uint8Array.of(1);
 
 /** The exclusive upper bound on a log's size. */
 const SIZE_LIMIT = 1n << 63n;
 
 export function leafHash(leaf: Uint8Array): Uint8Array {
-  return sha256(concat([LEAF, leaf]));
+  return sha256(concat([LEAF_PREFIX, leaf]));
 }
 
 export function nodeHash(left: Uint8Array, right: Uint8Array): Uint8Array {
-  return sha256(concat([NODE, left, right]));
+  return sha256(concat([INNER_NODE_PREFIX, left, right]));
 }
 
 /** The position of a leaf in a log, and its inclusion proof. */

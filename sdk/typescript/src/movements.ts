@@ -4,14 +4,14 @@ import { decode, type CborReader } from "./cbor.js";
 import type { LogEntry, StateRecord } from "./listing.js";
 import { parseKey } from "./state.js";
 
-const KINDS = ["export", "import", "re-export", "re-import"] as const;
+const MOVEMENT_KINDS = ["export", "import", "re-export", "re-import"] as const;
 
 export interface Movement {
   /** Position among the carnet's movements, from 1. */
   number: number;
   /** The member whose border the goods crossed. */
   member: string;
-  movement: (typeof KINDS)[number];
+  movement: (typeof MOVEMENT_KINDS)[number];
   /** The day on the voucher, in days since 1970-01-01. */
   day: number;
   goods: { item: number; pieces: number }[];
@@ -68,7 +68,7 @@ function readMovement(reader: CborReader, { timeMs }: LogEntry, crossings: Movem
   crossings.push({
     number: crossings.length + 1,
     member,
-    movement: reader.oneOf(KINDS),
+    movement: reader.oneOf(MOVEMENT_KINDS),
     day: reader.number(),
     goods: reader.list(() => {
       reader.array(2);

@@ -115,10 +115,10 @@ function readVersion(reader: CborReader, readFacts: (reader: CborReader) => Fact
 
 function readControlFacts(reader: CborReader): Facts {
   reader.array(4);
-  const months = reader.number();
-  const year = `${Math.floor(months / 12)}`.padStart(4, "0");
+  const monthsSinceYear0 = reader.number();
+  const year = `${Math.floor(monthsSinceYear0 / 12)}`.padStart(4, "0");
   return {
-    month: `${year}-${`${(months % 12) + 1}`.padStart(2, "0")}`,
+    month: `${year}-${`${(monthsSinceYear0 % 12) + 1}`.padStart(2, "0")}`,
     finding: reader.oneOf(["conforming", "minor", "discrepancy", "not-verified"]),
     chapter: reader.number(),
     categories: reader.list(() => reader.oneOf(CATEGORIES)),

@@ -121,7 +121,7 @@ function compareCandidates(a: Candidate, b: Candidate): number {
 /**
  * Returns the function that decides the rows of one part.
  *
- * @param aeo the id of contract aeo, if the trust file has it
+ * @param aeo the numeric id of the `aeo` contract, if the trust file has it
  * @param hasLookupKey whether the subjects' identifiers were checked with the lookup key
  */
 export function rowDecider(
@@ -139,6 +139,7 @@ export function rowDecider(
   const partyArrangements = arrangements(arrangementListing?.records ?? []).filter((it) =>
     it.parties.includes(party),
   );
+  // The proof shows the party neither as a current member (a signer) nor as a former one.
   const isPartyUnproven =
     partyArrangements.length > 0 &&
     !signers.signers.some((it) => it.member === party) &&

@@ -3,6 +3,7 @@
 const NATIONAL_SCHEMES =
   "ar-cuit bo-nit br-cnpj cl-rut co-nit cr-cedula ec-ruc gt-nit mx-rfc pe-ruc py-ruc uy-rut".split(" ");
 const SCHEMES = [...NATIONAL_SCHEMES, "eori", "tin", "us-mid", "aeo", "duns"];
+/** The maximum length of the labels before an identifier, such as "BR CNPJ No", without separators. */
 const MAX_PREFIX_LENGTH = 24;
 /** Matches an ending which suggests that a number lacks its check digit or has decimal places. */
 const AMBIGUOUS_END = /(-|\.0*|[0-9][ .-][0-9]{3})$/;

@@ -138,13 +138,13 @@ export function isCompleteListing(
   prefix: Uint8Array,
   root: Uint8Array,
 ): boolean {
-  const inOrder = leaves.every(({ key }, index) => {
+  const isSortedUnderPrefix = leaves.every(({ key }, index) => {
     const previous = leaves[index - 1];
     return startsWith(key, prefix) && (previous === undefined || compare(previous.key, key) < 0);
   });
   return (
     leaves.length > 0 &&
-    inOrder &&
+    isSortedUnderPrefix &&
     steps.every(({ bit }) => bit < 8 * prefix.length) &&
     isRoot(hashToRoot(subtreeHash(leaves), steps, prefix), root)
   );
@@ -173,12 +173,12 @@ function subtreeHash(leaves: readonly Leaf[]): Uint8Array {
   if (leaves.length === 1) return leafHash(first);
   // The keys are sorted, so all of them share the prefix that the first and the last key share.
   const bit = firstDifference(first.key, (leaves[leaves.length - 1] as Leaf).key);
-  const middle = leaves.findIndex(({ key }) => bitOf(key, bit) === 1);
+  const rightStart = leaves.findIndex(({ key }) => bitOf(key, bit) === 1);
   return branchHash(
     bit,
     leaves.length,
-    subtreeHash(leaves.slice(0, middle)),
-    subtreeHash(leaves.slice(middle)),
+    subtreeHash(leaves.slice(0, rightStart)),
+    subtreeHash(leaves.slice(rightStart)),
   );
 }
 

@@ -15,7 +15,9 @@ const PROTECTED_HEADER_START = concat([
   encode("application/precinto-call+cbor"),
   Uint8Array.of(0x04),
 ]);
+/** The header's bytes that precede the issuer: `15: { 1:`. */
 const CLAIMS = Uint8Array.of(0x0f, 0xa2, 0x01);
+/** The map key that precedes the subject. */
 const SUBJECT = Uint8Array.of(0x02);
 
 export interface Statement {

@@ -15,6 +15,7 @@ export interface TableVersion {
   effective: number;
   /** SHA-256 of the file, in hex. */
   digest: string;
+  /** The number of rows in the file. */
   rows: number;
   source: string;
   publishedMs: bigint;

@@ -36,6 +36,7 @@ export interface TransactionClaim extends InclusionProof {
    * The block that executed the transaction, with its inclusion proof; null if this is the head's block.
    */
   includedBlock: (InclusionProof & { block: BlockLeaf }) | null;
+  /** The author's public key. */
   key: Uint8Array;
   statement: Uint8Array;
 }

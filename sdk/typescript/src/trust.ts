@@ -9,6 +9,7 @@ import { FIRST_ROOT_SIGNER, type Signer, type SignerSet, signerSetHash } from ".
  * The first byte of a genesis: the CBOR header of an array with 8 elements. No UTF-8 text starts with it.
  */
 const GENESIS_FIRST_BYTE = 0x88;
+/** The highest protocol version that this verifier accepts in a genesis. */
 const NEWEST_PROTOCOL = 3;
 
 export interface Trust {

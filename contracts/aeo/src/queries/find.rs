@@ -43,17 +43,17 @@ pub(crate) fn benefit(host: &dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     };
     let mra: Option<Mra> = host.read(&keys::mra(&query.mra))?;
     let operators = lookup.operators(host)?;
-    let mut decisions = Withholdings::default();
+    let mut withholdings = Withholdings::default();
     for tag in
         operators.iter().map(|it| it.operator).filter(|it| *it != query.tag).chain([query.tag])
     {
         for entry in withholding::decisions(host, &tag, &query.member) {
-            decisions.push(entry?);
+            withholdings.push(entry?);
         }
     }
     let authorizations: Vec<_> = operators.into_iter().flat_map(|it| it.authorizations).collect();
     let answer =
-        answer::benefit_with(&query, lookup.as_of, mra.as_ref(), &authorizations, &decisions);
+        answer::benefit_with(&query, lookup.as_of, mra.as_ref(), &authorizations, &withholdings);
     encode_result(&answer)
 }
 
@@ -74,7 +74,7 @@ impl Lookup {
         let direct = self.authorizations(host, &self.tag, self.issuer.as_deref())?;
         let mut operators =
             vec![FoundOperator { operator: self.tag, via: vec![], authorizations: direct }];
-        for (operator, declarations) in self.declarations(host)? {
+        for (operator, declarations) in self.alias_declarations(host)? {
             operators.push(self.operator_via_aliases(host, operator, &declarations)?);
         }
         operators.retain(|operator| !operator.authorizations.is_empty());
@@ -83,7 +83,10 @@ impl Lookup {
 
     /// Returns the tag's alias declarations that were in force at `self.as_of`, grouped by
     /// operator.
-    fn declarations(&self, host: &dyn Host) -> Result<BTreeMap<Hash, Vec<(Alias, AliasMode)>>> {
+    fn alias_declarations(
+        &self,
+        host: &dyn Host,
+    ) -> Result<BTreeMap<Hash, Vec<(Alias, AliasMode)>>> {
         let mut by_operator: BTreeMap<_, Vec<_>> = BTreeMap::new();
         for (_, value) in scan::all(host, &keys::alias_declarations(&self.tag)) {
             let alias: Alias = decode_stored(&value)?;
@@ -144,8 +147,9 @@ impl Lookup {
         operator: &Hash,
         issuer: Option<&str>,
     ) -> Result<Vec<StandingAuthorization>> {
-        let operator = keys::authorizations_of(operator);
-        let prefix: Key = issuer.map_or_else(|| operator.clone(), |member| operator.with(member));
+        let operator_prefix = keys::authorizations_of(operator);
+        let prefix: Key =
+            issuer.map_or_else(|| operator_prefix.clone(), |member| operator_prefix.with(member));
         let mut authorizations = Vec::new();
         for (_, value) in scan::all(host, &prefix) {
             authorizations.extend(record::status_at(host, decode_stored(&value)?, self.as_of)?);

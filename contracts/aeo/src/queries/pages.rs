@@ -37,6 +37,7 @@ pub(crate) fn aliases(host: &dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     let AliasesQuery { operator } = decode_args(args)?;
     let mut declarations: Vec<Alias> = Vec::new();
     for (key, _) in scan::all(host, &keys::aliases_of(&operator)) {
+        // Skip the scanned prefix: the index's name and the operator.
         let mut components = key.components().skip(2);
         let member = components.next();
         let alias = components.next();

@@ -31,11 +31,11 @@ export function Keys(): ReactElement {
   return (
     <Loaded query={query}>
       {({ identities }) => {
-        const count = identities.filter((it) => statusOf(it) === "expiring").length;
+        const expiringCount = identities.filter((it) => statusOf(it) === "expiring").length;
         return (
           <>
-            <Verdict tone={count > 0 ? "suspended" : "valid"}>
-              {t("keysExpiring", { count, days: EXPIRY_WARNING_DAYS })}
+            <Verdict tone={expiringCount > 0 ? "suspended" : "valid"}>
+              {t("keysExpiring", { count: expiringCount, days: EXPIRY_WARNING_DAYS })}
             </Verdict>
             <Table
               label={t("keys")}

@@ -76,11 +76,11 @@ export function Tokens(): ReactElement {
 export function CreateToken({ onClose }: { onClose: () => void }): ReactElement {
   const t = useText("admin", "common");
   const allUsers = useQuery(USERS_QUERY).data ?? [];
-  const users = allUsers.filter((it) => !it.disabled && !it.sso);
+  const eligibleUsers = allUsers.filter((it) => !it.disabled && !it.sso);
   const draft = useDraft("token", { account: "", name: "", roles: [] as string[], days: "365" });
   const [secret, setSecret] = useState<string>();
   const { account, name, days } = draft.value;
-  const user = users.find((it) => it.name === account);
+  const user = eligibleUsers.find((it) => it.name === account);
   const accountRoles = user?.roles;
   const roles = draft.value.roles.filter((it) => accountRoles?.includes(it));
   async function submit(): Promise<void> {
@@ -98,7 +98,7 @@ export function CreateToken({ onClose }: { onClose: () => void }): ReactElement 
         <Select
           label={t("account")}
           hint={allUsers.some((it) => it.sso) ? t("ssoTokens") : undefined}
-          options={users.map((it) => [it.name, it.name])}
+          options={eligibleUsers.map((it) => [it.name, it.name])}
           required
           {...draft.bind("account")}
         />

@@ -87,9 +87,9 @@ export function Webhooks(): ReactElement {
   );
 }
 
-function kindOf({ feed: isFeed, received }: Webhook): string {
+function kindOf({ feed: isFeed, received: isForReceivedRecords }: Webhook): string {
   if (isFeed) return "feed";
-  return received ? "received" : "ledger";
+  return isForReceivedRecords ? "received" : "ledger";
 }
 
 function DeliveryStatus({ webhook: { failures, problem, delivered_ms, node } }: { webhook: Webhook }): ReactElement {

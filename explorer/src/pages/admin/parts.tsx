@@ -53,7 +53,7 @@ export function RolesField({
   );
 }
 
-/** Shows a secret that the node returns only once. Only the button closes the dialog. */
+/** Shows a secret that the node returns only once. The user must press the button to close the dialog. */
 export function SecretDialog(props: {
   title: string;
   usageHint: string;

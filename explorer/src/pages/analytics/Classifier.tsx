@@ -10,6 +10,7 @@ import { aucOf, type Classifier, NATURES, useMetricFormat } from "./card";
 import { FederatedRun } from "./FederatedRun";
 import { AgreementLink, Interval } from "./parts";
 
+/** The classifier (`pooled`), one trained only on the member's own images (`local`), and the grey-value baseline. */
 const METHODS = ["pooled", "local", "histogram"];
 
 export function ClassifierSections({ classifier }: { classifier: Classifier }): ReactElement {

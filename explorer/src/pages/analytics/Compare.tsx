@@ -107,7 +107,7 @@ function CardComparison({ pair }: { pair: Pair }): ReactElement {
           members.name(member),
           ({ card }) => {
             const memberSources = card.data.sources.filter((it) => it.member === member);
-            const sum = (key: "results" | "findings"): number => memberSources.reduce((sum, it) => sum + it[key], 0);
+            const sum = (key: "results" | "findings"): number => memberSources.reduce((acc, it) => acc + it[key], 0);
             const values = { results: sum("results"), findings: sum("findings"), unit: findingsUnit(card) };
             return memberSources.length > 0 && t("resultsAndFindings", values);
           },

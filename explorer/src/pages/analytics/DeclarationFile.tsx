@@ -21,7 +21,10 @@ import type { SourceProps } from "./DeclarationForm";
 import { entriesOf, type Entry } from "./requests";
 import { wasParsedWith, type PreviewState, type Settings, DeclarationMapping } from "./DeclarationMapping";
 
-/** The input is limited because the page holds all scores and their reasons in memory. */
+/**
+ * The maximum number of declarations, and the maximum file size in MiB. The input is limited because the page holds all
+ * scores and their reasons in memory.
+ */
 const LIMITS = { count: 50_000, size: MAX_FILE_MIB };
 /**
  * The longest pasted text that is saved as a draft. Longer text would fill the tab's storage, so it is treated as a
@@ -61,6 +64,7 @@ export function DeclarationFile({ onSubmit, onChange }: SourceProps): ReactEleme
   const [file, setFile] = useState<Upload>();
   const [lastPreview, setLastPreview] = useState<PreviewState>();
   const [problem, setProblem] = useState<string>();
+  // Increases with each new file or text. It is the React key that resets the mapping fields and the form.
   const [inputSerial, setInputSerial] = useState(0);
   // The sequence number of the latest request. A late response for an earlier input is ignored.
   const latestRequest = useRef(0);

@@ -14,6 +14,7 @@ import { useDraft } from "../../ui/state";
 import css from "./analytics.module.css";
 import { entriesOf, type Entry } from "./requests";
 
+/** The props of a component in which the user supplies the declarations to score. */
 export interface SourceProps {
   /** Scores the declarations that `read` returns. */
   onSubmit: (read: () => Promise<Entry[]>) => Promise<void>;
@@ -22,7 +23,7 @@ export interface SourceProps {
 }
 
 const TRANSPORT_MODES = ["1", "2", "3", "4", "5", "7", "8", "9"];
-const ROLES = ["importer", "exporter", "declarant"] as const;
+const OPERATOR_ROLES = ["importer", "exporter", "declarant"] as const;
 const REFERENCE_PATTERN = "[A-Za-z0-9.\\/_:\\-]{1,64}";
 
 const EMPTY_FORM = {
@@ -41,7 +42,7 @@ function declarationOf(form: typeof EMPTY_FORM): Json {
     office: form.office || undefined,
     transport_mode: form.mode,
     route: { departure: country(form.departure) },
-    operators: ROLES.filter((role) => form[role]).map((role) => ({
+    operators: OPERATOR_ROLES.filter((role) => form[role]).map((role) => ({
       role,
       scheme: form[`${role}Scheme`],
       value: form[role],
@@ -97,7 +98,7 @@ export function DeclarationForm({ onSubmit }: SourceProps): ReactElement {
           {...bind("currency")}
         />
       </div>
-      {ROLES.map((role) => (
+      {OPERATOR_ROLES.map((role) => (
         <div key={role} className={css.fields}>
           <Input label={title(`${role}/value`)} optional maxLength={64} {...bind(role)} />
           <Select

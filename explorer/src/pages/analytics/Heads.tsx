@@ -11,6 +11,7 @@ export function Threats({ heads, basis }: { heads: ThreatHead[]; basis: string |
   const t = useText("analytics", "common");
   const format = useFormat();
   const { percent, decimal } = useMetricFormat();
+  // The inspection budget, as a percentage of the cases.
   const { budget } = useBudget();
   const topFactors = ({ importance }: ThreatHead): string =>
     importance

@@ -15,6 +15,7 @@ import { Table } from "../../ui/tables";
 import css from "./analytics.module.css";
 import { useMetricFormat } from "./card";
 
+/** One month's controls that a model selected. A row without a `model` has the random controls. */
 type Rate = Schemas["HitRateRow"];
 type Counts = Pick<Rate, "controls" | "findings">;
 

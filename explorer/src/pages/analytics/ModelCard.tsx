@@ -81,6 +81,7 @@ function useSentences(card: Card | undefined): { summary?: string; result?: stri
   const recallSentence = (basis: string, recall: string | undefined): string =>
     t("finds", { basis, budget: percent(DEFAULT_BUDGET_PERCENT / 100), recall: percent(recall) });
   if (!evaluation) return { summary };
+  // `random` has the test results on randomly selected controls. It lacks `metrics` if there were too few.
   const { random, basis } = evaluation;
   if (random?.metrics)
     return {

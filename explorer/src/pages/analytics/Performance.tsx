@@ -113,6 +113,7 @@ function GainCurves({ evaluation, budget }: { evaluation: Evaluation; budget: nu
   const { percent } = useMetricFormat();
   const curves = evaluation.methods.filter((it) => it.method in STROKES);
   const [pooled, local] = ["pooled", "local"].map((method) => recallOf(evaluation, method, budget));
+  // The recall that partners' data adds. It may be due to chance if its confidence interval includes zero.
   const gain = atBudget(evaluation.gain, budget)?.recall;
   const values = { budget: percent(budget / 100), pooled: percent(pooled), local: percent(local) };
   const steps = curves[0]?.curve.map((_, index, all) => ({ index, share: (index + 1) / all.length })) ?? [];

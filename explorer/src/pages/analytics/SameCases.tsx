@@ -78,11 +78,11 @@ function Results({ review, pair, brief }: { review: Review; pair: Pair; brief?: 
       t("threatsFound", { budget: percent(budget / 100) }),
       [...new Set(models.flatMap((it) => Object.keys(it.threats)))].map((name) => [
         t.code("threat", name),
-        ({ threats: { [name]: head } }) =>
-          head ? (
+        ({ threats: { [name]: evaluation } }) =>
+          evaluation ? (
             <>
-              <Interval estimate={atBudget(head.metrics, budget)?.recall} formatValue={percent} />{" "}
-              <small>{formatCounts(head)}</small>
+              <Interval estimate={atBudget(evaluation.metrics, budget)?.recall} formatValue={percent} />{" "}
+              <small>{formatCounts(evaluation)}</small>
             </>
           ) : (
             t("notTested")

@@ -15,6 +15,7 @@ import { isRelative, Reasons, type Threat, useWording } from "./Reasons";
 import type { Entry, Outcome, ScoredEntry } from "./requests";
 import { HealthWarnings, HealthVerdict } from "./Warnings";
 
+/** The maximum number of characters of a refused declaration's errors in an exported cell. */
 const MAX_PROBLEM_LENGTH = 1_000;
 
 const scrollToElement = (element: HTMLElement | null): void => void element?.scrollIntoView({ block: "start" });
@@ -29,7 +30,7 @@ export function Scores({ outcome, model }: { outcome: Outcome; model: Model<Risk
   const hasMissingFields =
     card.feature_version === 1 &&
     scored.some((it) => it.reasons.some(({ feature, value }) => typeof value !== "number" && !isRelative(feature)));
-  const cautions = {
+  const cautionCounts = {
     someAbsent: scored.filter((it) => it.absent?.length).length,
     someUnchecked: scored.filter((it) => it.unchecked?.length).length,
     someLater: scored.filter((it) => it.later_results).length,
@@ -55,9 +56,9 @@ export function Scores({ outcome, model }: { outcome: Outcome; model: Model<Risk
         {hasMissingFields && <Note tone="suspended">{t("incomplete")}</Note>}
         {(["someAbsent", "someUnchecked", "someLater"] as const).map(
           (name) =>
-            cautions[name] > 0 && (
+            cautionCounts[name] > 0 && (
               <Note key={name} tone="suspended">
-                {t(name, { count: cautions[name] })}
+                {t(name, { count: cautionCounts[name] })}
               </Note>
             ),
         )}
@@ -307,12 +308,12 @@ function ExportScores({ outcome, rows }: { outcome: Outcome; rows: ScoredEntry[]
       return [reference, ...columns.slice(2).map(() => undefined), problems.join("; ").slice(0, MAX_PROBLEM_LENGTH)];
     });
     // Every row repeats the warnings, so that they are not lost when a user filters or copies rows.
-    const cautions = warnings
+    const warningText = warnings
       .map(({ code, message }) => (t.has(`warning.${code}`) ? t.code("warning", code) : message))
       .join(" ");
     return [
       [...columns.map(([title]) => title), t("warnings")],
-      ...rows.map((row) => [...columns.map(([, cell]) => cell(row)), cautions]),
+      ...rows.map((row) => [...columns.map(([, cell]) => cell(row)), warningText]),
       ...refusedRows.map((row) => [...row, undefined]),
     ];
   }

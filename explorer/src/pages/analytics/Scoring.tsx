@@ -53,6 +53,7 @@ function Scorer({ models, model }: { models: Model[]; model: Model<RiskCard> }):
     setScores(undefined);
     setProgress(undefined);
   }
+  // `reset` is the effect's cleanup: it runs when the model or the input changes, and on unmount.
   useEffect(() => reset, [card.reference, input]);
   async function submit(read: () => Promise<Entry[]>): Promise<void> {
     reset();

@@ -22,9 +22,9 @@ export function Segments({ evaluation }: { evaluation: Evaluation }): ReactEleme
   const formatRatio = (ratio: number): string =>
     format.number(ratio, { minimumFractionDigits: 1, maximumFractionDigits: 1 });
   const formatShare = (count: number, cases: number): string => `${format.number(count)} (${percent(count / cases)})`;
+  const selectedCount = Math.ceil((evaluation.cases * DEFAULT_BUDGET_PERCENT) / 100);
   // The selection rate and the finding rate have different averages. To make them comparable, divide each rate by its
   // average.
-  const selectedCount = Math.ceil((evaluation.cases * DEFAULT_BUDGET_PERCENT) / 100);
   const rows = evaluation.segments.map((segment) => ({
     ...segment,
     name: segment.origin ? format.country(segment.origin) : t.code("segment", segment.kind),

@@ -42,6 +42,7 @@ function Results({ review, card }: { review: Review; card: TestedCard }): ReactE
   const [open, setOpen] = useState(false);
   const { verdict, evaluation, recent, selections } = modelReview;
   const { cases, findings, random, metrics } = recent;
+  // A head is the part of the model that scores one threat.
   const heads = card.threats?.map((it) => ({ ...it, evaluation: modelReview.threats[it.threat] }));
   return (
     <>

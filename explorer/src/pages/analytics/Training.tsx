@@ -31,6 +31,7 @@ export function Training({ models }: { models: Model[] }): ReactElement {
   });
   const job = query.data?.job ?? undefined;
   const model = models.find((it) => it.card.reference === job?.model);
+  // Reload the list of models if it does not have the job's new model yet.
   const unlistedModel = model ? undefined : job?.model;
   useEffect(() => {
     if (unlistedModel) void queries.invalidateQueries({ queryKey: MODELS_QUERY.queryKey });
@@ -119,6 +120,7 @@ function JobNote({ job, model }: { job: Job; model: Model | undefined }): ReactE
 
 function StartDialog({ onClose }: { onClose: () => void }): ReactElement {
   const t = useText("analytics", "common");
+  // `incomplete` starts the training without waiting for partners' results that have not arrived.
   const draft = useDraft("training", { name: "risk", trees: "", depth: "", rate: "", incomplete: false });
   const { name, trees, depth, rate, incomplete } = draft.value;
   async function submit(): Promise<void> {

@@ -1,5 +1,5 @@
 /**
- * Shows a model's warnings. Some are stored in its card; the others come from the node's health check, which also
+ * Shows a model's warnings. Some are stored in the model card; the others come from the node's health check, which also
  * returns a verdict.
  */
 import { useQuery, type UseQueryResult } from "@tanstack/react-query";
@@ -71,7 +71,7 @@ export function ModelWarnings({ model }: { model: Model }): ReactElement {
   );
 }
 
-/** The card's warnings, without those that the health check also reports. */
+/** The model card's warnings, without those that the health check also reports. */
 export function CardWarnings({ model }: { model: Model }): ReactElement {
   const healthWarnings = useHealth(model).data?.warnings ?? [];
   return <Warnings warnings={mergeWarnings(healthWarnings, model.card.warnings).slice(healthWarnings.length)} />;
@@ -146,6 +146,7 @@ export function WarningsCell({ model }: { model: Model }): ReactElement {
   const t = useText("analytics");
   const { data, isLoading, error } = useHealth(model);
   const codes = mergeWarnings(data?.warnings ?? [], model.card.warnings).map((it) => it.code);
+  // A warning counts as serious if the translations have a short name for it.
   const seriousCodes = codes.filter((it) => it !== data?.since_training?.verdict && t.has(`health.${it}`));
   const notes = error ? [t("healthUnknown")] : seriousCodes.map((it) => t.code("health", it));
   return (

@@ -169,7 +169,10 @@ export const asRiskCard = (card: Card | undefined): RiskCard | undefined =>
 export const imageCountOf = ({ sources }: Classifier): number =>
   sources.reduce((sum, it) => sum + it.real + it.staged + it.synthetic, 0);
 
-/** A method's result on all validation images: for one label, or the mean over the labels. */
+/**
+ * Returns a method's AUC for one label, or the mean over the labels. It covers all validation images or, for a
+ * federated model, only this member's.
+ */
 export const aucOf = ({ results, federation }: Classifier, method: string, label?: string): Estimate | undefined =>
   results.find(
     (it) =>

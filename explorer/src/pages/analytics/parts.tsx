@@ -1,4 +1,4 @@
-/** Cells and fields that several pages of the section share. */
+/** Cells and fields that several analytics pages share. */
 import type { ReactNode } from "react";
 import { Link } from "wouter";
 import { useText } from "../../text";

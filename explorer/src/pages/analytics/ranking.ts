@@ -2,6 +2,7 @@
 import type { Threat } from "./Reasons";
 import type { ScoredEntry } from "./requests";
 
+/** One way to rank declarations: by the overall score, by the score for one threat, or by the money at stake. */
 export interface Order {
   key: string;
   threat?: string;

@@ -39,6 +39,7 @@ type ScoreResult = Schemas["ScoresAnswer"]["scores"][number];
 export type Entry = InputPosition & { reference?: string | null; declaration?: Json; errors: RowError[] };
 export type ScoredEntry = Omit<ScoreResult, "score"> & Entry & { score: number };
 
+/** The result of scoring a list of declarations. */
 export interface Outcome extends CachedResult {
   model: string;
   /** The number of control results from which the rates were computed. */

@@ -11,7 +11,7 @@ import { Table } from "../../ui/tables";
 
 export function LedgerMentions(props: { rows: Schemas["LedgerMention"][]; onErased: () => void }): ReactElement {
   const t = useText("request", "common");
-  const withholding = useText("withholding");
+  const withholdingText = useText("withholding");
   return (
     <Section title={t("ledger")}>
       <p>{t("ledgerHint")}</p>
@@ -36,7 +36,7 @@ export function LedgerMentions(props: { rows: Schemas["LedgerMention"][]; onEras
             title: t("ownGrounds"),
             cell: (mention) => (
               <>
-                {mention.permanent_grounds && <p>{withholding("groundsStay")}</p>}
+                {mention.permanent_grounds && <p>{withholdingText("groundsStay")}</p>}
                 {mention.erasable_grounds && (
                   <>
                     <p>{t("groundsKept")}</p>

@@ -245,7 +245,7 @@ function Result(props: ResultProps & { onErased: () => void; children: ReactNode
             rows={mentions.slice(0, rowLimit)}
             empty=""
             columns={[
-              { title: c("record"), cell: (it) => <Record mention={it} /> },
+              { title: c("record"), cell: (it) => <RecordCell mention={it} /> },
               { title: c("version"), cell: (it) => <Version mention={it} /> },
               { title: t("fields"), cell: (it) => <Matches mention={it} /> },
               { title: t("holders"), cell: (it) => <Holders mention={it} /> },
@@ -286,7 +286,7 @@ type MentionProps = { mention: Mention };
 
 const referenceOf = (it: Mention): string => textAt(documentOf(it), "/reference") || textAt(documentOf(it), "/number");
 
-function Record({ mention }: MentionProps): ReactElement {
+function RecordCell({ mention }: MentionProps): ReactElement {
   const words = useText("ledger");
   const session = useSession();
   const reference = referenceOf(mention);
@@ -328,6 +328,7 @@ function Matches({ mention }: MentionProps): ReactElement {
   );
 }
 
+/** Lists the partners that received a copy of the record. */
 function Holders({ mention }: MentionProps): ReactNode {
   const t = useText("request");
   const format = useFormat();

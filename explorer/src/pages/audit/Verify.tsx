@@ -51,14 +51,14 @@ const signersComparisonKey = ({ channel, signers, members }: Trust): string =>
     signers.signers.map((it) => [it.node, it.member, toHex(it.key)]),
   ].join("|");
 
-const sealsOf = ({ seals = [] }: Trust): string =>
+const sealsComparisonKey = ({ seals = [] }: Trust): string =>
   seals.map((it) => `${toHex(it.seal)},${it.height},${it.timeMs};`).join("");
 
 /** Whether a trust file is consistent with the pinned one. An older file may lack the later contracts and seals. */
 const matchesPinned = (trust: Trust, pinned: Trust): boolean =>
   signersComparisonKey(trust) === signersComparisonKey(pinned) &&
   [...trust.contracts].every(([name, id]) => pinned.contracts.get(name) === id) &&
-  sealsOf(pinned).startsWith(sealsOf(trust));
+  sealsComparisonKey(pinned).startsWith(sealsComparisonKey(trust));
 
 export function Verify(): ReactElement {
   const t = useText("audit");
@@ -80,7 +80,7 @@ export function Verify(): ReactElement {
   const differsFromPinned = trust && (!pinned.data || !matchesPinned(trust, pinned.data.trust));
   const signers = useMemo(() => [...new Set(trust && newestSigners(trust).signers.map((it) => it.member))], [trust]);
   const fingerprints = useFingerprints(trust);
-  const margin = (
+  const sidebar = (
     <>
       <Facts
         items={[
@@ -111,7 +111,7 @@ export function Verify(): ReactElement {
     </>
   );
   return (
-    <Columns margin={margin}>
+    <Columns margin={sidebar}>
       <Stack>
         <DropZone label={t("file")} hint={t("fileHint")} onFile={(file) => setProof(newChoice(file))} />
         <details className={css.paste}>

@@ -69,6 +69,7 @@ export async function findMentions(
     onProgress(++pages, result.mentions.length);
   }
   result.recovering ||= await isRecovering();
+  // A draft has no version number, and counts as the newest version.
   const rank = (it: Mention): number => it.version ?? Number.MAX_SAFE_INTEGER;
   result.mentions.sort((a, b) => recordKeyOf(a).localeCompare(recordKeyOf(b)) || rank(b) - rank(a));
   return result;

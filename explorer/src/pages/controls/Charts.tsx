@@ -99,6 +99,7 @@ function Rates({ rows }: { rows: Summary["rows"] }): ReactElement | null {
     ? t("rates", { targeted: percent(first.total.rate), random: percent(second.total.rate) })
     : t(`rate.${first.name}`, { rate: percent(first.total.rate) });
   const tickStep = Math.ceil(months.length / 7);
+  // The series whose last point is highest. Its label moves up and the other one down, so that they do not overlap.
   const upperSeries = series.toSorted((a, b) => (b.points.at(-1)?.rate ?? 0) - (a.points.at(-1)?.rate ?? 0))[0];
   return (
     <Chart

@@ -25,15 +25,15 @@ export function useFieldGroups(document: JsonObject): { title: string; fields: s
     title: label(pointer),
     fields: fieldsOf(pointer).flatMap((it) => (it.endsWith("/drug") ? fieldsOf(it) : it)),
   });
-  const entries = (list: string): ReturnType<typeof group>[] => {
+  const listGroups = (list: string): ReturnType<typeof group>[] => {
     const entryGroups = listAt(document, list).map((_, index) => group(`${list}/${index}`));
     return entryGroups.length > 0 ? entryGroups : [{ title: label(list), fields: [list] }];
   };
   return [
-    ...entries("/irregularities"),
+    ...listGroups("/irregularities"),
     { title: t("control"), fields: CONTROL_FIELDS },
     { title: t("consignment"), fields: CONSIGNMENT_FIELDS },
-    ...entries("/lines"),
+    ...listGroups("/lines"),
     group("/selection"),
     group("/author"),
   ];

@@ -157,6 +157,7 @@ function EntryForm({ name, initial, version = 0, correctedId, readNewest, onFile
     const [filingResult] = (await ok(api.POST("/v1/records/{type}", { params, body }))).results;
     if (filingResult?.faults?.length) return showErrors(sentDocument, filingResult.faults);
     if (filingResult?.error?.code === "not-newest" || filingResult?.error?.code === "record-withdrawn") {
+      // `readNewest` is absent for a new result. These errors then mean that its reference is already taken.
       if (!readNewest) return refuseReference("exists");
       if ((await readNewest()) > follows) {
         frame.current?.focus();

@@ -112,8 +112,8 @@ function Firm(props: {
     );
   }
   if (lookup.others.length === 0) {
-    const isName = !lookup.canReadNames && !lookup.read_as;
-    const cause = scheme === "aeo" ? "firmNoNumber" : isName ? "firmNoNames" : "firmUnknown";
+    const needsNameAccess = !lookup.canReadNames && !lookup.read_as;
+    const cause = scheme === "aeo" ? "firmNoNumber" : needsNameAccess ? "firmNoNames" : "firmUnknown";
     return <p>{t(lookup.match === "invalid" ? "firmInvalid" : cause)}</p>;
   }
   return (

@@ -18,16 +18,18 @@ import { useFieldGroups } from "./Content";
 export function OwnerActions({ result, isNewestVersion }: { result: Result; isNewestVersion: boolean }): ReactElement {
   const t = useText("controls");
   const { hasAnyRole } = useSession();
-  const [open, setOpen] = useState(false);
+  const [isDisclosing, setDisclosing] = useState(false);
   const document = documentOf(result);
   return (
     <Actions>
       {isNewestVersion && !result.withdrawn && document && hasAnyRole("inspector", "officer") && (
         <LinkButton href={`${pathOf(result)}/correct`}>{t("correct")}</LinkButton>
       )}
-      {document && <Button onClick={() => setOpen(true)}>{t("disclose")}</Button>}
+      {document && <Button onClick={() => setDisclosing(true)}>{t("disclose")}</Button>}
       {isNewestVersion && <Withdraw kind={RESULTS} record={result} />}
-      {open && document && <Disclose result={result} document={document} onClose={() => setOpen(false)} />}
+      {isDisclosing && document && (
+        <Disclose result={result} document={document} onClose={() => setDisclosing(false)} />
+      )}
     </Actions>
   );
 }

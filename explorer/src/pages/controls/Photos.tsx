@@ -13,7 +13,7 @@ import { Section } from "../../ui/layout";
 import css from "./controls.module.css";
 import { SchemaField, useEditor } from "./inputs";
 
-/** These two limits match the schema of a control result. */
+/** The number of photos and the size of each, as the schema of a control result limits them. */
 const MAX_PHOTOS = 20;
 const MAX_MIB = 32;
 
@@ -49,7 +49,7 @@ function Photo({ photo, number, id, member }: RecordId & { photo: Json; number: 
   const photoUrl = (query: Record<string, string>): string =>
     `${baseUrl}/v1/records/${type}/${id}/files/${textAt(photo, "/sha256")}?${new URLSearchParams({ ...(member && { member }), ...query })}`;
   const name = textAt(photo, "/caption") || t("entry.photos", { n: number });
-  const file = `${id}-${number}.${textAt(photo, "/format") === "png" ? "png" : "jpeg"}`;
+  const fileName = `${id}-${number}.${textAt(photo, "/format") === "png" ? "png" : "jpeg"}`;
   return (
     <figure>
       {hasFailed ? (
@@ -60,7 +60,7 @@ function Photo({ photo, number, id, member }: RecordId & { photo: Json; number: 
       <figcaption>
         {name}{" "}
         {!hasFailed && (
-          <a href={photoUrl({})} download={file} aria-label={`${t("download")}: ${name}`}>
+          <a href={photoUrl({})} download={fileName} aria-label={`${t("download")}: ${name}`}>
             {t("download")}
           </a>
         )}

@@ -1,4 +1,4 @@
-/** The partner's result that prompted a control. */
+/** A link to the earlier control result that led to this control. */
 import type { ReactElement } from "react";
 import { Link } from "wouter";
 import { useSession } from "../../api/session";

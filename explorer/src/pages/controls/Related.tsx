@@ -55,6 +55,7 @@ export function Related({ resultId, document }: { resultId: Id; document: JsonOb
     const lists = await Promise.all([
       resultId.member === member ? find({ prompted_by: resultId.id }).then(withRelation(t("prompted"))) : [],
       findByConsignment(consignment).then((rows) => rows.filter((it) => !it.withdrawn)),
+      // Request one more, because the list may include the result on this page, which is removed below.
       ...firms.map(([identifier, name]) => find({ identifier, limit: RESULTS_PER_FIRM + 1 }).then(withRelation(name))),
     ]);
     const rows = new Map<string, Row>();

@@ -26,7 +26,8 @@ export function ResultPage(id: Id): ReactElement {
   const format = useFormat();
   const { member, hasAnyRole } = useSession();
   const version = Number(useFilters("version").value.version) || undefined;
-  const query = useResult(id, version, true);
+  const autoRefetch = true;
+  const query = useResult(id, version, autoRefetch);
   const document = query.data && documentOf(query.data);
   const reference = textAt(document, "/reference") || (query.data?.reference ?? "");
   const controlledAt = textAt(document, "/controlled");

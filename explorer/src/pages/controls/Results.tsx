@@ -44,12 +44,12 @@ const FILTERS = [
 ] as const;
 
 /**
- * Prefixes a typed identifier with its scheme, which is guessed from the identifier's format. The default scheme is
- * `ucr`.
+ * Prefixes the identifier that the user entered with its scheme, which is guessed from the identifier's format. The
+ * default scheme is `ucr` (Unique Consignment Reference).
  */
-function withScheme(typed: string): string {
-  if (/^(container|mrn|ucr|parcel)[ :]/i.test(typed)) return typed;
-  const value = typed.replace(/[\s./-]/g, "").toUpperCase();
+function withScheme(input: string): string {
+  if (/^(container|mrn|ucr|parcel)[ :]/i.test(input)) return input;
+  const value = input.replace(/[\s./-]/g, "").toUpperCase();
   const patterns = {
     container: /^[A-Z]{3}[UJZ]\d{7}$/,
     parcel: /^[A-Z]{2}\d{9}[A-Z]{2}$/,

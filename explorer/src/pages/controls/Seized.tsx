@@ -21,12 +21,12 @@ export function Seized({ summary }: { summary: Schemas["ControlSummary"] }): Rea
   const words = useOutlineWords();
   const filters = useFilters("goods");
   const {
-    seized_by_route: routes = [],
-    seized_by_concealment: methods = [],
+    seized_by_route: routeRows = [],
+    seized_by_concealment: concealmentRows = [],
     seized_unknown: unknownCount = 0,
   } = summary;
-  const countResults = (kind: Quantity): number => sumCounts(routes.filter((it) => kindOf(it) === kindOf(kind)));
-  const largestFirst = routes.toSorted((a, b) => Number(b.amount) - Number(a.amount));
+  const countResults = (kind: Quantity): number => sumCounts(routeRows.filter((it) => kindOf(it) === kindOf(kind)));
+  const largestFirst = routeRows.toSorted((a, b) => Number(b.amount) - Number(a.amount));
   const kinds = [...new Map(largestFirst.map((it) => [kindOf(it), it])).values()].sort(
     (a, b) => countResults(b) - countResults(a),
   );
@@ -54,13 +54,13 @@ export function Seized({ summary }: { summary: Schemas["ControlSummary"] }): Rea
               title={t("byRoute", { goods: words.goods(chosenKind) })}
               nameHeading={t("field.route")}
               valueHeading={t("field.quantity")}
-              bars={bars(routes, words.route)}
+              bars={bars(routeRows, words.route)}
             />
             <Bars
               title={t("byConcealment", { goods: words.goods(chosenKind) })}
               nameHeading={t("field.concealment")}
               valueHeading={t("field.quantity")}
-              bars={bars(methods, (it) => words.concealment(it.concealment ?? ""))}
+              bars={bars(concealmentRows, (it) => words.concealment(it.concealment ?? ""))}
             />
           </div>
         </>

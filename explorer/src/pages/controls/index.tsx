@@ -19,7 +19,7 @@ const Charts = lazy(() => import("./Charts"));
 export default function Controls(): ReactElement {
   const t = useText("controls");
   const { hasAnyRole, member } = useSession();
-  const isAuthor = hasAnyRole("inspector", "officer");
+  const mayEnter = hasAnyRole("inspector", "officer");
   const accessDenied = (
     <Page title={t("title")}>
       <ErrorNote error={new ApiError("role-required")} />
@@ -45,12 +45,12 @@ export default function Controls(): ReactElement {
       <Route path="/controls/import">
         <Import kind="control-result" />
       </Route>
-      <Route path="/controls/new">{isAuthor ? <NewResult /> : accessDenied}</Route>
+      <Route path="/controls/new">{mayEnter ? <NewResult /> : accessDenied}</Route>
       <Route path={`/controls/${member}/:id/correct`}>
-        {({ id = "" }) => (isAuthor ? <Correction member={member} id={id} /> : accessDenied)}
+        {({ id = "" }) => (mayEnter ? <Correction member={member} id={id} /> : accessDenied)}
       </Route>
       <Route path="/controls/:member/:id/answer">
-        {(params) => (isAuthor ? <FollowUp member={params.member} id={params.id} /> : accessDenied)}
+        {(params) => (mayEnter ? <FollowUp member={params.member} id={params.id} /> : accessDenied)}
       </Route>
       <Route path="/controls/:member/:id">{(params) => <ResultPage member={params.member} id={params.id} />}</Route>
       <Route component={NotFound} />

@@ -52,7 +52,7 @@ function normalize(kind: string, text: string): string {
 
 interface SchemaFieldProps {
   pointer: string;
-  /** Whether the field applies. A field with a value or a validation error is always shown. */
+  /** If false, the field is hidden unless it has a value, a validation error or the focus. */
   applies?: boolean;
   label?: string;
   hint?: string;
@@ -194,7 +194,7 @@ export function Entries({
   children,
 }: {
   pointer: string;
-  children: (entry: string) => ReactNode;
+  children: (entryPointer: string) => ReactNode;
 }): ReactElement {
   const t = useText("resultEntry", "common");
   const { document, faults, change } = useEditor();

@@ -70,7 +70,7 @@ function DocumentVerdict({ view, isFromFile }: { view: View; isFromFile: boolean
   const format = useFormat();
   const members = useMembers();
   const { member, hasAnyRole } = useSession();
-  const [revoking, setRevoking] = useState(false);
+  const [isRevokeOpen, setRevokeOpen] = useState(false);
   const values = {
     issuer: members.name(view.issuer),
     issued: format.day(view.issued_ms),
@@ -85,10 +85,10 @@ function DocumentVerdict({ view, isFromFile }: { view: View; isFromFile: boolean
       </Verdict>
       {hasAnyRole("officer") && view.issuer === member && REVOCABLE.includes(view.standing) && (
         <Actions>
-          <Button onClick={() => setRevoking(true)}>{t("revoke")}</Button>
+          <Button onClick={() => setRevokeOpen(true)}>{t("revoke")}</Button>
         </Actions>
       )}
-      {revoking && <Revoke digest={view.document} onClose={() => setRevoking(false)} />}
+      {isRevokeOpen && <Revoke digest={view.document} onClose={() => setRevokeOpen(false)} />}
     </Stack>
   );
 }

@@ -43,6 +43,7 @@ export function provesMovements({ claims }: Proven, digest: string, shown: Movem
     voucher: movement.voucher ?? undefined,
     cancelled_ms: movement.cancelledMs === null ? undefined : Number(movement.cancelledMs),
   }));
+  // Only these keys are compared, at every depth. `item` and `pieces` are the keys inside `goods`.
   const fields = ["number", "member", "movement", "day", "goods", "item", "pieces", "voucher", "late", "cancelled_ms"];
   return JSON.stringify(proven, fields) === JSON.stringify(shown, fields);
 }

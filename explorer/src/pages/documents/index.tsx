@@ -54,21 +54,21 @@ function DigestLookup(): ReactElement {
   const t = useText("documents");
   const [, navigate] = useLocation();
   const draft = useDraft("check-document", { digest: "" });
-  const [wasSubmitted, setWasSubmitted] = useState(false);
+  const [wasRefused, setWasRefused] = useState(false);
   const digest = draft.value.digest.replace(/\s/g, "");
   return (
     <form
       className={css.inline}
       onSubmit={(event) => {
         event.preventDefault();
-        if (!isDigest(digest)) return setWasSubmitted(true);
+        if (!isDigest(digest)) return setWasRefused(true);
         draft.clear();
         navigate(`/documents/${digest.toLowerCase()}`);
       }}
     >
       <Input
         label={t("byDigest")}
-        error={wasSubmitted && !isDigest(digest) ? t("digestRule") : undefined}
+        error={wasRefused && !isDigest(digest) ? t("digestRule") : undefined}
         spellCheck={false}
         {...draft.bind("digest")}
       />

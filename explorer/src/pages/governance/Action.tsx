@@ -33,7 +33,7 @@ export interface ActionDraft {
 
 export interface Choices {
   governance: Governance;
-  /** The active nodes. */
+  /** The nodes that are not retired. */
   nodes: Schemas["NodeAnswer"][];
   contracts: Schemas["ContractAnswer"][];
   pending: Proposal[];

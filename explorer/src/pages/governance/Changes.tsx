@@ -57,7 +57,7 @@ function Value({ subject, value }: { subject: string; value: string | null | und
   const t = useText("governance", "common");
   const ledgerText = useText("ledger", "common");
   const format = useFormat();
-  const policy = usePolicy();
+  const describePolicy = usePolicy();
   if (!value) return <small>{t(subject === "parameter" ? "default" : "none")}</small>;
   if (subject === "proposal") return t.code("proposalState", value);
   const [, role, member] = (subject === "node" && /^(\w+), (\S+)$/.exec(value)) || [];
@@ -81,7 +81,7 @@ function Value({ subject, value }: { subject: string; value: string | null | und
   if (subject === "policy") {
     return (
       <div className={css.lines}>
-        {policy(value)}
+        {describePolicy(value)}
         <code>{value}</code>
       </div>
     );

@@ -99,13 +99,14 @@ function ProposalVerdict({ proposal }: Props): ReactElement {
   const format = useFormat();
   const members = useMembers();
   const { member } = useSession();
-  const verdict = `verdict.${outcomeOf(proposal)}`;
+  const verdictKey = `verdict.${outcomeOf(proposal)}`;
   const values = {
     count: Math.max(0, proposal.needed - proposal.yes),
     time: format.time(proposal.closed_ms ?? proposal.not_before_ms ?? 0),
     height: proposal.not_before_height ?? 0,
   };
   const waitingKey = `waiting.${proposal.waiting}`;
+  // `required` lists the members that must approve, whereas `needed` is a number of yes ballots.
   const awaitedMembers = proposal.required.filter((it) => !ballotOf(proposal, it));
   return (
     <>
@@ -117,7 +118,7 @@ function ProposalVerdict({ proposal }: Props): ReactElement {
             : proposal.status === "accepted" && t.has(waitingKey) && t(waitingKey as "waiting.time", values)
         }
       >
-        {t.has(verdict) ? t(verdict as "verdict.open", values) : proposal.status}
+        {t.has(verdictKey) ? t(verdictKey as "verdict.open", values) : proposal.status}
       </Verdict>
       {proposal.status === "open" && awaitedMembers.length > 0 && (
         <p>{t("required", { list: format.list(awaitedMembers.map(members.name)) })}</p>

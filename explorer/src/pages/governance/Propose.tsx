@@ -58,6 +58,7 @@ function Draft({ choices }: { choices: Choices }): ReactElement {
   const t = useText("governance", "common");
   const [, navigate] = useLocation();
   const [previewed, setPreviewed] = useState<ProposalPreview>();
+  // The URL parameter `cancel` is the number of an earlier proposal that the new one would cancel.
   const { cancel } = useFilters("cancel").value;
   const firstAction: ActionDraft = cancel ? { kind: "cancel-proposal", target: cancel } : {};
   const draft = useDraft(`proposal${cancel ?? ""}`, {

@@ -57,6 +57,7 @@ export function Gallery(): ReactElement {
   const isFiltered = Object.keys(selection).length > 0;
   return (
     <Stack>
+      {/* `ended` is set when the user returns here after working on the last scan of the list. */}
       {(history.state as { ended?: boolean } | null)?.ended && (
         <div role="status">
           <Note tone="valid">
@@ -151,8 +152,8 @@ function Filters({
   });
   const { member } = useSession();
   const tables = useLabelTables().data?.tables.filter((it) => it.owner === member || it.owner === COMMON_OWNER) ?? [];
-  // If several tables describe a label, the first table wins. The report adds the other labels, such as those of a
-  // partner's table.
+  // If several tables describe a label, the first table wins. The library report's descriptions override those of the
+  // tables. The report also adds other labels, such as those of a partner's table.
   const descriptions = new Map([
     ...tables.toReversed().flatMap((it) => it.labels.map((code) => [code, it.descriptions[code]] as const)),
     ...(report?.labels ?? []).map((it) => [it.label, it.description] as const),

@@ -26,6 +26,7 @@ export function Preview({ member, id, image: { sha256, format }, width, children
     gcTime: 0,
     retry: (count, error) => count < 2 && error instanceof ApiError && error.code === "overloaded",
     queryFn() {
+      // The imported `type` is the record type of scans.
       const params = { path: { type, id, sha256 }, query: { member, width } };
       return ok(api.GET("/v1/records/{type}/{id}/files/{sha256}", { params, parseAs: "blob" })).then(() => true);
     },

@@ -113,6 +113,7 @@ function Labels({ report: { labels, member: ownMember } }: { report: Library }):
   const rows = labels
     .map((it) => ({ ...it, partnerImages: it.partners.reduce((sum, { images }) => sum + images, 0) }))
     .sort((a, b) => a.own - b.own || b.partnerImages - a.partnerImages);
+  // Real images are neither staged nor synthetic.
   const realCount = (count: number): ReactElement => <small>{t("realCount", { count })}</small>;
   return (
     <Section title={c("labels")}>

@@ -55,8 +55,8 @@ export function useQueue(scan: Scan, captured: string | undefined, task: Task): 
   const filters = [...new URLSearchParams(list)].filter(([name]) => FILTERS.some((it) => it === name));
   const selection: Selection = Object.fromEntries(filters);
   const path = galleryPath(selection);
-  // An adjudicator continues only with scans that other people have annotated. If the list has no review filter, the
-  // queue takes the contested scans.
+  // Adjudicators skip the scans that they annotated themselves (`answered: false`). If the list has no review filter,
+  // the queue takes the contested scans.
   const query = task === "adjudicate" ? { review: "contested", ...selection, answered: false } : queryOf(selection);
   return {
     path,

@@ -19,14 +19,14 @@ export function Evidence(): ReactElement {
   return (
     <Loaded query={query}>
       {({ evidence }) => {
-        const count = new Set(evidence.map((it) => it.node)).size;
+        const accusedCount = new Set(evidence.map((it) => it.node)).size;
         return (
           <>
-            <Verdict tone={count > 0 ? "ended" : "valid"}>
-              {count > 0 ? t("someEvidence", { count }) : t("noEvidence")}
+            <Verdict tone={accusedCount > 0 ? "ended" : "valid"}>
+              {accusedCount > 0 ? t("someEvidence", { count: accusedCount }) : t("noEvidence")}
             </Verdict>
             <p>{t("evidenceHint")}</p>
-            {count > 0 && (
+            {accusedCount > 0 && (
               <Table
                 label={t("evidence")}
                 rows={evidence.toReversed()}

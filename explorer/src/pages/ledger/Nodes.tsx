@@ -69,9 +69,11 @@ function HealthSummary({ nodes, status, problems }: Network): ReactElement {
   // Warn if no node is known to hold the whole history. `history_from` is 0 for a node that holds all blocks, the
   // height of its first block otherwise, and absent if unknown.
   const historyWarnings = Object.entries({
+    // Every node is known to lack the earliest blocks.
     history: activeNodes.every((it) => it.history_from),
+    // No node is known to hold all blocks, and at least one node's history is unknown.
     historyUnknown: activeNodes.every((it) => it.history_from !== 0) && activeNodes.some((it) => !it.history_from),
-  }).filter(([, present]) => present);
+  }).filter(([, applies]) => applies);
   return (
     <>
       <Verdict

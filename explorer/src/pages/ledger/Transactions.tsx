@@ -67,6 +67,7 @@ export function Transactions(): ReactElement {
         exportHint={useText("operators")("namesReported")}
         initialSort="-recorded"
         load={async (cursor, limit, _, purpose) => {
+          // `purpose` says why the list loads the rows. It is unrelated to the purposes of agreements.
           // Omit operators' names when the rows are only counted or sorted. Each read of a name is reported to the
           // member that owns the record.
           const names = !purpose || purpose === "export";

@@ -72,9 +72,10 @@ function Parties({ mra }: { mra: Mra }): ReactElement[] {
   const format = useFormat();
   const members = useMembers();
   return mra.parties.map((member) => {
+    // `departure` is about leaving this arrangement; `removalText` is about leaving the network.
     const departure = mra.departures.find((it) => it.member === member);
     const removalText = members.departureText(member);
-    // A party can leave an arrangement only after accepting it.
+    // The next step is "leave" only for a party that has already accepted the arrangement.
     const accepted = nextStep(mra, member) === "leave";
     return (
       <div key={member}>

@@ -55,7 +55,7 @@ export function Changes({
   }
   if (!hasAnyRole("officer")) return null;
   const isAmendable = CHANGES_BY_STATUS[authorization.standing]?.includes("amend");
-  const isRenewable = isAmendable || authorization.standing === "expired";
+  const isExtendable = isAmendable || authorization.standing === "expired";
   function openRenewal(): void {
     // A renewal copies the private record. Refetch the record, so that the copy includes any correction made since the
     // page was opened.
@@ -85,7 +85,7 @@ export function Changes({
           {companyText("correct")}
         </Button>
       )}
-      {isRenewable && (
+      {isExtendable && (
         <Button kind="link" onClick={() => setForm("firstDay")}>
           {companyText("change.firstDay")}
         </Button>
@@ -102,7 +102,7 @@ export function Changes({
         <Renew
           {...{ authorization, name, otherAuthorizations }}
           details={details?.document}
-          onExtend={isRenewable ? openAmendment : undefined}
+          onExtend={isExtendable ? openAmendment : undefined}
           onAddPeriod={() => setForm("period")}
           onClose={() => setForm(undefined)}
         />

@@ -371,10 +371,10 @@ function Provenance({ state }: { state: State }): ReactElement {
   const { member, number, standing, issuer_left_ms } = state.authorization;
   const lastEntry = state.history.at(-1);
   const times = { effective: String(state.asOf.effective_ms), known: String(state.asOf.time_ms) };
-  const load = (names: boolean): Promise<unknown> =>
+  const load = (includesName: boolean): Promise<unknown> =>
     ok(
       api.GET("/v1/aeo/numbers/{member}/{number}/proof", {
-        params: { path: { member, number }, query: { ...times, names } },
+        params: { path: { member, number }, query: { ...times, names: includesName } },
         parseAs: "arrayBuffer",
       }),
     );

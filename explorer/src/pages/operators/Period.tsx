@@ -8,6 +8,7 @@ import { FormDialog } from "../../ui/forms";
 import { Row } from "../../ui/layout";
 import { useChangeDraft, type Version } from "./Schedule";
 
+/** The kind of change: `period` renews, `firstDay` corrects the first day, and `consent` withdraws the consent. */
 export type PeriodChange = "period" | "firstDay" | "consent";
 
 export function Period(props: {

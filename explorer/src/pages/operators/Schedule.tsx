@@ -123,8 +123,9 @@ export function useChangeDraft<T extends object>(name: string, initial: T, versi
   const [openedVersion] = useState(versions.length);
   const draft = useDraft(name, { ...initial, began: openedVersion }, "began");
   const [hadConflict, setHadConflict] = useState(false);
-  const [isSent, setSent] = useState(false);
-  const newerVersions = isSent ? [] : versions.slice(draft.value.began);
+  const [isCommitted, setCommitted] = useState(false);
+  // After the commit, the user's own change must not be listed as a colleague's.
+  const newerVersions = isCommitted ? [] : versions.slice(draft.value.began);
   return {
     draft,
     notice: newerVersions.length > 0 && (
@@ -146,7 +147,7 @@ export function useChangeDraft<T extends object>(name: string, initial: T, versi
         if (error instanceof ApiError && error.code === "not-newest") setHadConflict(true);
         throw error;
       }
-      setSent(true);
+      setCommitted(true);
       draft.clear();
       await refresh("aeo");
     },

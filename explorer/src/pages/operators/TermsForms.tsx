@@ -104,6 +104,7 @@ export function Certify({ renewal, onClose }: { renewal?: Renewal; onClose: () =
         const { tags } = await ok(api.POST("/v1/aeo/tags", { body: { identifiers: [{ scheme, identifier }] } }));
         if (tags[0] !== renewal.old.operator) throw new Error(companyText("otherOperator"));
       }
+      // Validate the record without filing it, so that an invalid record prevents the grant.
       await submitRecord("check");
       requireCommitted(
         await ok(
@@ -192,8 +193,9 @@ export function Certify({ renewal, onClose }: { renewal?: Renewal; onClose: () =
 function termsOn(day: string, versions: Version[], currentTerms: Version["terms"]): Version["terms"] {
   const time = Math.max(day ? Date.parse(day) : 0, Math.min(...versions.map((it) => it.effective_ms)));
   if (!day && time <= Date.now()) return currentTerms;
-  const setsTerms = (it: Version): boolean => ["certify", "amend"].includes(it.action) && it.effective_ms <= time;
-  return versions.findLast(setsTerms)?.terms ?? currentTerms;
+  const setsTermsByThen = (it: Version): boolean =>
+    ["certify", "amend"].includes(it.action) && it.effective_ms <= time;
+  return versions.findLast(setsTermsByThen)?.terms ?? currentTerms;
 }
 
 export function Amend(props: {

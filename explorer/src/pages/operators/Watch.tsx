@@ -42,7 +42,7 @@ function Toggle({ operator, list }: { operator: string; list?: Set<string> }): R
 export function WatchList(): ReactElement {
   const t = useText("watch", "common");
   const query = useQuery(WATCH_LIST);
-  const [isClearing, setClearing] = useState(false);
+  const [isClearDialogOpen, setClearDialogOpen] = useState(false);
   return (
     <Loaded query={query}>
       {(list) => (
@@ -50,7 +50,7 @@ export function WatchList(): ReactElement {
           <Actions>
             <p>{t("lead", { count: list.size })}</p>
             {list.size > 0 && (
-              <Button kind="link" onClick={() => setClearing(true)}>
+              <Button kind="link" onClick={() => setClearDialogOpen(true)}>
                 {t("clear")}
               </Button>
             )}
@@ -61,13 +61,13 @@ export function WatchList(): ReactElement {
             action={(it) => <Toggle operator={it.operator} list={list} />}
           />
           <WatchedFirms />
-          {isClearing && (
+          {isClearDialogOpen && (
             <FormDialog
               title={t("clear")}
               submit={t("clear")}
               danger
               onSubmit={() => changeWatchList({ remove: [...list] }).then(refreshLists)}
-              onClose={() => setClearing(false)}
+              onClose={() => setClearDialogOpen(false)}
             >
               <p>{t("clearHint", { count: list.size })}</p>
             </FormDialog>

@@ -196,6 +196,7 @@ export function Decisions({ operator }: { operator: string }): ReactElement | fa
   const rows = data.flatMap((it): Decision[] => [it, ...it.earlier.toReversed()]);
   const { member } = useSession();
   const ownDecision = data.find((it) => it.party === member);
+  // A decision's grounds (such as its reason) can be erased if they are private, but not if they are on the ledger.
   const groundsLocations = ownDecision ? [ownDecision, ...ownDecision.earlier].map((it) => it.grounds ?? "ledger") : [];
   const authorizationForErasure = groundsLocations.includes("private") ? ownDecision?.authorizations[0] : undefined;
   return (

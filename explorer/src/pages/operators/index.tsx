@@ -58,13 +58,13 @@ function Overview({ children }: { children: ReactElement }): ReactElement {
   const [path] = useLocation();
   const checkText = useText("listCheck");
   const watchText = useText("watch");
-  const [open, setOpen] = useState(false);
+  const [isCreating, setCreating] = useState(false);
   const isArrangementsTab = path === "/operators/arrangements";
   const Create = isArrangementsTab ? ProposeArrangement : Certify;
   const createButtons = (
     <>
       {!isArrangementsTab && <ImportLink kind="authorizations" />}
-      <Button kind="primary" onClick={() => setOpen(true)}>
+      <Button kind="primary" onClick={() => setCreating(true)}>
         {t(isArrangementsTab ? "mra.propose" : "do.certify")}
       </Button>
     </>
@@ -85,7 +85,7 @@ function Overview({ children }: { children: ReactElement }): ReactElement {
         ]}
       />
       {children}
-      {open && <Create onClose={() => setOpen(false)} />}
+      {isCreating && <Create onClose={() => setCreating(false)} />}
     </Page>
   );
 }

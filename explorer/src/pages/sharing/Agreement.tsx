@@ -121,6 +121,7 @@ function Steps({ agreement }: { agreement: AgreementData }): ReactElement | null
   const { member, hasAnyRole } = useSession();
   const [openStep, setOpenStep] = useState<Step>();
   const steps = stepsOf(agreement, member);
+  // "initial" is a verb here: the first of two supervisors initials (pre-approves) the agreement.
   const isSigningStep = (step: Step): boolean => step === "sign" || step === "initial";
   async function submit(step: Step): Promise<void> {
     const path = { id: agreement.id, change: isSigningStep(step) ? "sign" : step };

@@ -77,6 +77,7 @@ function Proposal({ predecessor }: { predecessor?: Agreement }): ReactElement {
     from: isoDay(),
     until: oldTerms?.valid_until && oldTerms.valid_until >= isoDay() ? oldTerms.valid_until : "",
     keep: String(oldTerms?.keep_days ?? ""),
+    // The rule for passing the shared records on to others.
     onward: oldTerms?.onward ?? "none",
     // The name and digest of the file with the agreement's legal text.
     text: (predecessor && oldTerms?.text

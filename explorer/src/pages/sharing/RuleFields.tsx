@@ -46,12 +46,12 @@ function SharedFields({ type, rule, onChange }: Props): ReactElement {
       : withheld;
     onChange({ ...rule, withheld: newWithheld.filter((it) => !photos || it !== PHOTOS), photos: photos || undefined });
   }
-  const photos: Options = type === "control-result" ? [[PHOTOS, t.code("field", PHOTOS)]] : [];
+  const photoOptions: Options = type === "control-result" ? [[PHOTOS, t.code("field", PHOTOS)]] : [];
   return (
     <Checks
       label={t("sharedFields")}
       hint={t("sharedFieldsHint")}
-      options={[...groups.map((it) => [it.name, label(it)] as const), ...photos]}
+      options={[...groups.map((it) => [it.name, label(it)] as const), ...photoOptions]}
       required
       value={[...sharedGroups.map((it) => it.name), ...(rule.photos ? [PHOTOS] : [])]}
       onChange={setSharedGroups}
@@ -74,6 +74,7 @@ export function RuleFields(props: Props): ReactElement {
       onChange={(value) => onChange({ ...rule, [key]: value })}
     />
   );
+  // A limit restricts the sharing to certain records, such as those of some HS chapters.
   const hasLimits = [rule.chapters, rule.categories, rule.aeo_types, rule.aeo_roles].some((it) => it?.length);
   return (
     <div className={css.share} role="group" aria-label={t.code("type", type)}>

@@ -20,7 +20,7 @@ export type Version = Schemas["TableVersionView"];
 type Props = { table: TableId; version: Version };
 type Chunk = Uint8Array<ArrayBuffer>;
 
-/** 256 MiB, the limit of `precinto table publish`. */
+/** The number of chunks in 256 MiB, the limit of `precinto table publish`. */
 const MAX_CHUNKS = 1024;
 const PREVIEW = { bytes: 16_384, lines: 12 };
 
@@ -118,18 +118,18 @@ export function Preview(props: Props): ReactElement {
       <summary>{t("preview")}</summary>
       {open && (
         <Loaded query={query}>
-          {(start) => (
+          {(preview) => (
             <>
-              {typeof start === "string" ? (
+              {typeof preview === "string" ? (
                 <pre className={css.lines} role="group" aria-label={t("file")} tabIndex={0}>
-                  {start}
+                  {preview}
                 </pre>
               ) : (
                 <Table<string[]>
                   label={t("file")}
                   empty={t("noRows")}
-                  rows={start.rows}
-                  columns={start.columns.map((title, index) => ({
+                  rows={preview.rows}
+                  columns={preview.columns.map((title, index) => ({
                     title: title || `#${index + 1}`,
                     cell: (row) => row[index],
                   }))}

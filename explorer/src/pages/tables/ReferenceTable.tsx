@@ -83,6 +83,7 @@ export function ReferenceTable(table: TableId): ReactElement {
 function Versions({ table, numberInForce }: { table: TableId; numberInForce?: number }): ReactElement {
   const t = useText("tables");
   const c = useText("common");
+  // `withdrawn` holds the reason for the withdrawal.
   const status = ({ number, withdrawn }: Version): ReactElement =>
     typeof withdrawn === "string" ? (
       <>

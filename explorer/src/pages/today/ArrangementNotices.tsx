@@ -16,13 +16,13 @@ export function ArrangementNotices(props: { rows: Schemas["ArrangementNotice"][]
   const members = useMembers();
   return (
     <ul className={css.matters}>
-      {props.rows.map(({ mra, partner, lost, changed_ms, authorizations: count }) => {
+      {props.rows.map(({ mra, partner, lost: hasEnded, changed_ms, authorizations: count }) => {
         const values = { id: LINK_PLACEHOLDER, partner: members.name(partner), count };
-        const [before, after] = t(lost ? "arrangementEnded" : "arrangementBegan", values).split(LINK_PLACEHOLDER);
+        const [before, after] = t(hasEnded ? "arrangementEnded" : "arrangementBegan", values).split(LINK_PLACEHOLDER);
         return (
           <li key={`${mra}/${partner}`}>
             <div>
-              <span className={lost ? css.loss : undefined}>
+              <span className={hasEnded ? css.loss : undefined}>
                 {before}
                 <Link href="/operators/arrangements">{mra}</Link>
                 {after}

@@ -61,7 +61,7 @@ export function Awaiting({ hasNotices }: { hasNotices: boolean }): ReactElement 
   });
   const keys = useQuery({ ...EXPIRING_KEYS, enabled: hasAnyRole("admin") });
   const governanceProposals = useQuery({ ...PENDING, enabled: hasAnyRole("admin") });
-  const summary = useSummary();
+  const summarize = useSummary();
 
   const partnerNames = (ids: string[]): string => format.list(ids.filter((it) => it !== member).map(members.name));
   const items: PendingItem[] = [
@@ -71,7 +71,7 @@ export function Awaiting({ hasNotices }: { hasNotices: boolean }): ReactElement 
       .filter((it) => needsBallot(it, member))
       .map(({ id, changes, expires_ms }) => ({
         id: `ballot-${id}`,
-        text: t("ballot", { id, summary: summary(changes), day: format.day(expires_ms) }),
+        text: t("ballot", { id, summary: summarize(changes), day: format.day(expires_ms) }),
         target: proposalPath(id),
       })),
     ...((isSupervisor && arrangements.data) || [])
@@ -86,6 +86,7 @@ export function Awaiting({ hasNotices }: { hasNotices: boolean }): ReactElement 
       const remainingPartners = parties.filter((it) => it !== ownParty && !it.left_ms).map((it) => it.member);
       if (!ownParty || ownParty.signed_ms || ownParty.left_ms || remainingPartners.length === 0 || hasEnded(terms))
         return [];
+      // An agreement is initialled if the first of two supervisors has approved it, and the second has yet to sign.
       const text = t(ownParty.initialled_ms ? "initialled" : "agreement", {
         id,
         partners: partnerNames(remainingPartners),

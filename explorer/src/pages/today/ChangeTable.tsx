@@ -38,7 +38,7 @@ function useChangeDescription(): (change: Change) => [summary: string, detail?: 
   }
   return (change) => {
     const { cause, lost, decision, scheduled, benefits = [], valid_instead: validAlternative } = change;
-    const reason = decision && refusalText(decision);
+    const refusal = decision && refusalText(decision);
     if (scheduled) {
       const status = operatorsText.code("standing", scheduled.standing);
       return [t("scheduled", { status, day: format.day(scheduled.effective_ms) })];
@@ -49,7 +49,8 @@ function useChangeDescription(): (change: Change) => [summary: string, detail?: 
       return [t("partlyLost"), t("lostFor", { benefits: formatBenefits(benefits) })];
     }
     if (cause === "backdated") return [t("pastLost")];
-    if (!lost) return isRefused(change) ? [t("regainedOnly"), reason] : [t("regained")];
+    // The authorization is valid again. `isRefused` means that the operator still gets no benefits.
+    if (!lost) return isRefused(change) ? [t("regainedOnly"), refusal] : [t("regained")];
     return [
       t("lost"),
       validAlternative && (

@@ -26,6 +26,7 @@ export function FirstSteps(): ReactElement | false {
     if (isHidden) localStorage.setItem(key, "hidden");
   }, [isHidden, key]);
   // Show the checklist only on the main channel. An additional channel may lack the contracts that these steps need.
+  // `channel` is undefined on the main channel.
   return !isHidden && !channel && hasAnyRole(...STEPS.map((it) => it.role)) && <Steps onHide={setHidden} />;
 }
 

@@ -59,7 +59,7 @@ export function OwnFindings({ rows, dismiss }: { rows: Notice[]; dismiss: Dismis
           { title: t("operator"), cell: (it) => <Operators notice={it} /> },
           {
             title: t("actions"),
-            numeric: true,
+            numeric: true, // aligns the button to the right
             cell: (notice) => (
               <Button
                 aria-label={`${t("dismiss")}: ${findingText(notice)}, ${notice.operators[0]?.authorization.number ?? ""}`}

@@ -17,7 +17,9 @@ import { type Dismiss, resultDismissal, isRefused } from "./notices";
 import css from "./today.module.css";
 
 type Notice = Schemas["ResultNotice"];
+/** One version of a finding. `subject` holds its private content, if this node can read it. */
 type Finding = Schemas["NoticedFinding"];
+/** An operator that the control result mentions. */
 type NamedOperator = Notice["operators"][number];
 
 /**

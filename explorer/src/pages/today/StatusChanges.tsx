@@ -107,10 +107,10 @@ export function StatusChanges({ children }: { children: (hasNotices: boolean) =>
       </>
     );
   }
-  // The section stays first after the last dismissal, because moving it would drop the focus.
-  const [isFirst, setIsFirst] = useState(false);
+  // The section stays on top after the last dismissal, because moving it would drop the focus.
+  const [isOnTop, setIsOnTop] = useState(false);
   const hasNotices = Boolean(query.data && countNotices(query.data) > 0);
-  if (!isFirst && hasNotices) setIsFirst(true);
+  if (!isOnTop && hasNotices) setIsOnTop(true);
   const section = (
     <div ref={sectionRef} className={css.changes} tabIndex={-1}>
       <Section title={t("changes")} actions={<Link href="/operators/watched">{t("title")}</Link>}>
@@ -121,9 +121,9 @@ export function StatusChanges({ children }: { children: (hasNotices: boolean) =>
   );
   return (
     <>
-      {isFirst && section}
+      {isOnTop && section}
       {children(hasNotices)}
-      {!isFirst && section}
+      {!isOnTop && section}
     </>
   );
 }

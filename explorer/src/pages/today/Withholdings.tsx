@@ -80,7 +80,7 @@ export function WithholdingTable({ kind, rows, dismiss }: Props): ReactElement {
         dismiss
           ? {
               title: t("actions"),
-              numeric: true,
+              numeric: true, // aligns the button to the right
               cell: (row) => (
                 <Button
                   aria-label={`${t("dismiss")}: ${row.authorization.name ?? row.authorization.number}, ${decisionText(row)}`}

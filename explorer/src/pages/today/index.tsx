@@ -16,12 +16,12 @@ export default function Today(): ReactElement {
   const t = useText("today");
   const format = useFormat();
   const { member, members, hasAnyRole } = useSession();
-  const check = useText("listCheck");
+  const listCheckText = useText("listCheck");
   return (
     <Page
       title={t("title")}
       lead={`${format.day(Date.now())} · ${members.find((it) => it.id === member)?.name}`}
-      actions={<LinkButton href="/operators/check">{check("title")}</LinkButton>}
+      actions={<LinkButton href="/operators/check">{listCheckText("title")}</LinkButton>}
     >
       <StatusChanges>{(hasNotices) => <Awaiting hasNotices={hasNotices} />}</StatusChanges>
       <OpenWithholdings />

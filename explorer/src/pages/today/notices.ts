@@ -98,8 +98,8 @@ export function dismissalOfAll(notices: Notices): Dismissal {
     until_ms: time_ms,
     withholdings: [...(notices.withholdings ?? []), ...(notices.extensions ?? [])].map(withholdingDismissal),
     agreements: notices.agreements?.map(agreementDismissal),
-    // If the page has all results, they are dismissed by id. Dismissing by time would also cover a result that arrived
-    // after the page's last read.
+    // `all_results` dismisses results by time, which also covers any that arrived after the page's last read. So set it
+    // only if the page lacks some results. Otherwise the ids in `findings` suffice.
     all_results: results.length !== total_results,
     findings: [...results.map(resultDismissal), ...(notices.own_findings ?? []).map(ownFindingDismissal)],
     changes: changes

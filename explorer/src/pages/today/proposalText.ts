@@ -9,6 +9,7 @@ import { useWords } from "../../records/words";
 import { useText } from "../../text";
 import type { RecordProposal } from "./queries";
 
+/** Identifies the field in the schema. The index 0 stands for any irregularity. */
 const SEVERITY_POINTER = "/irregularities/0/severity";
 
 export function useProposalText(): (proposal: RecordProposal) => string {

@@ -24,6 +24,7 @@ export const hasEnded = ({ valid_until }: { valid_until?: string | null }): bool
 /** Returns the models that await activation. Image classifiers are excluded, because they are never activated. */
 export async function loadCandidateModels(member: string): Promise<Schemas["RecordAnswer"][]> {
   const models = await allPages(async (cursor) => {
+    // `external` lists external models in addition to the others.
     const params = { path: { type: "model" }, query: { member, cursor, external: true } };
     const page = await ok(api.GET("/v1/records/{type}", { params }));
     return { rows: page.records, next: page.next };
@@ -36,7 +37,7 @@ export async function loadCandidateModels(member: string): Promise<Schemas["Reco
 
 export type RecordProposal = Schemas["WaitingProposal"] & { type: string };
 
-const PROPOSED_TYPES = ["control-result", "aeo", "document", "reference-data", "reference-table"];
+const TYPES_WITH_PROPOSALS = ["control-result", "aeo", "document", "reference-data", "reference-table"];
 
 /**
  * The pending proposals of records. Only the first page of each type is read, because proposals include their
@@ -46,7 +47,7 @@ export const RECORD_PROPOSALS = {
   queryKey: ["record-proposals", "today"],
   gcTime: 0,
   async queryFn(): Promise<{ pending: RecordProposal[]; otherNodes: Schemas["ProposalsAtNode"][] }> {
-    const requests = PROPOSED_TYPES.map(async (type) => {
+    const requests = TYPES_WITH_PROPOSALS.map(async (type) => {
       const page = await ok(api.GET("/v1/records/{type}/pending", { params: { path: { type } } }));
       return { ...page, pending: page.pending.map((it) => ({ ...it, type })) };
     });
@@ -63,6 +64,7 @@ export const EXPIRING_KEYS = {
       .map(({ id, roles, revoked, valid_until_ms }) => ({
         id,
         roles,
+        // The value 0 makes the filter below drop a key that is revoked or has no expiry.
         validUntilMs: revoked ? 0 : (valid_until_ms ?? 0),
       }))
       .filter(

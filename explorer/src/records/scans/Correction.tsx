@@ -63,7 +63,7 @@ function Fields(props: Props & { scan: StoredRecord; document: JsonObject; resul
   // The draft stores only the fields that the user changed. If a colleague saves a new version of the scan, the
   // untouched fields show the colleague's values.
   const draft = useDraft(`scan-facts:${id}:${link}`, result ? proposedCargo(document, result) : storedCargo);
-  const linkedResultId = textAt(document, "/control_result");
+  const storedLink = textAt(document, "/control_result");
   const containers = result ? containersOf(result) : [];
   const containerHint = [
     storedCargo.identifier &&
@@ -88,7 +88,7 @@ function Fields(props: Props & { scan: StoredRecord; document: JsonObject; resul
   return (
     <Form submit={t(`submit.${action}`)} draft={draft} onSubmit={submit} onCancel={onClose}>
       <p>{t(`lead.${action}`, references)}</p>
-      {link && linkedResultId && linkedResultId !== link && <Note tone="suspended">{t("replacesLink")}</Note>}
+      {link && storedLink && storedLink !== link && <Note tone="suspended">{t("replacesLink")}</Note>}
       <ThreatFields {...draft.bind("threats")} />
       {isIrregular(draft.value.threats) && (
         <Select label={t("field./goods/concealment")} options={concealments} optional {...draft.bind("concealment")} />

@@ -32,6 +32,7 @@ export function ThreatFields({ value: threats, onChange, notExaminedHint, errorA
   ];
   function choose(index: number, threat: string): void {
     const newThreats = threats.with(index, threat);
+    // Choosing "not examined" or "none" drops all other threats.
     onChange(isIrregular(newThreats) ? newThreats : [threat]);
   }
   return (

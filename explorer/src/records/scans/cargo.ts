@@ -37,6 +37,7 @@ export const containersOf = (document: JsonObject): string[] =>
 export function cargoOf(scan: JsonObject): Cargo {
   const types = listAt(scan, IRREGULARITIES).map(String);
   return {
+    // An empty list means that nothing was found. An absent list means that nobody examined the cargo.
     threats: types.length > 0 ? types : [get(scan, IRREGULARITIES) ? NO_THREAT : NOT_EXAMINED],
     concealment: textAt(scan, "/goods/concealment"),
     confirmed: textAt(scan, "/goods/confirmed"),

@@ -189,26 +189,27 @@ impl Auditor {
         }
         let audited_height = self.head().height;
         let to = self.source.blocks(audited_height + 1)?.newest;
-        let start = to.saturating_sub(block_count);
+        // The last block before those that the dry run replays.
+        let base_height = to.saturating_sub(block_count);
         ensure!(
-            audited_height <= start,
+            audited_height <= base_height,
             "the audit directory is already at block {audited_height}, but the last {block_count} blocks start at block {}: use a \
              separate directory for dry runs, or at most {} blocks",
-            start + 1,
+            base_height + 1,
             to.saturating_sub(audited_height)
         );
-        let is_valid = self.agrees_with_source()? && self.catch_up(start, on_progress)?;
+        let is_valid = self.agrees_with_source()? && self.catch_up(base_height, on_progress)?;
         self.audit.ledger().sync()?;
         ensure!(
-            is_valid && self.head().height == start,
+            is_valid && self.head().height == base_height,
             "the audit stopped after block {}: see findings/ in the audit directory",
             self.head().height
         );
         let source = self.source.clone();
         let keys = self.tools.keys.clone();
-        let report = DryRun { from: start + 1, to, ..DryRun::default() };
+        let report = DryRun { from: base_height + 1, to, ..DryRun::default() };
         thread::scope(|scope| {
-            let blocks = pipeline::start_fetching(scope, source, start + 1, keys)?;
+            let blocks = pipeline::start_fetching(scope, source, base_height + 1, keys)?;
             let thread = thread::Builder::new().name("execute".into()).stack_size(STACK_BYTES);
             let executor = thread.spawn_scoped(scope, move || {
                 self.execute_dry_run(blocks, modules, report, on_progress)
@@ -440,6 +441,7 @@ impl Auditor {
     ) -> anyhow::Result<()> {
         let signers = self.audit.signers()?;
         let head = self.head();
+        // `note` is the checkpoint in the format of a signed note.
         for NodeCheckpoint { node, note } in checkpoints {
             // A recently registered node is not a signer yet.
             let Some(signer) = signers.nodes().find(|it| it.node == *node) else { continue };

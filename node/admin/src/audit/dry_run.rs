@@ -62,7 +62,7 @@ pub struct Difference {
 pub(super) struct Calls {
     /// The `contract.method` of each transaction.
     methods: BTreeMap<TransactionId, String>,
-    /// The transactions that run a replaced module.
+    /// The transactions that call a contract for which a new module is proposed.
     pub(super) replaced: BTreeSet<TransactionId>,
 }
 

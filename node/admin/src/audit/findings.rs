@@ -49,6 +49,7 @@ struct FindingFile {
     finding: Finding,
     /// The block's bytes in hexadecimal.
     block: Option<String>,
+    /// The checkpoint, as a signed note.
     note: Option<String>,
 }
 
@@ -94,6 +95,7 @@ impl Findings {
     /// # Errors
     /// If the file cannot be written.
     pub(super) fn add(&mut self, finding: Finding, evidence: &Evidence<'_>) -> anyhow::Result<()> {
+        // The position at which to insert the finding; `None` for a duplicate.
         let index = self.all.binary_search(&finding).map_or_else(Some, |_| None);
         let Some(index) = index.filter(|_| self.all.len() < MAX_FINDINGS) else { return Ok(()) };
         let (block, note, bytes) = match evidence {

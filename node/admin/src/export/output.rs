@@ -117,12 +117,17 @@ impl Output {
         }
         // A missing file is normal in two cases. For a trade document, attaching the file is
         // optional. For an older version, nodes do not copy the files.
-        let is_required = is_importable && record_type != RecordType::Document;
+        let is_file_required = is_importable && record_type != RecordType::Document;
         let record_label = format!("{record_type} {}", entry.id);
         for digest in &entry.files {
             let path = format!("{directory}/files/{}", digest.to_hex());
-            line["files"][digest.to_hex()] =
-                json!(self.export_file(Some(vault), digest, path, &record_label, is_required)?);
+            line["files"][digest.to_hex()] = json!(self.export_file(
+                Some(vault),
+                digest,
+                path,
+                &record_label,
+                is_file_required
+            )?);
         }
         if is_importable {
             let part = self.parts.entry(record_type).or_default();
@@ -239,7 +244,7 @@ impl Output {
         digest: &Hash,
         path: String,
         label: &str,
-        is_required: bool,
+        is_file_required: bool,
     ) -> anyhow::Result<Option<String>> {
         // Reuse a copy that is already exported. Earlier versions of a record usually have the same
         // files as the current version.
@@ -249,7 +254,7 @@ impl Output {
             }
         }
         let Some(vault) = vault.filter(|it| !matches!(it.file_state(digest), Ok(None))) else {
-            if is_required {
+            if is_file_required {
                 self.report_problem(format!(
                     "{label}: the file {digest} is not among the member's files in the vault"
                 ))?;

@@ -72,7 +72,7 @@ fn export_current(
     if newest.withdrawn.is_some() {
         return Ok(());
     }
-    let cause = match vault
+    let missing_reason = match vault
         .map(|(vault, duplicates)| ((vault, duplicates), vault.get_verified(&newest.commitment)))
     {
         // Check the entry's owner and id, because a member can notarize any commitment, including
@@ -101,7 +101,7 @@ fn export_current(
         _ => "the document is not in the vault".into(),
     };
     output.report_problem(format!(
-        "{record_type} {}, version {}: {cause}",
+        "{record_type} {}, version {}: {missing_reason}",
         newest.id, newest.number
     ))?;
     output.list_without_document(record_type, newest, Status::Missing)
@@ -193,8 +193,9 @@ fn status_from_vault(
     })
 }
 
-/// Whether the digest in `version` really belongs to a table's file. The check is needed because a
-/// member can publish any digest, including that of a partner's scanned image.
+/// Whether the file with the digest in `version` may be exported as a table: either no record
+/// refers to the file, or a reference table's record does. The check is needed because a member can
+/// publish any digest, including that of a partner's scanned image.
 fn is_table_file(vault: &Vault, ledger: &OfflineLedger, version: &TableVersion) -> bool {
     let describes_table = |entry: Entry| {
         record_of(&entry).is_ok_and(|record| {
@@ -210,6 +211,7 @@ fn is_table_file(vault: &Vault, ledger: &OfflineLedger, version: &TableVersion) 
         || records.filter_map(|commitment| vault.get(&commitment.ok()?).ok()?).any(describes_table)
 }
 
+/// Whether the record was withdrawn for the reason `rights`, which makes every holder erase it.
 fn is_erased(newest: &Version<()>) -> bool {
     newest.withdrawn == Some(WithdrawalReason::Rights)
 }

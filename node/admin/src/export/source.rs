@@ -62,6 +62,7 @@ impl StoppedNode {
         for ChannelFiles { config, .. } in channels.iter().flat_map(|(_, files)| files) {
             let databases = [ChannelDirectory::new(&config.data).raft_path(), config.vault.clone()];
             for database in databases.iter().filter(|it| it.join("LOCK").exists()) {
+                // This takes RocksDB's lock, so it also works for the Raft log.
                 match Vault::lock(database) {
                     Ok(None) => bail!(
                         "{} is in use: stop the node, or use a backup from `precinto node backup --ledger`",
@@ -118,7 +119,9 @@ impl Source {
         if from.is_dir() {
             return Ok(Source { origin: Origin::Node(StoppedNode::open(from)?), ledger_from });
         }
-        let backup = ExtractedBackup::new(from, options.identity.as_deref(), scratch, true)?;
+        let with_ledgers = true;
+        let backup =
+            ExtractedBackup::new(from, options.identity.as_deref(), scratch, with_ledgers)?;
         ensure!(
             backup.description.format > 1,
             "{} has format 1, which holds no private records: export the node's directory, with its vault/ and keys/vault.key",

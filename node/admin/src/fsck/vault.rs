@@ -53,8 +53,8 @@ pub(super) fn check(
                 vault_result.skip_reason = Some(detail);
             }
             records_result.skip_reason = Some("cannot open the vault".into());
-            let unchecked = vault_result.skip_reason.clone();
-            return ([vault_result, records_result], unchecked);
+            let skip_reason_of_vault = vault_result.skip_reason.clone();
+            return ([vault_result, records_result], skip_reason_of_vault);
         }
     };
     if let Some(vault) = &vault {

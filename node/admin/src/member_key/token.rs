@@ -111,6 +111,7 @@ impl Uri {
             // key.
             common_attributes.push(Attribute::Id(keyfile::random::<16>().into()));
         }
+        // `Token(true)` makes the key persistent. Otherwise it would end with the session.
         common_attributes.push(Attribute::Token(true));
         let public = [
             Attribute::Private(false),

@@ -42,6 +42,7 @@ pub fn newer_backup_warning(dir: &Path, cut: &Checkpoint) -> Option<String> {
 /// An archive whose blocks passed an audit.
 pub(super) struct AuditedArchive {
     source: Arc<StoppedNode>,
+    /// The archive's directory of contract modules.
     code: PathBuf,
     /// The audit's working directory.
     pub(super) directory: Temporary,

@@ -171,15 +171,15 @@ pub fn find_sibling_calls(
     first: &RootRequest,
 ) -> anyhow::Result<Vec<(String, RootCall)>> {
     let prefix = format!("{}.", file.file_name().unwrap_or_default().to_string_lossy());
-    let mut sibling_calls = Vec::new();
+    let mut other_channel_calls = Vec::new();
     for entry in list_names(&file.with_file_name("."))? {
         if let Some(name) = entry.strip_prefix(&prefix).filter(|it| is_channel_name(it))
             && let Ok(Document::Call(call)) = Document::read(&file.with_file_name(&entry))
             && call.request.channel != first.channel
             && (RootRequest { channel: first.channel, ..call.request.clone() }) == *first
         {
-            sibling_calls.push((name.to_owned(), call));
+            other_channel_calls.push((name.to_owned(), call));
         }
     }
-    Ok(sibling_calls)
+    Ok(other_channel_calls)
 }

@@ -76,16 +76,17 @@ pub fn draft_root_replacement(
     next_key: &NextKey,
 ) -> anyhow::Result<StatementFile> {
     let new_key = next_key.open_or_generate()?;
-    let lost = configuration
+    let lost_key = configuration
         .member(&member)
         .ok_or_else(|| invalid_statement(format!("{member} is not a member")))?
         .root_key;
     let key = new_key.public();
     let expires_ms = now_ms()? + STATEMENT_VALID_MS;
-    let action = RootAction::ReplaceRoot { member, lost, key, expires_ms };
+    let action = RootAction::ReplaceRoot { member, lost: lost_key, key, expires_ms };
     let mut file = unsigned_file(configuration, RootStatement { checkpoint, action })?;
     file.sign(&new_key)?;
-    next_key.store(&new_key, false)?;
+    let with_passphrase = false;
+    next_key.store(&new_key, with_passphrase)?;
     Ok(file)
 }
 
@@ -93,6 +94,7 @@ fn unsigned_file(
     configuration: Configuration,
     statement: RootStatement,
 ) -> anyhow::Result<StatementFile> {
+    // Compute the effect only to check that the statement fits the configuration.
     statement.effect(&configuration, now_ms()?, &verify_signature)?;
     let signed = SignedStatement { statement, signatures: Vec::new(), seal: None };
     Ok(StatementFile { signed, configuration, cut_off: Vec::new() })

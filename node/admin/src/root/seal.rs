@@ -37,6 +37,7 @@ impl Decision {
                 .iter()
                 .any(|known| (&known.member, known.key) == (&signer.member, signer.key))
         };
+        // A signer set also lists root keys. Their ids, in `node`, start at `FIRST_ROOT_SIGNER`.
         let new_root_keys = new_signers.signers.iter().filter(|signer| {
             signer.node >= FIRST_ROOT_SIGNER && !contains_signer(old_signers, signer)
         });

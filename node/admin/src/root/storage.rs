@@ -21,7 +21,7 @@ use precinto_storage::{ChannelDirectory, Ledger, RaftLog};
 
 use crate::audit::{AUDITOR_NODE_ID, CODE_DIRECTORY, DATA_DIRECTORY};
 
-/// An opened channel. Its lock keeps the node from starting.
+/// The opened storage of one channel. While it is open, its lock keeps the node from starting.
 pub(super) struct Storage {
     pub(super) genesis: Genesis,
     pub(super) raft_log: RaftLog,

@@ -76,7 +76,7 @@ pub struct Description {
 pub struct SavedChannel {
     /// Name of the channel.
     pub name: String,
-    /// The node's registered addresses; empty if the node does not know them.
+    /// The node's addresses in the channel's registry; empty if the node does not know them.
     pub addresses: Vec<String>,
     /// Size of the vault with its files.
     pub vault_bytes: u64,
@@ -190,6 +190,7 @@ pub fn create(
     Ok((description, contents.warnings))
 }
 
+/// Syncs the finished backup, and gives it its final name `to`.
 fn publish(file: &File, temp_path: &Path, to: &Path) -> anyhow::Result<()> {
     file.sync_all()?;
     // Prefer a hard link, which unlike a rename never replaces a file. Fall back to a rename,

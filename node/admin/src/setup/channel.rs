@@ -159,6 +159,7 @@ impl Draft {
                 _ => {}
             }
         }
+        // Each contract keeps its current module, but its version number restarts at 1.
         let first_version = |it: &ContractEntry| ContractEntry { version: 1, ..it.clone() };
         let genesis = sorted_genesis(Genesis {
             version,
@@ -309,6 +310,8 @@ impl Draft {
         Ok(JoinStatus::Open { channel: self.genesis.hash(), fingerprint })
     }
 
+    /// Fails if the genesis cannot found a channel. Tolerates the problems that are inherited from
+    /// `main`, unless they make the genesis itself invalid.
     fn check_genesis(&self) -> anyhow::Result<()> {
         let fatal = self.genesis.problems();
         let tolerated = self.warnings();

@@ -90,7 +90,7 @@ pub(super) fn check_unused(dir: &Path, first_file: &str) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// Writes a public file atomically, unless it already has this content.
+/// Writes a file that holds no secrets, atomically. Does nothing if it already has this content.
 fn write_public(file: &Path, bytes: &[u8]) -> anyhow::Result<()> {
     if fs::read(file).is_ok_and(|content| content == bytes) {
         return Ok(());
@@ -178,9 +178,10 @@ pub(super) fn prepare_node(
     source: Option<&KeySource>,
 ) -> anyhow::Result<NodeKeys> {
     let node_path = node_dir(dir, entry.id);
-    let is_used = node_path.join("data").exists() && !node_path.join(PENDING_FILE).exists();
+    let has_storage_of_complete_node =
+        node_path.join("data").exists() && !node_path.join(PENDING_FILE).exists();
     ensure!(
-        !is_used && !node_path.join(NODE_FILE).exists(),
+        !has_storage_of_complete_node && !node_path.join(NODE_FILE).exists(),
         "{} already contains a node",
         node_path.display()
     );

@@ -30,7 +30,7 @@ fn derive_private_key(owner: &SigningKey) -> Zeroizing<[u8; 32]> {
     Zeroizing::new(tagged("precinto/envelope-key", &[owner.seed().as_slice()]).0)
 }
 
-/// An encryption key, signed by its owner.
+/// A recipient's public X25519 key, with a signature that vouches for it.
 #[derive(Clone, PartialEq, Eq, Encode, Decode)]
 pub(super) struct Recipient {
     #[cbor(n(0), with = "minicbor::bytes")]

@@ -36,6 +36,7 @@ use super::{
 };
 use crate::member_key::MemberKey;
 
+/// The file type that a draft declares in its content.
 const KIND: &str = "network draft";
 const RECORD_KIND: &str = "founding record";
 const RECORD_FILE: &str = "founding.cbor";
@@ -105,7 +106,7 @@ pub struct Draft {
 struct Entry {
     #[n(0)]
     founder: Founder,
-    /// The member's encryption key, signed by its admin key.
+    /// The member's public key for receiving the lookup key, signed by its admin key.
     #[n(1)]
     recipient: Recipient,
     /// The root key's signature over [`Entry::digest`]; all zeros while the entry is unsigned.
@@ -289,6 +290,7 @@ impl Draft {
         if let Some(planned_node) = planned_nodes.pop().filter(|_| overrides_addresses) {
             directory::set_listen_addresses(dir, planned_node, options.listen, options.api)?;
         }
+        // Whether this call changes the draft. So far, it does if the member's entry is new.
         let mut is_changed = entry_of(&self.entries, id).is_none();
         if !own_entry.is_signed() {
             record.remember(&self.entries, &own_entry);

@@ -22,7 +22,8 @@ pub struct KeyOptions {
     pub key_source: Option<KeySource>,
 }
 
-/// A member's root key and admin key, each of which may be on another machine.
+/// A member's root key and admin key, in this order. Either may be only a public key, whose secret
+/// stays on another machine.
 pub(super) struct SuppliedKeys(pub(super) [KeyArgument; 2]);
 
 impl KeyOptions {

@@ -74,7 +74,8 @@ impl Plan {
                 name == parameter::PROTOCOL_VERSION && *value == u64::from(*version)
             })
         };
-        // `PROTOCOL_VERSION` is the first version, not the current one.
+        // Use the version in the network file if it is older than `newest`. The range starts at
+        // `PROTOCOL_VERSION`, which is the oldest version.
         let version = (PROTOCOL_VERSION..newest).find(is_configured).unwrap_or(newest);
         let mut count = 0u64;
         let mut next_placeholder_key = || {

@@ -68,6 +68,7 @@ fn lock_raft_log(node: &NodeConfig) -> anyhow::Result<Option<fs::File>> {
     if !database.exists() {
         return Ok(None);
     }
+    // `Vault::lock` locks the `LOCK` file of any database directory, not only a vault's.
     Vault::lock(&database)?
         .context(
             "the node is running, or another command uses it: stop it to change its key_source",

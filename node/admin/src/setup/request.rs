@@ -31,6 +31,7 @@ use super::{
 };
 use crate::member_key::{KeyArgument, MemberKey};
 
+/// The kind of handover file that holds a request.
 const KIND: &str = "request to join";
 
 /// The options that describe the joining member and node.
@@ -216,13 +217,14 @@ impl Request {
     }
 
     fn verify(&self, file: &Path) -> anyhow::Result<()> {
+        // `node.request.successor` is the joining node, although that node replaces no other.
         let Request { channel, node, recipient, applicant } = self;
         let error_context = || format!("{} is not a valid request", file.display());
         node.verify(channel, &verify_signature).with_context(error_context)?;
         if let Some(applicant) = applicant {
             applicant.verify(channel, &verify_signature).with_context(error_context)?;
-            let is_same = applicant.nodes.as_slice() == slice::from_ref(node);
-            ensure!(is_same, "{}: the member did not sign this node", error_context());
+            let lists_only_this_node = applicant.nodes.as_slice() == slice::from_ref(node);
+            ensure!(lists_only_this_node, "{}: the member did not sign this node", error_context());
         }
         ensure!(
             recipient.is_signed_by(&node.request.successor.identity_key, channel),

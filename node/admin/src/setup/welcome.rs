@@ -28,6 +28,7 @@ use super::{
     request::Request,
 };
 
+/// The kind of [`Handover`] file that holds a welcome.
 const KIND: &str = "welcome";
 
 /// The state of a channel, as the sponsor's node reports it.
@@ -184,7 +185,7 @@ mod tests {
         let sponsor = node_dir(&network, 1);
         for (node, member, dir) in [(4, "d", "d"), (5, "a", "network"), (6, "a", "second")] {
             let dir = root.path().join(dir);
-            let is_new = member == "d";
+            let is_new_member = member == "d";
             let [request_file, welcome_file] =
                 ["request", "welcome"].map(|it| dir.with_extension(it));
             // The new member's root and admin keys are on another machine.
@@ -192,13 +193,13 @@ mod tests {
             let [root_key, admin_key] = [0, 1].map(|index| {
                 let file = root.path().join(format!("{index}.pub"));
                 fs::write(&file, public_text(&keys[index].public())).unwrap();
-                is_new.then_some(file)
+                is_new_member.then_some(file)
             });
             let options = RequestOptions {
                 genesis: network.join(GENESIS_FILE),
                 member: member.into(),
-                name: is_new.then(|| "Customs d".into()),
-                country: is_new.then(|| "PY".into()),
+                name: is_new_member.then(|| "Customs d".into()),
+                country: is_new_member.then(|| "PY".into()),
                 node,
                 role: NodeRole::Learner,
                 address: vec![format!("localhost:770{node}")],
@@ -207,7 +208,7 @@ mod tests {
                 keys: KeyOptions { root_key, admin_key, key_source: None },
             };
             Request::create(&options, &dir, &request_file).unwrap();
-            if is_new {
+            if is_new_member {
                 assert!(
                     Request::read(&request_file)
                         .err()
@@ -222,7 +223,7 @@ mod tests {
                 assert!(!dir.join("members").exists());
             }
             let mut request = Request::read(&request_file).unwrap();
-            assert_eq!(matches!(request.action(), Action::AddMember(_)), is_new);
+            assert_eq!(matches!(request.action(), Action::AddMember(_)), is_new_member);
             let is_local = || local_nodes(&dir).unwrap().iter().any(|it| it.id == node);
             assert!(!is_local());
 

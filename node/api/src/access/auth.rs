@@ -128,7 +128,8 @@ impl<S: Send + Sync> FromRequestParts<S> for Caller {
 pub(crate) fn require_account(state: &AppState, request: &mut Request) -> Result<(), ApiError> {
     let caller = authenticate_request(state, request)?;
     scope::check_route(&caller, request)?;
-    // A sibling may have revoked this credential. The operator's initial accounts keep working.
+    // A sibling may have revoked this credential, so refuse it while this node awaits its first
+    // exchange with a sibling. The accounts that were created with the node are exempt.
     if !caller.login().account.is_initial() && state.account_siblings().is_starting() {
         let detail = "this node has not received the accounts from its member's other nodes yet";
         return Err(ApiError::new(codes::NOT_CAUGHT_UP, detail).retryable());
@@ -162,15 +163,15 @@ fn authenticate_request(state: &AppState, request: &Request) -> Result<Caller, A
         return Ok(caller.clone());
     }
     let headers = request.headers();
-    let is_activity = headers.get(BACKGROUND_HEADER).is_none_or(|value| value != "1");
+    let restarts_idle_timer = headers.get(BACKGROUND_HEADER).is_none_or(|value| value != "1");
     let Some(header) = headers.get(header::AUTHORIZATION) else {
         let token =
             cookie::session_token(headers).ok_or_else(|| unauthorized("no token was sent"))?;
         cookie::check_origin(request.method(), headers)?;
         // Opening the event stream never counts as activity. A browser reconnects automatically,
         // and cannot add `BACKGROUND_HEADER` to that request.
-        let is_activity = is_activity && request.uri().path() != "/v1/events";
-        let login = state.accounts.authenticate(token, is_activity);
+        let restarts_idle_timer = restarts_idle_timer && request.uri().path() != "/v1/events";
+        let login = state.accounts.authenticate(token, restarts_idle_timer);
         let login = login.filter(|login| matches!(login.credential, Credential::Session { .. }));
         return login
             .map(Caller)
@@ -178,7 +179,7 @@ fn authenticate_request(state: &AppState, request: &Request) -> Result<Caller, A
     };
     let token = bearer_token(header)
         .ok_or_else(|| unauthorized("the Authorization header is not `Bearer <token>`"))?;
-    let login = state.accounts.authenticate(token, is_activity);
+    let login = state.accounts.authenticate(token, restarts_idle_timer);
     login.map(Caller).ok_or_else(|| unauthorized("the token is unknown or has expired"))
 }
 

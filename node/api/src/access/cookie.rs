@@ -65,6 +65,7 @@ pub(crate) fn check_origin(method: &Method, headers: &HeaderMap) -> Result<(), A
     let is_read = matches!(*method, Method::GET | Method::HEAD);
     let detail = match header_text(headers, "sec-fetch-site") {
         Some("same-origin") => return Ok(()),
+        // The value `none` means that the user started the request, for example from a bookmark.
         Some("none") | None if is_read => return Ok(()),
         Some(_) => "the browser reports that the request comes from another origin",
         None if origin_matches_host(headers) => return Ok(()),

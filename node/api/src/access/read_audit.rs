@@ -36,7 +36,7 @@ use crate::{
 const FILE_READ_TIMEOUT: Duration = Duration::from_secs(10 * 60);
 
 /// Maximum tracked reads, a few hundred bytes each. At the limit all are forgotten, so a read may
-/// be reported twice.
+/// be reported twice to the record's owner.
 const MAX_TRACKED_READS: usize = 10_000;
 
 /// Identifies one account's read of a file attached to a record.

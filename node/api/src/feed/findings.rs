@@ -175,14 +175,15 @@ impl FindingLinker {
         Ok(counts)
     }
 
-    /// Returns the members whose findings a response omits; none unless `has_findings` is set.
-    /// `findings_incomplete` must come from the same [`LinkSnapshot`] as the response's findings.
+    /// Returns the members whose findings a response omits; none unless `includes_findings` is set.
+    /// `findings_incomplete` lists the owners of findings that the node lacks. It must come from
+    /// the same [`LinkSnapshot`] as the response's findings.
     pub(crate) async fn omitted_owners(
         &self,
-        has_findings: bool,
+        includes_findings: bool,
         findings_incomplete: Vec<MemberId>,
     ) -> Result<Unpermitted, ApiError> {
-        if !has_findings {
+        if !includes_findings {
             return Ok(Unpermitted::default());
         }
         let findings_not_permitted = self.search.partners_without_alerts().await?;

@@ -11,8 +11,9 @@
 //! cursor, and `items.rs` defines its JSON. `GET /v1/feed` (`routes::feed`) and webhooks
 //! (`webhooks::pages`) deliver the pages. Nothing is stored, so a restart resets all cursors.
 //!
-//! A consumer may come from another node of the member, with records that this node lacks. The feed
-//! then withholds `synced` and `gone` for those records, and `waiting.rs` reports the wait.
+//! A consumer that switches here from another node of the member may hold records that this node
+//! lacks. The feed then withholds `synced` and `gone` for those records, and `waiting.rs` reports
+//! the wait.
 
 pub(crate) mod findings;
 mod items;

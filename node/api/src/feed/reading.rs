@@ -41,9 +41,9 @@ const POLL_INTERVAL: Duration = Duration::from_millis(200);
 /// this node to catch up.
 const CATCH_UP_TIMEOUT: Duration = Duration::from_secs(2);
 
-/// Time for which a request without a wait of its own waits for records from another node of the
-/// member. The request then fails, because its client repeats it without a pause while `more` is
-/// true, and takes the list for complete once `more` is false.
+/// Longest wait for records from a sibling, if the request specifies no wait. After it, the request
+/// fails instead of returning an empty page: with `more` true, the client would repeat the request
+/// without a pause, and with `more` false, it would treat the list as complete.
 const SIBLING_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// The feed of one channel.
@@ -111,7 +111,8 @@ struct PageBuilder<'a> {
     /// Number of items that the page can still take. Markers do not count.
     free_slots: usize,
     has_more: bool,
-    /// Whether `synced` is withheld, so that each removal needs its own `gone`.
+    /// Whether the page lists each removed item as `gone`. That is needed while awaited records
+    /// delay the `synced` marker.
     lists_removed: bool,
 }
 
@@ -184,6 +185,8 @@ impl StateFeed {
         let selection_hash = self.cursor_hasher.hash_one(fingerprint(selection));
         let uptime_ms = self.started.elapsed().as_millis() as u64;
         let feed_id = selection_hash.wrapping_add(uptime_ms);
+        // Discard a cursor of another node, run or selection. In a matching cursor, the difference
+        // is the time of its reset, which cannot exceed the uptime.
         let cursor = cursor.filter(|it| it.feed_id.wrapping_sub(selection_hash) <= uptime_ms);
         let items = Vec::from_iter(cursor.is_none().then(|| FeedItem::marker("reset")));
         let cursor = cursor.unwrap_or(FeedCursor { feed_id, ..FeedCursor::default() });
@@ -202,7 +205,8 @@ impl StateFeed {
         loop {
             // Read `as_of` before the items, so that no item is older than `as_of`.
             let as_of = AsOf::newest(&*self.node).await?;
-            // Ask before reading the journals, so that they have every record that is not awaited.
+            // Determine the awaited records before reading the journals, so that the journals have
+            // every other record.
             let listing_began = (!page.cursor.is_synced).then_some(reset_at);
             let awaited = self.awaited_owners(selection, listing_began).await?;
             page.lists_removed =

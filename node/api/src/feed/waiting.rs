@@ -7,7 +7,7 @@ use std::{
 
 use precinto_protocol::identity::MemberId;
 
-/// A shorter wait is normal after a reset.
+/// A wait counts as a problem after this time. A shorter one is normal after a reset of the feed.
 const PROBLEM_AFTER: Duration = Duration::from_secs(4);
 
 /// A wait is forgotten if no consumer has requested its selection for this long.
@@ -36,7 +36,7 @@ impl Waits {
         }
     }
 
-    /// Describes the lasting waits, if there are any.
+    /// Describes the waits that have lasted at least [`PROBLEM_AFTER`], if there are any.
     pub(super) fn problem(&self, now: Instant) -> Option<String> {
         let lasting = self.0.values().filter(|wait| {
             wait.began + PROBLEM_AFTER <= wait.last_seen && now < wait.last_seen + FORGET_AFTER

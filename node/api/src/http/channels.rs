@@ -113,8 +113,8 @@ impl Channels {
     }
 }
 
-/// Returns the router for a channel that failed to start. Its error response omits the reason,
-/// which is internal to the member.
+/// Returns the router for a channel that failed to start. Its error response omits the cause of
+/// the failure, because that cause is internal to the member.
 fn closed_channel_router(name: &str) -> Router {
     let detail = format!("channel {name} failed to start");
     Router::new().fallback(move || async move { ApiError::new(codes::CHANNEL_CLOSED, detail) })

@@ -61,6 +61,7 @@ pub(crate) fn check_age(headers: &HeaderMap, cut_off: Option<CutOff>) -> Result<
     };
     let Some(CutOff { since_ms, now_ms, stale }) = cut_off else { return Ok(()) };
     let outage_s = now_ms.saturating_sub(since_ms) / 1000;
+    // With `configured`, the node's own limit applies. `stale` says that it has been reached.
     if max_age_s.map_or(stale, |limit_s| outage_s >= limit_s) {
         let detail = format!(
             "this node has been cut off for {outage_s} s, which is more than the request accepts"

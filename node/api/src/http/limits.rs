@@ -87,7 +87,7 @@ pub const MAX_SPELLINGS: usize = 5_000;
 /// `index-incomplete`.
 pub const INDEX_WAIT: Duration = Duration::from_secs(20);
 
-/// Time that a list request waits for the name index, before it responds without names.
+/// Time that a request for a listing waits for the name index, before it responds without names.
 pub const NAMES_WAIT: Duration = Duration::from_secs(5);
 
 /// Maximum total size of the blocks in one response, in bytes. It fits thousands of transactions,

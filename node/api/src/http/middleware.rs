@@ -180,8 +180,8 @@ async fn with_limits(state: &AppState, serve: impl Future<Output = Response>) ->
     })
 }
 
-/// Serves a request if the node has capacity. Returns `None` if the request takes longer than
-/// `limit`.
+/// Serves a request, or responds with `overloaded` if all request slots are taken. Returns `None`
+/// if the request takes longer than `limit`.
 async fn with_deadline(
     state: &AppState,
     limit: Duration,

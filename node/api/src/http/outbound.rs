@@ -126,13 +126,14 @@ fn explain_no_ca(error: BoxError) -> BoxError {
 
 /// Replaces rustls's `UnknownIssuer` and `UnsupportedSignatureAlgorithm` with a cause that a node
 /// operator can act on.
-fn explain(error: BoxError, cause: &str) -> BoxError {
+fn explain(error: BoxError, unknown_issuer_cause: &str) -> BoxError {
     if error.to_string().contains("UnsupportedSignatureAlgorithm") {
         return format!("the server's TLS certificate {}", crate::http::tls::UNSUPPORTED_SIGNATURE)
             .into();
     }
     if error.to_string().ends_with("UnknownIssuer") {
-        return format!("failed to verify the server's TLS certificate: {cause}").into();
+        return format!("failed to verify the server's TLS certificate: {unknown_issuer_cause}")
+            .into();
     }
     error
 }

@@ -58,13 +58,13 @@ pub async fn serve_with(
     if let Some(tls) = &tls {
         tls_reload_task.spawn(tls.clone().reload_periodically());
     }
-    let permits = Arc::new(Semaphore::new(MAX_CONNECTIONS));
+    let connection_slots = Arc::new(Semaphore::new(MAX_CONNECTIONS));
     let (stop_sender, stop_signal) = watch::channel(());
     let mut connections = JoinSet::new();
     tokio::pin!(shutdown);
     loop {
         let accept = async {
-            let permit = permits.clone().acquire_owned().await;
+            let permit = connection_slots.clone().acquire_owned().await;
             (listener.accept().await, permit.expect("the semaphore is never closed"))
         };
         tokio::select! {

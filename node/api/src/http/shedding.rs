@@ -93,11 +93,12 @@ impl RecentLoad {
 
     /// Returns whether a privileged request passes in spite of overload, and records it if so.
     fn try_exempt(&mut self, now: Instant) -> bool {
-        let is_due = self.last_exemption_at.is_none_or(|at| now.duration_since(at) >= EXEMPT_EVERY);
-        if is_due {
+        let has_interval_passed =
+            self.last_exemption_at.is_none_or(|at| now.duration_since(at) >= EXEMPT_EVERY);
+        if has_interval_passed {
             self.last_exemption_at = Some(now);
         }
-        is_due
+        has_interval_passed
     }
 }
 

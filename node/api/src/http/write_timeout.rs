@@ -27,12 +27,12 @@ impl<T> WriteTimeout<T> {
     /// `timeout`.
     fn check_timeout(
         &mut self,
-        written: Poll<io::Result<usize>>,
+        write_result: Poll<io::Result<usize>>,
         context: &mut Context<'_>,
     ) -> Poll<io::Result<usize>> {
-        if written.is_ready() {
+        if write_result.is_ready() {
             self.timer = None;
-            return written;
+            return write_result;
         }
         let timer = self.timer.get_or_insert_with(|| Box::pin(sleep(self.timeout)));
         timer.as_mut().poll(context).map(|()| Err(io::ErrorKind::TimedOut.into()))

@@ -272,10 +272,10 @@ fn hash_key_and_request(parts: &Parts, body: &[u8]) -> Result<(Hash, Hash), ApiE
         !["", "wait", "timeout_ms"].contains(&parameter.split('=').next().unwrap_or(parameter))
     };
     let query = query.filter(is_content).collect::<Vec<_>>().join("&");
-    let head = format!("{key}\n{} {}?{query}\n", parts.method, parts.uri.path());
+    let key_and_request_line = format!("{key}\n{} {}?{query}\n", parts.method, parts.uri.path());
     Ok((
         tagged("precinto/idempotency-key", &[format!("{key}\n{account}").as_bytes()]),
-        tagged("precinto/idempotent-request", &[head.as_bytes(), body]),
+        tagged("precinto/idempotent-request", &[key_and_request_line.as_bytes(), body]),
     ))
 }
 
@@ -420,9 +420,10 @@ impl Attempt {
         if unsent.is_empty() {
             return Ok(results.into_values().collect());
         }
-        let was_guarded = entry.is_guarded == Some(true) || !entry.is_used();
-        entry.is_guarded =
-            (was_guarded && unsent.iter().all(UnsentCall::is_guarded)).then_some(true);
+        let has_no_earlier_unguarded_call = entry.is_guarded == Some(true) || !entry.is_used();
+        entry.is_guarded = (has_no_earlier_unguarded_call
+            && unsent.iter().all(UnsentCall::is_guarded))
+        .then_some(true);
         if entry.is_guarded.is_none() {
             self.state
                 .idempotency_keys
@@ -477,6 +478,7 @@ async fn submit_valid_calls(
     calls: Vec<Result<PreparedCall, ApiError>>,
 ) -> Vec<Result<TransactionId, ApiError>> {
     let mut valid_calls = Vec::with_capacity(calls.len());
+    // Move the valid calls to `valid_calls`. `validations` keeps each error at its position.
     let validations: Vec<_> =
         calls.into_iter().map(|result| result.map(|it| valid_calls.push(it.call))).collect();
     let sent =

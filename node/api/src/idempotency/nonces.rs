@@ -31,7 +31,7 @@ pub(super) const COMMAND_POSITION: u16 = u16::MAX;
 #[derive(Clone, Copy)]
 pub(super) struct Nonces([u8; DIGEST_BYTES]);
 
-/// The calls of a request that the node has executed.
+/// The calls of one request that are in the blocks which this node has executed.
 pub(super) struct ExecutedCalls {
     /// The transactions, by the positions of their calls.
     pub(super) calls: BTreeMap<u16, TransactionId>,
@@ -49,7 +49,7 @@ impl Nonces {
         ))
     }
 
-    /// Returns the nonce of the call at a position.
+    /// Returns the nonce of the call at `position` within the request.
     pub(super) fn at(&self, position: u16) -> Nonce {
         let nonce = [&self.0[..], &position.to_be_bytes(), &MARKER].concat();
         nonce.try_into().expect("the parts have 16 bytes")

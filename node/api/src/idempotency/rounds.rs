@@ -1,6 +1,7 @@
 //! Sends the calls of a request that has an idempotency key, or that keeps a stored consent. The
 //! calls go out in rounds, because a call's expected version and consent can depend on the outcome
-//! of an earlier call.
+//! of an earlier call. An amendment that omits `consent` (the holder's consent to benefits abroad)
+//! keeps the stored value.
 //!
 //! Each round first reads the current versions, and then searches the ledger for the idempotency
 //! key. If another attempt has been executed by then, the lookup finds it. Otherwise both attempts
@@ -98,10 +99,10 @@ impl Rounds<'_> {
             if !(needs_outcome || self.client_waits && round.iter().all(UnsentCall::is_guarded)) {
                 break;
             }
-            let (to_retry, is_final) = self.await_outcomes(round, &mut results).await;
+            let (to_retry, are_outcomes_final) = self.await_outcomes(round, &mut results).await;
             unsent = to_retry.into_iter().chain(deferred).collect();
             unsent.sort_by_key(|it| it.position);
-            if !is_final || Instant::now() >= self.deadline {
+            if !are_outcomes_final || Instant::now() >= self.deadline {
                 let detail = "the time ran out before the node could submit this change after the preceding one";
                 let error = ApiError::new(codes::REQUEST_TIMEOUT, detail).retryable();
                 results.extend(unsent.iter().map(|call| (call.position, Err(error.clone()))));
@@ -194,13 +195,13 @@ impl Rounds<'_> {
         }
         let mut to_retry = Vec::new();
         for call in round {
-            let is_stale = match &results[&call.position] {
+            let has_version_conflict = match &results[&call.position] {
                 Ok(id) => views.get(id).is_some_and(is_version_conflict),
                 Err(error) => error.problem().code == codes::NOT_NEWEST,
             };
             if let Some(id) = executed.get(&call.position) {
                 results.insert(call.position, Ok(*id));
-            } else if is_stale && call.change_needing_version().is_some() {
+            } else if has_version_conflict && call.change_needing_version().is_some() {
                 to_retry.push(call);
             }
         }

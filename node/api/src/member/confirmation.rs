@@ -32,12 +32,12 @@ pub(crate) fn is_replicated(path: &str) -> bool {
 }
 
 impl Shared {
-    /// Returns the replication of the channel `main`, whose store has the accounts.
+    /// Returns the handle that replicates the member store of `main`, which has the accounts.
     pub(crate) fn account_siblings(&self) -> Siblings {
         self.channel_registry.main().map_or_else(|| self.siblings.clone(), |it| it.siblings.clone())
     }
 
-    /// Returns the replication of the store that a request changes, if it changes one.
+    /// Returns the handle that replicates the member store that a request changes, if any.
     pub(crate) fn siblings_affected_by(&self, request: &Request) -> Option<Siblings> {
         let route = request.extensions().get::<MatchedPath>()?.as_str();
         let path = &route[route.rfind("/v1/")?..];

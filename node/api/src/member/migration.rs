@@ -73,8 +73,9 @@ impl MemberStore {
         content.map_or(Ok(()), |content| self.import(path, section, &convert(content)))
     }
 
-    /// Stores the values of an old file, and removes that file. The values get the earliest time,
-    /// so that an old backup or a late upgrade cannot undo a later decision.
+    /// Stores the values of an old file, and removes that file. The values get the timestamp 0, so
+    /// every other write of the same key wins. An old backup or a late upgrade therefore cannot
+    /// undo a later decision.
     fn import(&self, path: &Path, section: &str, values: &Values) -> Result<(), StoreError> {
         let entries = values.iter().map(|(key, value)| Entry::new(key, Some(value), 0));
         self.merge(section, entries.collect())?;

@@ -16,7 +16,8 @@ use super::{Siblings, StoreError, decode, with_prefix};
 
 pub(super) const SECTION: &str = "nodes";
 
-/// A sibling is reported if this node has not had all of its changes for this long.
+/// A sibling counts as unreachable once this much time has passed since this node last had all of
+/// that sibling's changes.
 const UNREACHABLE_AFTER: Duration = Duration::from_secs(15);
 
 /// Maximum number of accounts that a problem names for one node.
@@ -81,7 +82,7 @@ impl Siblings {
         })
     }
 
-    /// Records that a sibling does not understand updates.
+    /// Records that a sibling runs release 0.5 or earlier, which has no member store.
     ///
     /// # Errors
     /// If the store cannot be written.

@@ -6,8 +6,8 @@ use precinto_protocol::{aeo::DAY_MS, hash::tagged};
 use serde::{Deserialize, Serialize, de::DeserializeOwned};
 use serde_json::Value;
 
-/// A section keeps this many deletion markers permanently. In practice, only dismissed notices
-/// leave more.
+/// Deletion markers do not expire while a section has at most this many. In practice, only
+/// dismissed notices leave more.
 const PERMANENT_MARKERS: usize = 10_000;
 
 /// Lifetime of the deletion markers in a section that has more than [`PERMANENT_MARKERS`]. A
@@ -34,7 +34,7 @@ impl Entry {
         Entry { id: id_of(key), time_ms, content: value.map(|it| (key.to_owned(), it.clone())) }
     }
 
-    /// Whether the id belongs to the key, and a later write remains possible.
+    /// Whether the id belongs to the key, and the time is low enough for a later write to exceed.
     pub(super) fn is_valid(&self) -> bool {
         self.time_ms < u64::MAX / 2
             && self.content.as_ref().is_none_or(|(key, _)| id_of(key) == self.id)
@@ -48,6 +48,7 @@ fn id_of(key: &str) -> String {
 /// An entry without its value.
 #[derive(Clone)]
 struct Version {
+    /// `None` in a deletion marker.
     key: Option<String>,
     time_ms: u64,
     /// The position of the entry among all that this process has loaded, written or received.

@@ -52,7 +52,7 @@ pub(super) struct State {
 /// The progress of the replication with one sibling.
 #[derive(Clone, Copy)]
 pub(super) struct Link {
-    /// The sibling's run, to which `received` and `confirmed` refer.
+    /// The random id of the sibling's process, to which `received` and `confirmed` refer.
     pub(super) run: u64,
     /// This node has the sibling's entries up to this sequence number of the sibling.
     pub(super) received: u64,
@@ -62,7 +62,8 @@ pub(super) struct Link {
     pub(super) failed: Option<u64>,
     /// The last time at which this node had all of the sibling's entries.
     pub(super) complete_at: Option<Instant>,
-    /// The last time at which the sibling reported being ready, or else the creation of the link.
+    /// The last time at which the sibling reported being up to date with the ledger. Initially, the
+    /// time at which the link was created.
     pub(super) ready_at: Instant,
 }
 

@@ -28,7 +28,7 @@ const MAX_SECTION_BYTES: usize = 64 << 20;
 /// Maximum size of all sections, which the node holds in memory.
 const MAX_STORE_BYTES: usize = 512 << 20;
 
-/// A page ends with the entry that brings it to this size.
+/// Target size of a [`Page`]. The entry that reaches or exceeds this size is the page's last.
 const PAGE_BYTES: usize = 256 << 10;
 
 /// Maximum number of entries in a page.
@@ -229,8 +229,8 @@ impl MemberStore {
         Ok(())
     }
 
-    /// Whether a section may grow to `bytes`. Other sections never keep the accounts from growing,
-    /// because a revocation must remain possible.
+    /// Whether a section may grow to `bytes`. The section of the accounts is exempt from
+    /// [`MAX_STORE_BYTES`], because a revocation must remain possible when the store is full.
     fn has_capacity(&self, name: &str, bytes: usize) -> bool {
         let sections = self.0.sections.read();
         let other_sections = sections.iter().filter(|(other_name, _)| *other_name != name);

@@ -69,6 +69,7 @@ impl Node {
         self.accounts.authenticate(token, false).is_some()
     }
 
+    /// Sends one update, and returns whether `other` then considers the two stores equal.
     fn send_to(&self, other: &Node) -> bool {
         let update = self.siblings.update_for(other.siblings.node).unwrap();
         other.siblings.receive(self.siblings.node, &update).unwrap()
@@ -144,12 +145,12 @@ async fn run_steps(steps: Vec<(usize, Step)>) {
     let (copy, first_token) = account("risk");
     let mut nodes = [0, 1, 2].map(|id| Node::new(id, std::slice::from_ref(&copy)));
     let mut tokens = vec![first_token];
-    // The tokens of whose revocation each node must know.
+    // For each node, the tokens that it must know to be revoked.
     let mut revoked: [BTreeSet<String>; 3] = Default::default();
     let mut backups = nodes.each_ref().map(|node| (node.backup(), BTreeSet::new()));
     let mut sent = Vec::new();
-    let healing = [0, 1, 0].map(|index| (index, Step::Synchronize { distance: 1 }));
-    for (index, step) in steps.into_iter().chain(healing) {
+    let final_synchronizations = [0, 1, 0].map(|index| (index, Step::Synchronize { distance: 1 }));
+    for (index, step) in steps.into_iter().chain(final_synchronizations) {
         let node = &nodes[index];
         match step {
             Step::Write { key, value } => edit(&node.siblings.store, |values| {

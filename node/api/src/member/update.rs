@@ -28,12 +28,13 @@ use crate::{
 /// Maximum number of changes in one line of the audit trail, whose lines have a limited length.
 const CHANGES_PER_LINE: usize = 10;
 
-/// A received entry may be a thousand years ahead. No wrong clock gets that far, and a later write
-/// of the key always remains possible.
+/// Limit on how far a received entry's time may be in the future: a thousand years. No wrong clock
+/// gets that far, and a later write of the key always remains possible.
 const MAX_TIME_AHEAD_MS: u64 = 1000 * 365 * DAY_MS;
 
 #[derive(Serialize, Deserialize)]
 struct Update {
+    /// The sender's *run*: a random id of its process, which changes at every restart.
     sender_run: u64,
     /// Whether the sender is up to date with the ledger.
     is_ready: bool,
@@ -83,7 +84,7 @@ impl Siblings {
             }
             audit_result?;
         }
-        let mut is_equal = false;
+        let mut are_in_sync = false;
         self.state.send_modify(|state| {
             let Some(link) = state.links.get_mut(&sender) else { return };
             if link.run != update.sender_run {
@@ -102,14 +103,14 @@ impl Siblings {
             if is_contiguous && is_last {
                 link.complete_at = Some(Instant::now());
                 state.awaited.remove(&sender);
-                is_equal = link.confirmed >= self.store.sequence();
+                are_in_sync = link.confirmed >= self.store.sequence();
             }
             if update.is_ready {
                 link.ready_at = Instant::now();
             }
             link.failed = None;
         });
-        Ok(is_equal)
+        Ok(are_in_sync)
     }
 
     /// Records the decisions that `entries` would change at this node. Accounts and webhooks grant
@@ -145,8 +146,8 @@ impl Siblings {
     }
 }
 
-/// Rejects the entries that only a compromised sibling sends: the deletion of a revocation, and a
-/// write so late that nobody could replace it.
+/// Returns false for the entries that only a compromised sibling sends: the deletion of a
+/// revocation, and a write dated so far in the future that nobody could replace it.
 fn is_acceptable(section: &Section, entry: &Entry) -> bool {
     (entry.content.is_some() || !is_revocation(section, entry))
         && entry.time_ms < now_ms() + MAX_TIME_AHEAD_MS

@@ -50,7 +50,7 @@ pub struct ResultsQuery {
     pub after: Option<String>,
     /// Maximum number of results.
     pub limit: usize,
-    /// Whether documents are left out.
+    /// Whether the page omits the documents, so that each `TrainingResult::document` is `None`.
     pub omits_documents: bool,
 }
 
@@ -160,7 +160,7 @@ pub struct ScoreDetails {
     pub at_stake: Option<MoneyAtStake>,
     /// Fields that the model relies on, but that are missing from at least one line.
     pub absent_fields: Vec<&'static str>,
-    /// Fields that are stated, but cannot be compared with earlier control results.
+    /// Fields that the declaration has, but that cannot be compared with earlier control results.
     pub unchecked_fields: Vec<&'static str>,
     /// Whether the hit rates include controls dated after the declaration.
     pub uses_later_results: bool,

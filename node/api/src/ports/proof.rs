@@ -191,16 +191,16 @@ pub(crate) async fn query_proof_response(
     Ok(file_response(name, file))
 }
 
-/// Proves `claims` and the records behind `details`. Returns the bundle, and the details that the
-/// bundle supports.
+/// Proves `claims` and the records from which `details` are disclosed. Returns the bundle, and the
+/// details that match a record version in the bundle.
 pub(crate) async fn prove_with_details(
     node: &dyn NodePort,
     format: ProofParam,
     mut claims: Vec<ProofOf>,
     details: Vec<(ProofOf, Disclosure)>,
 ) -> Result<(ProofBundle, Vec<Disclosure>), ApiError> {
-    let (records, mut details): (Vec<_>, Vec<_>) = details.into_iter().unzip();
-    claims.extend(records);
+    let (record_claims, mut details): (Vec<_>, Vec<_>) = details.into_iter().unzip();
+    claims.extend(record_claims);
     let bundle = build_bundle(node, format, claims).await?;
     Details::retain_listed(&mut details, &bundle);
     Ok((bundle, details))

@@ -38,7 +38,7 @@ use crate::{
 /// The HTTP API's access to private records, for types with a notarizing
 /// [`contract`](precinto_records::contract).
 pub trait RecordsPort: Send + Sync + 'static {
-    /// Validates documents and compares each with its record; nothing is filed.
+    /// Validates documents, and compares each with the existing record, if any. Nothing is filed.
     fn check(
         &self,
         record_type: RecordType,
@@ -198,8 +198,8 @@ pub trait RecordsPort: Send + Sync + 'static {
         editions: [u16; 2],
     ) -> PortFuture<'_, Arc<Correlation>>;
 
-    /// Returns the other members that can fetch a file as a common table, or as a table of the
-    /// node's member.
+    /// Returns the other members that can fetch a table's file. `common` is true for a common
+    /// table, and false for a table of the node's member.
     fn table_receivers(&self, file: Hash, common: bool) -> PortFuture<'_, TableReceivers>;
 
     /// Stores and notarizes the `reference-table` record that describes a table version. The node
@@ -444,7 +444,7 @@ pub struct RecordPage {
     pub records: Vec<StoredRecord>,
     /// Cursor of the next page; `None` after the last.
     pub next: Option<String>,
-    /// Records that fit the query but are not shared for its purpose.
+    /// Number of records that match the query but are not shared for its purpose.
     pub excluded_count: u64,
     /// On the first page: the point from which a later query lists all further changes.
     pub resume: Option<ChangedSince>,

@@ -271,7 +271,7 @@ pub struct TransactionFilter {
     pub member: Option<MemberId>,
     /// Only calls of this contract.
     pub contract: Option<String>,
-    /// Only committed transactions, or only rejected ones.
+    /// `Some(true)` selects only committed transactions, and `Some(false)` only rejected ones.
     pub committed: Option<bool>,
     /// Earliest ledger time, Unix time in milliseconds.
     pub from_ms: u64,

@@ -12,7 +12,8 @@ use utoipa::ToSchema;
 pub struct Submission {
     /// The document as it would be stored.
     pub document: String,
-    /// The version that must be the newest, 0 if the record must be new; `None` for any version.
+    /// The version that must be the newest for the filing to succeed. `Some(0)` requires that the
+    /// record does not exist yet, and `None` sets no condition.
     pub follows: Option<u32>,
     /// The document as its author wrote it, if the node has filled in fields.
     original_text: Option<String>,

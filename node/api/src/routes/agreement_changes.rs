@@ -111,6 +111,7 @@ fn share_changes(old: &Share, new: &Share) -> Vec<TermChange> {
 /// unless the parties chose to share them.
 fn with_photos_as_field(share: &Share) -> Share {
     let mut share = share.clone();
+    // `take_photos` removes the marker that shares photos, and returns whether it was present.
     if !share.take_photos()
         && share.record_type == RecordType::ControlResult
         && !share.withholds(Share::PHOTOS)

@@ -188,14 +188,15 @@ async fn read_subjects(state: &AppState, list: Option<&str>) -> Result<Vec<Strin
     }
     let mut subjects = Vec::new();
     for text in texts {
-        let is_id = [32, 64].contains(&text.len()) && text.bytes().all(|it| it.is_ascii_hexdigit());
+        let is_record_id_or_tag =
+            [32, 64].contains(&text.len()) && text.bytes().all(|it| it.is_ascii_hexdigit());
         match text.split_once('/') {
             Some((member, number)) => {
                 check_member(&*state.node, "subject", Some(member)).await?;
                 let number = normalize_number(number).ok_or_else(invalid)?;
                 subjects.push(format!("{member}/{number}"));
             }
-            None if is_id => subjects.push(text.to_ascii_lowercase()),
+            None if is_record_id_or_tag => subjects.push(text.to_ascii_lowercase()),
             None => return Err(invalid()),
         }
     }

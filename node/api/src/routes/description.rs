@@ -50,12 +50,13 @@ pub(super) fn complete(document: &mut OpenApi) {
         .content("application/problem+json", Content::new(Some(Ref::from_schema_name("Problem"))))
         .build();
     let named_schemas = &mut document.components.get_or_insert_with(Default::default).schemas;
-    let original = named_schemas.clone();
-    let resolve =
-        |reference: &Ref| match original.get(reference.ref_location.rsplit('/').next()?)? {
-            RefOr::T(Schema::Object(object)) => Some(object.clone()),
-            _ => None,
-        };
+    let unmodified_schemas = named_schemas.clone();
+    let resolve = |reference: &Ref| match unmodified_schemas
+        .get(reference.ref_location.rsplit('/').next()?)?
+    {
+        RefOr::T(Schema::Object(object)) => Some(object.clone()),
+        _ => None,
+    };
     named_schemas.values_mut().for_each(|it| rewrite(it, &resolve));
     for (template, path) in &mut document.paths.paths {
         if confirmation::is_replicated(template) {
@@ -85,7 +86,7 @@ pub(super) fn complete(document: &mut OpenApi) {
     }
 }
 
-/// Returns the value, unless it is a reference.
+/// Returns the value if it is defined inline, and `None` if it is a `$ref` to another definition.
 pub(super) fn inline<T>(ref_or_value: &mut RefOr<T>) -> Option<&mut T> {
     if let RefOr::T(value) = ref_or_value { Some(value) } else { None }
 }

@@ -193,12 +193,12 @@ fn compare(main: &Keys, channel_keys: &Keys, name: &str, member: &str) -> Vec<Ch
     };
     let is_admin = |identity: &&Identity| identity.roles.contains(&Role::Admin);
     let valid_keys = || channel_keys.identities.iter().filter(|identity| is_valid(identity));
-    let ended_keys: Vec<_> = valid_keys()
+    let keys_ended_in_main: Vec<_> = valid_keys()
         .filter(|identity| main.find_same_key(identity).is_some_and(|in_main| !is_valid(in_main)))
         .collect();
     // A revoked or expired admin key may have enrolled other keys. All admin keys must then be
     // replaced, unless one of them is also valid in `main`.
-    let mut must_replace_admins = ended_keys.iter().any(is_admin)
+    let mut must_replace_admins = keys_ended_in_main.iter().any(is_admin)
         && !valid_keys()
             .filter(is_admin)
             .any(|identity| main.find_same_key(identity).is_some_and(is_valid));
@@ -221,7 +221,7 @@ fn compare(main: &Keys, channel_keys: &Keys, name: &str, member: &str) -> Vec<Ch
             admins_replaced |= std::mem::take(&mut must_replace_admins);
         }
     }
-    for key in ended_keys {
+    for key in keys_ended_in_main {
         let id = KeyId::of(&key.public_key);
         let message =
             format!("key {id} of {member} is still valid, but revoked or expired in main");

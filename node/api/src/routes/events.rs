@@ -282,11 +282,11 @@ enum StreamEnd {
     Slow,
     /// The client's session or token has ended.
     LoggedOut,
-    /// The node stops.
+    /// The node is shutting down.
     Stopping,
     /// The node is cut off.
     CutOff,
-    /// The node failed.
+    /// The node could not read the events.
     Failed(NodeError),
 }
 

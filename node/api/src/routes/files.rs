@@ -64,6 +64,7 @@ pub(super) fn check_uploader(caller: &Caller) -> Result<(), ApiError> {
         .any(|role| caller.roles().contains(role))
     {
         true => Ok(()),
+        // An annotator may upload too. Any other caller gets the error for that role.
         false => caller.require(Role::Annotator),
     }
 }

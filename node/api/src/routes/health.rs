@@ -106,6 +106,7 @@ pub(crate) async fn ready(State(app): State<AppState>) -> (StatusCode, Json<Read
     responses((status = 200, description = "Metrics", body = String, content_type = "text/plain")),
 )]
 pub(crate) async fn metrics(State(state): State<AppState>) -> Result<Response, ApiError> {
+    // Update the gauges of the present problems before the metrics are gathered.
     state
         .metrics
         .problems(&Vec::from_iter(problems::detect_all(&state).await.iter().map(|it| it.kind)));

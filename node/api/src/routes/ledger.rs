@@ -74,6 +74,7 @@ fn extract_hashes(args: &[u8]) -> Vec<String> {
     let mut decoder = Decoder::new(args);
     let mut hashes = Vec::new();
     while hashes.len() < MAX_PAGE as usize {
+        // Read only the header of an array or a map, so that the loop visits its elements next.
         let next_item = match decoder.datatype() {
             Ok(Type::Array) => decoder.array().map(|_| None),
             Ok(Type::Map) => decoder.map().map(|_| None),

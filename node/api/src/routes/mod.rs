@@ -1,7 +1,7 @@
 //! The router and the OpenAPI document. Each resource has a module of handlers, which are
 //! registered here in one of these groups:
 //!
-//! * `record_routes` are audited: the handler must call `ReadAudit::record`.
+//! * `audited_routes` enter the audit trail: the handler must call `ReadAudit::record`.
 //! * `write_routes` are refused under overload.
 //! * `import_routes` take large bodies.
 //! * `account_routes` are all others that need a token.
@@ -122,7 +122,7 @@ impl Modify for BearerToken {
 
 /// Authenticated routes that return data from the ledger, the vault or the audit trail, or erase a
 /// record. Each request adds an entry to the audit trail.
-fn record_routes() -> OpenApiRouter<AppState> {
+fn audited_routes() -> OpenApiRouter<AppState> {
     OpenApiRouter::default()
         .routes(routes!(exchange::holders))
         .routes(routes!(exchange::told))
@@ -355,7 +355,7 @@ pub fn openapi() -> utoipa::openapi::OpenApi {
     let mut document = OpenApiRouter::<AppState>::with_openapi(Document::openapi())
         .merge(write_routes())
         .merge(account_routes())
-        .merge(record_routes())
+        .merge(audited_routes())
         .merge(import_routes())
         .merge(login_routes())
         .merge(metrics_routes())
@@ -380,11 +380,11 @@ pub(crate) fn build_router(state: AppState, tlog_open: bool) -> Router {
     };
     let writes: Router<AppState> = write_routes().into();
     let writes = writes.route_layer(from_fn_with_state(state.clone(), for_writer));
-    let records = Router::from(record_routes()).merge(audited_tlog);
+    let audited = Router::from(audited_routes()).merge(audited_tlog);
     let previews =
         Router::from(import_routes()).route_layer(from_fn_with_state(state.clone(), for_preview));
-    let records =
-        records.route_layer(from_fn_with_state(state.clone(), for_reader)).merge(previews);
+    let audited =
+        audited.route_layer(from_fn_with_state(state.clone(), for_reader)).merge(previews);
     let accounts = Router::from(account_routes())
         .merge(authenticated_tlog)
         .route("/v1/openapi.json", axum::routing::get(|| async { Json(&*DOCUMENT) }))
@@ -401,7 +401,7 @@ pub(crate) fn build_router(state: AppState, tlog_open: bool) -> Router {
     health_checks
         .merge(writes)
         .merge(accounts)
-        .merge(records)
+        .merge(audited)
         .merge(anonymous)
         .fallback(unknown_path)
         .method_not_allowed_fallback(method_not_allowed)

@@ -141,11 +141,12 @@ pub(super) fn detect_without_ledger(channel: &Shared) -> BTreeMap<Code, String> 
     );
     // Misconduct by this node is reported above as `Convicted`. Add `Misconduct` only if the list
     // includes another node.
-    let accused: Vec<_> = health.misconduct.iter().map(|it| format!("node {it}")).collect();
+    let misbehaving_nodes: Vec<_> =
+        health.misconduct.iter().map(|it| format!("node {it}")).collect();
     add(
         Code::Misconduct,
-        accused.len() > usize::from(health.convicted),
-        format!("misconduct is proven for {}", accused.join(", ")),
+        misbehaving_nodes.len() > usize::from(health.convicted),
+        format!("misconduct is proven for {}", misbehaving_nodes.join(", ")),
     );
     if let Some(detail) = channel.webhooks.problem() {
         add(Code::Webhook, true, detail);
@@ -208,11 +209,11 @@ async fn add_from_ledgers(app: &AppState, problems: &mut Vec<NodeProblem>) -> Re
         );
     }
     let Some(main) = app.channel_registry.main() else { return Ok(()) };
-    let is_main = main.node.channel() == app.node.channel();
+    let is_request_for_main = main.node.channel() == app.node.channel();
     for (name, channel) in app.additional_channels() {
         let Some(channel) = channel else {
             let cause = app.channels.borrow().get(&name).and_then(|it| it.clone().err());
-            if is_main {
+            if is_request_for_main {
                 add(
                     Code::ChannelStopped,
                     Some(&name),
@@ -222,10 +223,10 @@ async fn add_from_ledgers(app: &AppState, problems: &mut Vec<NodeProblem>) -> Re
             }
             continue;
         };
-        if !is_main && channel.node.channel() != app.node.channel() {
+        if !is_request_for_main && channel.node.channel() != app.node.channel() {
             continue;
         }
-        let channel_name = is_main.then_some(name.as_str());
+        let channel_name = is_request_for_main.then_some(name.as_str());
         let configuration = channel.governance.state().await?.configuration;
         for former in main
             .node
@@ -242,8 +243,9 @@ async fn add_from_ledgers(app: &AppState, problems: &mut Vec<NodeProblem>) -> Re
                 removal_commands(&name, &configuration, &former.member.id),
             );
         }
-        if is_main {
+        if is_request_for_main {
             let mut channel_problems = detect_without_ledger(&channel);
+            // All channels share one audit trail, so `main` has already listed this problem.
             channel_problems.remove(&Code::AuditUnavailable);
             channel_problems.extend(
                 unfinished_upgrade(&channel).await?.map(|it| (Code::UpgradeUnfinished, it)),
@@ -258,7 +260,7 @@ async fn add_from_ledgers(app: &AppState, problems: &mut Vec<NodeProblem>) -> Re
             }
         }
     }
-    if is_main {
+    if is_request_for_main {
         let differences = differences::find_for_member(app, &main, &app.node.member()).await;
         for difference in differences.into_iter().filter(|it| it.code != differences::NOT_COMPARED)
         {

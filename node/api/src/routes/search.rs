@@ -261,7 +261,8 @@ impl OperatorHit {
         removals: &Removals,
         member: &str,
     ) -> OperatorHit {
-        // A search is about the present, so every recorded removal applies.
+        // A search is about the present, so all recorded `removals` (former members and
+        // withholdings) apply.
         let latest = aeo::AsOf { effective_ms: u64::MAX, recorded_ms: u64::MAX };
         let (standing, _) = removals.authorization(&hit, latest);
         let withheld = withholdings::in_force(removals, &hit, &[], [], member, latest);
@@ -311,7 +312,7 @@ struct Search<'a> {
     number: Option<String>,
     /// The head office's CNPJ (Brazilian tax number), if the text can be the root of a CNPJ.
     head_office_cnpj: Option<String>,
-    /// The authorizations with a similar name.
+    /// The issuer and the number of each authorization whose holder's name resembles the text.
     similar: Vec<(MemberId, String)>,
     limit: usize,
     members: Vec<MemberId>,
@@ -332,12 +333,12 @@ impl Search<'_> {
         }
         let head_office_cnpj = self.head_office_cnpj.clone().map(|it| (Scheme::BrCnpj, it));
         let identifiers = self.identifiers.iter().cloned().chain(head_office_cnpj).collect();
-        let (mut keys, has_names) =
+        let (mut keys, is_name_index_ready) =
             firms::find_authorization_keys(self.state, self.caller, identifiers).await?;
         if may_read(self.state, self.caller, RecordType::Aeo).await {
             let name_matches = self.state.search.find_names(self.text.into(), self.limit).await?;
             self.more |= name_matches.has_more;
-            self.indexing |= name_matches.indexing || !has_names;
+            self.indexing |= name_matches.indexing || !is_name_index_ready;
             self.similar = name_matches.similar;
             keys.extend(name_matches.authorizations);
         } else {
@@ -413,8 +414,8 @@ impl Search<'_> {
                     self.indexing = true
                 }
                 expansion => {
-                    let (identifiers, has_unknown) = expansion?;
-                    self.unknown_identifiers |= has_unknown;
+                    let (identifiers, has_unknown_identifiers) = expansion?;
+                    self.unknown_identifiers |= has_unknown_identifiers;
                     return Ok(identifiers);
                 }
             }

@@ -132,7 +132,7 @@ pub(super) fn session_cookie_response(
     (cookie, Json(WhoAnswer::new(state, &session.login))).into_response()
 }
 
-/// Records a login in the audit trail, or ends the session if that fails.
+/// Records a login in the audit trail. If the trail cannot be written, ends the new session.
 pub(super) fn record_login(
     state: &AppState,
     session: NewSession,

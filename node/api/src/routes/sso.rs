@@ -30,7 +30,7 @@ use crate::{
 };
 
 /// Maximum number of groups to log when a login is refused because the person has no role.
-const LOGGED_GROUPS: usize = 20;
+const MAX_LOGGED_GROUPS: usize = 20;
 
 /// The data for a login page: the node's single sign-on settings, and its member.
 #[derive(Serialize, ToSchema)]
@@ -92,7 +92,8 @@ pub(crate) async fn show(State(state): State<AppState>) -> Json<SsoAnswer> {
     // form.
     let members = state.node.members().await.unwrap_or_default();
     let node_member = members.into_iter().find(|it| it.id == state.node.member());
-    let has_login = state.accounts.list().iter().any(|it| it.has_password() && !it.is_disabled());
+    let has_password_account =
+        state.accounts.list().iter().any(|it| it.has_password() && !it.is_disabled());
     Json(SsoAnswer {
         enabled: settings.is_some(),
         name: settings.map(|it| it.name.clone()),
@@ -102,7 +103,7 @@ pub(crate) async fn show(State(state): State<AppState>) -> Json<SsoAnswer> {
             name: it.name,
             country: it.country,
         }),
-        needs_first_login: settings.is_none() && !has_login,
+        needs_first_login: settings.is_none() && !has_password_account,
     })
 }
 
@@ -250,7 +251,7 @@ fn no_role_error(sso: &Sso, person: &Person) -> ApiError {
         ),
         None => format!("the identity provider did not send the claim {claim:?}"),
     };
-    let groups: Vec<_> = person.groups.iter().flatten().take(LOGGED_GROUPS).collect();
+    let groups: Vec<_> = person.groups.iter().flatten().take(MAX_LOGGED_GROUPS).collect();
     let subject = person.identity.subject.as_str();
     tracing::warn!(subject, ?groups, "single sign-on refused: {detail}");
     ApiError::new(codes::SSO_NO_ROLE, detail)

@@ -37,6 +37,7 @@ pub(super) async fn publish(
     call: OfficerCall,
 ) -> CommandResult {
     match records_port.table_receivers(version.edition.digest, is_common).await? {
+        // Only this case continues below, where the missing record is created.
         Err(TableObstacle::NoRecord) => {}
         Err(TableObstacle::PrivateFile) if is_common => {
             let rule = "is that of a private record's file or of a partner's table, which cannot become a common table";

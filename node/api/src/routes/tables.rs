@@ -254,8 +254,8 @@ pub(crate) async fn in_force(
         let InForceQuery { owner: owner_id, day, known_ms, .. } = query;
         let components = vec![HISTORY.to_vec(), owner_id.into(), name.clone().into()];
         let claims = vec![ProofOf::Records { contract: CONTRACT.into(), components }];
-        let today_ms = AsOf::newest(&*node).await?.now_ms();
-        let effective_ms = day.map(|it| it.end_ms() - 1).or(known_ms.map(|_| today_ms));
+        let current_time_ms = AsOf::newest(&*node).await?.now_ms();
+        let effective_ms = day.map(|it| it.end_ms() - 1).or(known_ms.map(|_| current_time_ms));
         let as_of = effective_ms.map(|effective_ms| precinto_protocol::aeo::AsOf {
             effective_ms,
             recorded_ms: known_ms.unwrap_or(u64::MAX),

@@ -275,6 +275,7 @@ pub(crate) async fn list(
     let names =
         Names::read(&state, &caller, params.names, authorization_keys.into_iter().collect()).await;
     audit.record(names.extend_audit_params(audit_params), None, transactions.len())?;
+    // Report the reads to the records' owners. If that fails, respond without the names.
     let names = names.report_reads_or_clear(&state, &caller).await;
     for subject in transactions.iter_mut().filter_map(|it| it.subject.as_mut()) {
         let details =

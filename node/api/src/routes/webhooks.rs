@@ -226,6 +226,7 @@ pub(crate) async fn rotate(
             format!("must be at most {MAX_OVERLAP_HOURS}"),
         ));
     }
+    // A copy of the id, for the field `webhook` of the log line.
     let webhook = id.clone();
     let previous_until_ms = now_ms() + u64::from(hours) * 3_600_000;
     let secret = run_blocking(move || state.webhooks.rotate_secret(&id, previous_until_ms)).await?;

@@ -30,7 +30,7 @@ const FAILURE_HINT: &str =
 /// The result of a job.
 #[derive(PartialEq, Eq, Debug)]
 pub(super) enum Outcome {
-    /// The job registered a model with this name.
+    /// The job added a model with this name, such as `risk/1`, to the member's model registry.
     Registered(String),
     Failed(TrainingError),
     Cancelled,

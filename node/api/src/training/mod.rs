@@ -176,13 +176,13 @@ pub(crate) async fn start(
                 std::future::pending::<()>().await;
             }
         };
-        let report = |progress| job.send_modify(|it| it.progress = progress);
+        let on_progress = |progress| job.send_modify(|it| it.progress = progress);
         let command = child::command(&options);
         let access_line = gate.access_line();
         let outcome = tokio::select! {
-            outcome = child::run(command, &access_line, TRAINING_TIMEOUT, cancelled, report) => outcome,
-            // The condition is never true, so this wait ends only when the sender of heights is
-            // dropped.
+            outcome = child::run(command, &access_line, TRAINING_TIMEOUT, cancelled, on_progress) => outcome,
+            // The condition is never true, so this wait ends only when the node or its channel
+            // stops, which closes `heights`.
             _ = heights.wait_for(|_| false) => Outcome::failed("the node or its channel has stopped"),
             () = gate.serve() => unreachable!("a gate serves until it is dropped"),
         };

@@ -53,7 +53,7 @@ pub(crate) struct DeliveryState {
     pub(crate) failures: u32,
     /// Description of the last of these failures.
     pub(crate) problem: Option<String>,
-    /// Time of the first failure caused by the receiver since the last successful delivery.
+    /// Time of the first call of `record_receiver_failure` since the last successful delivery.
     pub(super) receiver_failing_since: Option<Instant>,
 }
 
@@ -76,7 +76,8 @@ impl Progress {
         state.problem = Some(problem);
     }
 
-    /// Records a failure of the receiver.
+    /// Records a failure, and starts `receiver_failing_since` if it is not set. Also used while the
+    /// next events wait for a sibling, because the receiver misses changes then too.
     pub(super) fn record_receiver_failure(&self, problem: String) {
         self.record_failure(problem);
         self.0.lock().receiver_failing_since.get_or_insert_with(Instant::now);
@@ -171,7 +172,8 @@ impl Delivery {
                 Err(error) if error.code == codes::HISTORY_NOT_HELD => {
                     match self.await_history().await {
                         Ok(None) => {}
-                        // The owner may have these events, and must not find them skipped.
+                        // The sibling that owns the webhook may have these events. Keep the cursor,
+                        // so that the sibling can still deliver them.
                         Ok(Some(_)) if self.siblings.active().contains(&self.webhook.owner) => {
                             self.progress.record_receiver_failure(format!(
                                 "this node lacks the next events; start node {}",

@@ -93,6 +93,7 @@ impl Webhooks {
     }
 
     /// Adds a webhook. Its deliveries start at `from`, or by default at the next block.
+    /// `received` selects the arrivals of private records as its source.
     pub(crate) fn add(
         &self,
         url: reqwest::Url,

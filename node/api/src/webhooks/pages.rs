@@ -35,6 +35,7 @@ impl Delivery {
         heights: watch::Receiver<u64>,
     ) -> Result<(), Gone> {
         let mut cursor = None;
+        // This tests only that `heights` is still open, not that the height has changed.
         while heights.has_changed().is_ok() {
             let delivery_id = format!("feed-{}", hex::encode(signature::random::<16>()));
             match self.read_page(feed, trail, cursor.as_deref(), &delivery_id).await {

@@ -38,6 +38,7 @@ struct NodeProgress {
     cursor: Cursor,
     #[serde(default, with = "cursor_text::optional")]
     sending_until: Option<Cursor>,
+    /// The time at which the receiver returned 410 Gone, which disables the webhook.
     gone_ms: Option<u64>,
 }
 
@@ -127,6 +128,8 @@ fn read(values: &Values, id: &str, node: NodeId) -> Option<Webhook> {
     let owner = decode(values, &format!("{id}/owner")).unwrap_or(created.creator);
     let mut by_node = with_prefix::<NodeProgress>(values, &format!("{id}/progress/"));
     let gone_ms = by_node.values().find_map(|progress| progress.gone_ms);
+    // Only ledger events have the same positions at all nodes. For any other webhook, only the
+    // progress of its owner node counts.
     if !created.has_ledger_events() {
         by_node.retain(|other_node, _| *other_node == owner.to_string());
     }

@@ -85,9 +85,10 @@ impl Tasks {
 
     /// Returns the node that delivers a webhook now.
     ///
-    /// Any node can continue with the ledger's events. The feed moves only once its node is
-    /// retired, because two senders would interleave their resets. Arrivals never move, because
-    /// each node numbers its own.
+    /// Any of the member's nodes can take over a webhook for ledger events. A webhook for the feed
+    /// is taken over only once its own node is retired, because two senders would interleave their
+    /// resets. A webhook for received records is never taken over, because each node numbers its
+    /// arrivals separately.
     pub(super) fn sender_of(&self, webhook: &Webhook) -> Option<NodeId> {
         let acting_node = self.siblings.acting_node(webhook.owner);
         let is_orphaned_feed = webhook.feed.is_some() && self.siblings.is_retired(webhook.owner);

@@ -72,6 +72,7 @@ impl Webhook {
         !self.received && self.feed.is_none()
     }
 
+    /// Whether the secrets are well-formed. The time 0 includes a previous secret that has expired.
     pub(super) fn has_valid_secrets(&self) -> bool {
         self.secrets(0).all(|secret| signature::is_secret(secret))
     }

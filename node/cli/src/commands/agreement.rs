@@ -256,8 +256,12 @@ fn withheld_fields_for(
 ) -> Vec<String> {
     let has_field =
         |record_type: RecordType, field: &str| Schema::newest(record_type).has_field(field);
-    let is_known = |field: &str| shared.iter().any(|it| has_field(*it, field));
-    fields.iter().filter(|it| has_field(target_type, it) || !is_known(it)).cloned().collect()
+    let is_in_any_shared_type = |field: &str| shared.iter().any(|it| has_field(*it, field));
+    fields
+        .iter()
+        .filter(|it| has_field(target_type, it) || !is_in_any_shared_type(it))
+        .cloned()
+        .collect()
 }
 
 /// Reports the result of a change: the transaction as JSON, or the updated agreement as text.

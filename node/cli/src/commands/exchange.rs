@@ -42,13 +42,13 @@ pub async fn run(command: ExchangeCommand, target: &Target, json: bool) -> anyho
 }
 
 fn print_losses(report: &ExchangeReport) {
-    let records = report.lost.iter().map(|losses| {
+    let record_losses = report.lost.iter().map(|losses| {
         (losses, format!("Records that {} has lost", losses.member), "`precinto fsck`")
     });
-    let files = report.lost_files.iter().map(|losses| {
+    let file_losses = report.lost_files.iter().map(|losses| {
         (losses, "Own records with a lost or never attached file".to_owned(), "the log")
     });
-    for (losses, heading, full_list_source) in records.chain(files) {
+    for (losses, heading, full_list_source) in record_losses.chain(file_losses) {
         output::line(format_args!("{heading}: {}", losses.count));
         for record in &losses.records {
             output::line(format_args!("  {} {}", record.record_type, record.id));

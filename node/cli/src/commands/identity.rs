@@ -328,6 +328,7 @@ impl Admin {
     }
 }
 
+/// Returns `member` after checking that it exists, or the target node's member if it is `None`.
 async fn member_or_own(client: &Client, member: Option<String>) -> anyhow::Result<String> {
     match member {
         Some(member) => crate::members::ensure_known_member(client, &member).await.map(|()| member),

@@ -319,7 +319,7 @@ fn print_problems(problems: &[NodeProblem]) {
     }
 }
 
-/// Shows all nodes.
+/// Shows all nodes, and the target node's problems. With `check`, fails if there is a problem.
 pub async fn status(target: &Target, check: bool, json: bool) -> anyhow::Result<()> {
     let client = target.client()?;
     let problems = match client.problems().await {

@@ -266,11 +266,11 @@ async fn replace(
     let args: ReplaceNode = cbor::decode(&bytes).with_context(|| {
         format!("{} is not a valid node replacement request", request.display())
     })?;
-    // An interrupted run may already have registered the successor. In that case, skip the
-    // registration and only write the successor's list of peers.
     let new = args.successor.id;
     let old = args.successor.replaces;
     let dir = request.parent().filter(|it| !it.as_os_str().is_empty()).unwrap_or(Path::new("."));
+    // An interrupted run may already have registered the successor. In that case, skip the
+    // registration and only write the successor's list of peers.
     let nodes_before = registered_nodes(client).await?;
     if !nodes_before.iter().any(|node| node.storage_id == args.successor.storage_id) {
         check_addresses(&args.successor.addresses, nodes_before.iter().filter(|it| it.id != old))?;
@@ -321,6 +321,7 @@ async fn preflight(client: &Client, dir: &Path, old: NodeId, force: bool) -> any
     if !force {
         proposal::refuse_warnings(&warnings)?;
     }
+    // Cautions are only printed, so they are added after the check that can refuse.
     warnings.extend(client.replacement_cautions(old).await?);
     for warning in warnings {
         output::notice(format_args!("warning: {}", output::plain(&warning.message)));

@@ -250,7 +250,8 @@ pub async fn run(command: UserCommand, target: &Target, json: bool) -> anyhow::R
             client.revoke_user_token(&user, &name).keep_json().await?
         }
     };
-    // A revocation reaches the other nodes even if its account is unshared.
+    // Warn that a change of an unshared account stays at this node. A token's revocation needs no
+    // such warning, because it reaches the other nodes even for an unshared account.
     if change != Change::TokenRevoked && user.decode::<additions::User>()?.unshared {
         unconfirmed::set_change(Change::Unshared);
         let consequence = match change {

@@ -86,9 +86,10 @@ pub async fn run(command: WebhookCommand, target: &Target, json: bool) -> anyhow
                 return Ok(());
             }
             let extra_fields: additions::Webhooks = response.decode()?;
-            let shows_node = has_siblings(&client).await?;
+            let has_node_column = has_siblings(&client).await?;
             let headings = ["WEBHOOK", "URL", "TOPICS", "NEXT EVENT", "DELIVERED (UTC)", "PROBLEM"];
-            let mut table = Table::new(headings.into_iter().chain(shows_node.then_some("NODE")));
+            let mut table =
+                Table::new(headings.into_iter().chain(has_node_column.then_some("NODE")));
             for (webhook, extra_fields) in
                 response.value.webhooks.into_iter().zip(extra_fields.webhooks)
             {
@@ -102,10 +103,10 @@ pub async fn run(command: WebhookCommand, target: &Target, json: bool) -> anyhow
                     problem.unwrap_or_default(),
                 ];
                 let node = extra_fields.node.map(|it| it.to_string()).unwrap_or_default();
-                table.row(cells.into_iter().chain(shows_node.then_some(node)));
+                table.row(cells.into_iter().chain(has_node_column.then_some(node)));
             }
             output::table(&table);
-            if shows_node && !table.is_empty() {
+            if has_node_column && !table.is_empty() {
                 output::notice(format_args!(
                     "Only the delivering node shows a webhook's last delivery and its receiver's failures."
                 ));

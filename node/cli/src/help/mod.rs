@@ -42,6 +42,7 @@ Python tools (in the package precinto; each has --help):
 
 Every node serves the manual at /manual/, such as http://127.0.0.1:8701/manual/ on the sample network.";
 
+/// The last line of each subcommand's help, which says where the global options are listed.
 const GLOBAL_OPTIONS: &str =
     "`precinto --help` lists the options of every command, such as --at, --url and --json.";
 

@@ -4,7 +4,7 @@ use clap::FromArgMatches;
 
 use super::*;
 
-/// Parses a line as a shell would: quoted text is one word, and a redirection is no argument.
+/// Parses a line as a shell would: quoted text is one word, and a redirection is ignored.
 fn parse(line: &str) -> Cli {
     let call = line.split(['<', '>']).next().unwrap();
     let words = call.split('"').enumerate().flat_map(|(position, part)| {
@@ -20,9 +20,9 @@ fn all_subcommands() -> BTreeMap<String, Command> {
     root.build();
     let mut commands = BTreeMap::new();
     let mut unvisited = vec![("precinto".to_owned(), root)];
-    while let Some((parents, parent)) = unvisited.pop() {
+    while let Some((parent_name, parent)) = unvisited.pop() {
         for command in parent.get_subcommands().filter(|it| it.get_name() != "help") {
-            let name = format!("{parents} {}", command.get_name());
+            let name = format!("{parent_name} {}", command.get_name());
             commands.insert(name.clone(), command.clone());
             unvisited.push((name, command.clone()));
         }

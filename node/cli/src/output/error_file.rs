@@ -34,6 +34,7 @@ impl ErrorFile {
             return Ok(ErrorFile::JsonLines(BufWriter::new(file)));
         }
         let column_count = COLUMNS.len() - usize::from(!has_positions);
+        // Pair each heading with whether its column holds numbers.
         let columns = COLUMNS
             .into_iter()
             .take(column_count)

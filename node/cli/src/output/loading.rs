@@ -67,9 +67,9 @@ impl Index {
         is_partial: impl Fn(&T) -> bool,
     ) -> Result<T, ClientError> {
         let repeat = async {
-            // Allow one extra retry, because loading may finish between a response and the progress
-            // check.
             let start = Instant::now();
+            // Retry once even if the node reports no loading, because loading may finish between a
+            // response and the progress check.
             let mut has_extra_retry = true;
             loop {
                 let outcome = request().await;

@@ -53,6 +53,7 @@ pub fn write_proof(mut proof: ProofFile, file: &Path) -> anyhow::Result<()> {
 /// If the proof does not fit into a QR code.
 fn write(proof: &[u8], file: &Path) -> anyhow::Result<()> {
     let text = format!("{PREFIX}{}", base45::encode(proof));
+    // The version of a QR code is its size. Use the smallest one that holds the text.
     let code = (1..=40).find_map(|version| encode(&text, version).ok()).ok_or_else(|| {
         let message = format!("a proof of {} bytes does not fit in a QR code", proof.len());
         Failure::failed("too-large-for-qr", message, "send the proof file instead")
@@ -71,8 +72,8 @@ fn encode(text: &str, version: i16) -> QrResult<QrCode> {
     QrCode::with_bits(bits, EcLevel::L)
 }
 
-/// Decodes scanned text into a proof; `None` if `bytes` are not such a text. Line breaks separate
-/// the texts of several codes.
+/// Decodes scanned text into a proof; `None` if `bytes` are not such a text. A proof that spans
+/// several QR codes has one line for each code, and the lines are joined before decoding.
 pub fn read(bytes: &[u8]) -> Option<Vec<u8>> {
     let text = std::str::from_utf8(bytes).ok()?.trim().strip_prefix(PREFIX)?;
     base45::decode(text.replace(['\r', '\n'], "")).ok()

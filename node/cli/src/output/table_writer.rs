@@ -90,7 +90,7 @@ enum Encoder<W: Write> {
 }
 
 impl<W: Write + Send> TableWriter<W> {
-    /// Starts a table. Each item of `columns` is a heading and a flag. If the flag is `true`, a
+    /// Starts a table. Each item of `columns` is `(heading, is_number)`. With `is_number`, a
     /// workbook stores the column's cells as numbers.
     pub(crate) fn new<'a>(
         out: W,

@@ -81,8 +81,8 @@ pub(super) struct Disputes {
 struct PeerDispute {
     /// The newest header that the peer sent.
     header: Option<SignedHeader>,
-    /// Whether that header arrived after the grace period, so that it cannot be older than the
-    /// contradiction.
+    /// Whether that header arrived after at least [`GRACE_REVIEWS`] reviews, so that it cannot be
+    /// older than the contradiction.
     header_is_current: bool,
     /// Number of calls of [`Attestation::review_disputes`] since the peer first contradicted this
     /// node.
@@ -190,9 +190,9 @@ impl Attestation {
             self.comparison.evidence_strength(*node) == Some(EvidenceStrength::Equivocated)
         }) {
             for stored in evidence::load_all(&view)? {
-                let recorded =
+                let report_height =
                     evidence::report_height(&view, stored.node, stored.misconduct.code());
-                if self.is_equivocation(&stored) && !matches!(recorded, Ok(Some(_))) {
+                if self.is_equivocation(&stored) && !matches!(report_height, Ok(Some(_))) {
                     messages.extend(peers().map(|to| (to, Dispute::Proven(stored.clone().into()))));
                 }
             }
@@ -224,7 +224,8 @@ impl Attestation {
                 return self.explain_halt();
             }
             Dispute::Signed(signed) if self.is_valid_checkpoint(&signed) => {
-                evidence::build_against_signer(&view, &signed, &self.nodes, false)?
+                let may_outvote = false;
+                evidence::build_against_signer(&view, &signed, &self.nodes, may_outvote)?
             }
             Dispute::Signed(_) => None,
             Dispute::Proven(evidence) => Some(*evidence),

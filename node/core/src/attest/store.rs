@@ -56,6 +56,7 @@ pub(super) fn load_stored(
         }
         match node.id == attester.node {
             true => last_signed = signed,
+            // Here, "agreement" means that the peer signed the same root as this node.
             false => drop(comparison.record_agreement(node.id, stored.size)),
         }
     }

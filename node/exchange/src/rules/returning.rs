@@ -1,4 +1,4 @@
-//! Returns copies of records to their owner. No agreement is needed for this.
+//! Sends copies of records back to their owner. No agreement is needed for this.
 
 use minicbor::{Decode, Encode};
 use precinto_protocol::{agreements::RecordRef, hash::Hash, identity::MemberId};
@@ -23,7 +23,7 @@ pub enum ReclaimReply {
     /// The node has no readable copy.
     #[n(0)]
     Absent,
-    /// The node has a copy but does not return it: the content was not requested, or the copy is
+    /// The node has a copy but does not send it back: the content was not requested, or the copy is
     /// partial or due for erasure.
     #[n(1)]
     Held,
@@ -59,8 +59,8 @@ impl<L: Ledger, S: Store> ExchangeRules<'_, L, S> {
         for Reclaim { record, with_content } in requested.iter().take(MAX_REQUESTED) {
             replies.push(match self.copy_of(owner, record)? {
                 None => ReclaimReply::Absent,
-                Some((Entry { text, opening: Opening::Secret(secret), .. }, may_return))
-                    if may_return && *with_content =>
+                Some((Entry { text, opening: Opening::Secret(secret), .. }, may_send_back))
+                    if may_send_back && *with_content =>
                 {
                     reply_bytes += text.len();
                     ReclaimReply::Content(RecordReply::Whole { text, secret })
@@ -75,7 +75,7 @@ impl<L: Ledger, S: Store> ExchangeRules<'_, L, S> {
     }
 
     /// Returns this node's copy of a version if it belongs to `owner`, and whether the copy may be
-    /// returned.
+    /// sent back to the owner.
     ///
     /// # Errors
     /// Any error of the ledger or the store.
@@ -97,9 +97,9 @@ impl<L: Ledger, S: Store> ExchangeRules<'_, L, S> {
             self.ledger.newest_version(&RecordRef { owner: owner.clone(), record_type, id })?;
         let copy_state =
             |newest| self.ledger.copy_state(self.member, (record_type, &newest), Some(&entry));
-        let may_return =
+        let may_send_back =
             newest.map(copy_state).transpose()?.is_none_or(|state| state.is_readable())
                 && !entry.is_expired(self.now_ms);
-        Ok(Some((entry, may_return)))
+        Ok(Some((entry, may_send_back)))
     }
 }

@@ -146,7 +146,7 @@ impl<'a, L: Ledger, S: Store> ExchangeRules<'a, L, S> {
         for DeliveryAck { record, error_code } in acks {
             let entry = match self.grant_for(member, &record)? {
                 Ok(grant) => Some(self.delivery_entry(record, (member, node), grant)),
-                Err(_) => self.entry_for_passed_copy(record, (member, node))?,
+                Err(_) => self.entry_for_copy_from_sibling(record, (member, node))?,
             };
             let ack = Some(ReceivedAck { error_code, received_ms: self.now_ms });
             log_entries.extend(entry.map(|it| DeliveryEntry { ack, ..it }));
@@ -157,7 +157,7 @@ impl<'a, L: Ledger, S: Store> ExchangeRules<'a, L, S> {
     /// Builds the log entry for a copy that came from another node of the receiver's member. The
     /// entry has the time of the original delivery, because the receiver may have declared an
     /// erasure before its acknowledgement arrives, and only a declaration after that time counts.
-    fn entry_for_passed_copy(
+    fn entry_for_copy_from_sibling(
         &self,
         record: VersionRef,
         (member, node): (&MemberId, NodeId),
@@ -170,6 +170,7 @@ impl<'a, L: Ledger, S: Store> ExchangeRules<'a, L, S> {
         {
             return Ok(None);
         }
+        // Prefer a delivery of exactly this version, and otherwise use one of another version.
         let original = deliveries.into_iter().max_by_key(|it| it.record == record);
         Ok(original.map(|it| DeliveryEntry { record, node, ..it }))
     }

@@ -19,7 +19,8 @@ use crate::{
     VersionRef, messages::WRONG_COMMITMENT,
 };
 
-/// Reason code that replaces a delivery of a copy that is stored already. It is never sent.
+/// The reason code that [`ExchangeRules::drop_supplied`] puts in place of a redundant delivery. It
+/// is never sent to a peer.
 const ALREADY_HELD: &str = "already-held";
 
 /// A request for a sibling's copies of one owner's records.
@@ -28,7 +29,7 @@ pub struct CopiesRequest {
     /// The member that owns the records.
     #[n(0)]
     pub owner: MemberId,
-    /// The newest versions, at most [`MAX_REQUESTED`].
+    /// The newest version of each requested record; at most [`MAX_REQUESTED`].
     #[n(1)]
     pub records: Vec<VersionRef>,
     /// If present, requests this chunk of the encoded [`CopyReply`] for the first record.
@@ -112,6 +113,7 @@ impl<L: Ledger, S: Store> ExchangeRules<'_, L, S> {
         if self.version_if_newest(owner, record)?.is_none() {
             return Ok(CopyReply::OtherVersion);
         }
+        // `true` means that the copy may be sent back to its owner. Only such a copy is supplied.
         let Some((entry, true)) = self.copy_of(owner, record)? else {
             return Ok(CopyReply::Absent);
         };

@@ -75,7 +75,7 @@ impl TestLedger {
         });
     }
 
-    /// `uy` files another version of its only record.
+    /// Files the next version of the only record, which the member `uy` owns.
     fn file_version(&mut self, store: &MemoryStore, text: &str) -> VersionRef {
         let id = RecordId([1; 16]);
         let secret = [7; 32];

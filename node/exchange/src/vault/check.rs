@@ -25,7 +25,7 @@ pub enum DefectKind {
     Undecodable,
     /// A record or file does not decrypt, or does not match its commitment or digest.
     Damaged,
-    /// A record, a key or the content of a file is missing.
+    /// A record, an encryption key or the content of a file is missing.
     Missing,
     /// An index entry for a record is missing.
     Unindexed,
@@ -147,9 +147,10 @@ impl Vault {
             hasher.update(chunk);
             index += 1;
         }
+        // Only a complete file can be compared with its digest.
         let is_partial = self.file_state(digest)?.is_none_or(|it| !it.complete);
-        let matches = is_partial || hasher.finalize()[..] == digest.as_bytes()[..];
-        ensure(matches, DefectKind::Damaged, "the file does not match its digest")
+        let is_acceptable = is_partial || hasher.finalize()[..] == digest.as_bytes()[..];
+        ensure(is_acceptable, DefectKind::Damaged, "the file does not match its digest")
     }
 
     fn contains(&self, table: &str, key: &[u8]) -> Result<bool, VaultError> {

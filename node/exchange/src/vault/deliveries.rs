@@ -18,7 +18,7 @@ use super::{
 };
 use crate::messages::{DeliveryAck, DeliveryEntry, ReceivedAck, VersionRef};
 
-/// A key in the default table. Its value is the id of the node that last ran
+/// A key in RocksDB's default column family. Its value is the id of the node that last ran
 /// [`Vault::queue_all_acks`].
 const ACKS_QUEUED_BY: &[u8] = b"node";
 
@@ -63,6 +63,7 @@ impl Vault {
                 unmatched_acks.push(DeliveryAck { record, error_code });
                 continue;
             };
+            // A repeated acknowledgement may be for a new copy, so update the time of delivery.
             if delivery.ack.is_some() {
                 delivery.renew_from(&self.deliveries_of(record.record_type, &record.id)?);
             }
@@ -216,7 +217,7 @@ impl Vault {
         Ok(self.db.get_pinned_cf(self.table(UNDECLARED_ERASURES), cbor::encode(record))?.is_some())
     }
 
-    /// Removes a pending erasure once it is declared.
+    /// Removes a record from the undeclared erasures, once its erasure is declared to the owner.
     ///
     /// # Errors
     /// [`VaultError::Storage`].

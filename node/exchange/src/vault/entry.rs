@@ -61,7 +61,7 @@ pub struct Entry {
 /// The proof that a document matches a commitment.
 #[derive(Clone, PartialEq, Eq, Encode, Decode)]
 pub enum Opening {
-    /// The secret of a whole document.
+    /// The secret with which the commitment can be recomputed from the whole document.
     #[n(0)]
     Secret(#[cbor(n(0), with = "minicbor::bytes")] [u8; 32]),
     /// The disclosed fields of a document, with their salts.

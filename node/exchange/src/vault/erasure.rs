@@ -31,8 +31,8 @@ use super::{
 /// from the database files.
 const WIPED: &[u8] = b"wiped";
 
-/// A key in the default table. It is written only to make the next flush start a new write-ahead
-/// log and a new manifest.
+/// A key in the default table, which does not mark a wipe in progress. It is written only to make
+/// the next flush start a new write-ahead log and a new manifest.
 const WIPING: &[u8] = b"wiping";
 
 /// Tables with secrets: the key ring, the wrapped keys and the search tokens.

@@ -104,14 +104,13 @@ impl Vault {
         if self.is_content_lost(digest, &row) {
             return Ok(Some(FileState { bytes: row.bytes, chunks: 0, complete: false }));
         }
-        let length = fs::metadata(self.content_path(digest)).map_or(0, |it| it.len());
+        let bytes_on_disk = fs::metadata(self.content_path(digest)).map_or(0, |it| it.len());
         let chunks = match row.complete {
             true => row.chunks(),
-            // Never count the last chunk: if the node stopped before it verified the digest, that
-            // chunk must be requested again.
-            false => {
-                ((length / (CHUNK_BYTES + OVERHEAD_BYTES) as u64) as u32).min(row.chunks() - 1)
-            }
+            // While the file is incomplete, never count its final chunk: if the node stopped before
+            // it verified the digest, that chunk must be requested again.
+            false => ((bytes_on_disk / (CHUNK_BYTES + OVERHEAD_BYTES) as u64) as u32)
+                .min(row.chunks() - 1),
         };
         Ok(Some(FileState { bytes: row.bytes, chunks, complete: row.complete }))
     }
@@ -231,9 +230,9 @@ impl Vault {
     /// Whether the content of a file was found damaged, or was complete and now has the wrong
     /// length.
     fn is_content_lost(&self, digest: &Hash, row: &FileRow) -> bool {
-        let length = row.bytes + u64::from(row.chunks()) * OVERHEAD_BYTES as u64;
+        let expected_length = row.bytes + u64::from(row.chunks()) * OVERHEAD_BYTES as u64;
         let has_expected_length =
-            || fs::metadata(self.content_path(digest)).is_ok_and(|it| it.len() == length);
+            || fs::metadata(self.content_path(digest)).is_ok_and(|it| it.len() == expected_length);
         self.is_damaged(digest) || (row.complete && !has_expected_length())
     }
 

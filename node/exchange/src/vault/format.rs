@@ -19,6 +19,7 @@ use super::{
 /// write to such a vault, because it would omit those terms from new records.
 pub const VERSION: u32 = 4;
 
+/// The key under which the format version is stored.
 const MARKER: &[u8] = b"format";
 
 /// Refuses a vault of a newer format or with a damaged database, without writing to the directory.

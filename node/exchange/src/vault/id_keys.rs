@@ -14,7 +14,7 @@ use crate::IdKeys;
 pub(super) const ID_KEYS: &[u8] = b"id-keys";
 
 impl Vault {
-    /// Returns the id key that is derived from the vault's first encryption key. `node` and
+    /// Returns the id key that is derived from the key with which the vault was created. `node` and
     /// `now_ms` record which node introduced the id key, and when.
     pub fn own_id_key(&self, node: NodeId, now_ms: u64) -> IdKeys {
         IdKeys::new(node, now_ms, *self.ring.read().id_key)

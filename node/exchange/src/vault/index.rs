@@ -1,4 +1,4 @@
-//! The search index, which finds records without storing their terms in plaintext.
+//! The search index, which finds records without storing their search terms in plaintext.
 //!
 //! A keyed hash turns a term into an 8-byte token. An index row is a key without a value: the
 //! token, then the record's [`IndexPosition`] (its sort position, newest first). A record has the
@@ -56,7 +56,7 @@ impl Index {
     }
 
     /// Returns the prefix of the index keys of all records that have this kind and term. Every
-    /// record has the empty term.
+    /// record is also indexed under the empty string, which therefore finds all records of a kind.
     pub(super) fn token(&self, kind: &str, term: &str) -> [u8; TOKEN_BYTES] {
         token(hmac_with_key(&self.0), kind, term)
     }

@@ -78,7 +78,7 @@ const TERMS: &str = "terms";
 const DELIVERIES: &str = "releases";
 /// [`crate::DeliveryAck`]s that the owners have not received yet.
 const PENDING_ACKS: &str = "receipts";
-/// Erased records whose erasure is not declared yet.
+/// Erased records whose erasure is not declared to their owners yet.
 const UNDECLARED_ERASURES: &str = "destroyed";
 /// Files by digest: [`files`].
 const FILES: &str = "files";
@@ -220,7 +220,7 @@ pub struct Vault {
     erasure_count: AtomicU64,
     /// Held during a wipe.
     wipe_lock: Mutex<()>,
-    /// Records and files that were found damaged since the start and are not replaced yet.
+    /// Records and files that were found damaged since the vault opened, and not replaced yet.
     damaged: Mutex<BTreeSet<Hash>>,
     /// Maps each lost record to the commitment of its lost version; see [`losses`].
     losses: Mutex<BTreeMap<RecordRef, Hash>>,
@@ -323,9 +323,9 @@ impl Vault {
                 "an entry has more than MAX_TERMS search terms"
             );
             let row_key = entry.commitment.as_bytes();
-            let mut key = random::<32>();
-            batch.put_cf(self.table(KEYS), row_key, ring.wrap_key(row_key, &key));
-            let encrypted = Cipher::new(&key).encrypt(row_key, &packer.pack(entry));
+            let mut encryption_key = random::<32>();
+            batch.put_cf(self.table(KEYS), row_key, ring.wrap_key(row_key, &encryption_key));
+            let encrypted = Cipher::new(&encryption_key).encrypt(row_key, &packer.pack(entry));
             batch.put_cf(self.table(RECORDS), row_key, encrypted);
             for file in &entry.files {
                 batch.put_cf(self.table(REFERENCES), reference_key(file, &entry.commitment), []);
@@ -341,7 +341,7 @@ impl Vault {
             if let Some(end_ms) = entry.keep_until_ms {
                 batch.put_cf(self.table(EXPIRIES), expiry_key(end_ms, &entry.commitment), []);
             }
-            key.zeroize();
+            encryption_key.zeroize();
         }
         // Records of one batch share many terms. In sorted order, RocksDB inserts each key next to
         // the previous one and need not search for its position.
@@ -431,8 +431,8 @@ impl Vault {
         self.damaged.lock().contains(commitment)
     }
 
-    /// Returns the number of records and files that were found damaged since the start and are not
-    /// replaced yet.
+    /// Returns the number of records and files that were found damaged since the vault opened, and
+    /// not replaced yet.
     pub fn damaged_count(&self) -> usize {
         self.damaged.lock().len()
     }

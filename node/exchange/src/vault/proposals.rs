@@ -89,6 +89,7 @@ impl Vault {
         after: Option<&RecordId>,
         limit: usize,
     ) -> Result<Vec<Proposal>, VaultError> {
+        // Appending a zero byte gives the smallest key that follows the key of `after`.
         let start_key =
             after.map_or(vec![record_type as u8], |id| [key(record_type, id), vec![0]].concat());
         let mode = IteratorMode::From(&start_key, Direction::Forward);

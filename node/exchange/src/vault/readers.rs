@@ -27,13 +27,13 @@ const MIN_USUAL_READS: u64 = 100;
 
 /// A period raises an alarm if one record is read for training more often than this. Each training
 /// run reads every record once, so the threshold is a number of runs.
-const USUAL_TRAINING_RUNS: u32 = 50;
+const MAX_USUAL_TRAINING_RUNS: u32 = 50;
 
 /// Progress in collecting access reports from one node of another member.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Encode, Decode)]
 pub struct ReportProgress {
-    /// Number of the node's notarized periods that need no further request: those already
-    /// requested, and those from before tracking started.
+    /// Number of the node's notarized periods whose reports were already requested. Periods from
+    /// before tracking started count as requested, so that they are skipped.
     #[n(0)]
     pub requested_periods: u64,
     /// Number of requested periods for which the node had no report, or a report that differs from
@@ -61,7 +61,7 @@ impl ReportProgress {
         let ordinary = reads.iter().filter(|it| !it.is_training());
         let count: u64 = ordinary.map(|it| u64::from(it.count)).sum();
         let is_unusual = count > ALARM_FACTOR * self.usual_reads.max(MIN_USUAL_READS)
-            || reads.iter().any(|it| it.is_training() && it.count > USUAL_TRAINING_RUNS);
+            || reads.iter().any(|it| it.is_training() && it.count > MAX_USUAL_TRAINING_RUNS);
         self.requested_periods += 1;
         self.reported_until_ms = until_ms;
         self.usual_reads = (7 * self.usual_reads + count) / 8;
@@ -201,8 +201,8 @@ mod tests {
     fn training_reads_have_an_alarm_threshold_of_their_own() {
         let runs = |count| vec![Reads { count, ..Reads::training(RecordId([1; 16])) }; 5_000];
         let mut progress = ReportProgress::new(0);
-        assert!(!progress.add_report(1, &runs(USUAL_TRAINING_RUNS)));
-        assert!(progress.add_report(2, &runs(USUAL_TRAINING_RUNS + 1)));
+        assert!(!progress.add_report(1, &runs(MAX_USUAL_TRAINING_RUNS)));
+        assert!(progress.add_report(2, &runs(MAX_USUAL_TRAINING_RUNS + 1)));
         let ordinary = Reads { roles: vec![Role::Analyst], count: 1_001, ..runs(1)[0].clone() };
         assert!(progress.add_report(3, &[ordinary]), "training did not raise the usual level");
     }

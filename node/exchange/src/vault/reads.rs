@@ -118,7 +118,7 @@ impl Vault {
     }
 
     /// Returns the oldest unreported reads of an owner's records, so that every read is eventually
-    /// reported. Ordinary reads come first: a large training run must not delay their report.
+    /// reported. Reads for model training come last, so that they cannot delay the others.
     fn oldest_unreported(&self, owner: &MemberId) -> Result<Vec<Reads>, VaultError> {
         let mut oldest = BTreeMap::new();
         let prefix = owner_key(owner);
@@ -138,6 +138,7 @@ impl Vault {
     }
 }
 
+/// Returns a key that ignores the count, so that otherwise equal reads share one row.
 fn unreported_key(owner: &MemberId, reads: &Reads) -> Vec<u8> {
     [owner_key(owner), cbor::encode(&Reads { count: 0, ..reads.clone() })].concat()
 }

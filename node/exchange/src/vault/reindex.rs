@@ -4,7 +4,8 @@
 //! Each step writes its records, their tokens and its position in one batch, so a crash only
 //! repeats steps. The new terms are also stored in the encrypted record, because an erasure uses
 //! them to find the tokens that it must delete. A new kind of term needs a new pass: raise
-//! `format::VERSION`, give `POSITION` a new key, and list the old and the new key in `POSITIONS`.
+//! `format::VERSION`, give `POSITION_KEY` a new value, and list the old and the new key in
+//! `POSITION_KEYS`.
 
 use rocksdb::{Direction, IteratorMode, WriteBatch};
 
@@ -13,10 +14,11 @@ use super::{Cipher, Entry, KEYS, Packer, RECORDS, TERMS, Vault, VaultError, form
 /// The keys under which the default table stores the indexing position, one for each format that
 /// added terms. The stored value is the key of the next record to index. The value is absent before
 /// indexing starts, and empty once it is complete.
-const POSITIONS: [(u32, &[u8]); 3] = [(2, b"reindexed"), (3, b"reindexed-3"), (4, POSITION)];
+const POSITION_KEYS: [(u32, &[u8]); 3] =
+    [(2, b"reindexed"), (3, b"reindexed-3"), (4, POSITION_KEY)];
 
-/// The entry of [`POSITIONS`] that this release advances.
-const POSITION: &[u8] = b"reindexed-4";
+/// The entry of [`POSITION_KEYS`] that this release advances.
+const POSITION_KEY: &[u8] = b"reindexed-4";
 
 /// Number of records per step. A step blocks all other reads and writes of records.
 const RECORDS_PER_STEP: usize = 64;
@@ -27,8 +29,8 @@ impl Vault {
     /// # Errors
     /// [`VaultError::Storage`].
     pub fn indexed_format(&self) -> Result<u32, VaultError> {
-        for (format, position) in POSITIONS.into_iter().rev() {
-            if self.db.get(position)?.is_some_and(|it| it.is_empty()) {
+        for (format, position_key) in POSITION_KEYS.into_iter().rev() {
+            if self.db.get(position_key)?.is_some_and(|it| it.is_empty()) {
                 return Ok(format);
             }
         }
@@ -47,7 +49,7 @@ impl Vault {
         // replaced record.
         let _guard = self.references.lock();
         let ring = self.ring.write();
-        let from = self.db.get(POSITION)?.unwrap_or_default();
+        let from = self.db.get(POSITION_KEY)?.unwrap_or_default();
         let mode = IteratorMode::From(&from, Direction::Forward);
         let mut rows = self.db.iterator_cf(self.table(KEYS), mode);
         let mut batch = WriteBatch::default();
@@ -85,7 +87,7 @@ impl Vault {
             }
         }
         let next_row_key = rows.next().transpose()?.map(|(row_key, _)| row_key).unwrap_or_default();
-        batch.put(POSITION, &next_row_key);
+        batch.put(POSITION_KEY, &next_row_key);
         self.db.write(batch)?;
         Ok(next_row_key.is_empty())
     }

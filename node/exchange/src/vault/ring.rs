@@ -1,4 +1,5 @@
-//! The vault's key ring, and key rotation while the vault is in use.
+//! The vault's key ring, and key rotation while the vault is in use. Here, *the node's key* is the
+//! secret that opens the vault, not a signing key.
 //!
 //! ```text
 //! the node's key --encrypts--> ring --wraps--> key of a record or file --encrypts--> its content
@@ -115,6 +116,7 @@ pub(super) fn open(db: &Database, key: &[u8; 32]) -> Result<Ring, VaultError> {
             let ring = Ring::new(key);
             let mut batch = WriteBatch::default();
             batch.put(RING, ring.encrypted());
+            // The empty row distinguishes a new vault from a vault of an earlier release.
             batch.put(ID_KEYS, []);
             db.write_opt(batch, Synced)?;
             Ok(ring)
@@ -165,6 +167,7 @@ impl Vault {
             let rows = self.db.iterator_cf(self.table(KEYS), mode).take(REWRAP_BATCH);
             let names = rows.map(|row| Ok(row?.0)).collect::<Result<Vec<_>, VaultError>>()?;
             let Some(last) = names.last() else { break };
+            // Appending a zero byte gives the smallest name that sorts after `last`.
             from = [&last[..], &[0]].concat();
             count += names.len();
             self.rewrap_batch(&names)?;

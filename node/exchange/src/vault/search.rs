@@ -152,10 +152,12 @@ impl Vault {
         let mut tokens: Vec<_> =
             search.terms.iter().map(|term| self.index.token(&search.kind, term)).collect();
         if tokens.is_empty() {
+            // Every record is also indexed under the empty term.
             tokens.push(self.index.token(&search.kind, ""));
         }
         let (first_token, other_tokens) =
             tokens.split_first().expect("a search has at least one token");
+        // A token's index rows are sorted newest first, so a backward scan starts with the oldest.
         let newest = IndexPosition { time_ms: search.until_ms, commitment_prefix: [0; 8] };
         let oldest = IndexPosition { time_ms: search.from_ms, commitment_prefix: [0xff; 8] };
         let rows = match (search.oldest_first, search.after) {

@@ -142,9 +142,10 @@ fn no_plaintext_is_on_disk_and_erasure_wipes_the_record_key() {
         vault.db.flush_cf(vault.table(family)).unwrap();
     }
     assert!(on_disk(directory.path(), &wrapped), "the wrapped key is on disk before the erasure");
-    for private in [&b"evaporator"[..], b"cocaine", b"drugs", &[2; 32][..31]] {
-        // The commitment (32 bytes of value 2) is public, and is a key in the tables.
-        assert_eq!(on_disk(directory.path(), private), private[0] == 2);
+    for byte_pattern in [&b"evaporator"[..], b"cocaine", b"drugs", &[2; 32][..31]] {
+        // Only the last pattern may be on disk: it is part of the commitment (32 bytes of value 2),
+        // which is public, and is a key in the tables.
+        assert_eq!(on_disk(directory.path(), byte_pattern), byte_pattern[0] == 2);
     }
     assert!(vault.erase(&Hash([2; 32])).unwrap());
     assert!(!vault.erase(&Hash([2; 32])).unwrap());

@@ -11,7 +11,7 @@ use rocksdb::{Direction, IteratorMode, WriteBatch};
 
 use super::{FILES, KEYS, Synced, Vault, VaultError};
 
-/// The key under which the default table stores the time when upload expiry was enabled.
+/// The key, in RocksDB's default column family, of the time when upload expiry was enabled.
 const EXPIRING_SINCE: &[u8] = b"uploads-since";
 
 impl Vault {
@@ -64,7 +64,7 @@ impl Vault {
     }
 
     /// Deletes a file if no document refers to it, and returns whether the file was deleted.
-    /// [`Vault::wipe`] then removes the file's key.
+    /// [`Vault::wipe`] then removes the file's encryption key from the disk.
     ///
     /// # Errors
     /// [`VaultError::Storage`], [`VaultError::File`].
@@ -79,7 +79,7 @@ impl Vault {
         }
         {
             // Hold the lock, so that a concurrent key rotation cannot restore the erased key.
-            let _ring = self.ring.read();
+            let _key_ring_guard = self.ring.read();
             self.write_erasure(batch)?;
         }
         self.damaged.lock().remove(file);

@@ -74,6 +74,7 @@ impl Checker {
         let omissions = Omissions {
             consent: fields.heading("consent").is_none(),
             publish: fields.heading("publish").is_none(),
+            // An XML message truncates long names, so the end of the name may be missing.
             end_of_name: fields.checker.columns.is_xml_message,
         };
         let consent = if omissions.consent { Some(false) } else { fields.boolean("consent") };
@@ -257,15 +258,16 @@ impl<'a> Fields<'a> {
         let Some(cell) = self.get(self.status_fields()[1]) else { return Since::Unstated };
         let spelling = &self.checker.columns.binding.spelling;
         let time = cell.text().contains(':').then(|| spelling.time(cell).ok()).flatten();
-        let second = time.and_then(|it| parse_time(&it.to_ascii_uppercase())).map(Since::Second);
+        let exact_time =
+            time.and_then(|it| parse_time(&it.to_ascii_uppercase())).map(Since::Second);
         let day = || Date::parse(&spelling.date(cell).ok()?).map(Since::Day);
-        second.or_else(day).unwrap_or(Since::Unreadable)
+        exact_time.or_else(day).unwrap_or(Since::Unreadable)
     }
 
     /// Records an error if the field's value seems to include a status. Applies to rows that state
     /// no status.
-    fn check_no_status(&mut self, field: &str, is_marked: fn(&str) -> bool) {
-        if self.get(field).is_some_and(|it| is_marked(it.text())) {
+    fn check_no_status(&mut self, field: &str, contains_status: fn(&str) -> bool) {
+        if self.get(field).is_some_and(|it| contains_status(it.text())) {
             let hint = "move the status into a column named status; if the value is correct, write valid there";
             self.reject::<()>(field, "status-in-value", "may include a status", hint);
         }

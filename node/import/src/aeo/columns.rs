@@ -217,14 +217,16 @@ impl Columns {
                 Some(name) => (!standard_fields.contains(name)).then(|| name.to_owned()),
                 None => likely_field(heading),
             };
-        let has_name = headings
+        let has_name_column = headings
             .map(|(_, heading)| heading)
             .chain(mapping.fields.keys())
             .any(|it| field(it).as_deref() == Some("name"));
         // Without a name column, skip city and country unless they are mapped explicitly: an
         // address is stored only together with a name.
         let is_read = |heading: &str, field: &str| {
-            has_name || !matches!(field, "city" | "country") || mapping.fields.contains_key(heading)
+            has_name_column
+                || !matches!(field, "city" | "country")
+                || mapping.fields.contains_key(heading)
         };
         let binding =
             mapping.bind(head, |it| find_field(it).filter(|field| is_read(it, field)), class)?;
@@ -247,9 +249,9 @@ impl Columns {
     }
 
     fn check(&self) -> Result<(), Error> {
-        let optional = ["scheme", "identifier", "valid_until"];
+        let optional_in_json = ["scheme", "identifier", "valid_until"];
         let is_missing = |name: &&str| {
-            let may_be_absent = (self.is_json && optional.contains(name))
+            let may_be_absent = (self.is_json && optional_in_json.contains(name))
                 || (self.is_xml_message && ["consent", "publish"].contains(name));
             !may_be_absent && self.cell_indexes(name).next().is_none()
         };
@@ -278,8 +280,10 @@ impl Columns {
 
     /// Returns the positions of a field among the bound cells; a JSON array has several.
     pub(super) fn cell_indexes(&self, name: &str) -> impl Iterator<Item = usize> {
-        let is_match = move |bound: &str| {
-            bound.strip_prefix(name).is_some_and(|rest| rest.is_empty() || rest.starts_with('/'))
+        let is_match = move |bound_name: &str| {
+            bound_name
+                .strip_prefix(name)
+                .is_some_and(|rest| rest.is_empty() || rest.starts_with('/'))
         };
         let fields = self.binding.fields.iter().enumerate();
         fields.filter(move |(_, it)| is_match(&it.name)).map(|(index, _)| index)

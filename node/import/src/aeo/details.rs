@@ -1,4 +1,4 @@
-//! The private `aeo` record that holds the name of a listed operator.
+//! The private `aeo` record that holds the name of an operator from an import file.
 
 use precinto_protocol::aeo::Scheme;
 use precinto_tabular::normalize_nfc;

@@ -157,7 +157,7 @@ impl Verdict {
         row: &Row,
         tag: Option<Hash>,
         ledger: &Ledger,
-        first_day: Option<FirstDayChoice>,
+        first_day_choice: Option<FirstDayChoice>,
     ) -> Verdict {
         let operator = match (tag, row.operator) {
             (Some(tag), Some(stated_tag)) if tag != stated_tag => {
@@ -206,22 +206,22 @@ impl Verdict {
         if operator != Some(recorded.operator) {
             return Verdict::OtherOperator;
         }
-        Self::compare_recorded(row, recorded, first_day)
+        Self::compare_recorded(row, recorded, first_day_choice)
     }
 
     fn compare_recorded(
         row: &Row,
         recorded: &RecordedAuthorization,
-        first_day: Option<FirstDayChoice>,
+        first_day_choice: Option<FirstDayChoice>,
     ) -> Verdict {
         let differences = |(valid_from, terms): (Date, &ListedTerms)| {
             changes((row.valid_from, &row.terms_with_fallback(terms)), (valid_from, terms))
         };
         let consent_withdrawal = || {
-            let is_withdrawn =
+            let row_withdraws_consent =
                 recorded.terms.consent && !row.terms_with_fallback(&recorded.terms).consent;
             let change = Change { field: "consent", from: "yes".into(), to: "no".into() };
-            is_withdrawn.then(|| Verdict::Amend(vec![change], Amendment::Consent))
+            row_withdraws_consent.then(|| Verdict::Amend(vec![change], Amendment::Consent))
         };
         if matches!(recorded.standing, Standing::Revoked | Standing::Withdrawn | Standing::Annulled)
         {
@@ -268,7 +268,7 @@ impl Verdict {
                 hint,
             )
         };
-        let amendment = match (row.valid_from.cmp(&latest_from), first_day) {
+        let amendment = match (row.valid_from.cmp(&latest_from), first_day_choice) {
             (Ordering::Equal, _) if latest_from != recorded.valid_from => Amendment::FuturePeriod,
             // An amendment made now would replace the pending amendment, so a renewal would be
             // lost.

@@ -3,6 +3,7 @@
 
 use precinto_tabular::{Head, fold};
 
+/// Each field, with its labels separated by spaces.
 const COLUMNS: [(&str, &str); 8] = [
     ("scheme", "kindofidentifier registre"),
     (
@@ -38,6 +39,7 @@ const DATE_HEADINGS: [(&str, &str); 2] = [
 ];
 const VALIDITY: [&str; 5] = ["validity", "vigencia", "validez", "validade", "validite"];
 
+/// Each supply chain role, with its labels separated by spaces.
 const ROLES: [(&str, &str); 15] = [
     ("manufacturer", "fabricante fabricant"),
     ("importer", "importador importateur"),

@@ -24,6 +24,7 @@ impl Ledger {
 
     /// Adds an authorization.
     pub fn insert(&mut self, number: String, recorded: RecordedAuthorization) {
+        // The result is owned only if zeros were removed.
         if let Cow::Owned(unpadded) = without_leading_zeros(&number) {
             self.zero_padded_numbers.insert((recorded.operator, unpadded), number.clone());
         }

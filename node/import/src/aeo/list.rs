@@ -52,7 +52,8 @@ pub struct List {
 }
 
 impl List {
-    /// Reads and checks a file.
+    /// Reads and checks a file. `accept_irregular_rfc` accepts a Mexican tax number (RFC) whose
+    /// check digit is wrong.
     ///
     /// # Errors
     /// If the file is not a table of authorizations, or has no rows. An invalid row does not fail
@@ -114,15 +115,17 @@ impl List {
                 columns.check_former_member_row(&row, &cells).map(|()| cells)
             });
             match cells.and_then(|cells| checker.check(place, &cells)) {
-                Ok(valid_row) => {
-                    // Look for statuses in unread columns only in rows that count as valid. If a
-                    // row states another status, its remarks probably just explain that status.
-                    if valid_row.status.as_ref().is_none_or(|it| it.listed == StatedStatus::Valid) {
+                Ok(checked_row) => {
+                    // Search the unread columns for a status only if the row states no status, or
+                    // the status `valid`. With any other status, the row's remarks probably just
+                    // explain that status.
+                    if checked_row.status.as_ref().is_none_or(|it| it.listed == StatedStatus::Valid)
+                    {
                         checker.columns.check_unread(&row)?;
                     } else {
                         row_comments.clear();
                     }
-                    rows.push(valid_row);
+                    rows.push(checked_row);
                 }
                 Err(row_errors) => {
                     if !checker.columns.is_json && !checker.columns.is_xml_message {

@@ -61,12 +61,12 @@ impl MissingAuthorizations {
         let mut unmatched_numbers: BTreeSet<&str> = numbers.iter().map(String::as_str).collect();
         let mut absent = Vec::new();
         let mut in_force_count = 0;
-        let mut replaceable = Vec::new();
+        let mut may_have_successor = Vec::new();
         let mut unlisted = BTreeMap::new();
         for (current, version_count) in issued {
             in_force_count += usize::from(counts_as_in_force(current));
             if unmatched_numbers.remove(current.authorization.number.as_str()) {
-                replaceable.extend((!counts_as_in_force(current)).then_some(current));
+                may_have_successor.extend((!counts_as_in_force(current)).then_some(current));
                 continue;
             }
             unlisted.insert(current.authorization.number.as_str(), current);
@@ -77,11 +77,12 @@ impl MissingAuthorizations {
         // A row for an authorization that is no longer in force also covers its successor, so the
         // successor is not missing. A successor replaces a mistyped operator, and has a number such
         // as `T-1-R1` for `T-1`.
-        while let Some(StandingAuthorization { authorization: old, .. }) = replaceable.pop() {
+        while let Some(StandingAuthorization { authorization: old, .. }) = may_have_successor.pop()
+        {
             let next = successor(&old.number).and_then(|it| unlisted.get(it.as_str()).copied());
             if let Some(next) = next.filter(|it| it.authorization.operator != old.operator) {
                 unlisted.remove(next.authorization.number.as_str());
-                replaceable.extend((!counts_as_in_force(next)).then_some(next));
+                may_have_successor.extend((!counts_as_in_force(next)).then_some(next));
             }
         }
         absent.retain(|(missing, _)| unlisted.contains_key(missing.authorization.number.as_str()));
@@ -139,8 +140,8 @@ impl Completeness {
         let is_suspiciously_many = (suspension_count > MAX_MISSING_UNCHECKED
             && suspension_count * MISSING_SHARE_DIVISOR > in_force_count)
             || suspension_count * 2 > in_force_count;
-        // A lower count than the user confirmed is fine: another import may have made some of the
-        // suspensions in the meantime.
+        // Fewer suspensions than the user confirmed are fine: another import may have made some of
+        // the suspensions in the meantime.
         (is_suspiciously_many && self.confirmed_count.is_none_or(|it| it < suspension_count)).then(|| {
             let message = format!("the file lacks {suspension_count} of the {in_force_count} authorizations in force, and may be truncated");
             Error::new("truncated-list", message, "check that the file is complete, and then confirm that number")

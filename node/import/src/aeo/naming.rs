@@ -16,7 +16,8 @@ pub enum DetailsRecordState<'a> {
     Filed(&'a Value),
     /// The node has no such record.
     Absent {
-        /// Whether some of the member's `aeo` records have not reached the node.
+        /// Whether the node still lacks some of its member's `aeo` records, so that this record may
+        /// exist at a sibling.
         is_behind: bool,
     },
 }
@@ -37,7 +38,8 @@ pub enum Naming {
         /// The record with the row's name.
         document: Value,
     },
-    /// This document replaces the record, and only adds an identifier.
+    /// This document replaces the record. It keeps the name, and adds the identifiers of a merged
+    /// operator.
     Merged(Value),
 }
 

@@ -336,8 +336,8 @@ impl Plan {
             let to = facts.number.clone();
             plan.changes.push(Change { field: "number", from: row.number.clone(), to });
         }
-        // The contract cannot find an authorization by an alias, so remove the identifier and rely
-        // on the authorization number.
+        // `is_merged` means that the row's identifier is an alias. The contract cannot find an
+        // authorization by an alias, so remove the identifier and rely on the authorization number.
         let request = plan.request.as_mut().and_then(Value::as_object_mut);
         if let Some(request) = request.filter(|_| facts.is_merged()) {
             request.retain(|field, _| field != "scheme" && field != "identifier");
@@ -394,6 +394,7 @@ impl Plan {
                 let (reason, hint) = facts.explain_operator_mismatch(row);
                 return Err(conflict("number-taken", reason, &hint));
             }
+            // Only special kinds of amendment, such as a renewal, have a name.
             Verdict::Amend(..)
                 if !supports_renewals
                     && applied_amendment.is_some_and(|it| it.name().is_some()) =>
@@ -421,11 +422,12 @@ impl Plan {
         let old_end = existing
             .and_then(|(recorded, _)| recorded.terms.valid_until)
             .filter(|_| applied_amendment == Some(Amendment::Extension));
-        let is_valid = row.status.as_ref().is_some_and(|it| it.listed == StatedStatus::Valid);
+        let is_listed_as_valid =
+            row.status.as_ref().is_some_and(|it| it.listed == StatedStatus::Valid);
         let since_ms = row
             .since
             .span_ms()
-            .filter(|_| is_valid && rules.is_some())
+            .filter(|_| is_listed_as_valid && rules.is_some())
             .map_or(0, |(start_ms, _)| start_ms);
         let resumed_ms = since_ms.max(super::transition::backdating_limit_ms(today));
         if let Some(request) =

@@ -96,10 +96,10 @@ impl ImportTarget for AuthorizationTarget {
     }
 
     fn propose(&self, sources: &mut Sources<'_>) {
-        let head = sources.head;
+        let table_head = sources.head;
         for field in ["valid_from", "valid_until"] {
             sources.assign_unique_match(field, |it| {
-                labels::date(head, &it.heading) == Some(field) && it.has_dates()
+                labels::date(table_head, &it.heading) == Some(field) && it.has_dates()
             });
         }
         let check_digits = sources.fields.get("check_digit").and_then(|it| it.column);
@@ -138,8 +138,8 @@ impl ImportTarget for AuthorizationTarget {
         };
         let field = |name: &str| DraftField { name: name.into(), ..DraftField::default() };
         // An address needs both a city and a country.
-        let country = sources.has("city").then_some("country");
-        COLUMNS.into_iter().chain(country).filter(|it| !is_satisfied(it)).map(field).collect()
+        let country_field = sources.has("city").then_some("country");
+        COLUMNS.into_iter().chain(country_field).filter(|it| !is_satisfied(it)).map(field).collect()
     }
 
     fn note(&self, field: &str) -> Option<&'static str> {

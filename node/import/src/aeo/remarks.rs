@@ -31,14 +31,14 @@ pub(super) struct Remarks<'a> {
 impl<'a> Remarks<'a> {
     /// Checks the sheet's name and the titles and comments above the rows. In a file without a
     /// status column, such a text may state the status of all rows.
-    pub(super) fn new(head: &Head, mapping: &'a Mapping, has_statuses: bool) -> Remarks<'a> {
+    pub(super) fn new(head: &Head, mapping: &'a Mapping, has_status_column: bool) -> Remarks<'a> {
         let mut remarks = Remarks {
             mapping,
             first_error: None,
             unresolved: Vec::new(),
             harmless: Examples::default(),
         };
-        if !has_statuses {
+        if !has_status_column {
             let sheet = head.sheet.iter().map(|it| ("name of the sheet", None, it));
             let titles = head.titles.iter().map(|(line, text)| ("title", Some(*line), text));
             let comments = head.comments.iter().filter(|(line, _)| *line <= head.line);
@@ -62,7 +62,8 @@ impl<'a> Remarks<'a> {
     }
 
     /// Adds a remark. For a cell comment, `number` is the row's authorization number. It becomes
-    /// part of the remark's name, because the same text may later appear on another row.
+    /// part of the entry with which the user declares the remark harmless, because the same text
+    /// may later appear on another row.
     pub(super) fn add(&mut self, kind: &str, line: Option<u64>, text: &str, number: Option<&str>) {
         let text = text.split_whitespace().collect::<Vec<_>>().join(" ");
         let name = number.map_or(text.clone(), |it| format!("{it}: {text}"));
@@ -120,10 +121,10 @@ pub(super) fn name_contains_status(name: &str) -> bool {
         return false;
     }
     let is_status = |(clause_index, clause): (usize, &str)| {
-        let all_words: Vec<String> = words(clause).collect();
+        let clause_words: Vec<String> = words(clause).collect();
         let legal_form_end =
-            all_words.iter().rposition(|it| LEGAL_FORMS.occurs_in(it)).map_or(0, |it| it + 1);
-        let rest = &all_words[legal_form_end..];
+            clause_words.iter().rposition(|it| LEGAL_FORMS.occurs_in(it)).map_or(0, |it| it + 1);
+        let rest = &clause_words[legal_form_end..];
         let rest = &rest[rest.iter().take_while(|it| FILLERS.occurs_in(it)).count()..];
         let status_length = ADVERSE
             .leading_match_len(rest)

@@ -82,12 +82,11 @@ impl Row {
     /// Returns the row's terms. Fields that the file's format cannot express are taken from
     /// `recorded`.
     pub(super) fn terms_with_fallback(&self, recorded: &ListedTerms) -> Cow<'_, ListedTerms> {
-        let Omissions { consent, publish, .. } = self.omissions;
         let mut terms = Cow::Borrowed(&*self.terms);
-        if consent {
+        if self.omissions.consent {
             terms.to_mut().consent = recorded.consent;
         }
-        if publish {
+        if self.omissions.publish {
             terms.to_mut().publish = recorded.publish;
         }
         terms

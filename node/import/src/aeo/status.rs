@@ -89,7 +89,7 @@ impl Decision {
 }
 
 /// Words in the heading of a status column, in English, Spanish, Portuguese and French.
-const HEADINGS: &str =
+const STATUS_HEADING_WORDS: &str =
     "status standing state estado estatus situacion situacao statut etat situation";
 
 /// Word prefixes that identify the heading of a status flag or a status date, such as `Suspended`
@@ -105,7 +105,7 @@ fn is_in(list: &str, word: &str) -> bool {
 
 /// Whether this is the heading of a status column, such as `Status` or `Situação do certificado`.
 pub(super) fn is_heading(heading: &str) -> bool {
-    words(heading).any(|word| is_in(HEADINGS, &word) || word.contains("status"))
+    words(heading).any(|word| is_in(STATUS_HEADING_WORDS, &word) || word.contains("status"))
 }
 
 /// Whether this is the heading of a status flag or a status date, such as `Suspended` or

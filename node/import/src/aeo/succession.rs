@@ -36,7 +36,8 @@ fn has_ended(standing: Standing) -> bool {
 }
 
 impl Facts {
-    /// Returns the row with its authorization number replaced by [`Facts::number`].
+    /// Returns the row with its authorization number replaced by [`Facts::number`], which may be a
+    /// successor's number.
     pub fn with_resolved_number<'a>(&self, row: &'a Row) -> Cow<'a, Row> {
         if row.number == self.number {
             return Cow::Borrowed(row);
@@ -70,10 +71,9 @@ impl Facts {
     /// [`Facts::applies_to_successor`] makes the final decision.
     pub fn successor(&self, row: &Row) -> Option<String> {
         let standing = self.ledger.get(&self.number)?.standing;
-        let is_listed_ended =
-            row.status.as_ref().is_some_and(|it| it.listed == StatedStatus::Ended);
+        let row_says_ended = row.status.as_ref().is_some_and(|it| it.listed == StatedStatus::Ended);
         let applies_to_original =
-            self.is_same_operator(row) && (is_listed_ended || !has_ended(standing));
+            self.is_same_operator(row) && (row_says_ended || !has_ended(standing));
         if applies_to_original || is_in_force(standing) { None } else { successor(&self.number) }
     }
 

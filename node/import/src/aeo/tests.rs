@@ -211,12 +211,15 @@ fn a_misspelt_json_field_does_not_remove_the_end_date() {
 #[test]
 fn a_name_is_not_filed_while_a_change_awaits_approval_or_the_node_is_behind() {
     let mut row = only_row(&csv(",Name", &format!("{GOOD},Lanas SA")));
-    let same = row.details().unwrap();
+    let row_details = row.details().unwrap();
     let other = json!({ "names": [{ "name": "Hilos SA" }] });
     let reason = |row: &Row, record| Naming::for_row(row, record).unwrap_err().reason;
     let absent = DetailsRecordState::Absent { is_behind: false };
-    assert_eq!(Naming::for_row(&row, absent), Ok(Naming::New(same.clone())));
-    assert_eq!(Naming::for_row(&row, DetailsRecordState::Proposed(&same)), Ok(Naming::Proposed));
+    assert_eq!(Naming::for_row(&row, absent), Ok(Naming::New(row_details.clone())));
+    assert_eq!(
+        Naming::for_row(&row, DetailsRecordState::Proposed(&row_details)),
+        Ok(Naming::Proposed)
+    );
     assert!(reason(&row, DetailsRecordState::Proposed(&other)).contains("awaits approval"));
     assert!(reason(&row, DetailsRecordState::Withdrawing).contains("awaits approval"));
     row.identifier = None;
@@ -297,7 +300,7 @@ proptest! {
         roles in prop::sample::subsequence(SupplyChainRole::ALL, 1..=15),
         (from, days) in (0u32..40_000, prop::option::of(0u32..4_000)),
         (consent, publish) in any::<(bool, bool)>(),
-        (separator, end) in (prop::sample::select(vec![",", ";", "\t"]), "\r?\n"),
+        (separator, line_ending) in (prop::sample::select(vec![",", ";", "\t"]), "\r?\n"),
     ) {
         let valid_until = days.map(|days| Date(from + days));
         let terms = ListedTerms { types, roles, valid_until, consent, publish };
@@ -305,7 +308,7 @@ proptest! {
         let [types, roles, until, consent, publish] = difference::format_terms(&terms).map(|(_, text)| text);
         let cells = ["duns", "15-048-3782", "N-1", &types, &roles, &from, &until, &consent, &publish];
         let text = [COLUMNS, cells].map(|line| line.map(|it| format!("\"{it}\"")).join(separator));
-        let row = only_row(&text.join(&end));
+        let row = only_row(&text.join(&line_ending));
         prop_assert_eq!(&*row.terms, &terms);
         prop_assert_eq!(row.valid_from.to_string(), from);
     }

@@ -18,10 +18,11 @@ use super::{
 };
 use crate::RowError;
 
+/// The [`StatusChange::code`] of a row for a new authorization that has already ended.
 const NOT_GRANTED: &str = "not-granted";
 
-/// The reference that marks a status change as made by an import. A row without a date may end a
-/// suspension that has this reference.
+/// The reference that marks a status change as made by an import. A row without a date is allowed
+/// to end a suspension that has this reference.
 pub(super) const FROM_LIST: &str = "from-list";
 
 /// The parts of an authorization's history that a status change depends on.
@@ -192,6 +193,7 @@ impl StatusRules {
                 self.with_request(
                     row,
                     change,
+                    // The suspension follows version 1, the grant.
                     (Action::Suspend, 1),
                     self.effective_ms(row, row.valid_from.start_ms())?,
                 )
@@ -218,7 +220,7 @@ impl StatusRules {
     ) -> Result<Option<StatusChange>, RowError> {
         let Timeline { moments, has_proposal, was_missing, .. } = timeline;
         let as_of_ms = timeline.as_of_ms();
-        let Moment { effective_ms: began_ms, status: Some(current_status), .. } =
+        let Moment { effective_ms: current_status_since_ms, status: Some(current_status), .. } =
             timeline.current_change()
         else {
             return Ok(None);
@@ -252,9 +254,10 @@ impl StatusRules {
         }
         // The time of the status change that the row would undo. An older row is refused, unless
         // the authorization was suspended only for being missing from a file.
+        // `deciding_at(..).status` is an index into `moments`, where 0 is the grant.
         let undone_ms = (listed != StatedStatus::Ended
             && deciding_at(moments, as_of_ms).status > 0)
-            .then_some(began_ms);
+            .then_some(current_status_since_ms);
         let is_row_outdated = row
             .since
             .span_ms()
@@ -264,7 +267,7 @@ impl StatusRules {
             let since = Date::of_ms(row.since.span_ms().map_or(0, |(start_ms, _)| start_ms));
             let reason = format!(
                 "dates from {since}, and would undo the later change of {}",
-                Date::of_ms(began_ms)
+                Date::of_ms(current_status_since_ms)
             );
             return Err(status_error(
                 row,
@@ -284,7 +287,7 @@ impl StatusRules {
             .first()
             .filter(|it| it.status == Some(target_status))
             .filter(takes_effect_in_time);
-        let start_date = Date::of_ms(began_ms);
+        let start_date = Date::of_ms(current_status_since_ms);
         let version_count = moments.len() + usize::from(amends);
         let with_request = |code, action, detail: String| {
             let change = StatusChange {

@@ -74,25 +74,26 @@ impl UnreadColumn {
         let text = cell.text();
         let samples = &mut self.column.samples;
         self.has_empty_cell |= cell.is_empty();
-        let has_value = !cell.is_empty() || !samples.is_empty();
-        if self.kind == ColumnKind::Status && self.has_empty_cell && has_value {
+        let has_any_filled_cell = !cell.is_empty() || !samples.is_empty();
+        if self.kind == ColumnKind::Status && self.has_empty_cell && has_any_filled_cell {
             return Err(status_error(&self.column.heading, "has a status in only some rows"));
         }
         if cell.is_empty() || samples.iter().any(|it| it == text) {
             return Ok(());
         }
-        let may_be_status = match self.kind {
+        let may_mean_not_valid = match self.kind {
             ColumnKind::Status => {
                 StatedStatus::read(text) != Some(StatedStatus::Valid)
                     && spelling.boolean(cell) != Ok(true)
             }
+            // A marker is a null or error text that software writes in place of a value.
             ColumnKind::Flag => {
                 spelling.boolean(cell) != Ok(false) && text != "-" && !is_marker(text)
             }
             ColumnKind::Level if fold(text) == "baja" => false,
             ColumnKind::Level | ColumnKind::Other => suggests_not_valid(text),
         };
-        if may_be_status {
+        if may_mean_not_valid {
             return Err(status_error(
                 &self.column.heading,
                 &format!("may hold a status: {:?}", shortened(text)),

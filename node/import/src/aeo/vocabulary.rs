@@ -150,7 +150,8 @@ pub(super) fn status(text: &str) -> Option<StatedStatus> {
     BY_WORDS.get(&words(text).collect::<Vec<_>>()).copied()
 }
 
-/// A matcher for words and phrases. A space at either end of a pattern requires a word boundary.
+/// A matcher for words and phrases. An entry matches only whole words, except at an end that has a
+/// `*`. To enforce this, the patterns and the searched text are padded with spaces.
 pub(super) struct Phrases(AhoCorasick);
 
 impl Phrases {

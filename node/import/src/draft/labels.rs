@@ -10,7 +10,7 @@ const DATA: [&str; 2] =
 
 /// Words and signs between the alternatives of a name, as in `Cocaine or crack` and
 /// `MDMA (ecstasy)`.
-const ALTERNATIVES: [&str; 5] = [" or ", " o ", " ou ", "(", ")"];
+const ALTERNATIVE_SEPARATORS: [&str; 5] = [" or ", " o ", " ou ", "(", ")"];
 
 /// One code list, such as the countries or the units, with the labels of its codes.
 #[derive(Default)]
@@ -29,8 +29,10 @@ static LISTS: LazyLock<BTreeMap<&str, Labels>> = LazyLock::new(|| {
         let labels = lists.entry(list).or_default();
         labels.codes.push((code, english));
         for name in &cells[2..] {
-            let parts =
-                ALTERNATIVES.iter().fold((*name).to_owned(), |text, sign| text.replace(sign, "\t"));
+            let parts = ALTERNATIVE_SEPARATORS
+                .iter()
+                .fold((*name).to_owned(), |text, sign| text.replace(sign, "\t"));
+            // Each alternative is also a label, except in the names of countries and fields.
             let parts = parts.split('\t').filter(|_| !matches!(list, "countries" | "field"));
             let is_hiding_place = list == "concealment-methods" && code != "none";
             let hiding_places = parts.clone().filter(|_| is_hiding_place).map(without_preposition);

@@ -72,7 +72,8 @@ pub struct DraftColumn {
     pub name: String,
     /// The first distinct values.
     pub samples: Vec<String>,
-    /// Whether the column supplies a field, or the user ignores it.
+    /// True if the column needs no decision: it supplies a field, is empty, or is ignored by the
+    /// user. Any other column is *unread*.
     pub is_read: bool,
     /// For an unread column: its values with their known translations. They can serve as `codes` if
     /// the user assigns the column to a field.
@@ -214,6 +215,7 @@ impl FieldSource<'_> {
 
 /// The sources of the fields, while a draft is built.
 pub(crate) struct Sources<'a> {
+    /// The table's headings.
     pub head: &'a Head,
     pub columns: &'a [Column],
     pub fields: BTreeMap<String, FieldSource<'a>>,
@@ -380,17 +382,17 @@ fn suggest_codes(
         Reading::Unknown => None,
     };
     // Ignore single letters such as `T`, which are codes in too many lists.
-    let is_name =
+    let is_code_label =
         |field, value: &str| value.len() > 1 && code(field, value).is_some_and(|it| it != value);
     // Leave out `*`: as a key of `codes`, it would match every value.
     let values = column.values.iter().map(|(cell, _)| cell.text()).filter(|it| *it != "*");
     // Test a few values first, which rules out most fields cheaply.
-    let has_names = |field| {
-        values.clone().take(MAX_LISTED_VALUES).any(|it| is_name(field, it))
-            && column.is_mostly(|it| is_name(field, it))
+    let has_code_labels = |field| {
+        values.clone().take(MAX_LISTED_VALUES).any(|it| is_code_label(field, it))
+            && column.is_mostly(|it| is_code_label(field, it))
     };
     // Skip `office`: almost any text converts to an office code, so every column would match.
-    let field = unassigned_fields.iter().copied().find(|it| *it != "office" && has_names(it));
+    let field = unassigned_fields.iter().copied().find(|it| *it != "office" && has_code_labels(it));
     if !column.has_more_values && (field.is_some() || column.values.len() <= MAX_LISTED_VALUES) {
         return values.map(|it| (it.into(), field.and_then(|field| code(field, it)))).collect();
     }
@@ -430,6 +432,8 @@ impl Draft {
             open: Vec::new(),
             answers: Mapping { draft: false, ..user_mapping.clone() },
         };
+        // If an error raises a new question, `add` answers it provisionally, and the file is read
+        // again with that answer.
         let (head, columns) = loop {
             match columns::read(&mut input, &questions.answers, &|it| target.field(it)) {
                 Err(error)

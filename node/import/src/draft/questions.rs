@@ -119,22 +119,22 @@ impl Questions {
         true
     }
 
-    /// Tries the import until it raises no further question. `required` are the fields that still
-    /// have no source. Returns the notices of the last trial.
+    /// Tries the import until it raises no further question. Required fields that have no source
+    /// yet are read as empty. Returns the notices of the last trial.
     pub(super) fn run_trial_imports<'a>(
         &mut self,
         input: &mut (impl Read + Seek),
         target: &dyn ImportTarget,
-        required: impl Iterator<Item = &'a str>,
+        unmapped_required_fields: impl Iterator<Item = &'a str>,
     ) -> Vec<Notice> {
         // Let untranslated codes pass through. Otherwise their errors would hide the errors in the
         // row's other fields.
         for Source(rule) in self.answers.fields.values_mut().filter(|it| !it.0.codes.is_empty()) {
             rule.codes.entry("*".into()).or_insert("*".into());
         }
-        let empty = Source(Rule { value: Some("".into()), ..Rule::default() });
-        for name in required {
-            self.answers.fields.insert(name.into(), empty.clone());
+        let empty_value_source = Source(Rule { value: Some("".into()), ..Rule::default() });
+        for name in unmapped_required_fields {
+            self.answers.fields.insert(name.into(), empty_value_source.clone());
             // Ask for the time zone now. The time of the control has no column yet, so no trial
             // import would raise this question.
             if name == "controlled" && self.answers.zone.is_none() {

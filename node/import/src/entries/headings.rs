@@ -12,7 +12,7 @@ const AUTHORIZATIONS: &str = "authorization authorizations authorisation authori
     autorizacao autorisation certificado certificat";
 const NAMES: &str =
     "name names nombre nombres nome nomes nom noms razon razao raison denominacion denomination";
-const CODES: &str = "id number numero no n nro num code codigo";
+const NUMBER_OR_CODE_WORDS: &str = "id number numero no n nro num code codigo";
 const TAXES: &str = "tax fiscal tributario tributaria";
 const PROGRAMMES: &str = "aeo oea";
 const FILLERS: &str = "of the s de del la el do da du d l legal social sociale business";
@@ -62,7 +62,8 @@ pub(crate) fn content(heading: &str) -> Option<Content> {
     }
     let words = words(heading);
     let is_party = |word: &str| party_of(word).is_some();
-    let lists = [IDENTIFIERS, AUTHORIZATIONS, NAMES, CODES, TAXES, PROGRAMMES, FILLERS];
+    let lists =
+        [IDENTIFIERS, AUTHORIZATIONS, NAMES, NUMBER_OR_CODE_WORDS, TAXES, PROGRAMMES, FILLERS];
     if !words.iter().all(|word| is_party(word) || lists.iter().any(|it| is_in(it, word))) {
         return None;
     }
@@ -71,16 +72,16 @@ pub(crate) fn content(heading: &str) -> Option<Content> {
     if has_word_from(IDENTIFIERS) {
         Some(Content::Identifier)
     } else if has_word_from(AUTHORIZATIONS)
-        || (has_word_from(PROGRAMMES) && has_word_from(CODES))
+        || (has_word_from(PROGRAMMES) && has_word_from(NUMBER_OR_CODE_WORDS))
         || normalized == "number"
     {
         Some(Content::Number)
-    } else if has_word_from(CODES) && (has_party || has_word_from(TAXES)) {
+    } else if has_word_from(NUMBER_OR_CODE_WORDS) && (has_party || has_word_from(TAXES)) {
         Some(Content::Identifier)
     } else if has_word_from(NAMES) || has_party {
         Some(Content::Name)
     } else {
-        (has_word_from(CODES) || has_word_from(PROGRAMMES)).then_some(Content::Vague)
+        (has_word_from(NUMBER_OR_CODE_WORDS) || has_word_from(PROGRAMMES)).then_some(Content::Vague)
     }
 }
 
@@ -90,12 +91,15 @@ pub(super) fn is_country(heading: &str) -> bool {
     let words = words(heading);
     let is_known = |word: &String| {
         party_of(word).is_some()
-            || [COUNTRIES, CODES, NAMES, FILLERS, "iso"].iter().any(|list| is_in(list, word))
+            || [COUNTRIES, NUMBER_OR_CODE_WORDS, NAMES, FILLERS, "iso"]
+                .iter()
+                .any(|list| is_in(list, word))
     };
     words.iter().all(is_known) && words.iter().any(|it| is_in(COUNTRIES, it))
 }
 
-/// Returns the party mentioned in a heading, such as `shipper`.
+/// Returns the party mentioned in a heading, such as `shipper`. Ignores generic words, such as
+/// `company`.
 pub(super) fn party(heading: &str) -> Option<&'static str> {
     words(heading).iter().filter_map(|it| party_of(it)).find(|it| !is_in(ANY_PARTY, it))
 }
@@ -105,6 +109,7 @@ pub(super) fn role(party: &str) -> Option<SupplyChainRole> {
     PARTIES.iter().find(|(_, words)| is_in(words, party)).and_then(|(role, _)| *role)
 }
 
+/// Returns the word in [`PARTIES`] that equals `word` or its singular.
 fn party_of(word: &str) -> Option<&'static str> {
     let forms = [Some(word), word.strip_suffix('s'), word.strip_suffix("es")];
     PARTIES.iter().flat_map(|(_, words)| words.split(' ')).find(|it| forms.contains(&Some(it)))

@@ -64,7 +64,8 @@ pub struct Entries {
     pub entries: Vec<Entry>,
     /// The headings; empty if the file has none.
     pub headings: Vec<String>,
-    /// Position of the chosen column, from 0.
+    /// Position, from 0, of the chosen column: the one that the user requested, or else the one
+    /// that best identifies an operator.
     pub column: usize,
     /// The position of each part's column, in the order of [`PARTS`].
     pub columns: Columns,
@@ -136,7 +137,7 @@ impl Sheet {
     /// [`MAX_ENTRIES`].
     pub fn read(file: &[u8], column: Option<&str>, options: &Options) -> Result<Sheet, Error> {
         let first_attempt = Sheet::load(file, column, options);
-        let may_be_delimited = options.separator.is_none()
+        let may_have_other_separator = options.separator.is_none()
             && match &first_attempt {
                 Ok(it) => {
                     let with_tabs = it.lines.iter().filter(|it| it.width > 1).count();
@@ -144,7 +145,7 @@ impl Sheet {
                 }
                 Err(error) => error.code == "unclosed-quote",
             };
-        for separator in b";|,".iter().filter(|_| may_be_delimited) {
+        for separator in b";|,".iter().filter(|_| may_have_other_separator) {
             let options = Options { separator: Some(*separator), ..options.clone() };
             if let Some(split) = Sheet::load(file, column, &options).ok().filter(Sheet::is_table) {
                 return split.validate();
@@ -259,6 +260,7 @@ impl Sheet {
         parts: &BTreeMap<String, String>,
         role: Option<SupplyChainRole>,
     ) -> Result<Entries, Error> {
+        // `PARTS[..3]` are the parts that can identify an operator: all except the country.
         let requested = PARTS[..3].iter().filter_map(|it| parts.get(*it)).find(|it| !it.is_empty());
         let requested = self.requested_column.as_ref().or(requested).map(String::as_str);
         let column_parties = self.party_by_column();
@@ -279,14 +281,17 @@ impl Sheet {
         }
         let headings =
             self.heading_index.map(|index| self.lines[index].cells.clone()).unwrap_or_default();
-        let identifiers =
+        let identifier_column =
             columns.iter().find(|(part, _)| *part == PARTS[0]).map(|(_, index)| *index);
-        let check_digit_columns = identifiers
+        // The index of the identifier column, paired with the index of its check digit column.
+        let check_digit_columns = identifier_column
             .filter(|index| self.values(*index).any(is_code))
             .and_then(|index| Some((index, self.check_digit_column(index)?)));
         let entry = |row: &Line| {
             let value = |index: usize| match check_digit_columns.filter(|it| it.0 == index) {
-                Some((_, digits)) => with_check_digit(row.cell(index), row.cell(digits)),
+                Some((_, digit_column)) => {
+                    with_check_digit(row.cell(index), row.cell(digit_column))
+                }
                 None => row.cell(index).to_owned(),
             };
             let parts = columns

@@ -1,5 +1,6 @@
-//! The parties of a manifest, such as the shipper and the consignee, and the columns that describe
-//! each. A column's *part* is the kind of value that it holds: identifier, number, name or country.
+//! The parties of a cargo manifest, such as the shipper and the consignee, and the columns that
+//! describe each. A column's *part* is the kind of value that it holds: identifier, number, name or
+//! country.
 
 use precinto_protocol::aeo::SupplyChainRole;
 use precinto_tabular::{Error, Remedy};
@@ -68,11 +69,11 @@ impl Sheet {
         } else if let Some(only_party) = with_party.first().map(|index| column_parties[*index])
             && with_party.iter().all(|index| column_parties[*index] == only_party)
         {
-            let is_repeated = |index: &usize| {
+            let is_second_name_column = |index: &usize| {
                 parts[*index] == Some("name")
                     && with_party.iter().any(|it| parts[*it] == parts[*index])
             };
-            let party_word = if without_party.iter().any(is_repeated) {
+            let party_word = if without_party.iter().any(is_second_name_column) {
                 Some(UNNAMED_PARTY)
             } else {
                 only_party
@@ -151,12 +152,16 @@ impl Sheet {
 /// could otherwise match another operator's complete identifier.
 pub(super) fn with_check_digit(text: &str, digit: &str) -> String {
     let digit = if digit.chars().all(char::is_alphanumeric) { digit } else { "" };
-    let has_digit = text.rsplit_once('-').is_some_and(|it| matches!(it.1.trim().len(), 1 | 2));
+    let already_has_check_digit =
+        text.rsplit_once('-').is_some_and(|it| matches!(it.1.trim().len(), 1 | 2));
     let is_number = text.starts_with(|it: char| it.is_ascii_digit())
         && text.bytes().all(|it| it.is_ascii_digit() || b"., ".contains(&it));
     let is_ambiguous =
         is_number && text.bytes().filter(u8::is_ascii_digit).count() <= MAX_AMBIGUOUS_DIGITS;
-    if has_digit || !text.contains(char::is_numeric) || (digit.is_empty() && !is_ambiguous) {
+    if already_has_check_digit
+        || !text.contains(char::is_numeric)
+        || (digit.is_empty() && !is_ambiguous)
+    {
         return text.to_owned();
     }
     format!("{}-{digit}", text.trim_end_matches('-'))

@@ -45,16 +45,16 @@ pub(super) fn check(binding: &Binding, headings: &[String]) -> Option<String> {
 /// from an existing mapping would change its references.
 pub(super) fn notice(binding: &Binding, headings: &[String]) -> Option<Notice> {
     let hashed_columns = binding.fields.iter().find_map(|it| it.hashed_columns())?;
-    let mut unread = Examples::default();
+    let mut not_imported = Examples::default();
     for index in hashed_columns
         .iter()
         .filter(|index| binding.fields.iter().all(|it| !it.columns().contains(index)))
     {
-        unread.add(format_args!("{:?}", label(*index, &headings[*index])));
+        not_imported.add(format_args!("{:?}", label(*index, &headings[*index])));
     }
     let warning = "a change in these columns files a row a second time, because they are in the reference's `digest` but are \
                    not imported; removing them from it changes every reference";
-    unread.notice("unread-in-reference", warning)
+    not_imported.notice("unread-in-reference", warning)
 }
 
 impl ReferenceGenerator {

@@ -77,12 +77,13 @@ impl Export {
                 Value::String(text) => cell(text),
                 other => other.to_string(),
             };
-            let is_amount =
+            let is_numeric_field =
                 || matches!(self.shape.find(name), Some((_, Kind::Decimal(_) | Kind::Integer)));
-            let is_number = self.columns.entry(name.into()).or_insert_with(is_amount);
+            let is_safe_as_number =
+                self.columns.entry(name.into()).or_insert_with(is_numeric_field);
             // Keep the column as text if a spreadsheet would alter a value, for example 1250.50 to
             // 1250.5.
-            *is_number &= text.bytes().filter(u8::is_ascii_digit).count() <= MAX_DIGITS
+            *is_safe_as_number &= text.bytes().filter(u8::is_ascii_digit).count() <= MAX_DIGITS
                 && !(text.contains('.') && text.ends_with('0'));
             row.insert(name.into(), text);
         });

@@ -76,7 +76,8 @@ pub(super) fn missing(record_type: RecordType, shape: &Shape, present: &[&[Step]
     missing
 }
 
-/// Returns the class of the field `name`. `key` is the field that identifies a record.
+/// Returns the kind of value that the field `name` holds. `key` is the field that identifies a
+/// record.
 pub(super) fn class(shape: &Shape, key: &str, name: &str) -> Class {
     shape.find(name).filter(|_| name != key).map_or(Class::Key, |it| it.1.class())
 }
@@ -104,6 +105,7 @@ impl Layout {
         mut binding: Binding,
         key_index: usize,
     ) -> Layout {
+        // Give each unread column a label, because `tree` refuses values under an empty heading.
         binding.unread.iter_mut().for_each(|(index, heading)| *heading = label(*index, heading));
         Layout {
             fields: paths(shape, &binding),

@@ -17,6 +17,8 @@ use crate::{Place, RowError};
 #[derive(Deserialize)]
 pub struct ExportLine {
     member: String,
+    // The next two fields are never read. Requiring them distinguishes a line of an export from a
+    // plain document.
     #[serde(rename = "transaction")]
     _transaction: IgnoredAny,
     #[serde(rename = "public")]

@@ -29,6 +29,7 @@ pub(super) struct Repeats {
 /// The rows of one record that have been read so far.
 pub(super) struct Group {
     pub reference: Option<String>,
+    /// The place of the record's first row in the file.
     place: Place,
     /// The rows' line numbers in the file. These are not declaration lines.
     pub lines: Vec<u64>,
@@ -41,6 +42,7 @@ pub(super) struct Group {
 struct NumberedLine {
     /// The line as the file states it, before a number is assigned.
     original: Value,
+    /// The number that the file states, or else the assigned one.
     number: Value,
 }
 
@@ -177,15 +179,15 @@ impl Group {
             for entry in tree.entries(LINES) {
                 let Some(origin) = entry.origin() else { continue };
                 let origin = Origin { is_amount: false, ..origin };
-                let unnumbered = entry.value();
+                let stated_line = entry.value();
                 let continued = previous_row_lines
                     .get(row_lines.len())
-                    .filter(|line| line.original == unnumbered && entry.is_continued());
+                    .filter(|line| line.original == stated_line && entry.is_continued());
                 let mut number = continued
                     .map_or((lines_by_number.len() + 1).into(), |line| line.number.clone());
-                if has_several_rows && continued.is_none() && unnumbered.get("line").is_none() {
+                if has_several_rows && continued.is_none() && stated_line.get("line").is_none() {
                     let (first_number, place) = first_occurrences
-                        .entry(unnumbered.to_string())
+                        .entry(stated_line.to_string())
                         .or_insert((number.clone(), origin.place));
                     match equal_rows {
                         _ if *place == origin.place => {}
@@ -223,7 +225,7 @@ impl Group {
                         "give each declaration line its own number",
                     ));
                 }
-                row_lines.push(NumberedLine { original: unnumbered, number: number.clone() });
+                row_lines.push(NumberedLine { original: stated_line, number: number.clone() });
                 numbers.push((number, origin));
             }
             if let ([(number, origin)], true) = (&numbers[..], has_several_rows) {

@@ -179,8 +179,8 @@ pub fn fields(record_type: RecordType) -> Vec<(String, bool)> {
     shape.field_names().into_iter().map(|name| (name.clone(), required.contains(&name))).collect()
 }
 
-/// Passes each record of a table to `visit`. Adjacent rows with one reference are one record. The
-/// caller must check each record with [`Record::require_owner`] before storing it.
+/// Passes each record of a table to `visit`. Adjacent rows with the same reference form one record.
+/// The caller must check each record with [`Record::require_owner`] before storing it.
 ///
 /// # Errors
 /// If the file cannot be read, its columns do not fit, or it has no rows; and any error of `visit`.
@@ -190,6 +190,7 @@ pub fn read<E: From<Error>>(
     mapping: &Mapping,
     visit: impl FnMut(Result<Record, RefusedRecord>) -> Result<(), E>,
 ) -> Result<Summary, E> {
+    // Called only to refuse invalid options early.
     mapping.options()?;
     if mapping.fields.is_empty()
         && let Some(lines) = listing::documents(&mut input)?
@@ -306,9 +307,9 @@ impl RecordAssembler {
         let reference = self.layout.reference(row);
         let stray_errors =
             self.stray_detector.as_mut().map(|it| it.add(&self.layout, row, reference.as_deref()));
-        let [previous_error, current_error] = stray_errors.unwrap_or_default();
+        let [previous_group_error, current_error] = stray_errors.unwrap_or_default();
         if let Some(group) = &mut self.group {
-            group.errors.extend(previous_error);
+            group.errors.extend(previous_group_error);
         }
         let finished = self.group.take_if(|it| reference.is_none() || it.reference != reference);
         let mut group = self.group.take().unwrap_or_else(|| self.start_group(reference, place));

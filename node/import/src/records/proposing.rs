@@ -21,6 +21,7 @@ use crate::{
     mapping::code_key,
 };
 
+// Paths of fields in a control result. The step `0` selects the first entry of a list.
 const HS: &str = "lines/0/hs";
 const IRREGULARITY: &str = "irregularities/0/type";
 const DRUG: &str = "irregularities/0/drug/type";
@@ -81,7 +82,7 @@ pub(crate) struct RecordTarget {
     shape: Shape,
 }
 
-/// Whether a text has the form of a reference.
+/// Whether a text has the form of a record's `reference` field: a short code without spaces.
 fn is_reference(text: &str) -> bool {
     text.len() <= 64 && text.bytes().all(|it| it.is_ascii_alphanumeric() || b"./_:-".contains(&it))
 }
@@ -170,8 +171,10 @@ impl RecordTarget {
             // column's values translate to the field's codes.
             let is_vague = candidates.iter().any(|it| it == "kind" || it.ends_with("/unit"));
             let has_code_labels = |field: &str| {
-                let is_name = |it: &str| it.contains(char::is_alphabetic) && fold(it) != "other";
-                column.is_mostly(|it| is_name(it) && self.translation(field, it).is_some())
+                let is_specific_label =
+                    |it: &str| it.contains(char::is_alphabetic) && fold(it) != "other";
+                column
+                    .is_mostly(|it| is_specific_label(it) && self.translation(field, it).is_some())
             };
             candidates.retain(|field| {
                 !sources.has(field)
@@ -235,9 +238,12 @@ impl RecordTarget {
             self.shape.field_names().into_iter().filter(|it| !is_specialized(it)).collect();
         self.propose_by_headings(sources, &[HS.to_owned()]);
         if let Some(source) = sources.fields.get_mut(HS).filter(|it| it.is_proposed()) {
-            let is_long = |text: &str| text.bytes().filter(u8::is_ascii_digit).count() > 6;
-            source.rule.take =
-                source.column.is_some_and(|column| column.is_mostly(is_long)).then_some(6);
+            let has_national_digits =
+                |text: &str| text.bytes().filter(u8::is_ascii_digit).count() > 6;
+            source.rule.take = source
+                .column
+                .is_some_and(|column| column.is_mostly(has_national_digits))
+                .then_some(6);
         }
         // Without an HS code column, propose no `lines/` fields: every declaration line needs that
         // code.
@@ -378,10 +384,10 @@ impl ImportTarget for RecordTarget {
             };
             // The field is unconditionally required only if every row meets the condition.
             // Otherwise a constant would also apply to rows that do not need it.
-            let is_uniform = values(trigger_field).is_none_or(|field_values| {
+            let may_apply_to_all_rows = values(trigger_field).is_none_or(|field_values| {
                 field_values.iter().all(|it| codes.contains(&it.as_str()))
             });
-            let state = if is_uniform { state } else { State::Conditional };
+            let state = if may_apply_to_all_rows { state } else { State::Conditional };
             for name in required {
                 if !sources.has(name) && required_fields.iter().all(|it| it.name != *name) {
                     let condition =

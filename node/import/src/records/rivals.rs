@@ -42,6 +42,8 @@ pub fn find_conflicts<'a, Position: Copy + Ord>(
     hashed_documents.sort_unstable();
     let mut conflicts = BTreeMap::new();
     for same_reference in hashed_documents.chunk_by(|a, b| a.reference_hash == b.reference_hash) {
+        // The group is sorted by content hash, so its ends differ unless all its documents are
+        // equal.
         if let [first, .., last] = same_reference
             && first.content_hash != last.content_hash
         {

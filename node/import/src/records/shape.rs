@@ -52,24 +52,28 @@ impl Shape {
     pub(super) fn read(root: &Value, schema: &Value) -> Shape {
         let definition =
             schema["$ref"].as_str().and_then(|it| it.strip_prefix("#/$defs/")).unwrap_or_default();
-        let base = root["$defs"].get(definition).unwrap_or(schema);
-        if let Some(items) = base.get("items") {
+        // The definition that `$ref` points to, or `schema` itself if there is none.
+        let resolved = root["$defs"].get(definition).unwrap_or(schema);
+        if let Some(items) = resolved.get("items") {
             return Shape::List(Box::new(Shape::read(root, items)));
         }
-        if let Some(properties) = base["properties"].as_object() {
-            let property = |(name, base_property): (&String, &Value)| Property {
+        if let Some(properties) = resolved["properties"].as_object() {
+            let property = |(name, resolved_property): (&String, &Value)| Property {
                 name: name.as_str().into(),
                 folded_name: fold(name),
-                is_required: base["required"]
+                is_required: resolved["required"]
                     .as_array()
                     .is_some_and(|required| required.iter().any(|it| it == name)),
                 // A schema with a `$ref` may narrow a property of the referenced definition.
-                shape: Shape::read(root, schema["properties"].get(name).unwrap_or(base_property))
-                    .with_numeric_found_property(name),
+                shape: Shape::read(
+                    root,
+                    schema["properties"].get(name).unwrap_or(resolved_property),
+                )
+                .with_numeric_found_property(name),
             };
             return Shape::Object(properties.iter().map(property).collect());
         }
-        Shape::Value(match (definition, base["type"].as_str()) {
+        Shape::Value(match (definition, resolved["type"].as_str()) {
             (_, Some("integer")) => Kind::Integer,
             (_, Some("boolean")) => Kind::Boolean,
             ("decimal", _) => Kind::Decimal(Class::Number),
@@ -83,11 +87,11 @@ impl Shape {
             ("national_code", _) => Kind::TariffLine,
             ("hs_edition", _) => Kind::Edition,
             ("country" | "currency" | "place" | "unit", _) => {
-                Kind::UpperCaseCode(base["x-codes"].as_str().unwrap_or_default().into())
+                Kind::UpperCaseCode(resolved["x-codes"].as_str().unwrap_or_default().into())
             }
             ("pseudonym" | "record_id" | "sha256", _) => Kind::Hex,
             ("authorization_number", _) => Kind::AuthorizationNumber,
-            _ => choices(schema, base).map_or(Kind::Text(Class::Text), Kind::Choice),
+            _ => choices(schema, resolved).map_or(Kind::Text(Class::Text), Kind::Choice),
         })
     }
 
@@ -195,13 +199,13 @@ impl Shape {
 
 /// Builds the lookup table for an enumeration or a built-in code list. Each code can be found by
 /// itself or by its label, both normalized with [`code_key`].
-fn choices(schema: &Value, base: &Value) -> Option<BTreeMap<String, String>> {
-    if let Some(values) = base["enum"].as_array() {
+fn choices(schema: &Value, resolved: &Value) -> Option<BTreeMap<String, String>> {
+    if let Some(values) = resolved["enum"].as_array() {
         let codes =
             values.iter().map(|code| Some((code_key(code.as_str()?), code.as_str()?.into())));
         return codes.collect();
     }
-    let list = schema["x-codes"].as_str().or(base["x-codes"].as_str());
+    let list = schema["x-codes"].as_str().or(resolved["x-codes"].as_str());
     let codes = CodeList::named(list.filter(|it| CodeList::NAMES.contains(it))?).codes;
     let is_unique = |text: &str| codes.iter().filter(|it| it.text == text).count() == 1;
     let texts = codes.iter().filter(|it| is_unique(&it.text)).map(|it| (&it.text, &it.code));

@@ -167,9 +167,8 @@ fn a_mapping_reads_a_national_table() {
     document["entered"] = document["controlled"].clone();
     document["author"]["pseudonym"] = "0".repeat(32).into();
     let schema = Schema::newest(RecordType::ControlResult);
-    Checker::new(Tables::default())
-        .check(schema, document.to_string().as_bytes(), 1 << 42)
-        .unwrap();
+    let now_ms = 1 << 42;
+    Checker::new(Tables::default()).check(schema, document.to_string().as_bytes(), now_ms).unwrap();
 
     let finding = import_single_record(
         &NATIONAL_TABLE.replace("CONFORME", "Con diferencias"),

@@ -108,6 +108,7 @@ impl Tree {
             (Tree::Branch(existing), Tree::Branch(new_children)) => {
                 let original_len = existing.len();
                 for (step, tree) in new_children {
+                    // If the last key is an index, `existing` is a list and not an object.
                     if let Some((&Step::Entry(last), _)) = existing.last_key_value() {
                         let has_additive_amount =
                             !is_lines_list && tree.find_origin(&|it| it.is_amount).is_some();
@@ -207,7 +208,7 @@ impl Tree {
         }
     }
 
-    /// Returns the origin of the first value.
+    /// Returns the origin of a value from the earliest row.
     pub(super) fn origin(&self) -> Option<Origin> {
         match self {
             Tree::Leaf(_, origin) => Some(*origin),

@@ -48,8 +48,8 @@ fn split(heading: &str) -> (&str, Vec<&str>) {
     let bracketed = heading.strip_suffix([')', ']']).and_then(|it| it.rsplit_once(['(', '[']));
     let last = || heading.trim_end_matches('.').rsplit_once(is_separator);
     let (name, end) = bracketed.or_else(last).unwrap_or(("", heading));
-    let is_word = |it: &&str| !["", "in", "en", "em"].contains(&&*it.to_lowercase());
-    (name, end.split(is_separator).filter(is_word).collect())
+    let may_be_unit = |it: &&str| !["", "in", "en", "em"].contains(&&*it.to_lowercase());
+    (name, end.split(is_separator).filter(may_be_unit).collect())
 }
 
 /// If a heading ends with a metric unit of mass, returns the heading without the unit, and the
@@ -67,12 +67,12 @@ pub(super) fn check(
     cell: &Cell,
     field_text: impl Fn(&str) -> Option<String>,
 ) -> Result<(), Misread> {
-    let sibling_value =
+    let value_beside_amount =
         |name: &str| field_text(&format!("{}{name}", field.name.strip_suffix("amount")?));
-    let currency = sibling_value("currency");
+    let currency = value_beside_amount("currency");
     let is_money = currency.is_some();
     let record_unit = currency
-        .or_else(|| sibling_value("unit"))
+        .or_else(|| value_beside_amount("unit"))
         .or(field.name.ends_with("mass").then(|| "KGM".into()));
     let Some(record_unit) = record_unit.map(|it| it.to_uppercase()) else { return Ok(()) };
     let check_unit = |unit_description: &str, unit: &str, alternative_remedy: &str| match scale(

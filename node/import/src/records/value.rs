@@ -78,6 +78,7 @@ impl Kind {
             Kind::Hs => check_hs_length(commodity_code(cell)?)?,
             Kind::LeadingHs => check_hs_length(commodity_code(cell)?.chars().take(6).collect())?,
             Kind::TariffLine => commodity_code(cell)?,
+            // `fold` keeps only letters and digits, in lower case: `HS 2022` gives `hs2022`.
             Kind::Edition => fold(text.trim_end_matches(".0")).trim_start_matches("hs").into(),
             Kind::UpperCaseCode(_) => text.replace(char::is_whitespace, "").to_uppercase(),
             Kind::Hex => text.to_ascii_lowercase(),
@@ -105,6 +106,7 @@ impl Kind {
 fn read_numeric_text(cell: &Cell, spelling: &Spelling) -> Result<String, Misread> {
     let Cell::Text(text) = cell else { return Ok(cell.text().into()) };
     let number = text.trim_matches(|it: char| !it.is_numeric());
+    // U+066B and U+066C are the Arabic decimal and thousands separators.
     let is_number = !number.is_empty()
         && number.chars().all(|it| it.is_numeric() || ".,\u{66b}\u{66c}".contains(it));
     if is_number && number == text {
@@ -123,10 +125,10 @@ fn without_rounding_noise(number: String) -> String {
     let has_allowed_decimals = |text: &str| {
         text.split_once('.').is_none_or(|(_, decimals)| decimals.len() <= MAX_DECIMALS)
     };
-    let digits =
+    let significant_digits =
         number.trim_start_matches(['-', '0', '.']).bytes().filter(u8::is_ascii_digit).count();
     // A 64-bit float with rounding noise is printed with 15 to 17 significant digits.
-    if has_allowed_decimals(&number) || !(15..=17).contains(&digits) {
+    if has_allowed_decimals(&number) || !(15..=17).contains(&significant_digits) {
         return number;
     }
     let shorter = number.parse::<f64>().ok().and_then(|value| match value as f32 {

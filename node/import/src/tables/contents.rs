@@ -31,14 +31,14 @@ impl Contents {
     /// # Errors
     /// If the file or the layout is unreadable, or a row does not fit the headings (`bad-rows`).
     pub fn read(bytes: &[u8], name: &str, source: &str) -> Result<Contents, Error> {
-        let list = List::of(TableKind::Codes, name);
+        let code_list = List::of(TableKind::Codes, name);
         let layout = Usage::of(TableKind::Codes, name)
             .expand_skipped_rows(bytes, Layout::split(source)?.1)?;
-        let start = |head: Head| {
+        let empty_contents = |head: Head| {
             let code_columns = match &layout {
                 Some(layout) => layout.positions(&head, None)?,
                 None => {
-                    let column = list
+                    let column = code_list
                         .unwrap_or(List::Labels)
                         .find_code_column(&head.headings)
                         .map(|position| vec![position]);
@@ -49,9 +49,10 @@ impl Contents {
             };
             Ok(Contents { headings: head.headings, code_columns, ..Contents::default() })
         };
-        scan(bytes, list, layout.as_ref(), start, |contents, row| {
+        scan(bytes, code_list, layout.as_ref(), empty_contents, |contents, row| {
             let is_code = |position: &usize| {
-                list.unwrap_or(List::Labels)
+                code_list
+                    .unwrap_or(List::Labels)
                     .parse_codes(row.cells[*position].text())
                     .is_ok_and(|it| !it.is_empty())
             };

@@ -18,13 +18,13 @@ pub struct Correlation {
     successors: BTreeMap<String, BTreeSet<String>>,
     /// Whether the table also lists the codes that did not change.
     lists_unchanged: bool,
-    /// Lines that were not understood.
+    /// The numbers of the lines that could not be parsed.
     pub unread: Vec<u64>,
 }
 
 impl Correlation {
     /// Reads a published table to convert codes from the HS edition `from` to the edition `to`.
-    /// `source` is the version's source text, which may include a layout.
+    /// `source` is the table version's `source` field, which may specify the file's layout.
     ///
     /// # Errors
     /// If the file is unreadable, lacks one of the two columns, has no rows, or its headings name
@@ -42,13 +42,13 @@ impl Correlation {
             return Err(Error::new("no-codes", message, "use the table of these editions"));
         }
         let mut successors: BTreeMap<String, BTreeSet<String>> = BTreeMap::new();
-        for [from, to] in table.pairs {
-            let (from, to) = if backwards { (to, from) } else { (from, to) };
-            if !from.is_empty() {
+        for [older, newer] in table.pairs {
+            let (from_code, to_code) = if backwards { (newer, older) } else { (older, newer) };
+            if !from_code.is_empty() {
                 successors
-                    .entry(from)
+                    .entry(from_code)
                     .or_default()
-                    .extend(Some(to).filter(|code| !code.is_empty()));
+                    .extend(Some(to_code).filter(|code| !code.is_empty()));
             }
         }
         // Count skipped bad rows as unread too, because they could concern any unlisted code.

@@ -16,10 +16,11 @@ const NOT_STATED: &str = "not stated";
 /// fitted to its limits, and a file without headings is described as one column.
 pub fn describe(publish: &Publish, size_bytes: u64, content: Option<&[u8]>) -> Value {
     let Publish { name, kind, edition } = publish;
-    let split = Layout::split(&edition.source).ok();
-    let source = split.as_ref().map_or(edition.source.as_str(), |(text, _)| text);
+    // `edition.source` holds the text that names the source, and optionally the file's layout.
+    let source_and_layout = Layout::split(&edition.source).ok();
+    let source = source_and_layout.as_ref().map_or(edition.source.as_str(), |(text, _)| text);
     let table = content
-        .zip(split.as_ref())
+        .zip(source_and_layout.as_ref())
         .and_then(|(bytes, (_, layout))| Usage::of(*kind, name).read(bytes, layout.as_ref()).ok());
     let media_type = match table.as_ref().map(|it| &it.head.format) {
         Some(Format::Delimited(_)) => "text/csv",

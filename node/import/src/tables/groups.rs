@@ -10,6 +10,7 @@ use crate::{Place, RowError, problem::misread, steps::RESTORE_DECIMALS_HINT};
 /// code begins with it.
 #[derive(Default)]
 pub(super) struct Groups {
+    /// The codes with a valid, even number of digits, in row order.
     complete_codes: Vec<String>,
     candidates: Vec<Candidate>,
     /// Four-digit codes that are stored as numbers. If the column also has numbers such as 2715.11,
@@ -71,10 +72,10 @@ impl Groups {
         // A longer code elsewhere in the table confirms a group only if no leading zero can be
         // missing: 70200 may be 0702.00, although 7020.00 exists.
         candidates.retain(|Candidate { cell, digits, .. }| {
-            let is_intact =
+            let cannot_lack_leading_zero =
                 cell.text() != digits || (has_leading_zeros && matches!(cell, Cell::Text(_)));
             let longer = complete_codes.get(complete_codes.partition_point(|it| it < digits));
-            !(is_intact && longer.is_some_and(|it| it.starts_with(digits)))
+            !(cannot_lack_leading_zero && longer.is_some_and(|it| it.starts_with(digits)))
         });
         four_digit_numbers.retain(|(_, digits)| {
             let longer = complete_codes.get(complete_codes.partition_point(|it| it <= digits));

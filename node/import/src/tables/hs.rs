@@ -10,6 +10,7 @@ pub(super) const SUBHEADING_DIGITS: usize = 6;
 /// Digits of the longest national tariff lines.
 const MAX_DIGITS: usize = 12;
 
+/// Years of the HS editions so far. [`edition`] also accepts the years of future editions.
 const EDITIONS: [u16; 8] = [1988, 1992, 1996, 2002, 2007, 2012, 2017, 2022];
 
 /// Extracts the HS edition's year from a label such as `2022`, `HS2022` or `2022 edition`.
@@ -73,7 +74,8 @@ pub(super) fn subheading(digits: &str) -> String {
     digits.chars().take(SUBHEADING_DIGITS).collect()
 }
 
-/// Returns the codes that a cell may have had before a spreadsheet dropped zeros.
+/// Returns the possible codes of a cell, cut to six digits, from before a spreadsheet dropped its
+/// leading or trailing zeros.
 pub(super) fn guess_original_codes(text: &str) -> Vec<String> {
     let (integer_part, fraction) = text.split_once('.').unwrap_or((text, ""));
     let padding = |part: &str| if part.len() % 2 == 1 { "0" } else { "" };

@@ -79,7 +79,7 @@ impl List {
         find_column(headings, &[&HEADINGS[..], self.headings()].concat())
     }
 
-    /// Returns a cell's codes, spelled as in records. An empty cell or a total has no codes.
+    /// Returns a cell's codes, spelled as in records. An empty cell or a row of totals has none.
     pub(super) fn parse_codes(self, text: &str) -> Result<Vec<String>, Misread> {
         match self {
             _ if text.is_empty() => Ok(Vec::new()),
@@ -92,7 +92,7 @@ impl List {
         }
     }
 
-    /// Adds the heading (first four digits) and the chapter (first two digits) of each HS code.
+    /// Adds the HS heading (first four digits) and the chapter (first two digits) of each HS code.
     pub(super) fn with_parents(self, mut codes: BTreeSet<String>) -> BTreeSet<String> {
         if self == List::Hs {
             let parents = codes.iter().flat_map(|code| [code.get(..2), code.get(..4)]).flatten();

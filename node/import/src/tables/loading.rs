@@ -33,13 +33,14 @@ pub struct LoadedCodes {
 pub fn load(
     bytes: &[u8],
     list: List,
-    label: &str,
+    version_label: &str,
     layout: Option<&Layout>,
 ) -> Result<LoadedCodes, Error> {
-    let is_year = label.len() == 4 && label.bytes().all(|it| it.is_ascii_digit());
+    let is_label_a_year =
+        version_label.len() == 4 && version_label.bytes().all(|it| it.is_ascii_digit());
     let edition = match list {
-        List::Hs if is_year => Some(label.to_owned()),
-        List::Hs => Some(edition(label)?),
+        List::Hs if is_label_a_year => Some(version_label.to_owned()),
+        List::Hs => Some(edition(version_label)?),
         _ => None,
     };
     let mut table = Usage::Validation(list).read(bytes, layout);
@@ -54,7 +55,8 @@ pub fn load(
         Ok(codes) => (codes, None),
         Err(error) if layout.is_some() => return Err(error),
         Err(error) => {
-            let cells = read_legacy_code_column(bytes).filter(|_| list != List::Hs || is_year);
+            let cells =
+                read_legacy_code_column(bytes).filter(|_| list != List::Hs || is_label_a_year);
             let candidates = cells.iter().flatten().flat_map(|cell| lenient_codes(list, cell));
             let codes: BTreeSet<String> = candidates.collect();
             if codes.is_empty() {

@@ -178,6 +178,7 @@ impl Table {
     /// Returns the reason why the table must not be published, if there is one.
     pub fn refusal(&self) -> Option<Error> {
         let first = self.errors.first()?;
+        // `shares_lines` means that several rows start on one line, as in compact JSON.
         let lines = match self.head.shares_lines {
             true => format_line_numbers(self.errors.iter().map(RowError::place)),
             false => format_line_numbers(self.bad_lines.iter().copied()),
@@ -382,13 +383,14 @@ fn read_code_list(bytes: &[u8], list: List, layout: Option<&Layout>) -> Result<T
         };
         Ok(Table::new(head, Some(list), positions))
     };
-    let has_groups = list == List::Hs && layout.is_some();
+    // A *group* is an intermediate level of a tariff, such as `0101.2`.
+    let allows_groups = list == List::Hs && layout.is_some();
     let mut groups = Groups::default();
     let table = scan(bytes, Some(list), layout, start, |table, row| {
         if table.skip_if_listed(layout, &row) {
             return Ok(());
         }
-        if has_groups
+        if allows_groups
             && row.problem.is_none()
             && groups.defer_if_possible_group(table.place(&row), &row.cells[table.positions[0]])
         {

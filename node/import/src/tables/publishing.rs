@@ -71,7 +71,7 @@ pub fn prepare(
     let usage = Usage::of(kind, name);
     let edition = (usage.list() == Some(List::Hs)).then(|| edition(label)).transpose()?;
     // Read the file without a layout first, as earlier releases do.
-    let default_table = match usage.read(bytes, None) {
+    let table_without_layout = match usage.read(bytes, None) {
         Err(error) if usage.list().is_some_and(|it| bytes.len() as u64 > it.max_bytes()) => {
             return Err(error);
         }
@@ -87,12 +87,13 @@ pub fn prepare(
         // format.
         result => result.ok().filter(|it| it.head.format != Format::Xls),
     };
-    let valid_default = default_table.as_ref().filter(|it| it.errors.is_empty());
-    let (head, positions) =
-        detect(bytes, usage, choices, valid_default.is_some()).map_err(|error| match usage {
+    let valid_without_layout = table_without_layout.as_ref().filter(|it| it.errors.is_empty());
+    let (head, positions) = detect(bytes, usage, choices, valid_without_layout.is_some()).map_err(
+        |error| match usage {
             Usage::Validation(_) => Error { code: "no-codes", ..error },
             _ => error,
-        })?;
+        },
+    )?;
     let is_sheet_chosen = choices.options.sheet.is_some()
         || (usage == Usage::Correlation && head.headings.iter().any(|it| is_relationship(it)));
     sheets::check(&head, is_sheet_chosen, |_| false)?;
@@ -111,23 +112,23 @@ pub fn prepare(
     let table = Table { edition, ..table };
     let has_same_sheet_and_columns =
         |other: &Table| other.head.sheet == table.head.sheet && other.positions == table.positions;
-    let equivalent_default = valid_default.filter(|other| {
+    let equivalent_without_layout = valid_without_layout.filter(|other| {
         has_same_sheet_and_columns(other)
             && other.codes == table.codes
             && other.pairs == table.pairs
     });
     let is_layout_redundant = !skips_rows
-        && equivalent_default.is_some_and(|other| {
+        && equivalent_without_layout.is_some_and(|other| {
             other.head.headings == table.head.headings && other.cells_hash == table.cells_hash
         });
     let mut notices = table.notices(head.encoding_guessed);
     notices.extend(sheets::notice(&head));
     if !is_layout_redundant && table.errors.is_empty() {
-        let compatibility_warning = match (usage, &default_table) {
+        let compatibility_warning = match (usage, &table_without_layout) {
             _ if skips_rows => Some(
                 "nodes and clients of earlier releases do not know accepted rows; upgrade them before they use this version",
             ),
-            (Usage::Validation(_), _) if equivalent_default.is_some() => None,
+            (Usage::Validation(_), _) if equivalent_without_layout.is_some() => None,
             (Usage::Validation(list), _) => check_earlier_releases(bytes, list, label, &table)?,
             (Usage::Correlation, Some(other)) if other.pairs == table.pairs => None,
             (Usage::Correlation, Some(other))
@@ -145,7 +146,7 @@ pub fn prepare(
     let layout = (!is_layout_redundant).then_some(layout);
     notices.extend(rates::notice(bytes, (kind, name), layout.as_ref()));
     Ok(Publication {
-        needs_layout: equivalent_default.is_none() || skips_rows,
+        needs_layout: equivalent_without_layout.is_none() || skips_rows,
         layout,
         table,
         notices,
@@ -276,8 +277,9 @@ fn chosen_columns(
     let expected_columns = match (usage, &positions[..]) {
         (Usage::Validation(_), [_]) | (Usage::Other, _) => return Ok(positions),
         (Usage::Correlation, &[from, to]) if from != to => {
-            let [from, to] = [from, to].map(|index| correlation::year_in(&headings[index]));
-            if to.is_some() && from > to {
+            let [from_year, to_year] =
+                [from, to].map(|index| correlation::year_in(&headings[index]));
+            if to_year.is_some() && from_year > to_year {
                 positions.reverse();
             }
             return Ok(positions);
@@ -315,6 +317,7 @@ fn read_head(
     let mut parsed_head = None;
     let stop = |head| {
         parsed_head = Some(head);
+        // `Err(None)` is not a failure: it only stops the reader before the first row.
         Err::<(), Option<Error>>(None)
     };
     match precinto_tabular::read(Cursor::new(bytes), options, is_known, stop, |(), _| Ok(())) {

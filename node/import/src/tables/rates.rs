@@ -149,16 +149,17 @@ impl Columns {
         let chosen_columns =
             layout.map(|it| it.positions(&head, None)).transpose()?.unwrap_or_default();
         let quotation_in = |column: usize| Some((column, Quotation::of(&headings[column])?));
-        let mut rates: Vec<_> = chosen_columns.iter().copied().filter_map(quotation_in).collect();
-        if rates.is_empty() {
-            rates.extend((0..headings.len()).filter_map(quotation_in));
+        let mut rate_columns: Vec<_> =
+            chosen_columns.iter().copied().filter_map(quotation_in).collect();
+        if rate_columns.is_empty() {
+            rate_columns.extend((0..headings.len()).filter_map(quotation_in));
         }
-        if let [(one, _), (other, _), ..] = rates[..] {
+        if let [(one, _), (other, _), ..] = rate_columns[..] {
             let message = format!("both {:?} and {:?} have rates", headings[one], headings[other]);
             return Err(no_rates_error(message, "choose one of the columns")
                 .with_remedy(Remedy::without_choices("columns")));
         }
-        let Some((rate, quotation)) = rates.pop() else {
+        let Some((rate, quotation)) = rate_columns.pop() else {
             let message = "no heading states the base currency and the direction of the rates";
             return Err(no_rates_error(message, HEADING_HINT).at_line(head.line));
         };
@@ -264,6 +265,7 @@ fn read(bytes: &[u8], layout: Option<&Layout>) -> Result<(ExchangeRates, Example
     // Infer the file's number format (`spelling`), such as its decimal mark, from the cells.
     let spelling = Spelling::new(columns.head.format, DayOrder::default(), None, None, None)?;
     let mut evidence = Evidence::new(spelling);
+    // These are conversions of text to numbers by a spreadsheet, not currency conversions.
     let mut conversions = ConversionEvidence::default();
     for row in &rows {
         row.cells.iter().for_each(|cell| evidence.add_other(cell, row.line));

@@ -94,14 +94,14 @@ fn check_hs(
         return problems.add("/hs_edition", Fault::Missing, hint);
     };
     let chapter = code.get(..2).unwrap_or(code);
-    let table = ["hs-", edition].concat();
+    let table_name = ["hs-", edition].concat();
     let unknown_code_hint = tables
         .unknown_code_hint("hs-chapters", chapter)
-        .or_else(|| tables.unknown_code_hint(&table, code));
+        .or_else(|| tables.unknown_code_hint(&table_name, code));
     if unknown_code_hint.is_some() {
         let hint = format!("{} is not in the Harmonized System of {edition}", quoted(code));
         problems.add(pointer, Fault::UnknownCode, hint);
-    } else if let Some(hint) = tables.missing_list_hint(&table) {
+    } else if let Some(hint) = tables.missing_list_hint(&table_name) {
         problems.add(pointer, Fault::TableMissing, hint);
     }
 }

@@ -20,7 +20,7 @@ const PHYSICAL_CONTROLS: &[&str] = &["40", "41", "42", "43", "44", "45"];
 const NON_INTRUSIVE_CONTROLS: &[&str] = &["30"];
 
 /// Measures that are taken only after an irregularity.
-const CONSEQUENCES: [&str; 6] =
+const MEASURES_AFTER_IRREGULARITY: [&str; 6] =
     ["corrected", "seized", "destroyed", "fined", "prosecuted", "authorization-suspended"];
 
 /// Fields of a line whose declared value and `found` value have the same format, so that the two
@@ -29,6 +29,7 @@ const COMPARABLE_FIELDS: [&str; 5] = ["hs", "national_code", "description", "ori
 
 pub(super) fn check(record: &JsonNode<'_>, now_ms: u64, problems: &mut Problems) {
     check_times(record, "controlled", now_ms, problems);
+    // A `Finding` is any outcome of a control, including one without an irregularity.
     match record.text("result").and_then(finding) {
         Some(finding @ (Finding::Conforming | Finding::NotVerified)) => {
             check_no_irregularity(record, problems);
@@ -77,12 +78,12 @@ fn check_no_irregularity(record: &JsonNode<'_>, problems: &mut Problems) {
     let irregularities =
         irregularities.filter(|field| field.value.as_array().is_some_and(|it| !it.is_empty()));
     let wrong_verdicts = verdicts(record).filter(|it| it.text("verdict") == Some("wrong"));
-    let is_consequence = |measure: &JsonNode<'_>| {
-        measure.value.as_str().is_some_and(|it| CONSEQUENCES.contains(&it))
+    let implies_irregularity = |measure: &JsonNode<'_>| {
+        measure.value.as_str().is_some_and(|it| MEASURES_AFTER_IRREGULARITY.contains(&it))
     };
     let contradicting_pointers = irregularities
         .into_iter()
-        .chain(record.entries("measures").filter(is_consequence))
+        .chain(record.entries("measures").filter(implies_irregularity))
         .chain(record.field("recovered"))
         .map(|it| it.pointer)
         .chain(wrong_verdicts.map(|it| it.pointer_to("verdict")));

@@ -24,9 +24,9 @@ pub(super) fn check(record: &JsonNode<'_>, tables: &TablesInForce<'_>, problems:
     let table_version = taxonomy.text("table").zip(taxonomy.text("version"));
     let Some((table, version)) = table_version else { return };
     let Some(versions) = tables.taxonomy(table) else { return };
-    let Some(labels) = versions.get(version) else {
-        let known = versions.keys().map(String::as_str).collect::<Vec<_>>().join(", ");
-        let hint = format!("is not a known version of {table}; known versions: {known}");
+    let Some(labels_if_known) = versions.get(version) else {
+        let known_versions = versions.keys().map(String::as_str).collect::<Vec<_>>().join(", ");
+        let hint = format!("is not a known version of {table}; known versions: {known_versions}");
         return problems.add(taxonomy.pointer_to("version"), Fault::UnknownCode, hint);
     };
     if let Some(hint) = tables.missing_taxonomy_hint(table, version)
@@ -34,7 +34,7 @@ pub(super) fn check(record: &JsonNode<'_>, tables: &TablesInForce<'_>, problems:
     {
         return problems.add(taxonomy.pointer_to("version"), Fault::TableMissing, hint);
     }
-    let Some(labels) = labels else { return };
+    let Some(labels) = labels_if_known else { return };
     let known: Vec<&str> = labels.iter().map(String::as_str).collect();
     let used_labels =
         record.entries("annotations").filter_map(|entry| Some((entry.text("label")?, entry)));

@@ -82,7 +82,8 @@ fn check_not_in_future(node: &JsonNode<'_>, name: &str, now_ms: u64, problems: &
     }
 }
 
-/// Checks that `time` is not before `earlier`, the value of the field `earlier_field`.
+/// Checks that `time` is not before `earlier`, the value of the field `earlier_field`. A difference
+/// of up to [`MAX_CLOCK_SKEW_MS`] is tolerated.
 fn check_not_before(
     time: Option<JsonNode<'_>>,
     (earlier_field, earlier): (&str, Option<&str>),

@@ -1,7 +1,7 @@
 //! Warns about unit symbols, such as `KG`, that are used instead of the codes of UN/ECE
 //! Recommendation 20.
 //!
-//! Stored records and existing applications use such symbols, so they are refused only once a
+//! Stored records and existing applications use such symbols, so the symbols are accepted until a
 //! `units` table is published.
 
 use crate::{Fault, Problem, Record, json_node::JsonNode};

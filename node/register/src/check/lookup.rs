@@ -31,14 +31,17 @@ impl Checker<'_> {
     pub(crate) fn lookup(&self, readings: &Readings, inquiry: &Inquiry) -> Vec<Hit> {
         let mut hits = Vec::new();
         for group in &readings.identifiers {
-            let (direct_hit, mut revealing) =
+            let (direct_hit, mut linking_identifiers) =
                 self.lookup_identifiers(Part::Identifier, group.iter().cloned(), inquiry);
             let head_offices = group
                 .iter()
                 .filter_map(|(scheme, value)| Some((*scheme, head_office(*scheme, value)?)));
-            if revealing.len() == 1 && head_offices.clone().next().is_none() {
-                revealing.clear();
+            // An identifier links two lookup tags only if the ledger knows a second form of it, or
+            // if it belongs to a branch with a head office.
+            if linking_identifiers.len() == 1 && head_offices.clone().next().is_none() {
+                linking_identifiers.clear();
             }
+            // A branch's own valid or suspended authorization takes precedence (`decides_alone`).
             let skips_head_office = direct_hit.as_ref().is_some_and(|it| {
                 decides_alone(&it.authorizations) || self.is_withheld(it, inquiry)
             });
@@ -47,7 +50,7 @@ impl Checker<'_> {
             } else {
                 self.lookup_identifiers(Part::Branch, head_offices, inquiry).0.or(direct_hit)
             };
-            hits.extend(hit.map(|it| Hit { revealing, ..it }));
+            hits.extend(hit.map(|it| Hit { revealing: linking_identifiers, ..it }));
         }
         let with_number =
             readings.number.iter().flat_map(|it| self.register.find_by_number(it, inquiry.as_of));

@@ -1,4 +1,5 @@
-//! The keys that link operators for a withholding. Two operators are linked if they share a key.
+//! The keys (not cryptographic ones) that link operators for a withholding. Two operators are
+//! linked if they share a key.
 //!
 //! A key is a lookup tag. An operator's keys are its own tag, the tags of its aliases, and the tags
 //! of all *spellings* (equivalent forms) of its identifiers. The spellings of a branch include its
@@ -89,13 +90,13 @@ impl Spellings {
     pub(super) fn learn(&mut self, checker: &Checker<'_>, identifier: &(Scheme, String)) -> bool {
         let tags = spellings(checker, identifier);
         let queried_tag = tags[0].0;
-        let mut is_new = false;
+        let mut has_new_tag = false;
         for (tag, is_equivalent) in &tags[1..] {
-            is_new |=
+            has_new_tag |=
                 self.learned.entry(queried_tag).or_default().insert(*tag, *is_equivalent).is_none();
             self.learned.entry(*tag).or_default().insert(queried_tag, *is_equivalent);
         }
-        is_new
+        has_new_tag
     }
 
     /// Indexes the identifiers that are new.
@@ -194,6 +195,7 @@ impl<'a> Keys<'a> {
             let keys = self.cached_keys(holder.to);
             let own_tags =
                 Vec::from_iter(keys.iter().filter(|it| it.is_own_identifier).map(|it| it.link.to));
+            // Add all of the holder's own tags if `operator` is one of them, and otherwise none.
             tags.extend(own_tags.iter().filter(|_| own_tags.contains(&operator)));
         }
         tags

@@ -38,7 +38,7 @@ pub(super) fn calls(
         withholdings.implied().filter_map(|period| unrecorded_period(withholdings, period));
     let overdue = party_logs.filter_map(|log| overdue_lifting(withholdings, log));
     let mut corrections = Vec::from_iter(unrecorded.chain(overdue));
-    // Record open periods first, so that an operator does not become eligible between two calls.
+    // Record open periods first, so that an operator does not regain benefits between two calls.
     corrections.sort_by_key(|it| (Reverse(it.until_ms), it.since_ms, it.source));
     let mut first_by_operator = BTreeMap::new();
     for correction in corrections {
@@ -93,8 +93,9 @@ fn overdue_lifting(withholdings: &Withholdings, log: &[RecordedWithholding]) -> 
     })
 }
 
-/// Finds the last withholding in `log` that a supervisor decided with effect from `since_ms`, and
-/// returns its end.
+/// Returns the end of the last direct withholding in `log` that took effect at `since_ms`, or
+/// `u64::MAX` if it is still open. A direct withholding is a supervisor's own decision, as opposed
+/// to an extension.
 fn decided_end_ms(log: &[RecordedWithholding], since_ms: u64) -> Option<u64> {
     let index = log
         .iter()

@@ -107,17 +107,18 @@ impl<'a> Period<'a> {
         periods
     }
 
-    /// Returns the effective time at which the period ends.
+    /// Returns the effective time at which the period ends, or `u64::MAX` if it has no end.
     pub(super) fn end_ms(&self) -> u64 {
         end_ms(self.liftings.iter().copied())
     }
 
-    /// Returns the ledger time at which the period was first lifted.
+    /// Returns the ledger time at which the period was first lifted, or `u64::MAX` if it never was.
     pub(super) fn lifted_ms(&self) -> u64 {
         self.liftings.first().map_or(u64::MAX, |it| it.recorded_ms)
     }
 
-    /// Whether an implied period of the same operator and decision contains this one.
+    /// Whether this period is within `implied`, an implied period of the same operator and
+    /// decision. The first entry of `implied` is its start; see [`Period::implied_for`].
     pub(super) fn is_within(&self, implied: &[RecordedWithholding]) -> bool {
         let start = &implied[0];
         start.decision.source() == Some(self.source)

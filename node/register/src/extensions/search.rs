@@ -59,6 +59,7 @@ struct Path {
 /// A link between two operators that comes from a recorded extension.
 struct RecordedLink {
     link: Link,
+    /// The operator that was originally withheld.
     source: Hash,
     /// The ledger time at which the extension was lifted. The link counts until then, even if the
     /// lifting was backdated.
@@ -168,6 +169,8 @@ impl<'a> Search<'a> {
         for release in releases.filter(|it| it.recorded_ms > period.decided_ms) {
             releases_by_tag.entry(release.decision.operator).or_default().push(release);
         }
+        // Apply each release to the other spellings of the operator's identifier, unless the source
+        // is one of those spellings.
         for (operator, releases) in releases_by_tag.clone() {
             let equivalent_tags = self.keys.equivalent_tags(operator);
             for tag in equivalent_tags.iter().filter(|_| !equivalent_tags.contains(&period.source))

@@ -1,6 +1,7 @@
 //! Links findings to the firms and containers that they mention.
 //!
-//! In this module, `party` is the id of this node's member.
+//! In this module, `party` is the id of this node's member. A [`FindingKey`] is the owner and the
+//! id of a control result, so `key.0 == party` means that the result is the member's own.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -86,11 +87,11 @@ impl Shipment {
     /// Whether any operator in the shipment belongs to the same firm as `operator`.
     pub fn mentions_firm_of(&self, operator: Hash, checker: &Checker<'_>, party: &str) -> bool {
         let firm = checker.firm_of(operator, party).tags;
-        let mut named = self
+        let mut shipment_firms = self
             .operators
             .iter()
             .map(|(_, scheme, value)| checker.firm(*scheme, value, party).tags);
-        named.any(|it| !it.is_disjoint(&firm))
+        shipment_firms.any(|it| !it.is_disjoint(&firm))
     }
 }
 
@@ -129,18 +130,18 @@ pub struct FindingLinks {
     applied_sequence: u64,
     /// The change counters of the register and of the name index from which the links were
     /// computed.
-    identities: ((u64, u64), u64),
+    identity_counters: ((u64, u64), u64),
 }
 
 impl FindingLinks {
     /// Updates the links of the findings that changed. Relinks all findings if identifiers may now
     /// resolve to different operators.
     pub fn update(&mut self, findings: &Findings, checker: &Checker<'_>, party: &str) {
-        let identities =
+        let identity_counters =
             (checker.register.identity_revision(), checker.names.map_or(0, |it| it.revision()));
-        let identities_unchanged =
-            std::mem::replace(&mut self.identities, identities) == identities;
-        for (_, key) in findings.journal.changes_after(if identities_unchanged {
+        let identity_counters_unchanged =
+            std::mem::replace(&mut self.identity_counters, identity_counters) == identity_counters;
+        for (_, key) in findings.journal.changes_after(if identity_counters_unchanged {
             self.applied_sequence
         } else {
             0
@@ -237,13 +238,19 @@ impl FindingLinks {
     ) -> Vec<(Arc<Finding>, Vec<NamedAuthorization>)> {
         let from_ms = view.now.recorded_ms.saturating_sub(NOTIFICATION_PERIOD_MS);
         let inquiry = Inquiry::new(view.party.into(), view.now);
-        let awaits_decision = |named: &NamedAuthorization, finding: &Finding| {
-            let last_decision =
-                view.removals.withholdings().deciding(&named.operator, view.party, view.now);
-            let authorizations =
-                Vec::from_iter(view.register.authorization(&named.member, &named.number, view.now));
+        let awaits_decision = |authorization: &NamedAuthorization, finding: &Finding| {
+            let last_decision = view.removals.withholdings().deciding(
+                &authorization.operator,
+                view.party,
+                view.now,
+            );
+            let authorizations = Vec::from_iter(view.register.authorization(
+                &authorization.member,
+                &authorization.number,
+                view.now,
+            ));
             let verdict = inquiry.verdict(&authorizations, view.register.mras(), view.removals);
-            TRADER_ROLES.contains(&named.role.as_str())
+            TRADER_ROLES.contains(&authorization.role.as_str())
                 && last_decision.is_none_or(|it| it.recorded_ms < finding.recorded_ms)
                 && verdict.is_some_and(|it| it.is_due())
         };
@@ -251,10 +258,10 @@ impl FindingLinks {
             self.own_serious.iter().rev().take_while(|(recorded_ms, _)| *recorded_ms >= from_ms);
         let pending = recent.filter_map(|(_, key)| {
             let LinkedFinding { finding, authorizations, .. } = &self.all[key];
-            let named = Vec::from_iter(
+            let undecided = Vec::from_iter(
                 authorizations.iter().filter(|it| awaits_decision(it, finding)).cloned(),
             );
-            (!named.is_empty()).then(|| (finding.clone(), named))
+            (!undecided.is_empty()).then(|| (finding.clone(), undecided))
         });
         pending.collect()
     }

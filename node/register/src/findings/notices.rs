@@ -4,6 +4,8 @@
 //! mentions one of the member's AEOs or a watched firm. A correction or withdrawal is announced
 //! under the same conditions, even to accounts that never saw the finding. It is also announced to
 //! every account that did see the finding.
+//!
+//! Here, a *result* is a control result, and *the member* is the account's member (`View::party`).
 
 use std::{
     cmp::Reverse,
@@ -125,7 +127,7 @@ impl From<NamedAuthorization> for Holder {
 pub struct Measure {
     /// Time at which the member recorded the decision.
     pub recorded_ms: u64,
-    /// The issuer.
+    /// The issuer of the authorization, which may differ from the member that took the measure.
     pub member: MemberId,
     /// The authorization number.
     pub number: String,
@@ -352,15 +354,15 @@ impl FindingLinks {
         // An officer may have acted on an erased finding without getting a notice. If the member
         // took any measure while the finding was current, all accounts are notified of its
         // replacement.
-        let may_have_measure = |revision: &Revision| {
+        let took_measure_meanwhile = |revision: &Revision| {
             let last_replaced_ms =
                 revision.replaced_findings.last().map(|(_, replaced_ms)| *replaced_ms);
             let first_measure = audience.measures_since(revision.first_recorded_ms, view).first();
             first_measure.is_some_and(|it| Some(it.recorded_ms) <= last_replaced_ms)
         };
-        let was_notified = dismissal_stamp.is_some()
+        let may_have_seen_finding = dismissal_stamp.is_some()
             || audience.notified.contains(key)
-            || (self.is_erased(key) && revision.is_some_and(may_have_measure));
+            || (self.is_erased(key) && revision.is_some_and(took_measure_meanwhile));
         let replaced_findings = revised.map_or(&[][..], |linked| {
             let dismissed_count = linked
                 .revision
@@ -370,14 +372,15 @@ impl FindingLinks {
         });
         // Ignore replaced findings that the member could never read, because they were never
         // announced.
-        let is_known = was_notified || replaced_findings.iter().any(|it| it.finding.has_document);
-        let replaced_findings = if is_known { replaced_findings } else { &[] };
+        let may_know_replaced =
+            may_have_seen_finding || replaced_findings.iter().any(|it| it.finding.has_document);
+        let replaced_findings = if may_know_replaced { replaced_findings } else { &[] };
         let notice = Notice { newest, usable_finding, replaced_findings, revision };
         let is_pending = newest.recorded_ms + NOTIFICATION_PERIOD_MS >= view.now.recorded_ms
             && dismissal_stamp
                 < Some(Notice::dismissal_stamp(newest.recorded_ms, notice.awaits_document()));
         let is_announced = || {
-            (was_notified && !replaced_findings.is_empty())
+            (may_have_seen_finding && !replaced_findings.is_empty())
                 || notice.findings().any(|it| it.finding.is_serious)
                 || notice.concerns(view, audience).any(|it| it != Concern::Route)
         };

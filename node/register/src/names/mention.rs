@@ -84,7 +84,7 @@ impl Mention {
         self
     }
 
-    /// Whether the text at a pointer is an identifier of one of the firms.
+    /// Whether the text at a pointer is an identifier of one of the requested firms.
     fn identifies_firm(&self, document: &Value, pointer: &str, text: &str) -> bool {
         let check = || {
             let Firms { requested, tag, .. } =
@@ -167,6 +167,8 @@ fn has_word(text: &str, word: &str) -> bool {
 /// `sba 1234` matches `sba1234`.
 fn has_phrase(text: &str, phrase: &str) -> bool {
     let phrase_starts_at = |start: usize| {
+        // The part of the phrase that is still unmatched; `None` after a mismatch. The scan stops
+        // at a mismatch or at the end of the phrase, and `rest` then shows which it was.
         let mut rest = Some(phrase);
         text[start..].split(' ').any(|word| {
             rest = rest.and_then(|it| it.strip_prefix(word));
@@ -178,7 +180,8 @@ fn has_phrase(text: &str, phrase: &str) -> bool {
 }
 
 /// Whether a normalized text contains an identifier, ignoring punctuation. A match inside a longer
-/// number does not count.
+/// number does not count. An identifier shorter than [`MIN_IDENTIFIER_CHARS`] must be the whole
+/// text.
 fn has_identifier(text: &str, identifier: &str) -> bool {
     let joined = text.replace(' ', "");
     if identifier.len() < MIN_IDENTIFIER_CHARS || !joined.contains(identifier) {

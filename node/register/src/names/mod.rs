@@ -42,7 +42,7 @@ const STEM_BYTES: usize = 4;
 /// The name and identifiers in an `aeo` record.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct OperatorDetails {
-    /// Owner of the record, which granted the authorization.
+    /// Owner of the record: the member that granted the authorization.
     pub member: MemberId,
     /// Authorization number.
     pub number: String,
@@ -71,9 +71,9 @@ impl OperatorDetails {
         };
         let identifiers = document["identifiers"].as_array().into_iter().flatten();
         let mut addresses = document["addresses"].as_array().into_iter().flatten();
-        let registered = addresses.find(|it| it["kind"] == "registered");
+        let registered_address = addresses.find(|it| it["kind"] == "registered");
         Some(OperatorDetails {
-            country: registered.and_then(|it| it["country"].as_str()).map(Into::into),
+            country: registered_address.and_then(|it| it["country"].as_str()).map(Into::into),
             member: member.into(),
             number: number.into(),
             id,
@@ -261,8 +261,10 @@ impl NameIndex {
     }
 
     /// Returns the matching records, each once, with the grade of the first name that matched.
-    /// Matches of the whole name come first, then matches with typing errors, then names with some
-    /// of the words. The iterator is lazy, so unused matches cost nothing.
+    /// Matches of the whole name come first, then other word-by-word matches, then matches with
+    /// typing errors, then names that share only their leading words with the query.
+    ///
+    /// The iterator is lazy, so unused matches cost nothing.
     pub fn find<'a>(
         &'a self,
         query: &'a NameQuery,

@@ -43,8 +43,8 @@ fn match_first_word(typed: &[&str], name: &[&str]) -> Option<(usize, usize)> {
     })
 }
 
-/// Scores the words that a text shares with a name; higher is better. Returns `None` unless one of
-/// these conditions holds:
+/// Scores the words that a user's text, `typed`, shares with a name; higher is better. Legal forms
+/// are not compared. Returns `None` unless one of these conditions holds:
 ///
 /// * The text begins with the name's first word, and has its second word and about half of the
 ///   rest. The first word alone is not enough, because it may be a city.
@@ -69,9 +69,9 @@ pub(super) fn overlap(typed: &Spelling, name: &Spelling) -> Option<usize> {
                         || (index > 0 && typed_word.ends_with(name_rest[index]))
                 })
         };
-        let word_matches =
+        let significant_indexes =
             (0..name_rest.len()).filter(|index| !CONNECTORS.contains(&name_rest[*index]));
-        let word_matches: Vec<bool> = word_matches.map(appears_in_text).collect();
+        let word_matches: Vec<bool> = significant_indexes.map(appears_in_text).collect();
         let word_count = word_matches.len();
         let shared_count = word_matches.iter().filter(|it| **it).count();
         let is_match = match start {

@@ -41,11 +41,13 @@ impl NameQuery {
     /// Returns the best match among the legal and trading names of an `aeo` document.
     pub fn grade_document(&self, document: &Value) -> Option<Grade> {
         let names = current_names(document);
-        names.filter_map(|(name, is_legal)| self.grade(&Spelling::of(name), is_legal)).min()
+        names
+            .filter_map(|(name, is_legal_name)| self.grade(&Spelling::of(name), is_legal_name))
+            .min()
     }
 
-    fn grade(&self, name: &Spelling, is_legal: bool) -> Option<Grade> {
-        self.grade_words(name, is_legal).or_else(|| {
+    fn grade(&self, name: &Spelling, is_legal_name: bool) -> Option<Grade> {
+        self.grade_words(name, is_legal_name).or_else(|| {
             (self.is_misspelt(name) || overlap(&self.spelling, name).is_some())
                 .then_some(Grade::Similar)
         })
@@ -66,11 +68,11 @@ impl NameQuery {
     }
 
     /// Grades the match by whole words and their prefixes, without allowing for typing errors.
-    pub(super) fn grade_words(&self, name: &Spelling, is_legal: bool) -> Option<Grade> {
+    pub(super) fn grade_words(&self, name: &Spelling, is_legal_name: bool) -> Option<Grade> {
         let Spelling { folded, core, form } = &self.spelling;
         if core.is_empty() {
             None
-        } else if is_legal && *core == name.core && *form == name.form {
+        } else if is_legal_name && *core == name.core && *form == name.form {
             Some(Grade::Same)
         } else if *core == name.core && form.is_some() && *form != name.form {
             Some(Grade::Similar)
@@ -83,6 +85,7 @@ impl NameQuery {
         }
     }
 
+    /// Whether the query matches `name` within the allowed number of typing errors, including none.
     pub(super) fn is_misspelt(&self, name: &Spelling) -> bool {
         let letters = name.letters();
         let max_errors = self.max_typing_errors();

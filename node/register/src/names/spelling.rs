@@ -67,11 +67,11 @@ const MAX_FORM_WORDS: usize = 8;
 /// A name in its comparable form.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub(super) struct Spelling {
-    /// All words, folded, with one space between them.
+    /// All words, normalized by [`fold`], with one space between them.
     pub(super) folded: Box<str>,
     /// The words without the legal form, with initials joined: `j p morgan` becomes `jp morgan`.
     pub(super) core: Box<str>,
-    /// Index into [`LEGAL_FORMS`].
+    /// The legal form with which the name ends, as an index into [`LEGAL_FORMS`].
     pub(super) form: Option<usize>,
 }
 

@@ -30,7 +30,8 @@ impl Check {
         }
     }
 
-    /// Returns the codes in the list of control types.
+    /// Returns the codes in the list of control types: 10 is a documentary control, 30 a
+    /// non-intrusive inspection, 42 an intrusive one, and 44 a check of the nature of the goods.
     pub(super) fn control_types(self) -> &'static [&'static str] {
         match self {
             Check::Goods => &["10", "42", "44"],
@@ -40,7 +41,7 @@ impl Check {
         }
     }
 
-    /// Returns the author's method and confidence.
+    /// Returns the `method` and `confidence` with which a control result describes its author.
     pub(super) fn method_and_confidence(self) -> (&'static str, &'static str) {
         match self {
             Check::Goods => ("goods", "high"),

@@ -190,9 +190,9 @@ fn selection(control: &Control<'_>) -> Selection {
 
 fn line(sample: &Sample, control: &Control<'_>, number: u32, item: &Item, rng: &mut Rng) -> Line {
     let declaration = &control.declaration;
-    let found =
+    let line_irregularity =
         control.detected_irregularity.filter(|_| declaration.irregular_line() == Some(number));
-    let wrong_field = found.and_then(Irregularity::misdeclared_field);
+    let wrong_field = line_irregularity.and_then(Irregularity::misdeclared_field);
     let mark_right = |field: &Field| (field.name(), Verdict { verdict: "right", found: None });
     let mut checked: BTreeMap<_, _> =
         control.check.verified_fields().iter().map(mark_right).collect();

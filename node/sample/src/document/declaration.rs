@@ -95,6 +95,7 @@ fn line(sample: &Sample, declaration: &Declaration<'_>, number: u32, item: &Item
     };
     let DeclaredFields { hs, origin, net_mass, value } =
         DeclaredFields::for_item(sample, declaration, item);
+    // A line that omits its customs value omits its other amounts too.
     let money = |cents| value.is_some().then(|| Money::from_usd_cents(sample, cents));
     Line {
         line: number,

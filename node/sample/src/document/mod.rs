@@ -63,8 +63,8 @@ struct Money {
 impl Money {
     /// Converts cents of a US dollar to the currency of the sample.
     fn from_usd_cents(sample: &Sample, cents: u64) -> Money {
-        let Currency(currency, rate) = sample.currency();
-        Money { amount: format_hundredths(cents * rate / 100), currency }
+        let Currency(currency, rate_in_hundredths) = sample.currency();
+        Money { amount: format_hundredths(cents * rate_in_hundredths / 100), currency }
     }
 }
 
@@ -129,12 +129,17 @@ struct DeclaredFields {
 
 impl DeclaredFields {
     fn for_item(sample: &Sample, declaration: &Declaration<'_>, item: &Item) -> DeclaredFields {
-        let states = |field| sample.includes_field(declaration, field);
+        let includes = |field| sample.includes_field(declaration, field);
         DeclaredFields {
-            hs: if states(OptionalField::Subheading) { item.goods.hs } else { &item.goods.hs[..4] },
-            origin: states(OptionalField::Origin).then_some(declaration.consignment.from.code),
-            net_mass: states(OptionalField::NetMass).then(|| item.kilograms.to_string()),
-            value: states(OptionalField::Value).then(|| Money::from_usd_cents(sample, item.cents)),
+            hs: if includes(OptionalField::Subheading) {
+                item.goods.hs
+            } else {
+                &item.goods.hs[..4]
+            },
+            origin: includes(OptionalField::Origin).then_some(declaration.consignment.from.code),
+            net_mass: includes(OptionalField::NetMass).then(|| item.kilograms.to_string()),
+            value: includes(OptionalField::Value)
+                .then(|| Money::from_usd_cents(sample, item.cents)),
         }
     }
 }

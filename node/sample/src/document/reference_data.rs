@@ -52,7 +52,9 @@ struct Image<'a> {
     height: u32,
     bit_depth: u32,
     view: &'static str,
+    /// Energies of the beam, in kiloelectronvolts.
     energies: [u32; 1],
+    /// Millimetres of cargo per pixel.
     resolution: &'static str,
 }
 

@@ -11,9 +11,9 @@ pub(crate) struct Country {
     pub(crate) weight: u64,
     /// HS subheadings of the country's exports.
     pub(crate) exports: &'static [&'static str],
-    /// The scheme of the country's operator register, and the template for its identifiers (see
-    /// [`super::identifier::generate`]). The numbers are higher than any that the real register has
-    /// issued.
+    /// The identifier scheme of the country's operator register, and the template for its
+    /// identifiers (see [`super::identifier::generate`]). The generated numbers are higher than any
+    /// that the real register has issued.
     pub(crate) register: (Scheme, &'static str),
     /// Hours that local time is ahead of UTC.
     pub(crate) utc_offset_hours: i64,

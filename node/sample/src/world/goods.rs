@@ -24,7 +24,7 @@ pub(crate) enum Class {
 }
 
 impl Class {
-    /// Returns the duty rate in percent when no preference applies.
+    /// Returns the duty rate in percent when no preferential tariff applies.
     pub(crate) fn duty_percent(self) -> u64 {
         match self {
             Fresh => 10,

@@ -51,6 +51,7 @@ impl World {
         let container = |number| {
             let is_valid = |it: &str| ConsignmentScheme::Container.normalize(it).is_ok();
             let mut rng = Rng::for_item(seed, "container", number);
+            // `@` is any letter, `#` any digit, and `?` the check digit.
             generate(&mut rng, "QZ@U######?", is_valid)
         };
         World {
@@ -73,6 +74,7 @@ impl World {
     /// Draws a trader of a country, large ones more often.
     pub(crate) fn draw_trader(&self, country: &Country, rng: &mut Rng) -> &Operator {
         let traders = OPERATORS - BROKERS;
+        // The lower of two draws favours low indexes, which are the large traders.
         let number = rng.below(traders).min(rng.below(traders));
         self.operator(country, number)
     }

@@ -66,6 +66,7 @@ pub(super) const PISTOL: &Object = &Object {
     parts: &[(area(0, 0, 24, 6), 12), (area(1, 6, 7, 11), 18), (area(9, 6, 5, 4), 45)],
 };
 
+/// Smuggled cigarette cartons, as opposed to the cartons of the declared load.
 pub(super) const CARTONS: &Object = &Object {
     irregularity: CIGARETTES,
     label: "tobacco.cartons",
@@ -88,8 +89,9 @@ const CONTAINER: Area = area(20, 24, WIDTH - 40, HEIGHT - 56);
 const FLOOR_Y: u32 = CONTAINER.y + CONTAINER.height;
 
 /// The number of pallets, and the sizes of a pallet and a carton in pixels.
-const PALLETS: u32 = 8;
+const PALLET_COUNT: u32 = 8;
 const PALLET_WIDTH: u32 = 68;
+/// Distance from one pallet's left edge to the next pallet's, in pixels.
 const PALLET_STEP: u32 = 74;
 const PALLET_HEIGHT: u32 = 8;
 const CARTON_WIDTH: u32 = 17;
@@ -103,9 +105,9 @@ pub(crate) fn draw(
 ) -> (Canvas, Vec<Mark>) {
     let mut canvas = Canvas::new();
     draw_container(&mut canvas);
-    let hiding_pallet = rng.below(u64::from(PALLETS)) as u32;
+    let hiding_pallet = rng.below(u64::from(PALLET_COUNT)) as u32;
     let mut marks = Vec::new();
-    for number in 0..PALLETS {
+    for number in 0..PALLET_COUNT {
         let layers = rng.between(7, 12) as u32;
         let height = layers * CARTON_HEIGHT;
         let load = area(

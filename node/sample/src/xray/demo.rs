@@ -33,6 +33,7 @@ pub(crate) enum Feature {
 /// Content of one demo scan.
 #[derive(Clone, Copy)]
 pub(crate) struct Plan {
+    /// The object that is hidden in the cargo, if any.
     pub(crate) object: Option<&'static Object>,
     pub(crate) review: Review,
     pub(crate) feature: Option<Feature>,

@@ -65,8 +65,8 @@ impl View {
 pub(crate) fn scan(sample: &Sample, number: u64, plan: Option<Plan>) -> Scan {
     let mut rng = sample.rng("scan", number);
     let consignment = Consignment::draw(&sample.world, sample.country, false, &mut rng);
-    let object = rng.chance_per_mille(500).then(|| *rng.pick(cargo::OBJECTS));
-    let object = plan.map_or(object, |it| it.object);
+    let random_object = rng.chance_per_mille(500).then(|| *rng.pick(cargo::OBJECTS));
+    let object = plan.map_or(random_object, |it| it.object);
     // In the demo, a scan with a hidden object is followed by an inspection that confirms it.
     let inspected_consignment = plan.and(object).map(|object| Consignment {
         irregularity: Some(object.irregularity),
@@ -77,11 +77,11 @@ pub(crate) fn scan(sample: &Sample, number: u64, plan: Option<Plan>) -> Scan {
     let class = consignment.goods.class;
     let feature = plan.and_then(|it| it.feature);
     let bit_depth = if feature == Some(Feature::SixteenBits) { 16 } else { 8 };
-    let side = cargo::draw(class, object, &mut rng);
-    let mut views = vec![View::new("side", bit_depth, side, &mut rng)];
+    let side_drawing = cargo::draw(class, object, &mut rng);
+    let mut views = vec![View::new("side", bit_depth, side_drawing, &mut rng)];
     if feature == Some(Feature::TwoViews) {
-        let top = cargo::draw_from_above(class, &views[0].marks, &mut rng);
-        views.push(View::new("top", bit_depth, top, &mut rng));
+        let top_drawing = cargo::draw_from_above(class, &views[0].marks, &mut rng);
+        views.push(View::new("top", bit_depth, top_drawing, &mut rng));
     }
     let irregularity = object.map(|it| it.irregularity);
     let captured_at = sample.calendar.draw_event_time(number, sample.options.images, &mut rng);

@@ -25,8 +25,8 @@ fn append_chunk(file: &mut Vec<u8>, name: &[u8; 4], content: &[u8]) {
     let begin = file.len();
     file.extend(name);
     file.extend(content);
-    let sum = crc32(&file[begin..]);
-    file.extend(sum.to_be_bytes());
+    let checksum = crc32(&file[begin..]);
+    file.extend(checksum.to_be_bytes());
 }
 
 /// A zlib stream (RFC 1950) of uncompressed blocks.
@@ -46,8 +46,9 @@ fn zlib(content: &[u8]) -> Vec<u8> {
 }
 
 fn crc32(content: &[u8]) -> u32 {
-    let add_bit = |sum: u32, _| (sum >> 1) ^ if sum & 1 == 1 { 0xedb8_8320 } else { 0 };
-    let add_byte = |sum: u32, byte: &u8| (0..8).fold(sum ^ u32::from(*byte), add_bit);
+    let add_bit =
+        |checksum: u32, _| (checksum >> 1) ^ if checksum & 1 == 1 { 0xedb8_8320 } else { 0 };
+    let add_byte = |checksum: u32, byte: &u8| (0..8).fold(checksum ^ u32::from(*byte), add_bit);
     !content.iter().fold(u32::MAX, add_byte)
 }
 

@@ -184,8 +184,8 @@ impl Host {
             boot::create_execution_tools(precinto_execution::Runtime::new, code, &config.data)?;
         let main_store = config.open_member_store()?;
         let accounts = Accounts::open(&config.users, main_store.clone(), config.sessions)?;
-        let (audit_trail, writer) =
-            Trail::open(&config.audit, config.data.join(CONFIGURATION_FILE).exists())?;
+        let has_run_before = config.data.join(CONFIGURATION_FILE).exists();
+        let (audit_trail, writer) = Trail::open(&config.audit, has_run_before)?;
         owner::spawn("audit", move || writer.run());
         let channel_registry = ChannelRegistry::default();
         Ok(Host {
@@ -340,7 +340,7 @@ impl AdditionalChannels {
                 self.close(&name).await;
             }
             for name in self.channels_to_open() {
-                // The span has the highest level, so that no log filter removes the channel's name
+                // The span has the level `error`, so that no log filter removes the channel's name
                 // from a line.
                 let span = tracing::error_span!("in", channel = name);
                 let opened = self.open(&name).instrument(span).await;

@@ -144,6 +144,8 @@ impl SharedPort {
     }
 }
 
+/// Converts a failure into an API error. Known vault errors get their own codes, and all others get
+/// `internal`. Logs the cause, unless it is a full disk.
 pub(super) fn internal(error: &anyhow::Error) -> NodeError {
     if let Some(VaultError::Full) = error.downcast_ref() {
         return disk_full();

@@ -14,8 +14,9 @@ use std::{
 use precinto_api::{Router, member::Siblings};
 use precinto_consensus::{Input, Replica};
 use precinto_core::{
-    LedgerCell, LogPort, StatePort, apply::Applier as Steps, attest::Attester, backfill::Backfill,
-    intake::Intake, open::applied_position, pending::Pending, provable::Provable,
+    LedgerCell, LogPort, StatePort, apply::Applier as CoreApplier, attest::Attester,
+    backfill::Backfill, intake::Intake, open::applied_position, pending::Pending,
+    provable::Provable,
 };
 use precinto_execution::{Ledger as Executor, Registry};
 use precinto_network::{Frame, Hello, Inbox, NetworkHandle};
@@ -144,6 +145,7 @@ impl RunningChannel {
         raft.send_internal(Input::Protocol(Registry::new(&StatePort(ledger.view())).protocol()?));
         let hello = Hello {
             genesis: ledger_id(origin),
+            // This constant is the oldest protocol version, not the active one.
             protocol_version: PROTOCOL_VERSION,
             engine_fingerprint: host.engine_fingerprint,
             node: node.id,
@@ -317,7 +319,7 @@ impl Shared {
         let (jobs, jobs_inbox) = mpsc::sync_channel(apply::QUEUE_CAPACITY);
         verify::start(self.host.tools.keys.clone(), work_inbox, jobs);
         let applier = Applier {
-            core: Steps::new(executor, self.ledger.clone(), self.provable.clone()),
+            core: CoreApplier::new(executor, self.ledger.clone(), self.provable.clone()),
             raft: self.raft.clone(),
             pending: self.pending.clone(),
             waiters: self.waiters.clone(),

@@ -75,6 +75,7 @@ pub(super) fn replica_config(
         "identity.key is not the key registered for node {}",
         node.id
     );
+    // The margin is the part of the Raft log that is retained for followers that lag.
     let mut margin = Margin::default();
     margin.entries = match std::env::var(KEEP_ENTRIES_VARIABLE) {
         Ok(text) => text.parse().with_context(|| format!("{KEEP_ENTRIES_VARIABLE}={text}"))?,

@@ -25,8 +25,9 @@ fn optional_path(fields: &mut Fields<'_>, name: &str, base: &Path) -> Option<Pat
 fn parse_secure_url(text: &str) -> Result<Url, &'static str> {
     let url: Url = text.parse().map_err(|_| "expected a URL that starts with https://")?;
     let host = url.host_str().unwrap_or_default().trim_matches(['[', ']']);
-    let is_local = host == "localhost" || host.parse().is_ok_and(|it: IpAddr| it.is_loopback());
-    if url.scheme() != "https" && !(url.scheme() == "http" && is_local) {
+    let is_loopback_host =
+        host == "localhost" || host.parse().is_ok_and(|it: IpAddr| it.is_loopback());
+    if url.scheme() != "https" && !(url.scheme() == "http" && is_loopback_host) {
         return Err("expected a URL that starts with https:// (http:// is for loopback only)");
     }
     if url.query().is_some() || url.fragment().is_some() || !url.username().is_empty() {

@@ -63,6 +63,7 @@ impl NodeConfig {
         }
     }
 
+    /// Returns the names of the settings in which this channel is less strict than its node.
     fn settings_weaker_than(&self, node: &NodeConfig) -> Vec<&'static str> {
         let has_plaintext_key =
             |it: &NodeConfig| it.vault_key.source == KeySource::File && !node.secrets.encrypts();

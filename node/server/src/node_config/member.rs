@@ -36,7 +36,8 @@ impl NodeConfig {
         add("cut_off.max_age_seconds", &self.cut_off_max_age.as_secs());
         add("tlog.open", &self.tlog_open);
         if is_main {
-            // The sources may differ, but a node without one stores the shared secrets unencrypted.
+            // Compare only whether `key_source` is set. Nodes may use different sources, but a node
+            // without one stores the shared secrets unencrypted.
             add("key_source", &self.secrets.encrypts());
             add("sessions", &self.sessions);
             add("sso.issuer", &self.sso.as_ref().map(|it| &it.issuer));

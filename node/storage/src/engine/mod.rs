@@ -117,8 +117,8 @@ pub(crate) enum Durability {
     Synced,
 }
 
-/// A range of keys to read. `bulk` reads do not fill the block cache, so that reading a whole table
-/// does not evict the blocks that queries use.
+/// A range of keys to read; `upper` is exclusive. `bulk` reads do not fill RocksDB's block cache,
+/// so that reading a whole table does not evict the data that queries use.
 pub(crate) struct Scan {
     pub(crate) table: Table,
     pub(crate) lower: Vec<u8>,

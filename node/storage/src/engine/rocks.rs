@@ -39,7 +39,7 @@ impl RocksEngine {
         Self::open_or_create(path, tables, true)
     }
 
-    /// Opens an existing database, and creates the tables that were added after
+    /// Opens an existing database, and creates any missing tables that come after
     /// [`options::LAST_REQUIRED_TABLE`]. RocksDB refuses a database that is open elsewhere.
     pub(crate) fn open(path: &Path, tables: &'static [Table]) -> Result<RocksEngine, StorageError> {
         Self::open_requiring(path, tables, options::LAST_REQUIRED_TABLE)
@@ -183,6 +183,7 @@ impl Engine for RocksEngine {
     }
 
     fn copy_to(&self, to: &Path) -> Result<(), StorageError> {
+        // A RocksDB checkpoint is a copy of the database, unrelated to the ledger's checkpoints.
         Ok(Checkpoint::new(&*self.db)?.create_checkpoint(to)?)
     }
 

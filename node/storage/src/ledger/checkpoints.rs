@@ -51,8 +51,8 @@ impl Ledger {
     /// signature may leave the node only after this call returns.
     ///
     /// # Errors
-    /// [`StorageError::ContradictsSigned`] if the checkpoint is smaller than one stored here
-    /// before, or has the same size and a different root: two such signatures would be evidence
+    /// [`StorageError::ContradictsSigned`] if the log size is smaller than one stored here
+    /// before, or is the same but has a different root: two such signatures would be evidence
     /// against this node. I/O errors, after which nothing can be written until a restart.
     pub fn save_own_checkpoint(&self, checkpoint: &StoredCheckpoint) -> Result<(), StorageError> {
         let _signing = self.shared.signing.lock();
@@ -257,7 +257,7 @@ impl LedgerView {
         bytes.map(|bytes| decode_checkpoint(&key, &bytes)).transpose()
     }
 
-    /// Returns the largest stored checkpoint of a node.
+    /// Returns a node's stored checkpoint with the greatest log size.
     pub fn last_checkpoint(&self, node: NodeId) -> Result<Option<StoredCheckpoint>, StorageError> {
         match self.view.floor(Table::Checkpoints, &keys::checkpoint(node, u64::MAX))? {
             Some((key, bytes)) => {

@@ -1,7 +1,8 @@
 //! Writing blocks.
 //!
 //! *Leaves* and *log nodes* belong to the ledger's Merkle log. A *record log* is the append-only
-//! history of one state key.
+//! history of one state key. The ledger's *head* describes its newest block and its last applied
+//! Raft entry. A record log's head holds that log's length and Merkle frontier.
 
 use precinto_protocol::{cbor, hash::Hash};
 

@@ -12,6 +12,7 @@ use crate::{
 
 /// Data in memory that matches one view of the tables.
 pub(super) struct ViewCache {
+    /// The ledger's newest block and newest applied Raft entry.
     pub(super) head: Option<Head>,
     /// Cached registry reads. Views share this cache until a write changes the registry.
     pub(super) registry: Arc<RegistryCache>,
@@ -77,6 +78,7 @@ impl CurrentView {
     }
 }
 
+/// Returns a view to retain until the next write; `None` if retaining it would slow down writes.
 fn retained_view(store: &Store, cached: &Arc<ViewCache>) -> Option<LedgerView> {
     let view = || LedgerView { view: store.view(), cached: Some(Arc::clone(cached)) };
     (!store.copies_on_write()).then(view)

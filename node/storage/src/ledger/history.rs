@@ -94,15 +94,17 @@ impl Ledger {
     /// # Errors
     /// [`StorageError::Corrupt`] and I/O errors.
     pub fn extend_history(&self, source: &LedgerView) -> Result<bool, StorageError> {
-        let base = self.view().base_height()?;
-        let source_base = source.base_height()?;
-        if source_base >= base || !self.view().agrees_at(source, base)? {
+        let old_base_height = self.view().base_height()?;
+        let source_base_height = source.base_height()?;
+        if source_base_height >= old_base_height
+            || !self.view().agrees_at(source, old_base_height)?
+        {
             return Ok(false);
         }
         let summary = |height| {
             source.summary(height)?.ok_or_else(|| missing_row_error(Table::Summaries, height))
         };
-        let old_base = summary(base)?;
+        let old_base = summary(old_base_height)?;
         let mut batch = Batch::default();
         // Delete the pages that were written for the old base, because they would overlap the pages
         // of the copied blocks.
@@ -113,8 +115,8 @@ impl Ledger {
         }
         let mut new_base = old_base.clone();
         let mut copied_bytes = 0;
-        while new_base.height > source_base
-            && base - new_base.height < MAX_BLOCKS
+        while new_base.height > source_base_height
+            && old_base_height - new_base.height < MAX_BLOCKS
             && copied_bytes < MAX_BYTES
         {
             let height = new_base.height;
@@ -138,7 +140,7 @@ impl Ledger {
             })
         };
         for table in [Table::Summaries, Table::Outcomes, Table::Events] {
-            copy(table, &[], new_base.height + 1, base + 1)?;
+            copy(table, &[], new_base.height + 1, old_base_height + 1)?;
         }
         copy(Table::Leaves, &[], new_base.log_size, old_base.log_size)?;
         for level in

@@ -42,6 +42,7 @@ fn is_cacheable(key: &[u8]) -> bool {
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
 struct ScanRange {
     prefix: Vec<u8>,
+    /// The lower bound of the scanned keys.
     lower: Vec<u8>,
     limit: usize,
 }

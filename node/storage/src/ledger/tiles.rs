@@ -14,10 +14,10 @@ use precinto_protocol::{hash::Hash, log::node_hash};
 use crate::error::StorageError;
 
 /// Number of tree levels in one tile.
-const HEIGHT: u8 = 4;
+const TILE_LEVELS: u8 = 4;
 
 /// Number of hashes in the lowest level of a full tile.
-pub(super) const TILE_WIDTH: u64 = 1 << HEIGHT;
+pub(super) const TILE_WIDTH: u64 = 1 << TILE_LEVELS;
 
 /// Number of cache slots for each group of four tree levels. A slot holds one tile of about 1 KB.
 /// Each group has its own slots, so the many tiles near the leaves cannot evict the tiles near the
@@ -29,13 +29,14 @@ struct Tile {
     number: u64,
     /// The hashes of each level, lowest level first. A tile at the end of the log may be only
     /// partly filled.
-    levels: [Vec<Hash>; HEIGHT as usize],
+    levels: [Vec<Hash>; TILE_LEVELS as usize],
 }
 
 impl Tile {
     fn new(number: u64, mut hashes: Vec<Hash>) -> Tile {
         let levels = std::array::from_fn(|level| {
-            let below = if level + 1 < HEIGHT.into() { &hashes[..] } else { &[] };
+            // Store this level's hashes and compute their parents. The top level needs no parents.
+            let below = if level + 1 < TILE_LEVELS.into() { &hashes[..] } else { &[] };
             let above = below.chunks_exact(2).map(|pair| node_hash(&pair[0], &pair[1])).collect();
             std::mem::replace(&mut hashes, above)
         });
@@ -56,8 +57,8 @@ impl Tiles {
         (level, index): (u8, u64),
         read: impl FnOnce(u8, u64) -> Result<Vec<Hash>, StorageError>,
     ) -> Result<Option<Hash>, StorageError> {
-        let level_in_tile = level % HEIGHT;
-        let lowest_level = level - level % HEIGHT;
+        let level_in_tile = level % TILE_LEVELS;
+        let lowest_level = level - level % TILE_LEVELS;
         let number = index / (TILE_WIDTH >> level_in_tile);
         let offset = index % (TILE_WIDTH >> level_in_tile);
         let hash_in_tile = |tile: &Tile| {

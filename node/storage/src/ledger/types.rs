@@ -138,7 +138,7 @@ pub struct BlockBatch {
     pub leaves: Vec<Vec<u8>>,
     /// The log nodes that the block completed, including leaf hashes, in any order.
     pub log_nodes: Vec<LogNode>,
-    /// Transaction id and outcome of each executed transaction, in item order.
+    /// Transaction id and outcome of each executed transaction, in the block's order.
     pub outcomes: Vec<(Hash, Vec<u8>)>,
     /// The block's events, in order.
     pub events: Vec<Vec<u8>>,

@@ -214,7 +214,8 @@ impl LedgerView {
         Ok(pages::consecutive(items, index).collect())
     }
 
-    /// Returns the log's frontier at `size` leaves, or `None` if this ledger starts later.
+    /// Returns the log's frontier at `size` leaves, or `None` if the needed hashes are not stored,
+    /// as in a ledger that started from a later snapshot.
     pub(crate) fn frontier(&self, size: u64) -> Result<Option<Frontier>, StorageError> {
         let mut read_error = None;
         let nodes = log::subtrees(size, |level, index| {

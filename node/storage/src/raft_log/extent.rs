@@ -127,13 +127,13 @@ mod tests {
         fn each_entry_keeps_its_term_after_truncation_and_compaction(
             base in 0u64..5,
             mut terms in prop::collection::vec(1u64..5, 0..20),
-            cut in 0usize..25,
+            kept_count in 0usize..25,
             compact in 0usize..25,
         ) {
             terms.sort_unstable();
             let mut extent = log(base, &terms);
-            terms.truncate(cut);
-            extent.truncate(base + 1 + cut as u64);
+            terms.truncate(kept_count);
+            extent.truncate(base + 1 + kept_count as u64);
             let last = base + terms.len() as u64;
             let compact = (base + compact as u64).min(last);
             extent.hard_state.commit = last;

@@ -237,7 +237,7 @@ impl RaftLog {
         self.write(true, |_, writes| writes.delete(Table::RaftMeta, meta::INSTALLING))
     }
 
-    /// The installation that was announced and not completed.
+    /// Returns the mark of a snapshot whose installation was announced but not completed.
     ///
     /// # Errors
     /// [`StorageError::Corrupt`] and I/O errors.
@@ -256,6 +256,7 @@ impl RaftLog {
         let mut extent = self.with_extent(Clone::clone);
         let mut writes = Batch::default();
         stage(&mut extent, &mut writes);
+        // `mutated` switches on a deliberate bug for mutation tests. It is false in normal builds.
         let sync = sync && !mutated("skip-fsync");
         let durability = if sync { Durability::Synced } else { Durability::Buffered };
         self.shared.store.write(writes, durability)?;

@@ -16,7 +16,7 @@ use crate::{
 };
 
 /// Maximum size of the header of a CBOR array with fewer than 2^32 items.
-const ARRAY_HEAD_BYTES: usize = 5;
+const MAX_ARRAY_HEADER_BYTES: usize = 5;
 
 /// Directory of a snapshot that is being built. After a crash, opening the channel removes it.
 pub(crate) const UNFINISHED_SNAPSHOT_DIRECTORY: &str = "building.tmp";
@@ -62,6 +62,8 @@ pub fn build(
     if let Some(chunk) = packer.take_chunk() {
         emit(chunk)?;
     }
+    // The last leaf of the ledger's Merkle log describes the newest block. The manifest holds that
+    // leaf, and the log's frontier from just before the leaf was appended.
     let last_leaf_index = head.frontier.size().checked_sub(1);
     let log_before = view.frontier(last_leaf_index.unwrap_or_default())?;
     let block_leaf = last_leaf_index.map(|index| view.leaf(index)).transpose()?.flatten();
@@ -92,8 +94,9 @@ impl Packer {
     /// Adds an item. If it does not fit, returns the full chunk and starts a new one with the item.
     fn push(&mut self, item: &Item) -> Option<Vec<u8>> {
         let bytes = cbor::encode(item);
-        let is_full = ARRAY_HEAD_BYTES + self.items.len() + bytes.len() > SNAPSHOT_CHUNK_BYTES;
-        let chunk = if is_full { self.take_chunk() } else { None };
+        let would_overflow =
+            MAX_ARRAY_HEADER_BYTES + self.items.len() + bytes.len() > SNAPSHOT_CHUNK_BYTES;
+        let chunk = if would_overflow { self.take_chunk() } else { None };
         self.items.extend_from_slice(&bytes);
         self.count += 1;
         chunk
@@ -103,7 +106,7 @@ impl Packer {
         if self.count == 0 {
             return None;
         }
-        let mut chunk = Vec::with_capacity(ARRAY_HEAD_BYTES + self.items.len());
+        let mut chunk = Vec::with_capacity(MAX_ARRAY_HEADER_BYTES + self.items.len());
         let is_header_written = minicbor::Encoder::new(&mut chunk).array(self.count).is_ok();
         assert!(is_header_written, "encoding into a vector does not fail");
         chunk.append(&mut self.items);

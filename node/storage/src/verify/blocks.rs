@@ -25,7 +25,7 @@ use crate::{
     raft_log::decode_entry,
 };
 
-/// Checks the summaries and blocks, and returns their total number.
+/// Checks the summaries and blocks, and returns the number of rows checked: two for each height.
 pub(super) fn check(
     context: &mut CheckContext<'_>,
     head: &HeadRecord,

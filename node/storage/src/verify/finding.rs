@@ -96,7 +96,7 @@ pub enum Problem {
     BrokenChain,
     /// A summary does not match its block.
     StaleSummary,
-    /// A signature was not made with a registered key.
+    /// A block or a checkpoint is not signed with its node's key from the registry.
     BadSignature,
     /// A node of the log's Merkle tree is not the hash of its children.
     WrongNode,
@@ -114,7 +114,7 @@ pub enum Problem {
     CheckpointContradictsLog,
     /// A checkpoint covers more leaves than the log has.
     CheckpointAboveLog,
-    /// The marker of the last signed checkpoint is missing, or is below this node's largest
+    /// The marker of the last signed checkpoint is missing, or is below this node's newest
     /// checkpoint.
     WrongLastSigned,
     /// A snapshot that is kept for peers is damaged.

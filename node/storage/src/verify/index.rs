@@ -66,9 +66,9 @@ fn check_block_items(
             }
         }
     }
-    let rows = items.count;
+    let item_count = items.count;
     items.finish(context.findings)?;
-    Ok(rows)
+    Ok(item_count)
 }
 
 /// Checks that an outcome decodes, matches its leaf, and has an entry in the transaction index.
@@ -107,10 +107,10 @@ fn check_outcome(
 
 /// Checks that each index entry points to an outcome of its transaction.
 fn check_transaction_index(context: &mut CheckContext<'_>) -> Result<u64, StorageError> {
-    let mut rows = 0;
+    let mut entry_count = 0;
     for row in context.ledger.rows(Table::Transactions, Vec::new(), None) {
         let row = row?;
-        rows += 1;
+        entry_count += 1;
         let Ok(position) = row.body else { continue };
         let outcome = position.split_first_chunk::<8>().and_then(|(height, index)| {
             let index = u32::from_be_bytes(index.try_into().ok()?);
@@ -137,5 +137,5 @@ fn check_transaction_index(context: &mut CheckContext<'_>) -> Result<u64, Storag
             Some(_) => {}
         }
     }
-    Ok(rows)
+    Ok(entry_count)
 }

@@ -23,7 +23,8 @@ use crate::{
     pages,
 };
 
-/// Checks the log, and returns the total number of leaves and nodes.
+/// Checks the log, and returns the total number of leaves and tree nodes. `head` describes the
+/// ledger at its newest block.
 pub(super) fn check(
     context: &mut CheckContext<'_>,
     head: &HeadRecord,

@@ -247,6 +247,7 @@ impl Examination {
         };
         let applied = self.earlier_results.head.as_ref().map_or(0, |head| head.applied.index);
         let last = summary.commit_index.max(applied).min(summary.last_index);
+        // The Raft log starts after `mark`, the last compacted entry.
         if after_index < summary.mark.index || after_index >= last {
             return Ok(None);
         }
@@ -352,7 +353,7 @@ fn describe_error(error: &StorageError) -> String {
     }
 }
 
-/// Checks a ledger that has no readable head. This is valid only if the genesis has not been
+/// Checks a ledger that has no readable head. Such a ledger is valid only if the genesis is not
 /// committed yet.
 fn check_without_head(ledger: &View) -> CheckResult {
     let first_summary = ledger.rows(Table::Summaries, Vec::new(), None).next();

@@ -105,7 +105,7 @@ pub(super) fn check(
 fn check_hard_state(
     summary: &RaftLogSummary,
     state: HardState,
-    term: u64,
+    last_log_term: u64,
     findings: &mut Findings,
 ) {
     let mut report = |problem, detail: String| {
@@ -118,8 +118,8 @@ fn check_hard_state(
         );
         report(Problem::LogTailLost, detail);
     }
-    if state.term < term {
-        let detail = format!("term {} is below the log's term {term}", state.term);
+    if state.term < last_log_term {
+        let detail = format!("term {} is below the log's term {last_log_term}", state.term);
         report(Problem::HardStateBehind, detail);
     }
     if state.commit < summary.mark.index {

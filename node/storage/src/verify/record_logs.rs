@@ -1,5 +1,6 @@
-//! Checks each record log against its stored head: the entries must match both the count and the
-//! Merkle frontier, which the head stores in its field `commitment`.
+//! Checks each record log against its *head*, the stored row that summarizes the log: the entries
+//! must match both the count and the Merkle frontier, which the head stores in its field
+//! `commitment`.
 
 use precinto_protocol::{
     cbor,

@@ -46,8 +46,8 @@ pub fn differences(
     for table in DETERMINISTIC_TABLES {
         rows += compare_table(table, stored, replayed, &mut findings)?;
     }
-    let (count, retained) = findings.into_parts();
-    Ok((rows, count, retained))
+    let (difference_count, retained) = findings.into_parts();
+    Ok((rows, difference_count, retained))
 }
 
 fn compare_table(

@@ -151,20 +151,21 @@ impl<'a> PageScan<'a> {
     fn load_items(&mut self, findings: &mut Findings) -> Result<bool, StorageError> {
         while self.items.is_empty() {
             let Some(row) = self.rows.next().transpose()? else { return Ok(false) };
-            let Some((prefix, first)) = keys::parse_page(&row.key) else {
+            let Some((prefix, first_index)) = keys::parse_page(&row.key) else {
                 findings.add(Problem::BadKey, self.table, &row.key, "invalid page key");
                 continue;
             };
             let page = row.body.map(|page| pages::decode(self.table, &row.key, &page));
             match page {
                 Ok(Ok(items)) => {
-                    let keys = (first..).map(|index| keys::page(prefix, index));
+                    let keys = (first_index..).map(|index| keys::page(prefix, index));
                     self.items.extend(keys.zip(items));
                 }
                 Ok(Err(_)) => {
                     findings.add(Problem::Undecodable, self.table, &row.key, "not a page of items");
                     self.skipped_unreadable_page = true;
                 }
+                // The row is damaged. `Check::Values` reports it, so it is not reported here.
                 Err(_) => self.skipped_unreadable_page = true,
             }
         }

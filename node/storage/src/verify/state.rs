@@ -26,7 +26,7 @@ pub(super) fn check(
     let summary: Option<BlockSummary> =
         summary.map(|bytes| decode(Table::Summaries, &key, &bytes)).transpose()?;
     let expected = summary.map(|summary| summary.state_root);
-    let (root, rows) = match build_tree(context)? {
+    let (root, key_count) = match build_tree(context)? {
         Ok(tree) => (tree.root(), tree.len()),
         Err(key) => {
             let detail = "a plain value and a record log have the same key";
@@ -38,15 +38,15 @@ pub(super) fn check(
         let detail = format!("the computed state root of block {} is {root}", head.height);
         context.findings.add(Problem::WrongStateRoot, Table::Meta, meta::HEAD, detail);
     }
-    Ok(rows)
+    Ok(key_count)
 }
 
 /// Builds the state tree. The inner `Err` holds a key that occurs twice, and the outer `Err`
 /// reports an unreadable value.
 fn build_tree(context: &CheckContext<'_>) -> Result<Result<Trie, Vec<u8>>, StorageError> {
     let entries = |table| context.ledger.rows(table, Vec::new(), None);
-    let mut plain = entries(Table::State).map(plain_entry).peekable();
-    let mut record_logs = entries(Table::RecordLogs).map(record_log_entry).peekable();
+    let mut plain = entries(Table::State).map(tree_entry_for_plain_value).peekable();
+    let mut record_logs = entries(Table::RecordLogs).map(tree_entry_for_record_log).peekable();
     let mut read_error = None;
     let mut last_key = Vec::new();
     let merged = std::iter::from_fn(|| {
@@ -75,12 +75,12 @@ fn build_tree(context: &CheckContext<'_>) -> Result<Result<Trie, Vec<u8>>, Stora
 
 type LoadedEntry = Result<(StateKey, Entry), StorageError>;
 
-fn plain_entry(row: Result<Row, StorageError>) -> LoadedEntry {
+fn tree_entry_for_plain_value(row: Result<Row, StorageError>) -> LoadedEntry {
     let Row { key, body } = row?;
     Ok((state_key(Table::State, &key)?, Entry::plain(&body?)))
 }
 
-fn record_log_entry(row: Result<Row, StorageError>) -> LoadedEntry {
+fn tree_entry_for_record_log(row: Result<Row, StorageError>) -> LoadedEntry {
     let Row { key, body } = row?;
     let head: RecordLogHead = decode(Table::RecordLogs, &key, &body?)?;
     // The field `commitment` holds the record log's encoded Merkle frontier.

@@ -82,8 +82,8 @@ impl Words {
             return guess;
         }
         self.words.retain(|it| it.iter().any(u8::is_ascii));
-        let count = self.words.len();
-        let guess_score = self.score(guess, true).plausible_words;
+        let word_count = self.words.len();
+        let plausible_words_in_guess = self.score(guess, true).plausible_words;
         let central_european = Charset::Web(WINDOWS_1250);
         let candidates = [
             Charset::Web(WINDOWS_1252),
@@ -92,13 +92,14 @@ impl Words {
             Charset::Web(MACINTOSH),
             Charset::Dos852,
         ];
+        // Reversed so that the earlier candidate wins a tie: `max_by_key` returns the last maximum.
         let scored =
             candidates.into_iter().rev().map(|charset| (self.score(charset, false), charset));
         // Most Western words also look plausible in windows-1250, so that encoding wins only if all
         // its plausible words fit one language.
         let better = scored.filter(|(score, charset)| {
-            score.plausible_words > guess_score
-                && score.plausible_words * 5 >= count * 4
+            score.plausible_words > plausible_words_in_guess
+                && score.plausible_words * 5 >= word_count * 4
                 && (*charset != central_european
                     || score.same_language_words == score.plausible_words)
         });
@@ -166,14 +167,14 @@ fn is_well_formed(word: &str, is_guess: bool) -> bool {
 
 /// Whether a word in lower case can belong to the language with this alphabet.
 fn fits_language(word: &str, alphabet: &str) -> bool {
-    let occurs_only_in = |letter: char, groups: &[&str]| {
+    let is_absent_or_in_group = |letter: char, groups: &[&str]| {
         !word.contains(letter) || groups.iter().any(|it| word.contains(it))
     };
     word.chars().all(|character| {
         character.is_ascii() || !is_letter(character) || alphabet.contains(character)
     }) && match alphabet {
-        PORTUGUESE => occurs_only_in('õ', &["õe"]),
-        FRENCH => occurs_only_in('û', &["oû", "ûr", "ûl", "ût", "ûc", "dû", "eû"]),
+        PORTUGUESE => is_absent_or_in_group('õ', &["õe"]),
+        FRENCH => is_absent_or_in_group('û', &["oû", "ûr", "ûl", "ût", "ûc", "dû", "eû"]),
         ESTONIAN => !word.contains(['c', 'y', 'z']),
         _ => true,
     }

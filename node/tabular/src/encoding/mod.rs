@@ -153,8 +153,8 @@ fn detect(input: &mut dyn Input, as_stored: bool) -> Result<Charset, Error> {
     if !run.is_empty() {
         runs.add(&run, previous_ascii.is_ascii_alphabetic(), lines.current());
     }
-    // If most non-ASCII bytes look Western European, assume windows-1252. Such a table has too few
-    // accented letters for the detector to be reliable.
+    // If at least three quarters of the legacy runs look Western European, assume windows-1252.
+    // Such a table has too few accented letters for the detector to be reliable.
     let is_western = runs.western_count > 0 && runs.western_count * 4 >= runs.legacy_count * 3;
     let encoding =
         if is_western { WINDOWS_1252 } else { detector.guess(None, Utf8Detection::Deny) };
@@ -200,6 +200,7 @@ impl Runs {
                 self.has_long_utf8 |= text.chars().filter(|it| it.len_utf8() == 3).count() >= 3;
                 self.first_utf8_line.get_or_insert(line);
             }
+            // The run may be invalid only because it was truncated within a character.
             Err(_) if run.len() == MAX_RUN_BYTES => {}
             Err(_) => {
                 self.legacy_count += 1;

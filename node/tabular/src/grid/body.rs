@@ -83,13 +83,14 @@ impl Body {
             self.buffered_rows.push(row);
             return Ok(());
         }
-        let is_note = self.detects_notes && self.is_note(&line);
+        let looks_like_note = self.detects_notes && self.looks_like_note(&line);
         self.previous_row_end = Some(line.number + line.line_breaks);
-        let row = self.align_row(line, is_note);
-        if !is_note || self.buffered_rows.len() == MAX_NOTES {
+        let row = self.align_row(line, looks_like_note);
+        // The buffered rows are not trailing notes if data follows, or if there are too many.
+        if !looks_like_note || self.buffered_rows.len() == MAX_NOTES {
             self.buffered_rows.drain(..).try_for_each(&mut emit)?;
         }
-        if !is_note {
+        if !looks_like_note {
             return emit(row);
         }
         self.buffered_rows.push(row);
@@ -104,7 +105,7 @@ impl Body {
     /// Whether a line looks like a note below the table. At most half of its cells may be filled.
     /// It must also be a total, text with a label such as `Source:`, or prose that is set apart
     /// from the table.
-    fn is_note(&self, line: &Line) -> bool {
+    fn looks_like_note(&self, line: &Line) -> bool {
         let filled = line.value_count();
         let columns = self.heading_width;
         let mut values = line.cells.iter().take(columns).filter(|it| !it.is_empty());
@@ -151,7 +152,7 @@ impl Body {
     }
 
     /// Converts a line to a row that has exactly one cell for each heading.
-    fn align_row(&self, mut line: Line, is_note: bool) -> Row {
+    fn align_row(&self, mut line: Line, looks_like_note: bool) -> Row {
         let names = &self.headings.names;
         let width = line.width();
         let expected = names.len();
@@ -174,7 +175,7 @@ impl Body {
                 .skip(1)
                 .filter(|column| names.get(*column).is_some_and(|it| !it.is_empty()))
             {
-                if is_title || is_note {
+                if is_title || looks_like_note {
                     kind = if is_title { RowKind::Title } else { kind };
                     problem = Some(format!("the row has a title in the merged cells {span}"));
                     break;

@@ -130,11 +130,12 @@ impl Sample {
 
     /// Adds a non-empty line. Returns false once the sample is full.
     pub(crate) fn add(&mut self, line: Line) -> bool {
-        let first = self.heading_row.unwrap_or(0);
-        if line.number >= first {
+        let heading_row = self.heading_row.unwrap_or(0);
+        if line.number >= heading_row {
             self.bytes += line.bytes() + line.cells.len();
         }
-        if line.number + tiers::MAX_TIERS as u64 >= first {
+        // The `MAX_TIERS` lines above the heading row may hold additional headings.
+        if line.number + tiers::MAX_TIERS as u64 >= heading_row {
             self.lines.push(line);
         } else {
             self.add_title(line);
@@ -236,9 +237,11 @@ impl Sample {
         let is_comment =
             |line: &Line| line.cells.first().is_some_and(|it| it.text().starts_with("# "));
         let mut lines = self.lines.iter().filter(|it| !is_comment(it));
-        let mut filled: Vec<usize> = lines.clone().map(Line::value_count).collect();
-        filled.sort_unstable();
-        let Some(median) = filled.get(filled.len() / 2) else { return self.lines.first() };
+        let mut value_counts: Vec<usize> = lines.clone().map(Line::value_count).collect();
+        value_counts.sort_unstable();
+        let Some(median) = value_counts.get(value_counts.len() / 2) else {
+            return self.lines.first();
+        };
         lines.find(|it| it.value_count() * 2 > *median)
     }
 }

@@ -30,7 +30,7 @@ pub(super) fn extend_headings(
     if first == last && captions.is_none() {
         return;
     }
-    // The headings of each column, from the lowest to the highest.
+    // The headings of each column, from the bottom row upwards.
     let mut columns = vec![Vec::new(); tiers.iter().map(Line::width).max().unwrap_or(0)];
     for (line, is_tier) in
         tiers.iter().rev().map(|tier| (tier, true)).chain(captions.map(|line| (line, false)))
@@ -99,10 +99,10 @@ fn is_subheading_row(upper: &Line, lower: &Line, is_known: &dyn Fn(&str) -> bool
     let is_grouped = |column: usize| {
         heading_columns[column] != column || heading_columns.get(column + 1) == Some(&column)
     };
-    let has_original_value = |column: &usize| {
+    let has_uncopied_value = |column: &usize| {
         !lower.text(*column).is_empty() && lower.copied_columns.binary_search(column).is_err()
     };
-    let subheading_columns: Vec<usize> = (0..lower.width()).filter(has_original_value).collect();
+    let subheading_columns: Vec<usize> = (0..lower.width()).filter(has_uncopied_value).collect();
     if subheading_columns.len() < 2
         || !subheading_columns.iter().all(|column| is_grouped(*column))
         || subheading_columns.iter().all(|column| heading_columns[*column] == *column)
@@ -131,7 +131,7 @@ fn is_subheading_row(upper: &Line, lower: &Line, is_known: &dyn Fn(&str) -> bool
 }
 
 /// Whether `upper` holds captions: merged cells that group some of the headings in `lower`. A
-/// merged cell that starts in the first column does not count, because it may be the table's title.
+/// merged cell must start to the right of the first heading; otherwise it may be the table's title.
 fn has_captions(upper: &Line, lower: &Line) -> bool {
     let first = lower.cells.iter().position(|it| !it.is_empty()).unwrap_or(0);
     upper.number + 1 == lower.number && upper.merged_spans.iter().any(|it| it.left as usize > first)

@@ -17,7 +17,7 @@ pub(super) const SERIAL: &str = "excel";
 const DAY_ORDERS: [&str; 2] = ["day-first", "month-first"];
 
 /// Month names in English, Spanish, Portuguese, French, German, Italian, Turkish and Russian,
-/// normalized with [`fold`]. Input is matched as a prefix, so `januar` needs no entry beside
+/// normalized with [`fold`]. Input may be the start of a name, so `jan` needs no entry beside
 /// `january`.
 const MONTHS: [&str; 12] = [
     "january enero janeiro janvier janner gennaio ocak январь января",
@@ -98,6 +98,7 @@ pub(super) fn read(text: &str, order: DayOrder) -> Result<Date, Misread> {
         {
             (DayOrder::DayFirst, None, Some(_)) => return wrong_order_error("day"),
             (DayOrder::MonthFirst, Some(_), None) => return wrong_order_error("month"),
+            // `YearFirst` means that no order of day and month is specified. Here the year is last.
             (DayOrder::YearFirst, Some(one), Some(other)) if one != other => {
                 return Err(Misread::new(
                     "is ambiguous: the day or the month can come first",

@@ -138,6 +138,7 @@ impl Evidence {
 
     /// Adds a cell of a column of dates or times.
     pub fn add_date(&mut self, cell: &Cell, line: u64) {
+        // `YearFirst` means that no order was specified. Only then is evidence needed.
         let Some(text) = text_of(cell).filter(|_| self.spelling.days == DayOrder::YearFirst) else {
             return;
         };
@@ -182,6 +183,7 @@ impl Evidence {
             (DecimalSign::Comma, "a decimal comma", "decimal-comma"),
         ];
         spelling.inferred_decimal = decimal.decide(signs, "mixed-decimals", &mut notices);
+        // Stop assuming a decimal point if any number is evidence for either sign.
         spelling.point_is_decimal &= decimal.only.iter().all(Option::is_none);
         if let Some(value) = decimal
             .ambiguous

@@ -176,6 +176,7 @@ impl Spelling {
         let implied_order =
             date_format.map(date::order_of_pattern).transpose()?.unwrap_or_default();
         Ok(Spelling {
+            // `YearFirst` means that the user specified no order.
             days: if days == DayOrder::YearFirst { implied_order } else { days },
             date_format: date_format.map(str::to_owned),
             zone: zone.map(time::parse_zone).transpose()?,

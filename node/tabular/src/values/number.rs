@@ -50,7 +50,7 @@ impl Spelling {
         if digits.contains(ARABIC_DECIMAL) {
             return parse_with_decimal_sign(ARABIC_DECIMAL).ok_or_else(invalid);
         }
-        let wrong_sign_error = |name| {
+        let wrong_decimal_sign_error = |name| {
             let reason = format!("is not a valid number with a decimal {name}");
             Err(Misread::new(reason, "correct the value, or change the decimal sign")
                 .with_code("bad-number")
@@ -58,29 +58,29 @@ impl Spelling {
         };
         match (self.decimal, parse_with_decimal_sign('.'), parse_with_decimal_sign(',')) {
             (_, None, None) => Err(invalid()),
-            (Some(DecimalSign::Point), None, _) => wrong_sign_error("point"),
-            (Some(DecimalSign::Comma), _, None) => wrong_sign_error("comma"),
+            (Some(DecimalSign::Point), None, _) => wrong_decimal_sign_error("point"),
+            (Some(DecimalSign::Comma), _, None) => wrong_decimal_sign_error("comma"),
             (Some(DecimalSign::Point), Some(value), _)
             | (Some(DecimalSign::Comma), _, Some(value))
             | (None, Some(value), None)
             | (None, None, Some(value)) => Ok(value),
-            (None, Some(point), Some(comma)) => {
+            (None, Some(with_point), Some(with_comma)) => {
                 let sign = match (exponent, digits.contains('.')) {
                     (Some(_), true) => Some(DecimalSign::Point),
                     (Some(_), false) => Some(DecimalSign::Comma),
                     (None, true) if self.point_is_decimal => Some(DecimalSign::Point),
                     (None, _) => self.inferred_decimal,
                 };
-                if point == comma || sign == Some(DecimalSign::Point) {
-                    Ok(point)
+                if with_point == with_comma || sign == Some(DecimalSign::Point) {
+                    Ok(with_point)
                 } else if sign.is_some() {
-                    Ok(comma)
+                    Ok(with_comma)
                 } else {
                     let sign = if digits.contains('.') { "point" } else { "comma" };
                     let reason =
                         format!("is ambiguous: the {sign} can separate thousands or decimals");
                     let hint = format!(
-                        "choose a decimal point to read {point}, or a decimal comma to read {comma}"
+                        "choose a decimal point to read {with_point}, or a decimal comma to read {with_comma}"
                     );
                     Err(Misread::new(reason, hint)
                         .with_code("ambiguous-number")
@@ -184,13 +184,13 @@ fn split_at_decimal(digits: &str, sign: char) -> Option<(String, &str)> {
 /// Writes a number without an exponent or leading zeros.
 fn format_plain(is_negative: bool, integer_part: &str, fraction: &str, exponent: i16) -> String {
     let zeros = "0".repeat(exponent.unsigned_abs().into());
-    let (digits, point) = if exponent < 0 {
+    let (digits, point_index) = if exponent < 0 {
         ([&zeros, integer_part, fraction].concat(), integer_part.len())
     } else {
         let padding = zeros.get(fraction.len()..).unwrap_or("");
         ([integer_part, fraction, padding].concat(), integer_part.len() + zeros.len())
     };
-    let (integer_part, fraction) = digits.split_at(point);
+    let (integer_part, fraction) = digits.split_at(point_index);
     let integer_part = integer_part.trim_start_matches('0');
     let sign = if is_negative && digits.bytes().any(|it| it != b'0') { "-" } else { "" };
     [

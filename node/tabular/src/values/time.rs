@@ -103,6 +103,7 @@ impl Spelling {
         let reason = match offset {
             AmbiguousOffset::Unambiguous { offset } => match format_offset(offset) {
                 Some(offset) => return Ok((date_time, offset)),
+                // The offset has seconds, as in the local mean time that preceded standard time.
                 None => "is earlier than the zone's standard time",
             },
             AmbiguousOffset::Gap { .. } => {
@@ -161,8 +162,9 @@ impl Spelling {
 
 fn parse_with_pattern(pattern: &str, text: &str) -> Option<ParsedTime> {
     if pattern == date::SERIAL {
+        let is_1904 = false;
         return Some(ParsedTime::new(
-            date::serial_date(text.replace(',', ".").parse().ok()?, false)?,
+            date::serial_date(text.replace(',', ".").parse().ok()?, is_1904)?,
             None,
         ));
     }

@@ -183,8 +183,8 @@ impl ConversionEvidence {
         let Some(text) = text_of(cell) else { return };
         // Text with a decimal point counts as evidence only if it also has commas as thousands
         // separators. Plain text such as `12.5` is common even without a conversion.
-        let readings = number::valid_decimal_signs(&normalize_to_ascii(text));
-        if readings == [false, true] || (readings == [true, false] && text.contains(',')) {
+        let [fits_point, fits_comma] = number::valid_decimal_signs(&normalize_to_ascii(text));
+        if (fits_comma && !fits_point) || (fits_point && !fits_comma && text.contains(',')) {
             record_first_example(&mut self.text, text, line);
         }
     }
@@ -277,6 +277,7 @@ fn apply_decision(
                     "{values} may be wrong, because {text} is text: a spreadsheet may have {suspected_error}"
                 );
                 let hint = "import the original text file, or compare the typed cells with their source and decide for this run";
+                // Offer the second choice, which undoes the conversion, only if that is possible.
                 let choices = &conversion.choices[..=usize::from(is_reversible)];
                 let remedy = Remedy::new(conversion.option, choices);
                 return Err(Error::new("mixed-cells", message, hint).with_remedy(remedy));

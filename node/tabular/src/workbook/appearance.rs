@@ -34,7 +34,7 @@ pub(super) struct Formats {
 }
 
 impl Formats {
-    /// Registers a format code if it is new, and returns its key.
+    /// Stores a format code, such as `0%`, if it is new, and returns its key.
     pub(super) fn add(&mut self, code: &str) -> Result<u16, Error> {
         if code.is_empty() || code.eq_ignore_ascii_case("general") {
             return Ok(0);
@@ -170,7 +170,7 @@ impl Appearance {
             .get(column as usize)
             .and_then(|changes| floor_value(changes, row))
             .unwrap_or_default();
-        let cause = match self.formula_results {
+        let formula_problem = match self.formula_results {
             _ if !style.is_formula => None,
             FormulaResults::Outdated => {
                 Some("may be outdated, because calculation is manual or incomplete")
@@ -180,7 +180,7 @@ impl Appearance {
             }
             _ => None,
         };
-        let cell = match (cause, self.formats.get(style.format)) {
+        let cell = match (formula_problem, self.formats.get(style.format)) {
             (Some(cause), _) => Cell::Error(format!(
                 "the formula in {} {cause}; recalculate the workbook in a spreadsheet, and save it",
                 Area::cell(row, column)

@@ -80,6 +80,7 @@ pub(super) fn check(input: &mut (impl Read + Seek), format: Format) -> Result<(u
         } else {
             ("the workbook", limit)
         };
+        // An error names the tighter limit: the part's own, or that of the whole workbook.
         let (subject, reported_limit) = if part_limit <= remaining_bytes {
             (subject, part_limit)
         } else {

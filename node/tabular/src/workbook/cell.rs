@@ -39,6 +39,7 @@ fn number_cell(value: f64) -> Cell {
             "{value:E} has lost its digits after the 15th; format the column as text and enter the value again"
         ));
     }
+    // Round to 15 significant digits: one before the point, and 14 after it.
     match values::typed_number(&format!("{value:.14e}")) {
         Cell::Number(text) if text.contains('.') => Cell::Number(text.trim_end_matches('0').into()),
         other => other,

@@ -62,6 +62,7 @@ struct Section {
 /// A parsed display format.
 pub(super) struct DisplayFormat {
     number_sections: Vec<Section>,
+    /// The section for text cells, which contains `@`.
     text: Option<Section>,
 }
 
@@ -155,7 +156,7 @@ impl DisplayFormat {
     /// Applies the format to a number. Returns `None` if the plain number should be used instead.
     fn apply_to_number(&self, value: &str) -> Option<Cell> {
         let number = value.parse::<f64>().ok()?;
-        let count = self.number_sections.len();
+        let section_count = self.number_sections.len();
         let (index, section) =
             self.number_sections.iter().enumerate().find(|(index, candidate)| match &candidate
                 .condition
@@ -165,8 +166,8 @@ impl DisplayFormat {
                     Ordering::Equal => '=',
                     Ordering::Greater => '>',
                 }),
-                None if index + 1 == count => true,
-                None if *index == 0 => number > 0.0 || (number == 0.0 && count == 2),
+                None if index + 1 == section_count => true,
+                None if *index == 0 => number > 0.0 || (number == 0.0 && section_count == 2),
                 None => number < 0.0,
             })?;
         if section.is_fraction_or_scientific || section.time.is_some() {

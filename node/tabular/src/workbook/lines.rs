@@ -48,16 +48,17 @@ pub(super) fn assemble<E: From<Error>>(
         let (row, column, stored) = result?;
         let stored_len = stored.text().len();
         let (cell, struck) = appearance.show(row, column, stored);
-        let number = u64::from(row) + 1;
+        let line_number = u64::from(row) + 1;
         let column = column as usize;
         if cell.is_empty() {
             continue;
         }
-        if (number, column) < (line.number, line.cells.len()) {
-            return Err(damaged("the cells are out of order").at_line(number).into());
+        if (line_number, column) < (line.number, line.cells.len()) {
+            return Err(damaged("the cells are out of order").at_line(line_number).into());
         }
-        if number > line.number {
-            let next = Line { number, hidden: appearance.hides_row(row), ..Line::default() };
+        if line_number > line.number {
+            let next =
+                Line { number: line_number, hidden: appearance.hides_row(row), ..Line::default() };
             if !finish_line(std::mem::replace(&mut line, next), format_added_bytes)? {
                 return Ok(());
             }
@@ -66,10 +67,10 @@ pub(super) fn assemble<E: From<Error>>(
         line_bytes += cell.text().len();
         format_added_bytes += cell.text().len().saturating_sub(stored_len) as u64;
         if line_bytes > MAX_ROW_BYTES {
-            return Err(Error::long_row(number, MAX_ROW_BYTES).into());
+            return Err(Error::long_row(line_number, MAX_ROW_BYTES).into());
         }
         if column >= MAX_COLUMNS {
-            return Err(Error::wide_row(number).into());
+            return Err(Error::wide_row(line_number).into());
         }
         line.cells.resize(column, Cell::Empty);
         line.cells.push(cell);
@@ -84,6 +85,7 @@ struct Merges<'a> {
     upcoming: &'a [Area],
     /// The ranges that cover the current line, keyed by their first column.
     open: BTreeMap<u32, OpenMerge>,
+    /// The bytes that merged ranges have counted against the text limit so far.
     added_bytes: u64,
 }
 

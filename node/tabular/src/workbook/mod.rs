@@ -44,19 +44,20 @@ const MAX_EXPANSION: u64 = 4;
 /// receives any rows.
 const LONG_TEXT_BYTES: u64 = 4096;
 
+/// Reads one sheet as a table. See [`crate::read`] for the callbacks.
 pub(crate) fn read<S, E: From<Error>>(
     input: impl Read + Seek,
     format: Format,
     options: &Options,
-    is_known: &dyn Fn(&str) -> bool,
+    is_known_heading: &dyn Fn(&str) -> bool,
     start: impl FnOnce(Head) -> Result<S, E>,
     mut visit_row: impl FnMut(&mut S, Row) -> Result<(), E>,
 ) -> Result<S, E> {
     let input = RefCell::new(input);
-    let (mut book, sheet, longest_string) = open(&input, format, options, is_known)?;
-    let mut headings = book.sample(&sheet, options)?.find_headings(is_known)?;
+    let (mut book, sheet, longest_string_len) = open(&input, format, options, is_known_heading)?;
+    let mut headings = book.sample(&sheet, options)?.find_headings(is_known_heading)?;
     let mut width = options.width.unwrap_or(0);
-    if longest_string > LONG_TEXT_BYTES || (options.width.is_none() && !options.as_stored) {
+    if longest_string_len > LONG_TEXT_BYTES || (options.width.is_none() && !options.as_stored) {
         book.for_each_line(&sheet, |line| {
             width = width.max(if line.number > headings.line { line.width() } else { 0 });
             Ok::<bool, Error>(true)
@@ -95,11 +96,11 @@ pub(crate) fn read_lines(
     input: impl Read + Seek,
     format: Format,
     options: &Options,
-    is_known: &dyn Fn(&str) -> bool,
+    is_known_heading: &dyn Fn(&str) -> bool,
     mut visit: impl FnMut(u64, Vec<Cell>) -> Result<(), Error>,
 ) -> Result<Head, Error> {
     let input = RefCell::new(input);
-    let (mut book, sheet, _) = open(&input, format, options, is_known)?;
+    let (mut book, sheet, _) = open(&input, format, options, is_known_heading)?;
     book.for_each_line(&sheet, |line| visit(line.number, line.cells).map(|()| true))?;
     Ok(Head { format, sheet: Some(sheet), other_sheets: book.other_sheets, ..Head::default() })
 }
@@ -110,9 +111,9 @@ fn open<'a, R: Read + Seek>(
     input: &'a RefCell<R>,
     format: Format,
     options: &Options,
-    is_known: &dyn Fn(&str) -> bool,
+    is_known_heading: &dyn Fn(&str) -> bool,
 ) -> Result<(Book<SharedInput<'a, R>>, String, u64), Error> {
-    let (inflated_bytes, longest_string) = match format {
+    let (inflated_bytes, longest_string_len) = match format {
         Format::Xls => (0, 0),
         _ => archive::check(&mut SharedInput(input), format)?,
     };
@@ -125,7 +126,7 @@ fn open<'a, R: Read + Seek>(
         _ => Values::Xlsx(Box::new(Xlsx::new(SharedInput(input)).map_err(damaged)?)),
     };
     let mut book = Book { values, appearance: None, max_text_bytes, other_sheets: Vec::new() };
-    let sheet = book.choose_sheet(options, is_known)?;
+    let sheet = book.choose_sheet(options, is_known_heading)?;
     if !options.as_stored && !options.ignores_other_sheets {
         book.other_sheets = book.describe_other_sheets(&sheet);
     }
@@ -137,7 +138,7 @@ fn open<'a, R: Read + Seek>(
         };
         book.appearance = Some(appearance.sorted());
     }
-    Ok((book, sheet, longest_string))
+    Ok((book, sheet, longest_string_len))
 }
 
 /// Lets calamine and this crate's XML reader take turns reading the same file. This is safe because
@@ -218,7 +219,7 @@ impl<R: Read + Seek> Book<R> {
     fn choose_sheet(
         &mut self,
         options: &Options,
-        is_known: &dyn Fn(&str) -> bool,
+        is_known_heading: &dyn Fn(&str) -> bool,
     ) -> Result<String, Error> {
         let sheets = self.worksheets();
         if sheets.len() > MAX_SHEETS {
@@ -249,7 +250,7 @@ impl<R: Read + Seek> Book<R> {
         let mut tables = Vec::new();
         let mut failure = Error::empty();
         for sheet in candidates {
-            match self.sample(&sheet.name, options)?.find_headings(is_known) {
+            match self.sample(&sheet.name, options)?.find_headings(is_known_heading) {
                 Ok(headings) => tables.push((sheet.name.clone(), headings.recognized_count)),
                 Err(error) => failure = error,
             }

@@ -11,7 +11,7 @@ const MAX_PROSE_BYTES: usize = 2048;
 
 /// Text needs at least this many words to count as a sentence. Most names of companies and goods
 /// are shorter.
-const MIN_WORDS: usize = 7;
+const MIN_SENTENCE_WORDS: usize = 7;
 
 impl OtherSheet {
     pub(super) fn new(name: &str) -> OtherSheet {
@@ -47,5 +47,5 @@ fn is_sentence(text: &str) -> bool {
     let words = || text.split_whitespace();
     // Require mostly lower-case words, to distinguish a sentence from a long name.
     let lowercase_words = words().filter(|it| it.starts_with(char::is_lowercase)).count();
-    words().count() >= MIN_WORDS && lowercase_words * 2 > words().count()
+    words().count() >= MIN_SENTENCE_WORDS && lowercase_words * 2 > words().count()
 }

@@ -60,10 +60,10 @@ pub(super) fn appearance(input: impl Read + Seek, sheet: &str) -> Result<Appeara
 /// them as an ordinary comment.
 fn read_comments(
     zip: &mut ZipArchive<impl Read + Seek>,
-    sheet: &str,
+    sheet_path: &str,
     appearance: &mut Appearance,
 ) -> Result<(), Error> {
-    let (directory, name) = sheet.split_at(sheet.rfind('/').map_or(0, |it| it + 1));
+    let (directory, name) = sheet_path.split_at(sheet_path.rfind('/').map_or(0, |it| it + 1));
     let path =
         relationship_target(zip, directory, name, |tag| tag.text("Type").ends_with("/comments"))?;
     let Some(path) = path else { return Ok(()) };
@@ -202,12 +202,12 @@ struct OpenCell {
     style: Style,
     runs: Runs,
     /// Whether the value is an index into the workbook's shared strings.
-    is_shared: bool,
+    is_shared_string: bool,
     has_value: bool,
     /// Whether the parser is inside the element that holds the value.
     in_value: bool,
     /// Whether the value is neither 0 nor empty.
-    has_result: bool,
+    has_nonzero_value: bool,
 }
 
 impl Sheet {
@@ -236,7 +236,7 @@ impl Sheet {
                 style.is_struck |= self.is_row_struck && index.is_none();
                 self.cell = OpenCell {
                     style,
-                    is_shared: kind.as_deref() == Some("s"),
+                    is_shared_string: kind.as_deref() == Some("s"),
                     ..OpenCell::default()
                 };
             }
@@ -249,20 +249,21 @@ impl Sheet {
             Node::Text(text) if self.cell.in_value => {
                 let cell = &mut self.cell;
                 let text = text.trim();
-                cell.has_result |= cell.is_shared || !matches!(text, "" | "0" | "0.0");
-                cell.style.is_struck |= cell.is_shared
+                cell.has_nonzero_value |=
+                    cell.is_shared_string || !matches!(text, "" | "0" | "0.0");
+                cell.style.is_struck |= cell.is_shared_string
                     && text.parse().is_ok_and(|text_index: usize| {
                         self.struck_texts.get(text_index) == Some(&true)
                     });
             }
             Node::Close("c") => {
-                let OpenCell { mut style, runs, has_value, has_result, .. } =
+                let OpenCell { mut style, runs, has_value, has_nonzero_value, .. } =
                     std::mem::take(&mut self.cell);
                 style.is_struck |= runs.any_struck;
                 if has_value || style.is_formula {
                     self.appearance.set_style(self.row, self.column, style)?;
                 }
-                if style.is_formula && has_result {
+                if style.is_formula && has_nonzero_value {
                     self.appearance.calculated_columns.insert(self.column);
                 }
                 self.column = self.column.saturating_add(1);

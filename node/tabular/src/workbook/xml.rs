@@ -18,6 +18,7 @@ use crate::Error;
 /// Deepest nesting of elements.
 const MAX_DEPTH: usize = 256;
 
+/// An opening or closing tag with its element name, or a piece of text.
 pub(super) enum Node<'a> {
     Open(&'a str, Tag<'a>),
     Close(&'a str),
@@ -28,7 +29,7 @@ pub(super) enum Node<'a> {
 pub(super) struct Tag<'a>(&'a BytesStart<'a>);
 
 impl<'a> Tag<'a> {
-    /// Returns the values of several attributes.
+    /// Returns the values of several attributes, in the order of `names`.
     pub(super) fn get_many<const N: usize>(self, names: [&str; N]) -> [Option<Cow<'a, str>>; N] {
         let mut values = [const { None }; N];
         for attribute in self.0.attributes().with_checks(false).flatten() {

@@ -20,6 +20,7 @@ const FUEL: u64 = 100_000_000;
 /// Builds a contract whose `call` runs `body` and then returns an empty result (the 4 bytes at
 /// address 16). `body` must leave one i64 on the operand stack.
 fn contract(definitions: &str, body: &str) -> Vec<u8> {
+    // `0x1000000004` has the address 16 in its high 32 bits, and the length 4 in its low 32 bits.
     let text = format!(
         r#"(module
             (memory (export "memory") 1)

@@ -37,7 +37,8 @@ pub struct SharingTerms {
     #[serde(skip_serializing_if = "Option::is_none")]
     pub replaces: Option<String>,
     /// The receiver's permission to pass records on: `with-consent` (if the owner consents) or
-    /// `national-authorities` (to such authorities). If absent, onward transfer is forbidden.
+    /// `national-authorities` (to authorities of the receiver's country). If absent, onward
+    /// transfer is forbidden.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub onward: Option<String>,
     /// Whether each party needs two supervisors: the first gives preliminary approval (initials the

@@ -12,7 +12,8 @@ pub struct ResultsQuery {
     pub member: Option<String>,
     /// The `next` value from the previous page.
     pub cursor: Option<String>,
-    /// Whether to leave out the documents. No read is then reported to the owners.
+    /// Whether to leave out the documents. The query then does not appear in the access reports
+    /// that the results' owners receive.
     pub outline: bool,
     /// Whether the caller will store the results. The access reports then show an ordinary read
     /// instead of a training read.

@@ -35,7 +35,7 @@ pub struct Block {
     /// Root of the state tree after the block.
     #[serde(with = "as_text")]
     pub state_root: Hash,
-    /// Number of recoveries from a loss of quorum so far.
+    /// Number of recoveries from a loss of quorum up to this block.
     pub epoch: u32,
     /// Raft term in which the block was proposed.
     pub term: u64,

@@ -16,9 +16,9 @@ pub struct IssueRequest {
     pub document: Hash,
     /// `certificate-of-origin`, `ata-carnet`, `phytosanitary`, `bill-of-lading` or `other`.
     pub kind: String,
-    /// First day (UTC).
+    /// First day of validity (UTC).
     pub valid_from: String,
-    /// Last day (UTC), if there is one.
+    /// Last day of validity (UTC), if there is one.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub valid_until: Option<String>,
     /// The first holder, if the document has a transferable title.
@@ -96,9 +96,9 @@ pub struct DocumentAnswer {
     /// The transaction that issued the document.
     #[serde(with = "as_text")]
     pub transaction: TransactionId,
-    /// First day (UTC).
+    /// First day of validity (UTC).
     pub valid_from: String,
-    /// Last day (UTC).
+    /// Last day of validity (UTC).
     #[serde(skip_serializing_if = "Option::is_none")]
     pub valid_until: Option<String>,
     /// The reason for the revocation, if the document was revoked.

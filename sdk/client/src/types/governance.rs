@@ -257,7 +257,7 @@ pub struct Ballot {
 /// The progress of a proposal's installation.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct Installs {
-    /// Number of members whose nodes have all installed the proposal.
+    /// Number of members whose nodes all report the status `installed` for the proposal.
     pub installed: u32,
     /// The value that `installed` must reach.
     pub needed: u32,
@@ -265,7 +265,7 @@ pub struct Installs {
     pub nodes: Vec<NodeInstall>,
 }
 
-/// A node's report on a proposal.
+/// A node's installation report for a proposal.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct NodeInstall {
     /// Id of the node.

@@ -80,7 +80,7 @@ pub struct ScanOutline {
     pub labels: Vec<String>,
     /// A value of [`ScanReview::state`].
     pub review: String,
-    /// Whether a partner has agreed with the annotations on the ledger.
+    /// Whether the ledger records that a partner agrees with the annotations.
     pub agreed: bool,
     /// Number of images (views) in the scan.
     pub images: u64,
@@ -145,7 +145,8 @@ pub struct ScanObject {
     pub unanimous: bool,
     /// Whether a majority or an adjudicator has decided.
     pub settled: bool,
-    /// Id of the accepted annotation; absent if there is no object, or no decision.
+    /// Id of the accepted annotation; absent if nothing is decided yet, or if the decision is that
+    /// the image shows no such object.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub consensus: Option<String>,
 }

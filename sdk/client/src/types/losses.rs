@@ -1,4 +1,5 @@
-//! Lost records, and the recovery of a node's own records.
+//! Lost records, and the recovery of a member's own records from other nodes' copies. This is
+//! unrelated to the recovery of a channel.
 
 use std::collections::BTreeMap;
 

@@ -11,7 +11,7 @@ pub struct StatusChanges {
     /// The changes. Losses of validity or benefits sort first. Within each group, watched operators
     /// sort first, and then newer changes.
     pub changes: Vec<StatusChange>,
-    /// Number of changes, including those beyond the limit.
+    /// Number of changes, including those that did not fit into `changes`.
     pub total: usize,
     /// Number of these changes that concern watched operators.
     pub watched: usize,
@@ -21,8 +21,8 @@ pub struct StatusChanges {
     /// Partners' recent findings about this member's AEOs and watched operators.
     #[serde(default)]
     pub findings: Vec<FindingNotice>,
-    /// Number of findings, including those beyond the limit; absent while the node cannot list
-    /// them.
+    /// Number of findings, including those that did not fit into `findings`; absent while the node
+    /// cannot list them.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub total_findings: Option<usize>,
     /// Whether names are missing because the node is still indexing them.

@@ -77,7 +77,7 @@ pub struct MissingAuthorization {
 #[derive(Clone, Debug, Deserialize)]
 #[non_exhaustive]
 pub struct PlannedRow {
-    /// The row's line number in the file. The list has one entry.
+    /// The row's line number in the file, as the only element.
     pub lines: Vec<u64>,
     /// Position among the rows, if rows share a line.
     pub position: Option<u32>,

@@ -23,7 +23,7 @@ pub struct ListCheck {
     /// The operators' role in the consignments; any if absent.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub role: Option<String>,
-    /// The type that the benefit requires; any if absent.
+    /// The AEO type that the benefit requires; any if absent.
     #[serde(rename = "type", skip_serializing_if = "Option::is_none")]
     pub aeo_type: Option<String>,
     /// Effective time. Default: `known`, or now if both are absent.
@@ -215,7 +215,8 @@ pub struct CheckedDeclaration {
     /// The declaration's reference; absent if the declaration was refused.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub reference: Option<String>,
-    /// The time of acceptance, for which the results hold, Unix time in milliseconds.
+    /// The time at which customs accepted the declaration, as Unix time in milliseconds. The
+    /// results apply to that time.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub effective_ms: Option<u64>,
     /// One result for each operator of the declaration, in its order.

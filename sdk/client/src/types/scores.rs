@@ -147,7 +147,7 @@ pub struct ModelStanding {
 #[derive(Clone, PartialEq, Eq, Debug, Default, Serialize)]
 #[non_exhaustive]
 pub struct EvaluationOptions {
-    /// Name of a registered model; default: the active model.
+    /// Name of the model to test, as registered with the node; default: the active model.
     pub model: Option<String>,
     /// Name of a second model, which is tested on the same cases.
     pub against: Option<String>,

@@ -15,7 +15,7 @@ pub struct OperatorDetails {
     pub identifiers: Vec<Identifier>,
 }
 
-/// An authorization or a proposal, with the details of its operator.
+/// An authorization or a four-eyes proposal, with the details of its operator.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct Detailed<T = StandingAuthorization> {
     /// The public part.
@@ -26,7 +26,7 @@ pub struct Detailed<T = StandingAuthorization> {
     pub details: Option<OperatorDetails>,
 }
 
-/// [`super::FoundAnswer`] with names.
+/// [`super::FoundAnswer`] with operator names.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct DetailedFound {
     /// Scheme of the identifier.
@@ -42,7 +42,7 @@ pub struct DetailedFound {
     pub as_of: AsKnown,
 }
 
-/// [`super::FoundOperator`] with names.
+/// [`super::FoundOperator`] with operator names.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct DetailedOperator {
     /// Lookup tag of the operator.
@@ -53,7 +53,7 @@ pub struct DetailedOperator {
     pub authorizations: Vec<Detailed>,
 }
 
-/// [`super::NumberAnswer`] with the name.
+/// [`super::NumberAnswer`] with the operator's name.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct DetailedNumber {
     /// The authorization.
@@ -63,7 +63,7 @@ pub struct DetailedNumber {
     pub as_of: AsKnown,
 }
 
-/// [`super::ListAnswer`] with names.
+/// [`super::ListAnswer`] with operator names.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct DetailedList {
     /// The authorizations.
@@ -75,10 +75,10 @@ pub struct DetailedList {
     pub as_of: AsKnown,
 }
 
-/// [`super::PendingListAnswer`] with names.
+/// [`super::PendingListAnswer`] with operator names.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct DetailedPending {
-    /// The proposals.
+    /// The proposals that await four-eyes approval.
     pub pending: Vec<Detailed<PendingAction>>,
     /// Cursor of the next page; absent on the last page.
     pub next: Option<String>,

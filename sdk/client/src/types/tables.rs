@@ -44,7 +44,7 @@ pub struct TableVersion {
     pub rows: u32,
     /// The source of the table.
     pub source: String,
-    /// Time of publication.
+    /// Time of publication, Unix time in milliseconds.
     pub published_ms: u64,
     /// The reason for the withdrawal, if the version was withdrawn.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -78,7 +78,7 @@ pub struct Table {
     pub name: String,
     /// The kind of table, as [`PublishRequest::kind`].
     pub kind: String,
-    /// Time of the last publication.
+    /// Time of the last publication, Unix time in milliseconds.
     pub changed_ms: u64,
 }
 

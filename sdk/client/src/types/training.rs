@@ -8,7 +8,7 @@ use super::KeptRecord;
 #[derive(Clone, PartialEq, Debug, Default, Serialize)]
 #[non_exhaustive]
 pub struct TrainingOptions {
-    /// Name of the model; the registry appends a number, as in `risk/1`.
+    /// Name of the model; the model registry appends a number, as in `risk/1`.
     pub name: Option<String>,
     /// Number of trees, at most 2000.
     pub trees: Option<usize>,

@@ -113,7 +113,7 @@ pub struct AuditEntry {
     pub account: String,
     /// The roles with which the account was used.
     pub roles: Vec<String>,
-    /// Method and path template.
+    /// The HTTP method and the path template of the request.
     pub route: String,
     /// The parameters of the request.
     pub asked: serde_json::Value,

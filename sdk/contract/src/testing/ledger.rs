@@ -24,7 +24,7 @@ const STEP_MS: u64 = 1_000;
 const CHANNEL: Hash = Hash([0xcc; 32]);
 
 /// Id of the contract under test.
-const CONTRACT: u32 = 7;
+const CONTRACT_ID: u32 = 7;
 
 /// A mock ledger that runs each call of one contract in its own block and keeps the state. A failed
 /// call leaves no writes and no events.
@@ -123,6 +123,6 @@ fn context(height: u64, time_ms: u64, signers: &[Signer]) -> CallContext {
         time_ms,
         transaction: (!signers.is_empty()).then_some(TransactionId(id)),
         signers: signers.into(),
-        contract: CONTRACT,
+        contract: CONTRACT_ID,
     }
 }

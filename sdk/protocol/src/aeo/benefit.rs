@@ -157,6 +157,7 @@ impl BenefitAnswer {
         let since_ms = Some(decision.effective_ms);
         match decision.is_withheld {
             true => BenefitAnswer { reason: BenefitReason::Suspended, since_ms, ..self },
+            // The withholding was lifted, so the benefit is due from the lifting at the earliest.
             false => BenefitAnswer { since_ms: since_ms.max(self.since_ms), ..self },
         }
     }
@@ -170,8 +171,8 @@ impl BenefitAnswer {
             removed.member.id == query.member || removed.member.id == query.partner
         };
         let removed_ms = former.iter().filter(is_party).map(|it| it.removed_ms).min();
-        let known_ms = self.as_of.effective_ms.min(self.as_of.recorded_ms);
-        let Some(removed_ms) = removed_ms.filter(|it| *it <= known_ms) else { return self };
+        let cutoff_ms = self.as_of.effective_ms.min(self.as_of.recorded_ms);
+        let Some(removed_ms) = removed_ms.filter(|it| *it <= cutoff_ms) else { return self };
         // A reason that sorts before `MraEnded` means that the arrangement has not come into force
         // between the two members, so a removal changes nothing.
         if self.reason < BenefitReason::MraEnded {

@@ -76,7 +76,8 @@ impl Question {
         authorization: Option<StandingAuthorization>,
         removals: &Removals,
     ) -> Option<Eligibility> {
-        // Proposing counts as the first acceptance. Without it, the arrangement did not exist yet.
+        // Return `None` if the arrangement was not yet proposed. The proposal is recorded as the
+        // proposer's acceptance.
         mra.accepted_ms(&mra.proposed_by, self.as_of)?;
         let (types, roles) = match &authorization {
             Some(standing) => {
@@ -103,8 +104,9 @@ impl Question {
                 answers.push((answer.after_removals(&query, removals.former()), query));
             }
         }
-        let due_answers = answers.iter().filter(|(answer, _)| answer.is_due());
-        let (types, roles) = due_answers.map(|(_, query)| (query.aeo_type, query.role)).unzip();
+        let eligible_answers = answers.iter().filter(|(answer, _)| answer.is_due());
+        let (types, roles) =
+            eligible_answers.map(|(_, query)| (query.aeo_type, query.role)).unzip();
         let (answer, query) = answers.into_iter().max_by_key(|(answer, _)| answer.rank())?;
         let since_ms = self.since_ms(&answer, authorization.as_ref());
         let answer = BenefitAnswer { since_ms, ..answer };

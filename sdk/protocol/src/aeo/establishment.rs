@@ -17,6 +17,7 @@ const HEAD_OFFICE: &str = "0001";
 /// Builds the head office's CNPJ from `root`, the eight characters that identify the company.
 pub fn of_root(root: &str) -> Option<String> {
     let mut cnpj = format!("{root}{HEAD_OFFICE}");
+    // Append the two check digits.
     for _ in 0..2 {
         cnpj.push(super::identifier::cnpj_check_digit(&cnpj)?);
     }

@@ -113,6 +113,7 @@ impl Scheme {
     /// left off or that a spreadsheet rewrote the identifier as a number.
     pub fn normalize(self, text: &str) -> Result<String, IdentifierError> {
         let identifier = self.normalize_lenient(text)?;
+        // `normalize_lenient` has already verified the check digits of the other schemes.
         if self == Scheme::MxRfc && !self.has_valid_check_digit(&identifier) {
             return Err(IdentifierError::CheckDigit { text: text.into(), scheme: self.name() });
         }
@@ -273,7 +274,8 @@ pub(super) fn cnpj_check_digit(start: &str) -> Option<char> {
 struct Mod11Rule {
     /// The weights, from the right. They repeat if the identifier is longer.
     weights: &'static [u32],
-    /// The check characters, indexed by 11 minus the remainder (1 to 11); `-` where none exists.
+    /// The check characters for the remainders 10 down to 0. A `-` means that no valid identifier
+    /// has that remainder.
     characters: &'static str,
 }
 

@@ -25,7 +25,7 @@ pub struct KeptStatus {
 }
 
 /// Returns the spans that kept their old status, in order. In these spans, the actual status
-/// differs from the status that the period's latest `valid_until` would imply.
+/// differs from the status that the validity period's latest `valid_until` would imply.
 pub fn kept_statuses(history: &[Recorded]) -> Vec<KeptStatus> {
     let moments: Vec<Moment> = history.iter().map(Moment::of).collect();
     let authorization_at = |index: usize| &history[index].transition.authorization;

@@ -1,4 +1,4 @@
-//! Calls, records and events of the `aeo` contract, which records the authorizations of Authorized
+//! Calls, state and events of the `aeo` contract, which records the authorizations of Authorized
 //! Economic Operators (AEOs) and the mutual recognition arrangements under which they get benefits.
 //!
 //! # State

@@ -10,7 +10,7 @@ use crate::{hash::Hash, identity::MemberId};
 /// Maximum length of an arrangement's id (`[a-z0-9-]`), in bytes.
 pub const MAX_MRA_ID_BYTES: usize = 32;
 
-/// The start date of a multilateral arrangement between two of its parties.
+/// The date from which a multilateral arrangement applies between two of its parties.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct PairActivation {
     /// The party whose id sorts first.
@@ -100,7 +100,7 @@ pub struct Mra {
 }
 
 impl Mra {
-    /// Returns when `member` accepted, if that was recorded by `as_of`.
+    /// Returns when `member` accepted, if that was at or before `as_of.recorded_ms`.
     pub(super) fn accepted_ms(&self, member: &str, as_of: AsOf) -> Option<u64> {
         let acceptance = self.acceptances.iter().find(|it| it.member == member)?;
         (acceptance.accepted_ms <= as_of.recorded_ms).then_some(acceptance.accepted_ms)

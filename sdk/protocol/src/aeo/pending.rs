@@ -83,7 +83,7 @@ pub struct PendingAction {
     pub expires_ms: u64,
 }
 
-/// Arguments of the methods `approve` and `decline`. The number identifies the authorization,
+/// Arguments of the methods `approve` and `decline`. `number` alone identifies the authorization,
 /// because a member never reuses a number.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct Decide {

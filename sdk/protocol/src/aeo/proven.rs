@@ -64,9 +64,9 @@ impl ProvenOperators {
     /// removal.
     pub fn read(bundle: &ProofBundle, contract: u32) -> ProvenOperators {
         let listings = || bundle.listings().filter(|it| it.prefix.contract() == contract);
-        let decisions = listings().flat_map(Listing::records).filter_map(read_log).flatten();
+        let withholdings = listings().flat_map(Listing::records).filter_map(read_log).flatten();
         let removals =
-            Removals::from_listings(bundle).with_withholdings(Arc::new(decisions.collect()));
+            Removals::from_listings(bundle).with_withholdings(Arc::new(withholdings.collect()));
         let has_link_to_withheld = listings().flat_map(Listing::records).any(is_joined_mark);
         let mut proven =
             ProvenOperators { removals, has_link_to_withheld, ..ProvenOperators::default() };
@@ -221,7 +221,8 @@ impl ProvenOperators {
         // one: the withholding may be in an omitted listing.
         results.retain(|it| !it.answer.is_due() || has_all_listings || !self.has_link_to_withheld);
         // Drop a result if the proof does not show whether the party or the issuer was removed from
-        // the network. Keep the result if the arrangement is not in force anyway.
+        // the network. Keep the result if the arrangement is not in force anyway, which all reasons
+        // up to `MraEnded` imply.
         results.retain(|Eligibility { query, answer, .. }| {
             answer.reason <= BenefitReason::MraEnded
                 || ![&query.member, &query.partner]

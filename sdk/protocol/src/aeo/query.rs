@@ -226,7 +226,7 @@ pub struct MraQuery {
     pub id: String,
 }
 
-/// Query `mras`: all arrangements by id. The result is [`MraPage`].
+/// Query `mras`: all arrangements, sorted by id. The result is [`MraPage`].
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct MrasQuery {
     /// Id of the last arrangement of the previous page; empty for the first page.

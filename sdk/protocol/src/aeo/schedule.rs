@@ -168,14 +168,14 @@ pub fn deciding_at(moments: &[Moment], effective_ms: u64) -> Deciding {
         .unwrap_or(Deciding { status: 0, terms: 0 })
 }
 
-/// Returns the indexes of the amendments that take effect after a time and are not overridden, in
-/// order.
+/// Returns, in order, the indexes of the amendments that take effect after `time_ms` and are not
+/// overridden.
 pub fn amendments_after(moments: &[Moment], time_ms: u64) -> Vec<usize> {
     changes_after(moments, time_ms, false)
 }
 
-/// Returns the indexes of the changes of status that take effect after a time and are not
-/// overridden, in order.
+/// Returns, in order, the indexes of the changes of status that take effect after `time_ms` and are
+/// not overridden.
 pub fn statuses_after(moments: &[Moment], time_ms: u64) -> Vec<usize> {
     changes_after(moments, time_ms, true)
 }

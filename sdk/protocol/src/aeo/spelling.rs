@@ -5,6 +5,7 @@ use alloc::{string::String, vec::Vec};
 use super::{AeoType, MAX_NUMBER_BYTES, Scheme};
 
 /// Returns the ASCII equivalent of a pasted dash or space, and `None` for an invisible character.
+/// Returns any other character unchanged.
 pub(crate) fn normalize_pasted_char(character: char) -> Option<char> {
     match character {
         '\u{2010}'..='\u{2015}' | '\u{2212}' | '\u{fe58}' | '\u{fe63}' | '\u{ff0d}' => Some('-'),

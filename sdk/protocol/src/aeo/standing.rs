@@ -25,7 +25,7 @@ named! {
         Suspended = 2, "suspended";
         /// The validity period has ended.
         Expired = 3, "expired";
-        /// Ended by the member.
+        /// Ended by the member that granted it.
         Revoked = 4, "revoked";
         /// Withdrawn at the holder's request.
         Withdrawn = 5, "withdrawn";
@@ -137,13 +137,13 @@ impl Deciding {
     /// Returns `terms` with the status that applies. `terms` is the authorization as recorded with
     /// the transition at index `self.terms`.
     pub fn authorization(self, moments: &[Moment], terms: Authorization) -> Option<Authorization> {
-        let status = moments.get(self.status)?;
+        let status_moment = moments.get(self.status)?;
         // The grant's status starts no later than the first day of validity. A correction may have
         // moved that day.
         let latest_start_ms = if self.status == 0 { terms.valid_from.start_ms() } else { u64::MAX };
         Some(Authorization {
-            status: status.status?,
-            effective_ms: status.effective_ms.min(latest_start_ms),
+            status: status_moment.status?,
+            effective_ms: status_moment.effective_ms.min(latest_start_ms),
             recorded_ms: moments.get(self.status.max(self.terms))?.recorded_ms,
             ..terms
         })

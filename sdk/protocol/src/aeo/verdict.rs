@@ -94,19 +94,19 @@ impl Inquiry {
         mras: &[Mra],
         removals: &Removals,
     ) -> Option<Verdict> {
-        let tags = authorizations.iter().map(|it| it.authorization.operator);
+        let found_tags = authorizations.iter().map(|it| it.authorization.operator);
         let verdicts = authorizations.iter().map(|standing| {
             let operator_tag = standing.authorization.operator;
-            let governing_entry = removals.withholdings().governing(
+            let withholding_or_lifting = removals.withholdings().governing(
                 operator_tag,
                 queried_tags,
-                tags.clone(),
+                found_tags.clone(),
                 &self.party,
                 self.as_of,
             );
             self.evaluate_one(
                 standing,
-                governing_entry.map_or(operator_tag, |it| it.decision.operator),
+                withholding_or_lifting.map_or(operator_tag, |it| it.decision.operator),
                 mras,
                 removals,
             )

@@ -96,8 +96,8 @@ pub struct EndedPeriod {
     /// The start of the source's withholding.
     #[n(0)]
     pub since_ms: u64,
-    /// The end of the source's withholding. If a release broke the link to the source before then,
-    /// the time of that release.
+    /// The end of the source's withholding. If the link to the source was broken earlier by a
+    /// release (the lifting of only an extension), the time of that release.
     #[n(1)]
     pub until_ms: u64,
 }

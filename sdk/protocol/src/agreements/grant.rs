@@ -127,12 +127,12 @@ pub fn covering<'a>(
     request: &Asked<'_>,
     at_ms: u64,
 ) -> Vec<Grant<'a>> {
-    let current =
+    let unreplaced =
         agreements.iter().filter(|agreement| !is_replaced(agreements, agreement, request, at_ms));
     let grant = |agreement: &'a Agreement| {
         Some(Grant { agreement, share: agreement.grants(request, at_ms).ok()? })
     };
-    current.filter_map(grant).collect()
+    unreplaced.filter_map(grant).collect()
 }
 
 /// Returns when a copy's retention period ends. The longest period applies among the agreements

@@ -11,7 +11,7 @@
 //! * ([`AGREEMENT`], id): the current state of the [`Agreement`].
 //! * ([`HISTORY`], id): record log of the agreement's states, one entry per change.
 //! * ([`INITIALS`], id, member): the [`Person`](crate::aeo::Person) who last initialled the
-//!   agreement.
+//!   agreement, that is, gave the first of the two signatures of four-eyes approval.
 //! * ([`DESTROYED`], owner, record type, record id, holder, node): [`Destruction`]; one prefix
 //!   covers all holders.
 //! * ([`REPLACED`], owner, record type, record id): the last [`EraseReplaced`].
@@ -109,7 +109,8 @@ impl Party {
     }
 }
 
-/// Arguments of the method `propose`. The caller's member must be a party, and signs by proposing.
+/// Arguments of the method `propose`. The caller's member must be a party. Proposing also signs the
+/// agreement for that member, or initials it if the terms require four-eyes approval.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct Propose {
     /// Id of the new agreement; must be unused.

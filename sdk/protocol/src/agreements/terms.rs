@@ -69,7 +69,7 @@ pub struct Terms {
     #[n(7)]
     pub onward: Option<Onward>,
     /// Four-eyes approval: in each party, one person initials the agreement and another signs it.
-    /// True or absent.
+    /// `Some(true)` requires it and `None` does not; the contract refuses `Some(false)`.
     #[n(8)]
     pub two_persons: Option<bool>,
 }

@@ -47,7 +47,7 @@ pub enum NoteError {
     /// control characters.
     #[error("not a signed note")]
     Malformed,
-    /// The text is not origin, size and root of a Precinto log.
+    /// The text does not consist of a Precinto log's origin, size and root.
     #[error("the note's text is not a checkpoint of a Precinto log")]
     NotACheckpoint,
     /// The line does not hold a time and an Ed25519 signature.

@@ -44,7 +44,8 @@ impl VerifierKey {
         [a, b, c, d]
     }
 
-    /// Returns the first line of `note` with this key's name and id. The signature is not verified.
+    /// Returns the first signature line of `note` that has this key's name and id. The signature is
+    /// not verified.
     pub fn line<'n>(&self, note: &'n Note) -> Option<&'n NoteSignature> {
         let id = self.id();
         note.signatures.iter().find(|line| line.name == self.name && line.key_id == id)

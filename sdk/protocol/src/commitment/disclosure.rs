@@ -190,13 +190,13 @@ impl Disclosure {
         let fields: Vec<_> = self.fields.iter().filter(|it| choose(&it.field)).cloned().collect();
         let mut known_indexes: Vec<u32> = fields.iter().map(|it| it.index).collect();
         let mut hashes = Vec::new();
-        let mut height = 0;
+        let mut indexed_level = 0;
         // Walk up the tree. Wherever the chosen fields determine only one child of a tree node, the
         // new disclosure needs the hash of the other child.
         self.compute_root(|level, parent, children| {
-            if level > height {
+            if level > indexed_level {
                 known_indexes.iter_mut().for_each(|index| *index /= 2);
-                height = level;
+                indexed_level = level;
             }
             match [0, 1].map(|side| known_indexes.binary_search(&(2 * parent + side)).is_ok()) {
                 [true, false] => hashes.push(children[1]),

@@ -65,8 +65,8 @@ impl Field {
     pub(super) fn leaf(&self, salt: &Hash, buffer: &mut Vec<u8>) -> Hash {
         buffer.clear();
         encode(&self.value, &mut *buffer).expect("writing into a vector does not fail");
-        let length = (self.pointer.len() as u16).to_be_bytes();
-        let parts = [salt.as_bytes().as_slice(), &length, self.pointer.as_bytes(), buffer];
+        let pointer_length = (self.pointer.len() as u16).to_be_bytes();
+        let parts = [salt.as_bytes().as_slice(), &pointer_length, self.pointer.as_bytes(), buffer];
         tagged("precinto/record-leaf", &parts)
     }
 
@@ -83,8 +83,8 @@ impl Field {
 
     /// Returns the combined length of the pointer and the text value, in bytes.
     fn size(&self) -> usize {
-        let text = if let Value::Text(text) = &self.value { text.len() } else { 0 };
-        self.pointer.len() + text
+        let text_bytes = if let Value::Text(text) = &self.value { text.len() } else { 0 };
+        self.pointer.len() + text_bytes
     }
 
     /// Whether the field is at or below the pointer `ancestor`.
@@ -96,6 +96,7 @@ impl Field {
 
 /// Returns the reason why a pointer is invalid, if it is. A valid pointer is empty or has the form
 /// `/name/name/...`, and uses `~` only in the escapes `~0` and `~1`.
+/// [`Unfit::NoPointer`] means that the syntax is wrong, not that the pointer is absent.
 pub(super) fn pointer_error(pointer: &str) -> Option<Unfit> {
     if pointer.len() > MAX_POINTER_BYTES {
         return Some(Unfit::LongPointer);

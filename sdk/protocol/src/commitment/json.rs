@@ -65,9 +65,9 @@ impl FieldCollector {
     fn parse_value(&mut self, text: &str) -> Result<Option<Value>, Unfit> {
         Ok(Some(match text.as_bytes() {
             [b'{', ..] => {
-                let Members(members) = serde_json::from_str(text)?;
-                if !members.is_empty() {
-                    self.collect_object(members);
+                let ObjectEntries(entries) = serde_json::from_str(text)?;
+                if !entries.is_empty() {
+                    self.collect_object(entries);
                     return Ok(None);
                 }
                 Value::EmptyObject
@@ -89,9 +89,9 @@ impl FieldCollector {
         }))
     }
 
-    fn collect_object(&mut self, members: Vec<(&RawValue, &RawValue)>) {
+    fn collect_object(&mut self, entries: Vec<(&RawValue, &RawValue)>) {
         let mut names = BTreeSet::new();
-        for (name, value) in members {
+        for (name, value) in entries {
             match decode_string(name.get()) {
                 Ok(name) => {
                     self.visit_child(&name, |collector| match names.contains(&name) {
@@ -152,26 +152,26 @@ fn decode_string(text: &str) -> Result<Cow<'_, str>, Unfit> {
 }
 
 /// All names and values of an object, as they are written.
-struct Members<'a>(Vec<(&'a RawValue, &'a RawValue)>);
+struct ObjectEntries<'a>(Vec<(&'a RawValue, &'a RawValue)>);
 
-impl<'de> Deserialize<'de> for Members<'de> {
+impl<'de> Deserialize<'de> for ObjectEntries<'de> {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-        struct MembersVisitor;
-        impl<'de> Visitor<'de> for MembersVisitor {
-            type Value = Members<'de>;
+        struct EntriesVisitor;
+        impl<'de> Visitor<'de> for EntriesVisitor {
+            type Value = ObjectEntries<'de>;
 
             fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
                 f.write_str("an object")
             }
 
             fn visit_map<A: MapAccess<'de>>(self, mut map: A) -> Result<Self::Value, A::Error> {
-                let mut members = Vec::new();
-                while let Some(member) = map.next_entry()? {
-                    members.push(member);
+                let mut entries = Vec::new();
+                while let Some(entry) = map.next_entry()? {
+                    entries.push(entry);
                 }
-                Ok(Members(members))
+                Ok(ObjectEntries(entries))
             }
         }
-        deserializer.deserialize_map(MembersVisitor)
+        deserializer.deserialize_map(EntriesVisitor)
     }
 }

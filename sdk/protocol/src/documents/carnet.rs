@@ -65,8 +65,8 @@ pub struct Move {
     pub goods: Vec<ItemQuantity>,
 }
 
-/// An entry of a carnet's record log of movements. The host adds height, time, transaction and
-/// member. Also the payload of the event `documents.moved`.
+/// An entry of a carnet's record log of movements. The executing node adds height, time,
+/// transaction and member. Also the payload of the event `documents.moved`.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct Moved {
     /// The member whose border was crossed.

@@ -1,4 +1,6 @@
 //! Documents, and the calls with which an issuer issues, revokes and replaces them.
+//!
+//! A *title* is the ownership of a transferable document, such as a bill of lading.
 
 use alloc::vec::Vec;
 

@@ -70,10 +70,10 @@ impl CancelMovement {
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
 #[non_exhaustive]
 pub enum MovementNote {
-    /// The number on the movement's voucher.
+    /// The movement's number, and the number on its voucher.
     #[n(0)]
     Voucher(#[n(0)] u64, #[n(1)] u32),
-    /// The goods crossed after the carnet's last day.
+    /// The goods crossed the border after the carnet's last day of validity.
     #[n(1)]
     Late(#[n(0)] u64),
     /// The movement was cancelled.
@@ -93,7 +93,7 @@ pub struct RecordedMovement {
     pub recorded_ms: u64,
     /// The number on the voucher, if one was specified.
     pub voucher: Option<u32>,
-    /// Whether the goods crossed after the carnet's last day.
+    /// Whether the goods crossed the border after the carnet's last day of validity.
     pub late: bool,
     /// Time of the cancellation, Unix time in milliseconds.
     pub cancelled_ms: Option<u64>,

@@ -67,6 +67,8 @@ pub fn standing(
         cbor::decode(&entry.payload).map(|change: DocumentChange| change.document)
     };
     let mut document = decode_document(last)?;
+    // A revocation for error or fraud applies at all times. Otherwise, use the entry that was in
+    // effect at the effective time.
     if !matches!(document.reason, Some(RevokeReason::Error | RevokeReason::Fraud)) {
         document = decode_document(
             known_entries().rfind(|it| it.time_ms <= as_of.effective_ms).unwrap_or(first),

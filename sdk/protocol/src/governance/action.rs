@@ -106,6 +106,7 @@ impl Action {
                 // If the parameter defines a quorum, changing it requires that quorum too.
                 setting.name.parse().into_iter().chain([Quorum::Parameters]).collect()
             }
+            // `CONTRACT` is the name of the governance contract, which enforces every quorum.
             Action::SetPolicy { contract: name, .. }
             | Action::InstallContract(Installation { name, .. })
                 if name == CONTRACT =>

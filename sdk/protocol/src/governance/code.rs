@@ -2,7 +2,7 @@
 
 /// The change is malformed, has no effect, or would leave a configuration that cannot work.
 pub const INVALID_CHANGE: &str = "invalid-change";
-/// Too few voters or signers would remain.
+/// Too few Raft voters or checkpoint signers would remain.
 pub const WOULD_LOSE_QUORUM: &str = "would-lose-quorum";
 /// A new key did not sign its proof of possession.
 pub const NO_POSSESSION: &str = "no-possession";

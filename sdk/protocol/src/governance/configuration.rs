@@ -137,6 +137,7 @@ impl Configuration {
             })
         };
         Ok(Configuration {
+            // The key is absent under the oldest version, which is `PROTOCOL_VERSION`.
             protocol: decode_values(scan(&RegistryKey::protocol())?)
                 .pop()
                 .unwrap_or(PROTOCOL_VERSION),

@@ -56,9 +56,9 @@ impl NewNode {
         check_signature: CheckSignature<'_>,
     ) -> Result<(), Objection> {
         let new_node = &self.request.successor;
-        let message = new_node.possession(channel);
+        let digest = new_node.possession(channel);
         let mut proofs = new_node.keys().into_iter().zip(self.request.possessions());
-        if proofs.all(|(key, signature)| check_signature(key, message.as_bytes(), signature)) {
+        if proofs.all(|(key, signature)| check_signature(key, digest.as_bytes(), signature)) {
             return Ok(());
         }
         let message =

@@ -398,8 +398,8 @@ impl Proposal {
         self.modules().next().is_some() || self.protocol().is_some()
     }
 
-    /// Returns the active nodes that have not reported a successful installation; none if the
-    /// proposal needs no reports.
+    /// Returns the active nodes that have not reported a successful installation, except those of a
+    /// member that the proposal removes; none if the proposal needs no reports.
     pub fn lagging(&self, configuration: &Configuration) -> Vec<NodeId> {
         let has_installed = |id: &NodeId| {
             self.installs.iter().any(|report| report.node == *id && report.problem.is_none())
@@ -569,6 +569,7 @@ impl Proposal {
         let quorums = self.terms.actions.iter().flat_map(Action::quorums);
         let needed =
             quorums.map(|quorum| configuration.needed(quorum, self.electorate.len())).max();
+        // Require at least a majority of all members, counting one that is being removed.
         self.needed = needed.unwrap_or(0).max(configuration.members.len() / 2 + 1) as u32;
     }
 }

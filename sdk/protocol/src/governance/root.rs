@@ -168,8 +168,8 @@ pub struct SignedStatement {
     /// The members' signatures, sorted by member.
     #[n(1)]
     pub signatures: Vec<RootSignature>,
-    /// For a recovery: the seal of the new signer set. Its head is the recovery block, cosigned by
-    /// root keys.
+    /// For a recovery: the seal of the new signer set. Its checkpoint ends at the recovery block,
+    /// and is cosigned by root keys.
     #[n(2)]
     pub seal: Option<Seal>,
 }
@@ -335,10 +335,10 @@ impl Recovery {
             }
         }
         let operating_count = after.operating_members().count();
-        let members = after.members.len();
-        if 2 * operating_count <= members {
+        let member_count = after.members.len();
+        if 2 * operating_count <= member_count {
             let message = format!(
-                "only {operating_count} of {members} members would run a node, which is not a majority: add successors for \
+                "only {operating_count} of {member_count} members would run a node, which is not a majority: add successors for \
                  the lost nodes"
             );
             return Err(Objection::new(code::WOULD_LOSE_QUORUM, message));

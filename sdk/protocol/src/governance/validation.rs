@@ -21,7 +21,7 @@ pub const MAX_ADDRESS_BYTES: usize = 260;
 pub const MAX_ID_STEP: u64 = 1000;
 /// Maximum number of members, and of active nodes. It bounds the size of a proposal, which holds a
 /// ballot for each member and an installation report for each node.
-const MAX_PARTIES: usize = 64;
+const MAX_MEMBERS_OR_NODES: usize = 64;
 const MAX_MEMBER_NAME_BYTES: usize = 256;
 /// Methods of the governance contract that nodes call automatically.
 const NODE_METHODS: [&str; 5] = ["advance", "installed", "report", "seal", START_SIGNING];
@@ -41,13 +41,13 @@ pub fn address_problem(address: &str) -> Option<&'static str> {
         Some(bracketed) => bracketed.parse::<Ipv6Addr>().ok().map(|ip| ip.to_canonical()),
         None => host.parse::<Ipv4Addr>().ok().map(IpAddr::V4),
     };
-    let is_label = |label: &str| {
+    let is_dns_label = |label: &str| {
         (1..=63).contains(&label.len())
             && label.bytes().all(|b| b.is_ascii_alphanumeric() || b == b'-' || b == b'_')
     };
     let name = host.strip_suffix('.').unwrap_or(host);
     // Reject numeric host names such as "0": resolvers read them as IP addresses.
-    let is_host_name = name.split('.').all(is_label)
+    let is_host_name = name.split('.').all(is_dns_label)
         && !name.bytes().all(|b| b.is_ascii_digit() || b == b'.')
         && address.len() <= MAX_ADDRESS_BYTES;
     match ip {
@@ -119,13 +119,14 @@ impl Configuration {
             parameter::MEMBER_BYTES_PER_SECOND => (MAX_STATEMENT_BYTES as u64, u64::MAX),
             parameter::TIN_MAX_LENGTH => (1, 35),
             parameter::READING_PERIOD_MS => (1_000, u64::MAX),
+            // A quorum is a percentage of the members.
             _ => name.parse::<Quorum>().ok().map(|_| (51, 100))?,
         })
     }
 
     fn check_members(&self, problems: &mut Vec<String>) {
-        if self.members.len() > MAX_PARTIES {
-            problems.push(format!("a channel can have at most {MAX_PARTIES} members"));
+        if self.members.len() > MAX_MEMBERS_OR_NODES {
+            problems.push(format!("a channel can have at most {MAX_MEMBERS_OR_NODES} members"));
         }
         for member in &self.members {
             let id = &member.id;
@@ -153,8 +154,9 @@ impl Configuration {
     }
 
     fn check_nodes(&self, problems: &mut Vec<String>) {
-        if self.active_nodes().count() > MAX_PARTIES {
-            problems.push(format!("a channel can have at most {MAX_PARTIES} active nodes"));
+        if self.active_nodes().count() > MAX_MEMBERS_OR_NODES {
+            problems
+                .push(format!("a channel can have at most {MAX_MEMBERS_OR_NODES} active nodes"));
         }
         if !self.active_nodes().any(|node| node.role == NodeRole::Voter) {
             problems.push("a channel needs at least one voter".into());

@@ -63,8 +63,9 @@ impl<'a> Matching<'a> {
             // a free slot, or move any of the term's signers.
             let same_group_signer =
                 term_signers.iter().copied().find(|other| self.group(term, *other) == group);
-            let has_free_slot = match same_group_signer {
+            let found_slot = match same_group_signer {
                 Some(same_group_signer) => self.find_slot(same_group_signer, visited),
+                // This search has already tried the slots of this term.
                 None if !visited.terms.insert(term) => false,
                 None if term_signers.len() < self.terms[term].count => true,
                 None => term_signers.into_iter().any(|other| {
@@ -72,7 +73,7 @@ impl<'a> Matching<'a> {
                         && self.find_slot(other, visited)
                 }),
             };
-            if has_free_slot {
+            if found_slot {
                 self.assignments[signer] = Some(term);
                 return true;
             }

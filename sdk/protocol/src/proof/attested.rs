@@ -67,6 +67,7 @@ impl Verifier {
             let public_key = PublicKey::from_bytes(&key).ok();
             let signed_checkpoint =
                 public_key.and_then(|key| receipt.verify_inclusion(&leaf, &key).ok());
+            // A receipt's `evidence` is its Merkle proof, and is unrelated to misconduct.
             let (Some(checkpoint), Evidence::Inclusion { index, .. }) =
                 (signed_checkpoint, &receipt.evidence)
             else {

@@ -71,7 +71,7 @@ pub enum ChainError {
     /// The signer set with this version had already been replaced at the block that it signed.
     #[error("signer set {0} had already been replaced at the height or time that the proof claims")]
     AfterReplacement(u64),
-    /// The signatures cover a part of the log that a recovery cut off.
+    /// The signatures cover a part of the log that a recovery discarded.
     #[error("the file is about a part of the log that the members abandoned in a recovery")]
     Abandoned,
 }
@@ -178,8 +178,9 @@ impl Verifier {
         let mut signers = &self.trust.signers;
         let mut sets = Vec::from([signers]);
         for seal in &seals {
-            // Require at most a majority here. `Chain::set_if_sufficiently_sealed` applies a
-            // stricter requirement, but only to the seals that lead to the file's signer set.
+            // A majority is enough here, even if the trust file demands more members.
+            // `Chain::set_if_sufficiently_sealed` enforces the full number, but only for the seals
+            // that lead to the file's signer set.
             let needed = self.trust.required_member_count(signers).min(signers.majority());
             signers = seal.verify(&self.trust.channel, signers, needed, check)?;
             sets.push(signers);

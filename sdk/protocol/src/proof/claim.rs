@@ -1,6 +1,7 @@
 //! Claims: the facts that a bundle proves about the log and the state.
 //!
-//! In this module, a *record* is a state key with its value, not a private record.
+//! In this module, a *record* is a state key with its value, not a private record. The *head* is
+//! the cosigned checkpoint against which a bundle's claims are verified.
 
 use alloc::vec::Vec;
 

@@ -19,19 +19,20 @@ pub(super) fn find_disclosed_version(
     claims: &[Claim],
 ) -> Result<Version<AnyFacts>, ProofError> {
     let commitment = disclosure.commitment()?;
-    let records = claims.iter().flat_map(|claim| match claim {
+    let state_entries = claims.iter().flat_map(|claim| match claim {
         Claim::Transaction(_) => &[],
         Claim::Listing(listing) => listing.records(),
     });
-    let mut versions = records.flat_map(stored_versions);
+    let mut versions = state_entries.flat_map(stored_versions);
     versions
         .find(|version| version.commitment == commitment && version.schema == disclosure.schema)
         .ok_or(ProofError::Disclosure(DisclosureError::WrongCommitment))
 }
 
 /// Returns all versions stored under a key; none if the key is not that of a notarized record.
-fn stored_versions(record: &Record) -> impl Iterator<Item = Version<AnyFacts>> {
-    let (plain, log): (Option<&ByteVec>, &[RecordLogEntry]) = match &record.value {
+/// The type [`Record`] here is a state key with its value, not a private record.
+fn stored_versions(state_entry: &Record) -> impl Iterator<Item = Version<AnyFacts>> {
+    let (plain, log): (Option<&ByteVec>, &[RecordLogEntry]) = match &state_entry.value {
         RecordValue::Plain(value) => (Some(value), &[]),
         RecordValue::Log(entries) => (None, entries),
     };

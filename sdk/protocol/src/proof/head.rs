@@ -15,7 +15,7 @@ use crate::{
     registry::SignerSet,
 };
 
-/// A node's signature over a checkpoint that is stored separately. CBOR
+/// A node's signature over a checkpoint, without the checkpoint itself. CBOR
 /// `[node, time_s, signature]`.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct Cosignature {

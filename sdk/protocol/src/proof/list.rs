@@ -27,7 +27,8 @@ use crate::{
 
 const FORMAT: FileFormat = FileFormat { label: "precinto/list/1", tag: "precinto/list" };
 
-/// The format that includes the issuers' details. A verifier before release 0.4 refuses it.
+/// The format that includes disclosed fields of the issuers' `aeo` records. A verifier before
+/// release 0.4 refuses it.
 const DETAILED_FORMAT: FileFormat = FileFormat { label: "precinto/list/2", tag: "precinto/list/2" };
 
 /// Maximum size of a list proof in bytes: several times the size that 10,000 rows need.
@@ -43,7 +44,7 @@ pub struct ListProof {
     /// The member that would grant the benefits.
     #[n(0)]
     pub party: MemberId,
-    /// The times of the check.
+    /// The effective time and the recorded time for which the list was checked.
     #[n(1)]
     pub as_of: AsOf,
     /// The required type; any if absent.

@@ -286,8 +286,8 @@ impl ProofBundle {
         self.listings().flat_map(Listing::records).any(has_correction)
     }
 
-    /// Reads a file. Nothing is verified yet. [`question::ProofFile`] also returns the file's
-    /// question.
+    /// Reads a file. Nothing is verified yet. [`question::ProofFile`] also returns the query that
+    /// the proof answers.
     ///
     /// # Errors
     /// [`ProofError::TooLarge`], [`ProofError::UnknownFormat`], [`ProofError::Encoding`] and

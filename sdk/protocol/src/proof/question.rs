@@ -114,7 +114,7 @@ pub enum Subject {
 #[non_exhaustive]
 pub struct Question {
     /// The effective and recorded times. The recorded time is never later than the time of the
-    /// proof's head.
+    /// proof's head, which is the cosigned checkpoint in its bundle.
     #[n(0)]
     pub as_of: AsOf,
     /// The subject of the query.

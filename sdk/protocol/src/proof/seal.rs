@@ -17,7 +17,7 @@ use crate::{
 /// seal then stays on the ledger permanently.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct Seal {
-    /// A head that the old set signed.
+    /// A checkpoint at the end of a block, which the old set signed.
     #[n(0)]
     pub head: Head,
     /// The new set.

@@ -65,7 +65,7 @@ pub struct Leaf {
     pub salt: Hash,
 }
 
-/// Inclusion or non-inclusion proof of one record in a manifest.
+/// Inclusion or non-inclusion proof of one record in a manifest. Unrelated to a channel's members.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct Membership {
     /// The member that owns the record.
@@ -174,15 +174,19 @@ impl Trace {
     /// # Errors
     /// [`ProofError::Mismatch`] if no root is disclosed, and the errors of [`Membership::verify`].
     pub fn verify_membership(&self) -> Result<(), ProofError> {
-        let card = self
+        let card_disclosures = self
             .model
             .disclosure
             .iter()
             .filter(|disclosure| disclosure.record_type == RecordType::Model);
         let root =
-            card.flat_map(|it| &it.fields).find_map(|disclosed| match &disclosed.field.value {
-                Value::Text(root) if disclosed.field.pointer == ROOT_POINTER => root.parse().ok(),
-                _ => None,
+            card_disclosures.flat_map(|it| &it.fields).find_map(|disclosed| {
+                match &disclosed.field.value {
+                    Value::Text(root) if disclosed.field.pointer == ROOT_POINTER => {
+                        root.parse().ok()
+                    }
+                    _ => None,
+                }
             });
         self.membership.verify(&root.ok_or(ProofError::Mismatch("no manifest is disclosed"))?)
     }

@@ -16,7 +16,7 @@
 //! | ([`HISTORY`], member, id) | record log of all [`Version`]s |
 //! | ([`TAG`], tag, member, id) | empty: one prefix proof covers all members' records with a tag |
 //!
-//! The owner of a record is the member whose author notarized it. No other member can change it.
+//! The owner of a record is the member that notarized it. No other member can change it.
 
 pub mod consignment;
 pub mod control;

@@ -161,7 +161,7 @@ pub struct Agree {
 }
 
 /// Arguments of the method `withdraw`, which permanently invalidates a record. The record stays
-/// visible.
+/// listed on the ledger.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct Withdraw {
     /// The record's id.

@@ -37,6 +37,7 @@ pub(super) const MAX_LEAVES: u64 = 1 << LEFT_COUNT_BITS;
 
 const HEADER_BYTES: usize = 19;
 const HASH_BYTES: usize = 32;
+/// Number of bits in which a branch stores the leaf count of its left subtree.
 const LEFT_COUNT_BITS: u32 = 6;
 const _: () = assert!(MAX_STATE_KEY_BYTES <= 128, "bit indices and lengths must fit");
 
@@ -190,10 +191,14 @@ impl<'t> Leaf<'t> {
     pub(super) fn entry(self) -> Entry {
         let record = self.record();
         let kind = if record[0] & 1 == 0 { EntryKind::Plain } else { EntryKind::RecordLog };
-        let is_stored = stored_digest_len(record) > 0;
+        let is_digest_stored = stored_digest_len(record) > 0;
         Entry {
             kind,
-            digest: if is_stored { Hash(first_bytes(&record[3..])) } else { EMPTY_VALUE_DIGEST },
+            digest: if is_digest_stored {
+                Hash(first_bytes(&record[3..]))
+            } else {
+                EMPTY_VALUE_DIGEST
+            },
         }
     }
 
@@ -214,6 +219,7 @@ pub(super) struct Packer<'t> {
     branches: Vec<[u8; 2]>,
     record_ends: Vec<[u8; 2]>,
     records: Vec<u8>,
+    /// Bit *i* is set if `hashes` has the hash of the *i*-th leaf or branch added.
     mask: u128,
     hashes: Vec<[u8; HASH_BYTES]>,
     bytes: Vec<u8>,

@@ -14,8 +14,8 @@ use super::{
 };
 use crate::hash::Hash;
 
-/// Trade-off between memory and time. It affects neither hashes nor the order of keys, and nodes
-/// built with different values can be mixed.
+/// Trade-off between memory and time. It affects neither hashes nor the order of keys, and tree
+/// nodes built with different values can be mixed.
 struct Packing {
     /// Maximum number of leaves in a new bucket. Every change copies a bucket.
     max_leaves: u64,
@@ -55,11 +55,13 @@ enum Piece<'t> {
 /// A complete subtree. Its [`Piece`]s are packed only once its parent is known to be too large for
 /// a bucket.
 struct CompleteSubtree {
+    /// Index of the subtree's first piece in `Builder::pieces`.
     first_piece: usize,
     /// Whether the only piece is a [`Piece::Branch`].
     is_branch: bool,
     /// Bit index of the top branch; `u16::MAX` for a leaf.
     bit: u16,
+    /// Number of leaves.
     count: u64,
     hash: Hash,
 }

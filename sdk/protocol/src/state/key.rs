@@ -110,6 +110,7 @@ impl StateKey {
             let mut component = Vec::new();
             loop {
                 match rest.next()? {
+                    // The guard consumes the byte after a zero, so `00 FF` yields just `00` below.
                     0x00 if rest.next() == Some(&0x01) => return Some(component),
                     byte => component.push(*byte),
                 }

@@ -20,6 +20,7 @@ pub(super) enum Node {
 /// A branch. The keys on the left have a 0 at `bit`, and those on the right a 1. All earlier bits
 /// are equal.
 pub(super) struct Branch {
+    /// Index of the first bit in which the keys below the branch differ.
     pub(super) bit: u16,
     /// Number of leaves below the branch.
     pub(super) count: u64,
@@ -81,8 +82,8 @@ impl<'t> Subtree<'t> {
         }
     }
 
-    /// Follows `key` down to the first subtree that is a leaf or whose bit is `until_bit` or later.
-    /// Calls `visit` with every branch passed and the direction taken there.
+    /// Follows `key` down to the first subtree that is a leaf or that branches at the bit index
+    /// `until_bit` or later. Calls `visit` with every branch passed and the direction taken.
     #[inline]
     pub(super) fn descend(
         self,

@@ -127,6 +127,8 @@ impl StateProof {
         if !prefix.is_prefix_of(&path.leaf.key) {
             return Ok(0);
         }
+        // The first branch past the prefix's last bit holds all keys with the prefix. Without such
+        // a branch, only the leaf has the prefix.
         let subtree = path.steps.iter().find(|step| step.bit >= bit_length(prefix));
         Ok(subtree.map_or(1, |branch| branch.count))
     }

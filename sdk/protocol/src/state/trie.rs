@@ -51,6 +51,7 @@ impl Trie {
     /// Returns the entry stored under `key`.
     pub fn get(&self, key: &StateKey) -> Option<Entry> {
         let leaf = self.root_subtree()?.closest_leaf(key.as_bytes());
+        // `[0; _]` is a scratch buffer in which the leaf assembles its full key.
         (leaf.key(&mut [0; _]) == key.as_bytes()).then(|| leaf.entry())
     }
 

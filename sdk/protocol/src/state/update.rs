@@ -138,7 +138,7 @@ fn first_difference_if_ascending(last: &[u8], next: &[u8]) -> Result<u16, NotAsc
         .ok_or(NotAscending)
 }
 
-/// Returns the first (0) or last (1) leaf.
+/// Returns the first leaf if `direction` is 0, and the last leaf if it is 1.
 fn outermost_leaf(mut subtree: Subtree<'_>, direction: usize) -> Leaf<'_> {
     while subtree.count() > 1 {
         subtree = subtree.child(direction);
@@ -190,13 +190,13 @@ impl<'k> Edit<'k> {
         }
         let differing_bit = difference.unwrap_or(u16::MAX);
         let mut leaf_index = 0;
-        let sibling = root.descend(bytes, differing_bit, |branch, direction| {
+        let adjacent_subtree = root.descend(bytes, differing_bit, |branch, direction| {
             leaf_index += direction as u64 * branch.child(0).count();
         });
         let (leaf_index, side) = match difference {
             None => (leaf_index, Ordering::Equal),
             Some(_) if bit_at(bytes, differing_bit) == 0 => (leaf_index, Ordering::Less),
-            Some(_) => (leaf_index + sibling.count() - 1, Ordering::Greater),
+            Some(_) => (leaf_index + adjacent_subtree.count() - 1, Ordering::Greater),
         };
         Some(Edit { key, entry, leaf_index, side, differing_bit })
     }
@@ -220,7 +220,7 @@ impl<'k> Edit<'k> {
 }
 
 /// Returns the tree after `edits`, which are in key order. Walks the old tree from left to right,
-/// opens the branches that an edit changes, and reuses all other subtrees.
+/// descends into the branches that an edit changes, and reuses all other subtrees.
 fn merge(root: Subtree<'_>, edits: &[Edit<'_>], tree_size: u64) -> Option<Node> {
     let mut builder = Builder::default();
     builder.estimated_key_count = tree_size;

@@ -1,4 +1,4 @@
-//! Calls, records and events of the `reference-tables` contract, which records the version of a
+//! Calls, state and events of the `reference-tables` contract, which records the version of a
 //! table that is in force on each day.
 //!
 //! A table either belongs to one member (its tariff, offices or exchange rates) or is common to all

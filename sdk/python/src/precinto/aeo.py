@@ -55,6 +55,7 @@ _AUTHORIZATIONS = (*_AEO, "authorizations")
 _OPERATORS = (*_AEO, "operators")
 _MRAS = (*_AEO, "mras")
 _REPEATED_PARAMETERS = ("limit", "consistency")
+"""The query parameters that are sent again with each page's cursor."""
 
 Row = Certification | Amendment | tuple[Action, Change]
 """A row of a bulk import. A status change is a pair of the action and the `Change`."""

@@ -97,7 +97,7 @@ class Amendment:
     follows: int | None = None
     """The expected current version (see `Aeo.versions`). A mismatch raises `not-newest`."""
     overwrite: Sequence[str] | None = None
-    """Names of the terms for which this amendment may overwrite amendments that take effect later.
+    """Names of the terms whose new values may also replace those of amendments that take effect later.
 
     If a term that is not listed conflicts with a later amendment, the node refuses with `later-amendment`.
     """

@@ -160,7 +160,7 @@ class Authorization:
     identifier: Identifier | None
     """The operator's identifier, if it is public under the member's law."""
     record: str | None
-    """Commitment of the private record, if there is one."""
+    """Commitment of the private record with the operator's details, if there is one."""
     recorded: datetime
     """Ledger time of the authorization's last transition."""
 

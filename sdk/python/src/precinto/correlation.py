@@ -36,11 +36,11 @@ class Correlation:
             has_valid_width = row.width <= head.width <= len(row.cells)
             # Unwrap cells such as ="0305.10", a form that makes Excel keep the leading zero.
             cells = (re.sub(r'^=?"(.*)"$', r"\1", row.cells[index].strip()) for index in columns)
-            old_code, new_code = (it and _digits(it) for it in cells) if has_valid_width else (None, None)
-            if old_code is None or new_code is None:
+            from_code, to_code = (it and _digits(it) for it in cells) if has_valid_width else (None, None)
+            if from_code is None or to_code is None:
                 self._invalid_lines.append(row.number)
-            elif old_code or new_code:
-                self._successors.setdefault(old_code, set()).update({new_code} - {""})
+            elif from_code or to_code:
+                self._successors.setdefault(from_code, set()).update({to_code} - {""})
         if not self._successors and not self._invalid_lines:
             raise PrecintoError("no-codes", "the correlation table has no codes", _REPUBLISH_HINT)
         self._successors.pop("", None)

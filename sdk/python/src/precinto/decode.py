@@ -182,11 +182,11 @@ def _class_reader(target_type: Any) -> Reader:
 
     def read_class(data: Any) -> Any:
         values = {}
-        for field, json_name, reader, allows_none, has_no_default in field_readers:
+        for field_name, json_name, reader, allows_none, has_no_default in field_readers:
             if json_name in data:
-                values[field] = reader(data[json_name])
+                values[field_name] = reader(data[json_name])
             elif allows_none:
-                values[field] = None
+                values[field_name] = None
             elif has_no_default:
                 raise KeyError(json_name)
         return target_type(**values)

@@ -94,6 +94,7 @@ class Movement:
     day: date
     goods: tuple[ItemQuantity, ...]
     voucher: int | None
+    """The number on the carnet's voucher for this crossing."""
     late: bool
     """Whether the goods crossed after the carnet's last day."""
     recorded: datetime

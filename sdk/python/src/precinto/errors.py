@@ -80,7 +80,7 @@ class PrecintoError(Exception):
         self.status = status
         """HTTP status, if there was a response."""
         self.transaction = transaction
-        """The transaction that was executed and refused, or expired."""
+        """Id of the transaction, if it was rejected during execution or has expired."""
         self.maybe_done = maybe_done
         """Whether the request may have taken effect despite the error. Check before repeating a command."""
         self.remedy = remedy

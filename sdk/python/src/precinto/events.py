@@ -64,7 +64,10 @@ def follow(
     topic: str | None,
     reconnect_for: float | None = None,
 ) -> Iterator[Event]:
-    """Yields events in order; raises `PrecintoError` if the node refuses or stays unreachable."""
+    """Yields events in order; raises `PrecintoError` if the node refuses or stays unreachable.
+
+    `after` is the cursor of an event, and `since` is a block height. `reconnect_for` is in seconds.
+    """
     position = _StreamPosition(after=after, since=since)
     retry_seconds = transport.reconnect_for if reconnect_for is None else reconnect_for
     failures = 0

@@ -24,7 +24,7 @@ from precinto.register_types import (
 from precinto.transport import Transport
 
 _AEO = ("v1", "aeo")
-_MAX_PAGE = 1000
+_MAX_PAGE_SIZE = 1000
 
 Entry = str | Mapping[str, str]
 """An entry to check: a text, or a row of a cargo manifest with any of the keys `identifier`, `number`,
@@ -36,7 +36,7 @@ class Register:
     """The operators of all members, with their eligibility at the node's member (`Client.register`).
 
     After a node's start, a request waits up to five minutes for the node's indexes, unless the client has
-    its own `Retries`. A read of a name is reported to the owner of its record.
+    its own `Retries`. The node reports each read of an operator's name to the member that owns the record.
     """
 
     def __init__(self, transport: Transport) -> None:
@@ -79,7 +79,7 @@ class Register:
 
         All pages use the effective and recorded time of the first page.
         """
-        query = {"limit": _MAX_PAGE, **to_form(question)}
+        query = {"limit": _MAX_PAGE_SIZE, **to_form(question)}
         while True:
             page = read(RegisterPage, self._get("register", query))
             yield page
@@ -87,7 +87,7 @@ class Register:
                 return
             query["cursor"] = page.next
 
-    def changes(self, limit: int = _MAX_PAGE) -> StatusChanges:
+    def changes(self, limit: int = _MAX_PAGE_SIZE) -> StatusChanges:
         """Returns the authorizations that lost or regained their validity, except for dismissed changes."""
         return read(StatusChanges, self._get("changes", {"limit": limit}))
 

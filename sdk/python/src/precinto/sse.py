@@ -29,7 +29,7 @@ class Parser:
     def __init__(self) -> None:
         self._partial_line = b""
         self._message = Message()
-        self._size = 0
+        self._message_bytes = 0
 
     def push(self, piece: bytes) -> list[Message]:
         """Adds bytes to the input, and returns the messages that they complete."""
@@ -37,15 +37,15 @@ class Parser:
         messages = []
         for raw in lines:
             line = raw.removesuffix(b"\r")
-            self._size += len(line)
+            self._message_bytes += len(line)
             if line:
                 self._parse_field(line.decode())
             else:
                 if self._message != Message():
                     messages.append(self._message)
                 self._message = Message()
-                self._size = 0
-        if self._size + len(self._partial_line) > MAX_MESSAGE_BYTES:
+                self._message_bytes = 0
+        if self._message_bytes + len(self._partial_line) > MAX_MESSAGE_BYTES:
             raise unexpected(f"a message of the event stream exceeds {MAX_MESSAGE_BYTES} bytes")
         return messages
 
@@ -59,4 +59,4 @@ class Parser:
                 self._message.kind = value
             case "data":
                 self._message.data.append(value)
-            # An empty name is a comment that keeps the connection alive.
+            # Other lines are ignored, such as the keep-alive comments, which start with a colon.

@@ -26,6 +26,7 @@ _OTHER_FORMATS = {
     r"\s*<([?!]|.*</)": "XML or HTML",
     r"%PDF-|.*[\0-\x08]": "not text",
 }
+"""Maps a pattern for the start of a non-CSV file to the format's name in the error message."""
 
 
 class Line(NamedTuple):
@@ -92,6 +93,7 @@ def read_lines(
             # Parse a multi-line row again strictly, because a stray quote would swallow the following
             # lines.
             list(_split(lines[row.number - 1 : row.last], separator, first=row.number, strict=True))
+    # Drop the heading row, and any repetition of it further down.
     return heading, [it for it in rows if it.cells != heading.cells]
 
 
@@ -101,6 +103,7 @@ def _decode(content: bytes, encoding: str) -> str:
     elif content.startswith((codecs.BOM_UTF16_LE, codecs.BOM_UTF16_BE)):
         encoding = "utf-16"
     elif content[:8:2] == bytes(4) or content[1:8:2] == bytes(4):
+        # Every second byte is zero, which indicates UTF-16 without a byte order mark.
         encoding = "utf-16-le" if content[0] else "utf-16-be"
     start = content[:4096].decode(encoding, "replace")
     for pattern, name in _OTHER_FORMATS.items():

@@ -310,7 +310,7 @@ class Tables:
         if preview is None and (columns or mapping or accept_rows or skip_bad):
             hint = "Use `precinto table publish`, which reads larger files and works with older nodes."
             raise PrecintoError("bad-file", "the node cannot read this file with a layout", hint)
-        # An older node refuses the layout options, so try again without them.
+        # An older node refuses `choices` even if they specify no layout, so try again without them.
         if preview := preview or self._validate_at_node(content, table=table):
             rows = preview.total_rows
             source = source if preview.source is None else preview.source
@@ -394,11 +394,11 @@ class Tables:
             )
         return digest
 
-    def _pages(self, path: tuple[str, ...], items: str) -> Iterator[Any]:
+    def _pages(self, path: tuple[str, ...], list_field: str) -> Iterator[Any]:
         query: dict[str, str | int | None] = {}
         while True:
             page = self._transport.get(*path, query=query)
-            yield from page[items]
+            yield from page[list_field]
             if page.get("next") is None:
                 return
             query["cursor"] = page["next"]
@@ -428,16 +428,16 @@ def _fallback(version: TableVersion, error: PrecintoError) -> Iterator[None]:
 
 
 def _csv_rows(content: bytes, encoding: str) -> TableRows:
-    head, lines = read_lines(content, encoding, _is_heading)
-    width = len(head.cells)
+    header, lines = read_lines(content, encoding, _is_heading)
+    width = len(header.cells)
     if wide_rows := [it.number for it in lines if it.width > width]:
         detail = (
-            f"the table has more cells than the headings on line {head.number}: {name_lines(wide_rows)}"
+            f"the table has more cells than the headings on line {header.number}: {name_lines(wide_rows)}"
         )
         raise PrecintoError("bad-rows", detail, "Publish the table with one cell for each heading.")
-    codes = (head.cells.index("code"),) if "code" in head.cells else ()
+    codes = (header.cells.index("code"),) if "code" in header.cells else ()
     rows = [(it.cells + [""] * width)[:width] for it in lines]
-    return TableRows(columns=tuple(head.cells), code_columns=codes, rows=rows, remarks=frozenset())
+    return TableRows(columns=tuple(header.cells), code_columns=codes, rows=rows, remarks=frozenset())
 
 
 def _is_heading(row: Line, above: list[Line]) -> bool:
@@ -446,6 +446,6 @@ def _is_heading(row: Line, above: list[Line]) -> bool:
     It must contain the heading of a code column. The rows above it must be narrower, or be separated from
     it by a blank line.
     """
-    is_apart = bool(above) and above[-1].last + 1 < row.number and len(above) <= _MAX_TITLE_ROWS
-    has_codes = any(fold(it) in ("code", "codigo", "from") for it in row.cells)
-    return has_codes and (is_apart or all(it.width < row.width for it in above))
+    follows_title_gap = bool(above) and above[-1].last + 1 < row.number and len(above) <= _MAX_TITLE_ROWS
+    has_code_heading = any(fold(it) in ("code", "codigo", "from") for it in row.cells)
+    return has_code_heading and (follows_title_gap or all(it.width < row.width for it in above))

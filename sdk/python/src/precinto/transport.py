@@ -26,7 +26,7 @@ from precinto.errors import CutOffWarning, PrecintoError, Retry
 Query = Mapping[str, str | int | None]
 
 CONNECT_SECONDS = 5.0
-"""Connection timeout, in seconds. It is short because a node is either nearby or unreachable."""
+"""Connection timeout, in seconds. It is short because a reachable node accepts a connection quickly."""
 READ_SECONDS = 50.0
 """Read timeout, in seconds: longer than a node's deadline (45 s) and three keep-alives (15 s each)."""
 RECONNECT_SECONDS = 300.0
@@ -95,7 +95,7 @@ class Transport:
         )
 
     def limit_age(self, age: timedelta) -> None:
-        """Makes the node refuse reads of records once it has been cut off for `age`."""
+        """Makes the node refuse this client's record reads once cut off from its quorum for `age`."""
         self._http.headers["precinto-max-age"] = str(int(age.total_seconds()))
 
     def close(self) -> None:
@@ -189,7 +189,7 @@ class Transport:
             raise first_error
         for failures in range(1, self.retries.attempts):
             time.sleep(self.retries.pause(failures, first_error))
-            is_repeated = False
+            is_write_resent = False
             try:
                 # Ask how long the node remembers idempotency keys. An earlier release ignores the key and
                 # lacks this route, so the write is not repeated there.
@@ -198,13 +198,13 @@ class Transport:
                 )
                 if _json(response).get("remembered_ms", 0) <= (time.monotonic() - started_at) * 1000:
                     break
-                is_repeated = True
+                is_write_resent = True
                 return repeat()
             except PrecintoError as error:
                 if error.retry is not Retry.NEVER:
                     continue
                 # An authentication or permission error does not show whether the first attempt took effect.
-                if is_repeated and error.status not in (401, 403):
+                if is_write_resent and error.status not in (401, 403):
                     raise
                 break
         raise first_error

@@ -49,7 +49,7 @@ class CutOff:
     now: datetime
     """The current time by the node's clock, which decides whether expiries and scheduled changes apply."""
     stale: bool
-    """Whether the outage has reached the duration limit that the node's operator has configured."""
+    """Whether the outage has reached the duration limit in the node's configuration."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

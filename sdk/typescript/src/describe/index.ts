@@ -115,6 +115,7 @@ function formatTimes(words: Words, { effectiveMs, knownMs }: operators.Times, pr
 
 function describeList(words: Words, list: ProvenList): Description {
   const { party, type, role, rows } = list;
+  // `head` holds the parts of the description that every verified file has.
   const head = describeHead(words, list, list.effectiveMs, [
     "limit.question",
     "list.limit.reading",
@@ -357,15 +358,16 @@ export function sectionsOf(
       facts: facts([words.t("key"), key], [words.t("recordCount"), words.count(claim.records.length)]),
     };
   });
-  const inputs = [
+  const evidenceSections = [
     ...shownRecords.flatMap((it) => records.record(words, it, exported !== undefined)),
     ...claims,
   ];
   const decisions = benefits(proven, asked).map((it) => operators.benefit(words, it));
-  if (decisions.length === 0) return { all: inputs, answers: inputs.filter((it) => it.verdict) };
+  if (decisions.length === 0)
+    return { all: evidenceSections, answers: evidenceSections.filter((it) => it.verdict) };
   // A valid authorization alone gives no benefit, so only eligibility gets the green `valid` tone.
-  const neutralInputs = inputs.map((it) =>
+  const neutralSections = evidenceSections.map((it) =>
     it.verdict ? { ...it, verdict: withoutValidTone(it.verdict) } : it,
   );
-  return { all: [...decisions, ...neutralInputs], answers: decisions };
+  return { all: [...decisions, ...neutralSections], answers: decisions };
 }

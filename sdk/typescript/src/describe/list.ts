@@ -10,7 +10,7 @@ const GROUPS = ["eligible", "ineligible", "unproven"] as const;
 
 /**
  * Returns a row's group. A row can count as eligible even if nothing proves that its entry refers to the authorization
- * (`tie` is null). The node's own check counts rows in the same way.
+ * (`tie` is null). The node's own check counts rows in the same way. The reason "due" means that benefits apply.
  */
 const groupOf = ({ proven, reason }: ProvenRow): (typeof GROUPS)[number] =>
   !proven ? "unproven" : reason === "due" ? "eligible" : "ineligible";

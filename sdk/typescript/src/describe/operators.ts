@@ -21,6 +21,7 @@ export function operatorName(
   times: Times,
 ): string {
   const holder = holderOf(proven.holders, authorization);
+  // The identifier is in the terms only if the issuer has published it on the ledger.
   const published = authorization.standing(times.effectiveMs, times.knownMs)?.terms.identifier;
   const identifiers = published ? [published] : (holder?.identifiers ?? []);
   return joined([

@@ -111,7 +111,7 @@ function formatScalar(words: Words, value: Scalar | undefined): string {
 export function record(
   words: Words,
   { type, version, versions, fields }: ShownRecord,
-  isComplete: boolean,
+  hasAllFields: boolean,
 ): Section[] {
   const laterChange = laterChangeOf(version, versions.at(-1) ?? version);
   const reference = fields?.get("/reference") ?? fields?.get("/number") ?? version.facts["number"];
@@ -149,7 +149,7 @@ export function record(
   };
   if (!fields) return [{ ...mainSection, table: history }];
   const rows = [...fields].map(([pointer, value]) => cells(fieldPath(pointer), formatScalar(words, value)));
-  const texts = [words.t(isComplete ? "wholeRecord" : "someFields", { version: version.number })];
+  const texts = [words.t(hasAllFields ? "wholeRecord" : "someFields", { version: version.number })];
   return [
     { ...mainSection, texts, table: { columns: [words.t("field"), words.t("value")], rows } },
     ...(versions.length > 0 ? [{ title: words.t("versions"), table: history }] : []),

@@ -45,7 +45,7 @@ export class Words {
     return this.#messages[key].replace(/\{(\w+)\}/g, (_, name: string) => String(values[name]));
   }
 
-  /** Returns a message as an answer, in upper case. */
+  /** Returns a cell that shows a message as a verdict, in upper case. */
   answer(key: MessageKey, tone: Tone, detail = ""): Cell {
     return { text: this.t(key).toLocaleUpperCase(this.locale), tone, detail };
   }

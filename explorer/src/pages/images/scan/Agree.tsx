@@ -1,4 +1,4 @@
-/** The button with which an annotator publicly endorses the annotations of a partner's scan. */
+/** The button with which an annotator publicly agrees with the annotations of a partner's scan. */
 import { type ReactElement, useState } from "react";
 import { api, requireCommitted, ok, WAIT } from "../../../api/client";
 import type { StoredRecord } from "../../../records/scans/scans";
@@ -12,7 +12,7 @@ export function Agree({ record }: { record: StoredRecord }): ReactElement {
   const t = useText("scan");
   const [open, setOpen] = useState(false);
   async function submit(): Promise<void> {
-    // The node endorses the newest version that it holds, so first check that the page shows that version.
+    // The request applies to the node's newest version of the scan, so first check that the page shows that version.
     if ((await readScan(record)).record.public.commitment !== record.public.commitment) {
       await reload();
       throw new Error(t("changedMeanwhile"));

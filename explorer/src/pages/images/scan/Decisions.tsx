@@ -26,7 +26,7 @@ interface Props {
 export function annotatorShapesOf(
   { scan, viewer, draft }: Props,
   classes: Classes,
-  title: (number: number) => string,
+  formatNumber: (number: number) => string,
 ): LabelledShape[] {
   return objectsOf(scan)
     .filter((it) => it.image === viewer.index)
@@ -34,7 +34,7 @@ export function annotatorShapesOf(
       const annotations = object.marks.filter((it) => !isFinal(scan, it));
       const label = [...new Set(annotations.map((it) => classes.name(it.label)))].join(" / ");
       const kind = isUndecided(object, draft) ? "disputed" : "rejected";
-      const number = title(object.number);
+      const number = formatNumber(object.number);
       return annotations.map((annotation): LabelledShape => ({
         shape: annotation.shape,
         colour: classes.colour(annotation.label),

@@ -90,7 +90,7 @@ export function Details({ scan, isEditable }: { scan: ScanData; isEditable: bool
   );
 }
 
-/** The record fields that change when an annotator saves. */
+/** The record fields that change when an annotator saves. `agreement` measures how far the annotators agree. */
 const ANNOTATION_FIELDS = ["annotations", "answers", "agreement"];
 
 /** Returns a function that describes how a version of a scan differs from the previous version. */

@@ -31,6 +31,7 @@ interface Gesture {
   /** The index of the edited shape; absent for a new box. */
   markIndex?: number;
   from: Point;
+  /** The latest pointer position; absent until the pointer has moved too far for a click. */
   to?: Point;
   shapeAt: (to: Point, from: Point) => Shape;
 }

@@ -75,7 +75,7 @@ function Workbench({ scan, viewer, task, onSaved, onClose, tables }: Props & Sch
       // Ignore a repeated key, and a key that is pressed before the image has loaded. Otherwise the user could save the
       // next scans without seeing them.
       if (event.repeat || (viewer.pixels && !viewer.pixels.data)) return;
-      // Saving without any shape needs a different shortcut, so that the user cannot do it by habit.
+      // Shift must be held exactly when there is no shape, so that the user cannot save an empty scan by habit.
       if (event.shiftKey === isEmpty) nextButton.current?.click();
       else announce(t(isEmpty ? "nextKeysNothing" : "nextKeys"));
       return;

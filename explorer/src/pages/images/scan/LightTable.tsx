@@ -19,7 +19,7 @@ interface Props {
   viewer: Viewer;
   /** One entry for each pane. `shapes` holds SVG elements, in the pane's coordinates. */
   panes: { title?: ReactNode; shapes: ReactNode }[];
-  /** The editor's controls. If they are present, the first pane takes the keyboard focus. */
+  /** The editor's controls. If they are present, a pane takes the keyboard focus when it appears. */
   tools?: ReactNode;
 }
 

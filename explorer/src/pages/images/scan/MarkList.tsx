@@ -106,20 +106,20 @@ function Row(props: Props & { mark: DraftMark; index: number; focus: boolean; on
       )}
       <div className={css.coordinates}>
         {shape.box ? (
-          (["x", "y", "width", "height"] as const).map((side) => (
+          (["x", "y", "width", "height"] as const).map((property) => (
             <ShapeField
-              key={side}
-              label={t(`box.${side}`)}
+              key={property}
+              label={t(`box.${property}`)}
               inputMode="decimal"
               shape={shape}
-              print={(it) => writeNumber(it.box?.[side] ?? "", language)}
+              print={(it) => writeNumber(it.box?.[property] ?? "", language)}
               parse={(text) => {
                 const [number = "", alternative] = readNumber(text, language);
-                return DECIMAL.test(number) && !alternative ? { box: { ...shape.box, [side]: number } } : undefined;
+                return DECIMAL.test(number) && !alternative ? { box: { ...shape.box, [property]: number } } : undefined;
               }}
               parseErrorText={t("notDecimal")}
               problem={error}
-              onShape={(shape) => marks.update(index, { shape }, `${index} ${side}`)}
+              onShape={(shape) => marks.update(index, { shape }, `${index} ${property}`)}
             />
           ))
         ) : (

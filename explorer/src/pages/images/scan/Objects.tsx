@@ -67,6 +67,7 @@ export function Objects({ scan, viewer }: { scan: ScanData; viewer: Viewer }): R
   function renderStatus({ marks, settled, unanimous, consensus }: MatchedObject): ReactElement {
     if (marks.some((it) => isFinal(scan, it))) return <Status tone="valid">{t("object.decided")}</Status>;
     if (!settled && !unanimous) return <Status tone="suspended">{t("object.disputed")}</Status>;
+    // `consensus` is the id of the accepted annotation. A settled object without one was rejected.
     if (settled && !consensus) return <Status tone="ended">{t("object.rejected")}</Status>;
     if (!unanimous)
       return <Status tone="valid">{t(scan.content?.adjudication ? "object.decided" : "object.majority")}</Status>;

@@ -93,6 +93,7 @@ export function Pane({ viewer, pixels, label, focus, onPoint, children }: Props)
       tabIndex={0}
       onKeyDown={handleKey}
       onPointerDown={(event) => {
+        // Only the main button (0) and the middle button (1) pan the image.
         if (event.button > 1 || !event.isPrimary) return;
         event.currentTarget.setPointerCapture(event.pointerId);
         dragPosition.current = positionIn(event.currentTarget, event);

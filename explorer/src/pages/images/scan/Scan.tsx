@@ -50,6 +50,7 @@ export default function Scan({ member, id }: Id): ReactElement {
     : [];
 
   const { pseudonym } = session.account;
+  // Only the newest version is loaded with a `review`.
   const isCurrent = firstView && scan?.review && !scan.record.withdrawn;
   const canEdit = isCurrent && member === session.member && session.hasAnyRole(...SCANS.authors);
   const allowedModes = {
@@ -125,6 +126,7 @@ interface ImagesProps {
   version?: number;
   views: [View, ...View[]];
   mode?: Mode;
+  /** Leaves the current mode, and returns to the plain view of the scan. */
   setMode: () => void;
   /** Whether the user may change this version's annotations. */
   canEdit: boolean;

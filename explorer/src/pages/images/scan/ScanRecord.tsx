@@ -1,4 +1,4 @@
-/** The lower part of a scan's page: its facts, links and history, with the seal in the margin. */
+/** The lower part of a scan's page: its facts, links and history, with its proof's status in the margin. */
 import type { Disclosed } from "precinto";
 import type { ReactElement, ReactNode } from "react";
 import { useSession } from "../../../api/session";
@@ -29,7 +29,7 @@ export function ScanRecord({ scan, children }: { scan: ScanData; children?: Reac
   const isOwn = record.member === member;
   const isEditable = isOwn && Boolean(review && content) && !record.withdrawn;
   const views = content?.images ?? [];
-  const hasImages = views.length > 0 && !record.withheld?.some((it) => isWithin(it, IMAGES_POINTER));
+  const canProveImages = views.length > 0 && !record.withheld?.some((it) => isWithin(it, IMAGES_POINTER));
   const disclosure = {
     fields: IMAGES_POINTER,
     supports: (it: Disclosed) => hasDigests(it, views),
@@ -51,7 +51,7 @@ export function ScanRecord({ scan, children }: { scan: ScanData; children?: Reac
           {...recordProps}
           limits={t("proofLimits")}
           author={content?.author}
-          disclosure={hasImages ? disclosure : undefined}
+          disclosure={canProveImages ? disclosure : undefined}
         />
       }
     >

@@ -53,16 +53,16 @@ function Result({ scan: { record, content, review, annotations } }: { scan: Scan
       </Verdict>
     );
   }
-  const { annotation, categories } = factsOf(record);
+  const { annotation: annotationStatus, categories } = factsOf(record);
   const endorsementText =
-    annotation === "agreed" &&
+    annotationStatus === "agreed" &&
     t("partnersAgree", { partners: format.list(record.public.endorsed_by.map(members.name)) });
   // If the node has not compared the annotations, fall back to the annotation status that is public on the ledger.
   if (!review || review.state === "none") {
-    const tone = annotation === "reviewed" || endorsementText ? "valid" : "neutral";
+    const tone = annotationStatus === "reviewed" || endorsementText ? "valid" : "neutral";
     return (
       <Verdict tone={tone}>
-        {endorsementText || t.code("verdict", content?.adjudication ? "adjudicated" : annotation)}
+        {endorsementText || t.code("verdict", content?.adjudication ? "adjudicated" : annotationStatus)}
       </Verdict>
     );
   }
@@ -70,6 +70,7 @@ function Result({ scan: { record, content, review, annotations } }: { scan: Scan
   const unsettledCount = objects.filter((it) => !it.settled).length;
   const isSettled = state === "reviewed" || state === "adjudicated";
   const foundNothing = isSettled ? consensus.length === 0 : state === "proposed" && annotations.length === 0;
+  // The record states a threat in the cargo, but the review found no object in the images.
   if (isSettled && foundNothing && categories.length > 0) {
     return (
       <Verdict tone="suspended" detail={endorsementText}>

@@ -2,6 +2,7 @@
 import type { Annotation, ScanData, ScanObject } from "./record";
 
 export interface MatchedObject extends ScanObject {
+  /** The object's position in the scan's list of objects, from 1. */
   number: number;
   /** All annotations of the object. The inherited field `annotations` has only their ids. */
   marks: Annotation[];

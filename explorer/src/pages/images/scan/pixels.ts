@@ -129,6 +129,7 @@ export function levelsFor(pixels: Pixels, image: Size, topLeft: Point, bottomRig
   const to = toPreviewPixel(pixels, image, bottomRight);
   const counts = histogram(pixels, { ...from, width: to.x - from.x + 1, height: to.y - from.y + 1 });
   const [low, high] = extremes(counts.fill(0, 0, pixels.low).fill(0, pixels.high + 1));
+  // `low` is -1 if the rectangle has no value between `pixels.low` and `pixels.high`.
   if (low < 0) return { centre: NEUTRAL.centre, contrast: NEUTRAL.contrast };
   const range = pixels.high - pixels.low;
   return {

@@ -106,7 +106,7 @@ export async function readScan({ member, id }: Id, version?: number): Promise<Sc
   return { record, content, review, labels, annotations, authors: [...new Set([...answerAuthors, ...shapeAuthors])] };
 }
 
-/** Loads a scan. Each read is reported to the owner, so ledger events do not refetch this query. */
+/** Loads a scan. Ledger events do not refetch it, because the node reports each read to the scan's owner. */
 export function useScan(id: Id, version?: number): UseQueryResult<ScanData> {
   return useQuery({
     queryKey: [SCANS.section, "scan", id.member, id.id, version],
@@ -115,6 +115,7 @@ export function useScan(id: Id, version?: number): UseQueryResult<ScanData> {
   });
 }
 
+/** Invalidates all cached queries of the scans section. It does not reload the page. */
 export const reload = (): Promise<void> => queries.invalidateQueries({ queryKey: [SCANS.section] });
 
 /**

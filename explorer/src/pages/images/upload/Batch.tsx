@@ -92,15 +92,15 @@ export default function Batch(): ReactElement {
       libraryTooLargeMessage: t("libraryTooLarge"),
     });
     for (const [index, item] of pendingItems.entries()) {
-      const report = (state: State): void => updateItem(item.key, { state });
-      const state = await uploadItem(item, report).catch((error: Error): State => {
+      const showState = (state: State): void => updateItem(item.key, { state });
+      const state = await uploadItem(item, showState).catch((error: Error): State => {
         // If the session has expired, stop the batch. The remaining files wait until the user logs in again.
         if (error instanceof ApiError && error.code === "unauthorized") abortController.current?.abort();
         return signal.aborted ? WAITING : { kind: "failed", error };
       });
       const metadataErrors =
         state.kind === "failed" ? (state.faults?.filter((it) => isMetadataError(it, metadata)) ?? []) : [];
-      report(metadataErrors.length > 0 ? WAITING : state);
+      showState(metadataErrors.length > 0 ? WAITING : state);
       if (signal.aborted || (metadataErrors.length > 0 && faults.showErrors(metadataErrors))) return;
       setProgress({ done: index + 1, total: pendingItems.length });
     }
@@ -214,7 +214,7 @@ function Summary(props: { items: Item[]; failed: number; waiting: number; prefix
     failed,
     waiting,
   };
-  const hasPrefix = prefix && items.every((it) => !("href" in it.state) || it.state.reference.startsWith(prefix));
+  const allHavePrefix = prefix && items.every((it) => !("href" in it.state) || it.state.reference.startsWith(prefix));
   return (
     <Note tone={failed + waiting > 0 ? "suspended" : "valid"}>
       <p>
@@ -225,7 +225,7 @@ function Summary(props: { items: Item[]; failed: number; waiting: number; prefix
       </p>
       {failed > 0 && <p>{t("failedHint")}</p>}
       {count("filed", "known") > 0 && (
-        <Link href={galleryPath({ member, review: "none", ...(hasPrefix && { reference: prefix }) })}>
+        <Link href={galleryPath({ member, review: "none", ...(allHavePrefix && { reference: prefix }) })}>
           {t("toAnnotate")}
         </Link>
       )}

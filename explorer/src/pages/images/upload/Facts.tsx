@@ -12,6 +12,7 @@ import type { Faults } from "./Faults";
 
 interface Props {
   draft: { value: FormValues; set: (changes: Partial<FormValues>) => void };
+  /** The validation errors of the form's fields. */
   faults: Faults;
   /**
    * Set for a batch upload. The reference field then holds a prefix. With `fileTimes`, each file's modification time is

@@ -52,7 +52,7 @@ export function NewTabLink({ href, children }: { href: string; children: string 
   );
 }
 
-/** Shows one error after the name of its field. For an error in an image, the name is taken from `files`. */
+/** Shows a field's name, followed by its error. For an image, shows the name of its file in `files`. */
 export function FaultLine({ fault, files = [] }: { fault: Fault; files?: File[] }): ReactElement {
   const t = useText("upload", "resultEntry", "common");
   const { pointer, hint, href } = fault;

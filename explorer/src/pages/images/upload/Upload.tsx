@@ -47,6 +47,7 @@ export default function Upload(): ReactElement {
     if (!account.pseudonym) throw new ApiError("role-required");
     const record = documentOf(draft.value, views, account.pseudonym);
     const reference = draft.value["/reference"].trim();
+    // `showErrors` returns true if there are errors. With "check", the node only validates the record.
     if (showErrors((await submitRecord(record, "check"))?.faults) || showErrors(await findConflicts(member, reference)))
       return;
     let uploadedBytes = 0;

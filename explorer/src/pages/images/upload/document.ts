@@ -26,7 +26,7 @@ export type Field = keyof typeof BLANK_FIELDS;
 /** The characters allowed in a reference, for use inside `[...]` in a regular expression. */
 export const REFERENCE_CHARACTERS = "A-Za-z0-9.\\/_:\\-";
 
-/** The largest file that the node accepts. */
+/** The size of the largest file that the node accepts, in GiB. */
 export const MAX_FILE_GIB = 16;
 
 /** The values of the form. `threats` holds the selection made in `ThreatFields`. */

@@ -106,6 +106,7 @@ export async function prepareBatchUpload({
   /** Checks whether the image or the reference is already in use. If so, returns the item's final state. */
   async function checkDuplicate(reference: string, sha256: string): Promise<State | undefined> {
     const hasImage = (it?: Content): boolean => Boolean(it?.images?.some((image) => image.sha256 === sha256));
+    // `type` is the record type of scans, `reference-data`.
     const params = { path: { type }, query: { member, reference } };
     const [scan] = (await ok(api.GET("/v1/records/{type}", { params }))).records;
     if (scan && !scan.withdrawn && hasImage(scan.record as Content))

@@ -16,8 +16,8 @@ export const UNKNOWN_HEADER: Header = { format: "", width: "", height: "", bit_d
  */
 const MAX_TIFF_BYTES = 256 << 20;
 /**
- * PNG and JPEG files are decoded to detect damage, but only up to this many pixels. The node's previews have the same
- * limit.
+ * A PNG or JPEG file is decoded to detect damage only if it has at most this many pixels. The node's previews have the
+ * same limit.
  */
 const MAX_PIXELS = 64_000_000;
 const PNG_HEADER_BYTES = 25;

@@ -54,6 +54,7 @@ export function CheckList(): ReactElement {
   const [isEditing, setEditing] = useState(false);
   const [questions, setQuestions] = useState<Question[]>([]);
   const resultNotices = preview?.notices?.filter(isResultNotice) ?? [];
+  // The parties to choose from, such as the importer and the exporter; empty unless the input has several.
   const parties = (preview?.parties?.length ?? 0) > 1 ? (preview?.parties ?? []) : [];
   const party = parties.find((it) => it.column === column) ?? parties.find((it) => it.chosen);
   // Counts the edits, so that a late response for an earlier input is ignored.
@@ -80,7 +81,7 @@ export function CheckList(): ReactElement {
   }
   async function loadFile(chosen: File | undefined): Promise<void> {
     if (!chosen) return;
-    if (chosen.size > LIMITS.size << 20) return setInputFile(undefined, "tooLarge");
+    if (chosen.size > MAX_FILE_MIB << 20) return setInputFile(undefined, "tooLarge");
     const buffer = await chosen.arrayBuffer().catch(() => undefined);
     setInputFile(buffer && { name: chosen.name, bytes: new Uint8Array(buffer) }, buffer ? undefined : "unreadable");
   }

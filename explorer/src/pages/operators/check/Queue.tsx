@@ -101,6 +101,7 @@ export function Queue({ checkResult, unconfirmedRows, row, onMove }: Props): Rea
             </div>
             {candidate.identifier && <code>{identifierText(candidate.identifier)}</code>}
             <Member id={candidate.member} />
+            {/* `isRefused` only keeps the badge from being green, because the match is not confirmed yet. */}
             <Standing standing={candidate.standing} isRefused />
           </li>
         ))}

@@ -118,7 +118,7 @@ function ResultActions({ checkResult, columnsRead }: { checkResult: CheckResult;
   const t = useText("listCheck", "operators", "common");
   const reasonOf = useReasonText(checkResult);
   const evidenceOf = useEvidenceText();
-  const { rows, criteria, effective_ms, known_ms, names, unnamed } = checkResult;
+  const { rows, criteria, effective_ms, known_ms, names: canReadNames, unnamed: namelessCount } = checkResult;
   const operators = useMemo(() => [...new Set(rows.flatMap((it) => it.authorization?.operator ?? []))], [rows]);
   const name = `list-check-${isoDay(effective_ms)}`;
   const withholdingText = useText("withholding");
@@ -192,9 +192,9 @@ function ResultActions({ checkResult, columnsRead }: { checkResult: CheckResult;
       </Actions>
       {error && <ErrorNote error={error} />}
       <div role="status">{proof.data && <Note tone="suspended">{withholdingText("proofDiscloses")}</Note>}</div>
-      {(!names || unnamed > 0) && rows.some(isUnmatchedName) && (
+      {(!canReadNames || namelessCount > 0) && rows.some(isUnmatchedName) && (
         <Note tone="suspended">
-          {names ? t("unnamed", { count: unnamed }) : t(checkResult.cut_off ? "namesCutOff" : "noNames")}
+          {canReadNames ? t("unnamed", { count: namelessCount }) : t(checkResult.cut_off ? "namesCutOff" : "noNames")}
         </Note>
       )}
       <small>

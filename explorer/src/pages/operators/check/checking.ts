@@ -182,6 +182,7 @@ export async function decide(checkResult: CheckResult, row: Row, decision: Decis
     if (result && decision.remember) await ok(api.POST("/v1/aeo/spellings", { body }));
   }
   if (!result) return false;
+  // If the user has changed the input meanwhile, there are no results to update.
   if (!request || request !== checkState.request) return true;
   for (const key of checkResult.rows.filter((it) => it.group === group).map(keyOf)) {
     if (groupDecision) checkState.decisions.set(key, groupDecision);

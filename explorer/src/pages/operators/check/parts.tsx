@@ -74,7 +74,7 @@ export function useReasonText({ names, unnamed }: CheckResult): (row: Row) => st
     if (isRejected && !authorization) return t("rejected");
     if (reason === "due") return t("due", { ids: arrangements.flatMap((it) => (it.due ? it.mra : [])).join(", ") });
     if (reason !== "not-found") return flaw ? flawText(flaw) : refusalText({ reason, withheld });
-    // The entry contains no identifier (`read_as`), so it may be a name. A search by name can miss the operator if some
+    // An entry without an identifier (`read_as`) may be a name. A search by name can miss the operator if some
     // or all of the operators' names are unavailable at this node.
     const mayLackName = !read_as && !flaw && (!names || unnamed > 0);
     return [t(mayLackName ? "notFoundByName" : "notFound"), flaw && flawText(flaw)].filter(Boolean).join(" ");

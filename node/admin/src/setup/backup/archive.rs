@@ -151,6 +151,8 @@ fn write_entries(
     Ok(tar.finish()?)
 }
 
+/// Verifies and extracts a backup. `identity` is the file with the age secret key. `accept` can
+/// refuse the backup by its description, before anything is extracted.
 pub(super) fn read(
     file: &Path,
     is_encrypted: bool,
@@ -247,6 +249,7 @@ fn parse_description(json: &[u8]) -> anyhow::Result<Description> {
         "the backup has format {format}, but this release supports up to format {FORMAT}: install a newer release"
     );
     let description: Description = serde_json::from_value(value).context(DAMAGED)?;
+    // Check only the additional channels, whose names become directory names.
     ensure!(description.channels.iter().skip(1).all(|it| is_channel_name(&it.name)), DAMAGED);
     Ok(description)
 }

@@ -39,14 +39,14 @@ pub(super) fn count_missing_records(
         Ok(())
     })?;
     // If no records are expected, do not open the vault. The vault key is then not needed.
-    let open_vault = match vault.directory.as_ref().filter(|_| !expected_commitments.is_empty()) {
+    let opened_vault = match vault.directory.as_ref().filter(|_| !expected_commitments.is_empty()) {
         Some(directory) => channel.config.vault_key.open_read_only(directory)?,
         None => None,
     };
     let mut missing_count = 0;
     let mut digest = [0; 32];
     for commitment in expected_commitments {
-        if !open_vault.as_ref().map_or(Ok(false), |it| it.has(&commitment))? {
+        if !opened_vault.as_ref().map_or(Ok(false), |it| it.has(&commitment))? {
             missing_count += 1;
             digest = tagged("precinto/missing-records", &[&digest, commitment.as_bytes()]).0;
         }

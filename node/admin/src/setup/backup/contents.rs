@@ -209,6 +209,7 @@ impl Contents {
         let excluded: Vec<PathBuf> = excluded
             .iter()
             .filter_map(|it| it.canonicalize().ok())
+            // Excluding `dir` itself, or a parent of it, would leave out every file.
             .filter(|it| !root.starts_with(it))
             .collect();
         let secret_files =
@@ -264,13 +265,13 @@ impl Contents {
         let settings: toml::Table = files::read_small_text(file)?.parse()?;
         for (table, name) in FILE_SETTINGS {
             let value = settings.get(table).and_then(|it| it.get(name)?.as_str());
-            let is_outside = |path: &&str| {
+            let is_outside_backup = |path: &&str| {
                 let path = path.trim_start_matches("./");
                 let is_reserved =
                     SKIPPED_ENTRIES.iter().any(|name| Path::new(path).starts_with(name));
                 !path.is_empty() && (!is_safe_relative_path(path) || is_reserved)
             };
-            if let Some(path) = value.filter(is_outside) {
+            if let Some(path) = value.filter(is_outside_backup) {
                 self.warnings.push(format!(
                     "{table}.{name} in {} names {path}, which the new node does not get from here: keep that file \
                      separately",

@@ -49,6 +49,7 @@ struct SavedFile {
     bytes: Vec<u8>,
 }
 
+/// The whole file: an encoded `Backup` with its checksum. Nothing in it is encrypted.
 #[derive(Encode, Decode)]
 struct Envelope {
     #[n(0)]

@@ -63,7 +63,8 @@ impl BackupJob<'_> {
             })
         });
         let scratch = scratch.transpose()?;
-        // In the encryption tool age, an identity is the secret key that decrypts a file.
+        // The file of the secret key that decrypts the backup. The library `age` calls such a key
+        // an identity.
         let identity = scratch.as_ref().map(|it| it.path().join("identity"));
         if let Some(identity) = identity.as_ref().filter(|_| !self.recipients.is_empty()) {
             add_one_time_key(&mut self.recipients, identity)?;
@@ -104,6 +105,8 @@ impl BackupJob<'_> {
         name.missing_digest = missing_data_digest(&description);
         let final_path = parent.join(name.file_name());
         fs::rename(std::mem::replace(&mut file, final_path), &file)?;
+        // Remove old backups only if every vault was compared with its ledger, which sets
+        // `missing_records`.
         if let Some(days) = retention_days
             .filter(|_| description.channels.iter().all(|it| it.missing_records.is_some()))
         {
@@ -126,8 +129,8 @@ impl BackupJob<'_> {
             let last_verified = name_at_verified_time.and_then(|limit| {
                 existing_backups.iter().filter(|old| **old <= limit).max().cloned()
             });
-            let replaced = name.obsolete_backups(existing_backups, &nodes, days);
-            for old in replaced
+            let obsolete = name.obsolete_backups(existing_backups, &nodes, days);
+            for old in obsolete
                 .iter()
                 .filter(|it| Some(*it) != last_verified.as_ref())
                 .map(|it| parent.join(it.file_name()))
@@ -188,6 +191,7 @@ fn verify_written_backup(
     disk_space::check(&config, scratch, saved.channels.iter().map(|it| it.vault_bytes).sum())?;
     let mut keys = Vec::from_iter(config.vault_key.fetch_external_key()?);
     keys.extend(config.secrets.source().fetch()?);
+    // Add the keys of the additional channels, which follow the channel `main`.
     for channel in &saved.channels[1..] {
         keys.extend(
             ChannelFiles::read(&config.channels.join(&channel.name))?

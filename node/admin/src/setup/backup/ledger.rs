@@ -110,6 +110,7 @@ pub fn extract_archive(
 
 fn belongs_in_archive(name: &str) -> bool {
     let parts: Vec<&str> = name.split('/').collect();
+    // Strip the prefix `channels/<name>`, if the path has it.
     let ([CHANNELS_DIRECTORY, _, relative_path @ ..] | relative_path) = parts.as_slice();
     matches!(relative_path, [GENESIS_FILE] | ["code", _] | ["data", archive::DIRECTORY, ..])
 }

@@ -13,7 +13,7 @@ pub(super) struct BackupName {
     /// `YYYYMMDDTHHMMSSZ`.
     stamp: String,
     node: NodeId,
-    /// A digest of the records and blocks that the backup lacks.
+    /// A digest of the records and blocks that the backup lacks; `None` for a complete backup.
     pub(super) missing_digest: Option<String>,
 }
 

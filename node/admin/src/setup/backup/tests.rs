@@ -271,10 +271,10 @@ fn a_prepared_node_keeps_its_tokens_and_needs_an_address_that_peers_can_dial() {
 #[test]
 fn an_archive_has_no_secrets_and_the_old_storage_id_is_never_reused() {
     let fixture = Fixture::new();
-    let plain = fixture.root.path().join("plain");
+    let without_ledger = fixture.root.path().join("plain");
     let archive = fixture.root.path().join("archive");
-    create(&fixture.old_dir, &plain, &[], false).unwrap();
-    let error = extract_archive(&plain, None, &archive).unwrap_err();
+    create(&fixture.old_dir, &without_ledger, &[], false).unwrap();
+    let error = extract_archive(&without_ledger, None, &archive).unwrap_err();
     assert!(format!("{error:#}").contains("--ledger") && !archive.exists());
 
     create(&fixture.old_dir, &fixture.file, &[], true).unwrap();

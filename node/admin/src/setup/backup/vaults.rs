@@ -115,6 +115,7 @@ impl ExtractedBackup {
             .with_context(|| format!("cannot create a temporary directory in {scratch_name}"))?;
         let destination = |name: &str| {
             let parts: Vec<&str> = name.split('/').collect();
+            // Strip the prefix `channels/NAME/`, if the path has one.
             let ([CHANNELS_DIRECTORY, _, relative_path @ ..] | relative_path) = parts.as_slice();
             let is_needed = match relative_path {
                 [GENESIS_FILE | NODE_FILE] | [VAULT_DIRECTORY, ..] | ["keys", "vault.key"] => true,
@@ -124,6 +125,7 @@ impl ExtractedBackup {
             is_needed.then_some(directory.path())
         };
         let description = match kind {
+            // A backup of format 1 has no vault, so only its description is needed.
             Kind::Format1 | Kind::Other => format1::unpack(file, None, |_| Ok(()))?,
             kind => {
                 archive::read(file, kind == Kind::Encrypted, identity, &destination, |_| Ok(()))

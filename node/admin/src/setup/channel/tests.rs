@@ -93,8 +93,8 @@ fn a_draft_of_format_1_keeps_its_format_and_its_key() {
     let network = development_network(root.path());
     let file = root.path().join("drugs.draft");
     let genesis = draft(&network).genesis;
-    let first = Format1Draft { version: 1, nodes_each: 1, genesis, lookup_key: [5; 32] };
-    fs::write(&file, cbor::encode(&first)).unwrap();
+    let old_draft = Format1Draft { version: 1, nodes_each: 1, genesis, lookup_key: [5; 32] };
+    fs::write(&file, cbor::encode(&old_draft)).unwrap();
     let join = |node: u64, options: JoinOptions| {
         Draft::read(&file).unwrap().join(&node_dir(&network, node), &options, &file).unwrap()
     };

@@ -287,8 +287,8 @@ fn derive_pseudonym(seed: &Hash, channel: &Hash) -> [u8; 16] {
 /// tables.
 fn check_name(name: &str) -> Result<(), AccountError> {
     let is_allowed = |byte: u8| byte.is_ascii_alphanumeric() || b"._-".contains(&byte);
-    let only_dots = name.bytes().all(|byte| byte == b'.');
-    if name.len() > MAX_NAME_BYTES || only_dots || !name.bytes().all(is_allowed) {
+    let is_empty_or_only_dots = name.bytes().all(|byte| byte == b'.');
+    if name.len() > MAX_NAME_BYTES || is_empty_or_only_dots || !name.bytes().all(is_allowed) {
         let rule = format!(
             "a name must have 1 to {MAX_NAME_BYTES} letters, digits, dots, hyphens and underscores"
         );

@@ -68,7 +68,8 @@ pub enum AccountError {
     /// A name or the roles are invalid.
     #[error("{0}")]
     Invalid(String),
-    /// The identity provider manages the account's credentials and roles.
+    /// The account uses single sign-on, so the identity provider manages its credentials and roles.
+    /// This is unrelated to the difference between local and shared accounts.
     #[error(
         "account {0:?} uses single sign-on: it has no password or tokens, and its groups set its roles"
     )]
@@ -346,21 +347,21 @@ impl Accounts {
         self.refuse_sso_account(name)?;
         password::check(name, &new_password)?;
         self.0.verify_password(name, old_password, source).await?;
-        let except = match &login.credential {
+        let kept_session = match &login.credential {
             Credential::Session { digest, .. } => Some(*digest),
             Credential::Token(_) => None,
         };
-        self.store_password(name, new_password, except).await
+        self.store_password(name, new_password, kept_session).await
     }
 
     async fn store_password(
         &self,
         name: &str,
         password: Zeroizing<String>,
-        except: Option<Hash>,
+        kept_session: Option<Hash>,
     ) -> Result<(), AccountError> {
         let hash = self.0.validate_and_hash_password(name, password).await?;
-        self.change_account(name, except, |account| {
+        self.change_account(name, kept_session, |account| {
             account.password = Some(hash);
             Ok(())
         })

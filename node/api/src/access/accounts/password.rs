@@ -77,6 +77,7 @@ pub(super) fn check(name: &str, password: &str) -> Result<(), AccountError> {
 /// Hashes and checks passwords on threads that may block, with limited concurrency.
 pub(super) struct Hasher {
     running: Arc<Semaphore>,
+    /// Limits the hashes that are queued or running. A hash keeps this permit while it runs.
     waiting: Arc<Semaphore>,
 }
 

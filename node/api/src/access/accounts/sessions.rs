@@ -13,8 +13,8 @@ use super::account::{new_token, token_digest};
 /// login ends the account's least recently used session.
 const MAX_PER_ACCOUNT: usize = 8;
 
-/// Maximum sessions of the node, a few hundred bytes each. At the limit, a new login ends the least
-/// recently used session.
+/// Maximum number of sessions at the node. Each takes a few hundred bytes. At the limit, a new
+/// login ends the least recently used session.
 const MAX_SESSIONS: usize = 10_000;
 
 /// The time limits of a session.

@@ -43,6 +43,7 @@ pub(super) struct Claim {
     pub(super) time_ms: u64,
 }
 
+/// The value of the key `account/<seed>`.
 #[derive(Serialize, Deserialize)]
 struct Header {
     name: String,
@@ -133,6 +134,7 @@ pub(super) fn combine(local: &[Account], values: &Values) -> AccountSet {
     let seeds = values.keys().filter_map(|key| key.strip_prefix("account/"));
     let mut candidates = Vec::from_iter(seeds.filter_map(|seed| read(values, seed)));
     candidates.extend_from_slice(local);
+    // Sort by precedence, highest first. The first valid account of each name wins.
     candidates.sort_by_key(|account| {
         let is_local = account.claim.is_none();
         let is_emergency = is_local && account.name == EMERGENCY_ACCOUNT;

@@ -12,7 +12,8 @@ use super::{
 use crate::clock::now_ms;
 
 impl Accounts {
-    /// Makes this node's version of an account the member's. Sharing it again has no effect.
+    /// Shares this node's version of an account with all nodes of the member. Sharing it again has
+    /// no effect.
     pub(crate) async fn share(&self, name: &str) -> Result<(), AccountError> {
         self.change_account(name, None, claim_name).await
     }
@@ -32,7 +33,7 @@ impl Accounts {
         })
     }
 
-    /// Returns the names of the local accounts, except the initial ones, which are local on purpose.
+    /// Returns the names of the local accounts, except the initial ones, which are local by design.
     pub(crate) fn unshared_names(&self) -> Vec<String> {
         let mut accounts = self.list();
         accounts.retain(|account| !account.is_shared() && !account.is_initial());
@@ -41,6 +42,7 @@ impl Accounts {
 
     /// Applies the changes that a sibling has made to the member store.
     pub(crate) fn reload(&self) -> Result<(), AccountError> {
+        // Every change, even an empty one, loads the accounts again.
         self.0.change(None, |_| Ok(()))
     }
 
@@ -57,6 +59,7 @@ impl Accounts {
     }
 }
 
+/// Marks an account as shared, so that it replaces the siblings' local accounts of the same name.
 fn claim_name(account: &mut Account) -> Result<(), AccountError> {
     if account.name == EMERGENCY_ACCOUNT {
         return Err(AccountError::Invalid(format!(

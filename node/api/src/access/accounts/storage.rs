@@ -79,6 +79,8 @@ impl Storage {
                     shared::write(values, account);
                 }
             }
+            // Keep the identity of each account that leaves the file, so that its past actions can
+            // still be attributed.
             for account in &self.local {
                 if after.get(&account.name).is_none_or(|it| it.is_shared()) {
                     shared::write_replaced(values, account);

@@ -279,13 +279,13 @@ mod tests {
 
     #[test]
     fn successful_logins_neither_extend_nor_shorten_the_delays_of_guesses() {
-        let admitted_guesses = |logins: usize| {
+        let admitted_guesses = |logins_per_second: usize| {
             let mut throttle = Throttle::default();
             let start = Instant::now();
             let mut accepted = Vec::new();
             for second in 0..3 * 3_600 {
                 let now = start + second * SECOND;
-                for _ in 0..logins {
+                for _ in 0..logins_per_second {
                     if throttle.begin("own", source(1), now).is_ok() {
                         throttle.record_success("own", source(1));
                     }

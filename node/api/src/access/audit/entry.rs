@@ -136,8 +136,8 @@ impl Head {
         Ok(entry)
     }
 
-    /// Returns the head after a line. Checks the line's own hash, but trusts its link to the
-    /// previous line.
+    /// Returns the head of a chain that ends with `line`. Checks the line's own hash, but trusts
+    /// its link to the previous line.
     pub(super) fn after(line: &[u8]) -> Result<Head, &'static str> {
         let mut head = Head::before(line)?;
         head.verify_next(line)?;

@@ -105,6 +105,7 @@ impl Gap {
         let mut gaps = Vec::new();
         for first_seq in list_file_seqs(directory)? {
             let file = File::open(directory.join(file_name(first_seq)))?;
+            // A gap is always recorded in a file's first line, so read only that line.
             let mut line = Vec::new();
             BufReader::new(file.take(MAX_LINE_BYTES as u64)).read_until(b'\n', &mut line)?;
             gaps.extend(serde_json::from_slice(&line).ok().as_ref().and_then(Gap::from_entry));

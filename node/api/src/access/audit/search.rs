@@ -131,8 +131,8 @@ impl Search {
                 for line in window.split_inclusive(|byte| *byte == b'\n').rev() {
                     // The window may start in the middle of its first line. Leave that line to the
                     // next window, which contains all of it.
-                    let is_first = cursor.offset == start + line.len() as u64;
-                    if is_first && start > 0 && line.len() < window.len() {
+                    let starts_window = cursor.offset == start + line.len() as u64;
+                    if starts_window && start > 0 && line.len() < window.len() {
                         break;
                     }
                     if entries.len() >= self.limit || scanned_lines >= MAX_SCANNED_LINES {

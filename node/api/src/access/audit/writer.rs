@@ -395,8 +395,9 @@ mod tests {
     fn a_missing_trail_is_flagged_only_if_the_node_has_run_before() {
         for has_run_before in [false, true] {
             let root = tempfile::tempdir().unwrap();
-            for has_run_now in [has_run_before, true] {
-                let (trail, _) = Trail::open(&root.path().join("audit"), has_run_now).unwrap();
+            for has_run_before_this_start in [has_run_before, true] {
+                let (trail, _) =
+                    Trail::open(&root.path().join("audit"), has_run_before_this_start).unwrap();
                 assert_eq!(
                     (trail.has_recently_restarted_chain(), trail.first_seq()),
                     (has_run_before, 1)

@@ -19,6 +19,7 @@ pub(super) const MAX_AUTHENTICATION_AGE: Duration = Duration::from_secs(60);
 pub(super) struct Attempt {
     pub(super) state: CsrfToken,
     pub(super) nonce: Nonce,
+    /// The PKCE code verifier.
     verifier: String,
     began_ms: u64,
 }

@@ -64,8 +64,9 @@ const NEEDED_FIELDS: [&str; 13] = [
     "error",
 ];
 
-/// The HTTP client that `openidconnect` uses for one exchange. It strips all response fields except
-/// [`NEEDED_FIELDS`], so that an unexpected type in another field cannot break parsing.
+/// The HTTP client that `openidconnect` uses for one exchange with the identity provider. It strips
+/// all response fields except [`NEEDED_FIELDS`], so that an unexpected type in another field cannot
+/// break parsing.
 pub(super) struct FilteringClient {
     http: Http,
     /// The unverified ID token of the response.

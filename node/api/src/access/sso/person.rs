@@ -1,4 +1,5 @@
-//! Derives an account name, roles and a pseudonym seed from verified claims.
+//! Derives an account name, roles and a pseudonym seed from verified OpenID Connect *claims*: the
+//! attributes that the identity provider states about a person.
 
 use std::collections::BTreeSet;
 

@@ -155,14 +155,19 @@ impl Provider {
     }
 
     fn client(&self, metadata: &CoreProviderMetadata) -> Client {
-        let post_only = metadata.token_endpoint_auth_methods_supported().is_some_and(|methods| {
-            methods.contains(&CoreClientAuthMethod::ClientSecretPost)
-                && !methods.contains(&CoreClientAuthMethod::ClientSecretBasic)
-        });
+        let needs_secret_in_body =
+            metadata.token_endpoint_auth_methods_supported().is_some_and(|methods| {
+                methods.contains(&CoreClientAuthMethod::ClientSecretPost)
+                    && !methods.contains(&CoreClientAuthMethod::ClientSecretBasic)
+            });
         let client_id = self.client_id.clone();
         let secret = self.secret.clone();
         Client::from_provider_metadata(metadata.clone(), client_id, secret)
-            .set_auth_type(if post_only { AuthType::RequestBody } else { AuthType::BasicAuth })
+            .set_auth_type(if needs_secret_in_body {
+                AuthType::RequestBody
+            } else {
+                AuthType::BasicAuth
+            })
             .set_redirect_uri(self.redirect.clone())
     }
 

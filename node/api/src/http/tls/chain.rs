@@ -66,7 +66,7 @@ impl Fields<'_> {
         })
     }
 
-    fn is_root(&self) -> bool {
+    fn is_self_issued(&self) -> bool {
         self.issuer == self.subject
     }
 }
@@ -96,9 +96,9 @@ pub(super) fn defects(
         // Skip the root CA's certificate, which may be in the X.509 version 1 format: clients use
         // their own copy of it.
         let fields =
-            Fields::parse(certificate).ok().filter(|fields| index == 0 || !fields.is_root());
+            Fields::parse(certificate).ok().filter(|fields| index == 0 || !fields.is_self_issued());
         let Some(fields) = fields else { continue };
-        needs_issuer |= index == 0 && chain.len() > 1 && !fields.is_root();
+        needs_issuer |= index == 0 && chain.len() > 1 && !fields.is_self_issued();
         if fields.not_after.unix_duration() < now {
             report(Defect::Dates, index, &format!("expired at {}", fields.not_after));
         }
@@ -158,6 +158,7 @@ pub(super) fn defects(
 pub(super) fn drops_intermediate(old: &[CertificateDer<'_>], new: &[CertificateDer<'_>]) -> bool {
     let [leaf] = new else { return false };
     let mut issuers = old.iter().skip(1).filter_map(|it| Fields::parse(it).ok());
-    Fields::parse(leaf)
-        .is_ok_and(|leaf| issuers.any(|issuer| !issuer.is_root() && issuer.subject == leaf.issuer))
+    Fields::parse(leaf).is_ok_and(|leaf| {
+        issuers.any(|issuer| !issuer.is_self_issued() && issuer.subject == leaf.issuer)
+    })
 }

@@ -267,9 +267,9 @@ impl Contents {
             defects.insert(Defect::Chain, bad_certificate(damaged));
             parse(&self.certificate).map_err(|_| bad_certificate(damaged))
         })?;
-        let leaf =
+        let server_certificate =
             chain.first().ok_or_else(|| bad_certificate("it contains no PEM certificate"))?;
-        let expiry = Fields::parse(leaf)
+        let expiry = Fields::parse(server_certificate)
             .map(|it| it.not_after.unix_duration())
             .map_err(|_| bad_certificate("the first certificate is not X.509 version 3"))?;
 
@@ -307,8 +307,8 @@ impl Contents {
         defects.extend(
             chain_defects.into_iter().map(|(defect, cause)| (defect, bad_certificate(&cause))),
         );
-        // Check only the permissions for other users. Group access is allowed, because Debian uses
-        // it for the `ssl-cert` group.
+        // The key must not be world-readable or world-writable. Group access is allowed, because
+        // Debian uses it for the `ssl-cert` group.
         let metadata = files.key.metadata().map_err(|error| TlsError::new(&files.key, error))?;
         if metadata.permissions().mode() & 0o006 != 0 {
             defects.insert(

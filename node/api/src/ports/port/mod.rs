@@ -120,7 +120,7 @@ pub trait NodePort: crate::ProofPort + Send + Sync + 'static {
     /// The encoded genesis of the channel.
     fn genesis(&self) -> Vec<u8>;
 
-    /// The channel's members by id.
+    /// Returns the channel's members, sorted by id.
     fn members(&self) -> PortFuture<'_, Vec<Member>>;
 
     /// Returns the channel's removed members, by id.
@@ -155,7 +155,7 @@ pub trait NodePort: crate::ProofPort + Send + Sync + 'static {
     /// Returns the channel's nodes by id, with their status as this node sees it.
     fn nodes(&self) -> PortFuture<'_, Vec<NodeView>>;
 
-    /// The active contracts by name.
+    /// Returns the active contracts, sorted by name.
     fn contracts(&self) -> PortFuture<'_, Vec<ContractEntry>>;
 
     /// Returns this node's current status.
@@ -189,7 +189,7 @@ pub trait NodePort: crate::ProofPort + Send + Sync + 'static {
     /// cheap.
     fn cut_off(&self) -> Option<CutOff>;
 
-    /// Whether the node can serve.
+    /// Returns the conditions that decide whether the node can serve requests.
     fn health(&self) -> Health;
 
     /// Returns the counts on which load shedding is based. Called for each write request, so it

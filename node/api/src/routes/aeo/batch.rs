@@ -91,9 +91,9 @@ pub(crate) async fn run(
     }
     // A repeated request continues despite invalid rows, because a row that its first attempt
     // applied may no longer pass the checks.
-    let has_invalid_rows = rows.iter().any(Result::is_err) && !is_repetition();
+    let fails_strict_mode = rows.iter().any(Result::is_err) && !is_repetition();
     let results =
-        if form.mode == BatchMode::Check || (form.mode == BatchMode::Strict && has_invalid_rows) {
+        if form.mode == BatchMode::Check || (form.mode == BatchMode::Strict && fails_strict_mode) {
             rows.into_iter().map(|row| unsubmitted_row_result(row, form.mode)).collect()
         } else {
             let submissions = submit(&*node, officer, rows, Reply::Custom).await;

@@ -196,19 +196,19 @@ pub(crate) async fn benefit(
     audit.record(names.extend_audit_params(audit_params), lookup.height, result_count)?;
     let names = lookup.report_name_reads(&state, &caller, names, discloses_names).await?;
     if let Some(format) = params.proof {
-        let company = if tag_matches.is_empty() {
+        let proof_operator = if tag_matches.is_empty() {
             &operator
         } else {
             choose_proof_identifier(&lookup, &query, mra, &answer)?
         };
         let parties = mra.map_or(&[][..], |it| &it.terms.parties);
-        let claims = proof::benefit_claims(&*node, company.tag, &query.mra, parties)?;
+        let claims = proof::benefit_claims(&*node, proof_operator.tag, &query.mra, parties)?;
         let details =
-            names.disclose(&state, keys.iter().map(|it| (it, &*company.identifier))).await?;
+            names.disclose(&state, keys.iter().map(|it| (it, &*proof_operator.identifier))).await?;
         let BenefitQuery { mra, member: party, partner: issuer, role, aeo_type, as_of, .. } = query;
         let name = format!("benefit-{mra}");
         let subject = Subject::Benefit {
-            operator: to_proof_operator(company),
+            operator: to_proof_operator(proof_operator),
             party,
             issuer,
             mra,
@@ -223,7 +223,7 @@ pub(crate) async fn benefit(
         )
         .await;
     }
-    let left_ms = |member| removals.removed_ms(member, as_of.times().recorded_ms);
+    let removal_time_ms = |member| removals.removed_ms(member, as_of.times().recorded_ms);
     let tags = issuer_authorizations.map(|it| it.authorization.operator);
     let withholding_for = |authorization| {
         withholdings::in_force(
@@ -241,8 +241,8 @@ pub(crate) async fn benefit(
         reason: answer.reason_name().into(),
         explanation: aeo::benefit::explain_with(&query, &answer, removals),
         since_ms: answer.since_ms,
-        issuer_left_ms: left_ms(&query.partner),
-        party_left_ms: left_ms(&query.member),
+        issuer_left_ms: removal_time_ms(&query.partner),
+        party_left_ms: removal_time_ms(&query.member),
         head_office: lookup.head_office.clone(),
         as_of,
         authorization: answer.authorization.map(|it| StandingAnswer::new(it, removals, as_of)),

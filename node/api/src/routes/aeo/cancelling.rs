@@ -56,6 +56,7 @@ pub(crate) async fn cancel(
 }
 
 impl CancelScheduledForm {
+    /// Validates the request against the authorization's history, and builds the cancelling call.
     async fn read(self, node: &dyn NodePort) -> Result<OfficerCall, ApiError> {
         let number = fields::parse_number(&self.number)?;
         let operator =

@@ -15,8 +15,9 @@ use precinto_protocol::{
 use super::versions::History;
 use crate::{codes, error::ApiError, ports::port::NodePort};
 
-/// Sets the consent in `args` to the value that changes it at no time. Returns the version of the
-/// authorization, or 0 if it is unknown: an earlier row of the same batch may grant it.
+/// Sets the consent in `args` so that the amendment leaves the holder's consent unchanged at all
+/// effective times. Returns the version of the authorization, or 0 if the authorization does not
+/// exist yet: an earlier row of the same batch may grant it.
 pub(super) async fn fill_in_stored_consent(
     node: &dyn NodePort,
     args: &mut Amend,
@@ -61,8 +62,9 @@ pub(crate) async fn encode_with_stored_consent(
     let (mut args, guard): Guarded<Amend> =
         cbor::decode(encoded_args).map_err(|error| ApiError::undecodable("an amendment", error))?;
     let version = fill_in_stored_consent(node, &mut args, &guard).await?;
-    // The contract refuses an older version itself. A newer one could exist by then, with a consent
-    // that this node has not read.
+    // If `follows` is older than `version`, the contract refuses the call. Refuse a newer `follows`
+    // here: that version could exist when the call executes, with a consent that this node has not
+    // read.
     if guard.follows.is_some_and(|expected| expected as usize > version) {
         guard.check_version(version).map_err(|detail| ApiError::new(codes::NOT_NEWEST, detail))?;
     }

@@ -74,22 +74,22 @@ pub(crate) async fn eligibility(
     let as_of = times::parse_date_params(params.date.as_deref(), params.known.as_deref())?;
     let audit_params = json!({ "member": member, "number": number });
     let query = NumberQuery { member, number, as_of };
-    let (standing, read_at) = find_by_number(&*node, query, params.consistency).await?;
+    let (with_status, read_at) = find_by_number(&*node, query, params.consistency).await?;
     // All further queries use the same two times, whatever the ledger records meanwhile.
     let as_of = as_of.unwrap_or_else(|| read_at.current_times());
     let as_of = aeo::AsOf { recorded_ms: as_of.recorded_ms.min(read_at.time_ms), ..as_of };
     let party = node.member();
-    let issuer = &standing.authorization.member;
+    let issuer = &with_status.authorization.member;
     let Snapshot { register, removals, .. } =
         state.extender.snapshot(NameRequirement::Unneeded).await?;
     let inquiry = Inquiry::new(party.clone(), as_of);
-    let verdict = inquiry.verdict(std::slice::from_ref(&standing), register.mras(), &removals);
+    let verdict = inquiry.verdict(std::slice::from_ref(&with_status), register.mras(), &removals);
     let mut arrangements = verdict.map(|it| it.arrangements).unwrap_or_default();
     arrangements.sort_by(|one, other| one.query.mra.cmp(&other.query.mra));
     let arrangements = arrangements.into_iter().map(arrangement_eligibility).collect();
     audit.record(audit_params, read_at.height, 1)?;
     let issuer_left_ms = removals.removed_ms(issuer, as_of.recorded_ms);
-    let withheld = withholdings::in_force(&removals, &standing, &[], [], &party, as_of);
+    let withheld = withholdings::in_force(&removals, &with_status, &[], [], &party, as_of);
     Ok(Json(EligibilityAnswer {
         arrangements,
         withheld,

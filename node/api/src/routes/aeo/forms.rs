@@ -161,6 +161,7 @@ impl AmendForm {
         let operator = specified_operator(node, self.scheme, self.identifier)?;
         let number = fields::parse_number(&self.number)?;
         let effective_ms = times::parse_effective_ms(self.effective.as_ref())?;
+        // An omitted `consent` keeps its stored value, whether that is true or false.
         let keeps_consent = self.consent.is_none();
         let (operator, identifier) = match operator {
             Some(operator) => {

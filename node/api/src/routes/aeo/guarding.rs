@@ -34,8 +34,8 @@ pub(super) fn guard_for_version(version: Option<u32>) -> Guard {
     guard
 }
 
-/// Builds the contract call for an amendment. With `needs_version`, the call has a guard even if
-/// that is empty, so that the node can write the version into it.
+/// Builds the contract call for an amendment. With `needs_version`, the call includes even an empty
+/// guard, so that the node can later write the authorization's version into that guard.
 pub(super) async fn amendment_call(
     node: &dyn NodePort,
     args: Amend,
@@ -101,6 +101,7 @@ pub(super) async fn status_change_call(
         let mut statuses: Vec<_> =
             indexes.filter_map(|index| history.moments[index].status).collect();
         statuses.dedup();
+        // `statuses` has the status in force at `from_ms`, followed by the scheduled ones.
         use AeoStatus::{Suspended, Valid};
         if matches!(
             (action, &statuses[..]),

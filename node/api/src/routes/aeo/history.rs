@@ -157,8 +157,8 @@ pub(crate) async fn of_number(
     ApiQuery(params): ApiQuery<NumberHistoryParams>,
 ) -> Result<Json<HistoryAnswer>, ApiError> {
     let query = NumberQuery { member, number, as_of: None };
-    let (standing, _) = find_by_number(&*node, query.clone(), params.consistency).await?;
-    let operator = standing.authorization.operator;
+    let (with_status, _) = find_by_number(&*node, query.clone(), params.consistency).await?;
+    let operator = with_status.authorization.operator;
     let answer = read_history_page(&*node, operator, (query.member, query.number), params).await?;
     answer.audit_and_respond(audit, &operator)
 }

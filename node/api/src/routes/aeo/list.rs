@@ -254,12 +254,12 @@ impl ListCursor {
                 );
                 return Err(ApiError::parameter("ends_within_days", rule));
             }
-            let today = match as_of {
+            let effective_date = match as_of {
                 Some(as_of) => Date::of_ms(as_of.effective_ms),
                 None => Date::of_ms(AsOf::newest(node).await?.now_ms()),
             };
-            ends_from = Some(today);
-            filter.ends_by = Some(Date(today.0.saturating_add(days)));
+            ends_from = Some(effective_date);
+            filter.ends_by = Some(Date(effective_date.0.saturating_add(days)));
         }
         let params_digest = params.digest().unwrap_or_default();
         let issuer_left = (params.standing.as_deref() == Some(ISSUER_LEFT)).then_some(true);
@@ -313,6 +313,8 @@ impl ListCursor {
         self.issuer_left.map(|_| ISSUER_LEFT).or(self.filter.standing.map(|it| it.name()))
     }
 
+    /// Applies the conditions that the contract cannot check: `ends_from`, and the status after the
+    /// removal of issuers.
     fn matches_filter(
         &self,
         standing: &StandingAuthorization,

@@ -193,8 +193,8 @@ pub(crate) async fn find(
     }
     let authorizations = result.operators.iter().flat_map(|it| &it.authorizations);
     let keys: Vec<_> = authorizations.map(|it| issuer_and_number(&it.authorization)).collect();
-    let needs_names = params.has_names() || lookup.is_private();
-    let names = Names::read(&state, &caller, needs_names, keys.clone()).await;
+    let reads_private_records = params.has_names() || lookup.is_private();
+    let names = Names::read(&state, &caller, reads_private_records, keys.clone()).await;
     let is_valid = |candidate: &&TagMatch| {
         candidate.authorizations.iter().any(|it| it.standing == Standing::Valid)
     };
@@ -205,7 +205,7 @@ pub(crate) async fn find(
     if let Some(format) = params.proof {
         let company = best_match.map_or(Some(&operator), |it| it.operator.as_ref());
         let company = company.ok_or_else(not_on_ledger_error)?;
-        let name = format!("{}-{}", company.scheme, company.identifier);
+        let file_stem = format!("{}-{}", company.scheme, company.identifier);
         let operators = result.operators.iter().map(|it| it.operator);
         let claims = proof::identifier_claims(company.tag, operators);
         let subject =
@@ -215,7 +215,7 @@ pub(crate) async fn find(
         return proof::query_proof_response(
             &*node,
             (format, recipient),
-            &name,
+            &file_stem,
             ProofRequest { subject, as_of, claims, details },
         )
         .await;
@@ -363,12 +363,12 @@ async fn prove_number(
     details: Vec<(ProofOf, Disclosure)>,
 ) -> Result<Response, ApiError> {
     let claims = vec![proof::authorization_claim(operator, &issuer, &number)];
-    let name = format!("{issuer}-{number}");
+    let file_stem = format!("{issuer}-{number}");
     let subject = Subject::Authorization { issuer, number };
     proof::query_proof_response(
         node,
         format,
-        &name,
+        &file_stem,
         ProofRequest { subject, as_of, claims, details },
     )
     .await

@@ -44,7 +44,8 @@ pub(in crate::routes) struct History {
 }
 
 impl History {
-    /// Reads the history from the node's state. The contract limits a history to two pages.
+    /// Reads the history from the node's state. The contract limits the length of a history, so it
+    /// fits in two pages of the query.
     pub(in crate::routes) async fn read(
         node: &dyn NodePort,
         operator: Hash,

@@ -44,7 +44,8 @@ pub(super) fn validate(reason: Option<&str>) -> Result<Option<&str>, ApiError> {
     Ok(Some(reason))
 }
 
-/// Returns the arguments of an activation with a reason.
+/// Encodes the arguments of the contract call that activates a model: its id and the encrypted
+/// reason.
 pub(super) async fn encode_args_with_reason(
     node: &dyn NodePort,
     records_port: &dyn RecordsPort,

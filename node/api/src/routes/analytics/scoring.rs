@@ -24,6 +24,7 @@ use crate::{
 
 const DEFAULT_REASONS: usize = 3;
 const MAX_REASONS: usize = 20;
+/// Default fraction of the declarations that are selected for a random control.
 const DEFAULT_RANDOM_SHARE: f64 = 0.05;
 
 /// Options of scoring.

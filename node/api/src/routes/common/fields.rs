@@ -32,7 +32,7 @@ impl FieldError {
         FieldError { name, rule: rule.into(), cause: None }
     }
 
-    /// Sets the cause.
+    /// Adds the stable code by which clients can recognize the kind of mistake.
     pub(in crate::routes) fn because(self, cause: Cause) -> FieldError {
         FieldError { cause: Some(cause), ..self }
     }
@@ -91,15 +91,15 @@ pub(in crate::routes) fn parse_optional_enum<T: FromStr<Err = UnknownName>>(
 /// order.
 pub(in crate::routes) fn parse_enum_set<T: FromStr<Err = UnknownName> + Ord>(
     name: &'static str,
-    names: &[String],
+    texts: &[String],
 ) -> Result<Vec<T>, FieldError> {
-    if names.is_empty() {
+    if texts.is_empty() {
         return Err(
             FieldError::new(name, "at least one value is required").because(Cause::Required)
         );
     }
     let set =
-        names.iter().map(|text| parse_enum(name, text)).collect::<Result<BTreeSet<T>, _>>()?;
+        texts.iter().map(|text| parse_enum(name, text)).collect::<Result<BTreeSet<T>, _>>()?;
     Ok(set.into_iter().collect())
 }
 

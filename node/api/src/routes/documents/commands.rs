@@ -28,7 +28,7 @@ use crate::{
     },
 };
 
-const ROLE: Role = Role::Officer;
+const REQUIRED_ROLE: Role = Role::Officer;
 
 /// A document to issue.
 #[derive(Deserialize, ToSchema)]
@@ -79,7 +79,7 @@ pub(crate) async fn issue(
     ApiQuery(wait): ApiQuery<WaitParams>,
     ApiJson(form): ApiJson<IssueForm>,
 ) -> CommandResult {
-    let officer = caller.acting_as(ROLE, &node.channel())?;
+    let officer = caller.acting_as(REQUIRED_ROLE, &node.channel())?;
     let issue = Issue {
         digest: hash("document", &form.document)?,
         kind: parse_enum::<DocumentKind>("kind", &form.kind)?,
@@ -126,7 +126,7 @@ pub(crate) async fn revoke(
     ApiQuery(wait): ApiQuery<WaitParams>,
     ApiJson(form): ApiJson<RevokeForm>,
 ) -> CommandResult {
-    let officer = caller.acting_as(ROLE, &node.channel())?;
+    let officer = caller.acting_as(REQUIRED_ROLE, &node.channel())?;
     let reason = parse_enum::<RevokeReason>("reason", &form.reason)?;
     let revoke = Revoke { document: parse_document_digest(&document)?, reason };
     submit_and_wait(&*node, officer, &wait, call("revoke", &revoke)).await
@@ -163,7 +163,7 @@ pub(crate) async fn transfer(
     ApiQuery(wait): ApiQuery<WaitParams>,
     ApiJson(form): ApiJson<TransferForm>,
 ) -> CommandResult {
-    let officer = caller.acting_as(ROLE, &node.channel())?;
+    let officer = caller.acting_as(REQUIRED_ROLE, &node.channel())?;
     let document = parse_document_digest(&document)?;
     let number = form.number;
     let signature = parse_hex_bytes("signature", &form.signature)?;
@@ -226,7 +226,7 @@ pub(crate) async fn record_movement(
     ApiQuery(wait): ApiQuery<WaitParams>,
     ApiJson(form): ApiJson<MovementForm>,
 ) -> CommandResult {
-    let officer = caller.acting_as(ROLE, &node.channel())?;
+    let officer = caller.acting_as(REQUIRED_ROLE, &node.channel())?;
     let goods = form.goods.iter().map(|it| ItemQuantity { item: it.item, pieces: it.pieces });
     let movement = Move {
         carnet: parse_document_digest(&document)?,
@@ -271,7 +271,7 @@ pub(crate) async fn cancel_movement(
     ApiQuery(wait): ApiQuery<WaitParams>,
     ApiJson(form): ApiJson<CancelMovementForm>,
 ) -> CommandResult {
-    let officer = caller.acting_as(ROLE, &node.channel())?;
+    let officer = caller.acting_as(REQUIRED_ROLE, &node.channel())?;
     let cancel = CancelMovement::new(parse_document_digest(&document)?, form.number);
     require_movement_notes_support(&*node, cancel.carnet, "cancel a movement").await?;
     submit_and_wait(&*node, officer, &wait, call("cancel-movement", &cancel)).await

@@ -224,8 +224,8 @@ async fn read_view(
             .map_err(|error| ApiError::undecodable("the history of a document", error))
     };
     let view = document_at(at_ms.unwrap_or(as_of.now_ms()))?.zip(document_at(as_of.now_ms())?).map(
-        |(at_requested_time, now)| {
-            let status = now.document.status;
+        |(at_requested_time, at_present)| {
+            let status = at_present.document.status;
             let later_status = (status != at_requested_time.document.status).then(|| status.name());
             DocumentView {
                 later_status,
@@ -266,6 +266,7 @@ pub(super) fn document_view(
     let Document { digest, kind, issuer, issued_ms, issue, valid_from, valid_until, .. } =
         answer.document;
     let title = answer.document.title.map(|title| TitleView {
+        // `ISSUER` is the placeholder key of a title that the issuer holds.
         holder: (title.holder != ISSUER).then(|| hex::encode(title.holder)),
         number: title.number,
         since_ms: title.since_ms,

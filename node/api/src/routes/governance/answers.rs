@@ -332,7 +332,8 @@ fn installation_progress(proposal: &Proposal, configuration: &Configuration) -> 
             time_ms: report.map(|it| it.time_ms),
         }
     };
-    let nodes = configuration.active_nodes().filter(|it| Some(&it.member) != proposal.removes());
+    let member_to_remove = proposal.removes();
+    let nodes = configuration.active_nodes().filter(|it| Some(&it.member) != member_to_remove);
     let (installed, needed) = proposal.installed_members(&configuration);
     ProposalInstalls { installed, needed, nodes: nodes.map(node_status).collect() }
 }

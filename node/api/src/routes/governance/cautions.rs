@@ -23,8 +23,8 @@ const STAYS_IN_CHANNEL: &str = "stays-in-channel";
 /// The facts outside the channel's ledger that this node uses to assess a change.
 pub(super) struct NodeContext {
     pub(super) nodes: Vec<NodeView>,
-    /// The node's additional channels; empty unless this is the context of `main`. A node that is
-    /// retired in `main` stops serving these channels too.
+    /// The node's additional channels, by name; empty unless the change is for the channel `main`.
+    /// A node that is retired in `main` stops serving these channels too.
     channels: Vec<(String, Configuration)>,
     /// For each member that a pending proposal removes, the number of its records at this node.
     copy_counts: BTreeMap<MemberId, u64>,
@@ -151,8 +151,8 @@ impl NodeContext {
     ) -> impl Iterator<Item = &(String, Configuration)> {
         let has_quorum = |channel: &Configuration, main: &Configuration| {
             let voters = &channel.membership.voters;
-            let is_running = |id: &&u64| main.node(**id).is_none_or(|it| it.is_active());
-            2 * voters.iter().filter(is_running).count() > voters.len()
+            let is_not_retired = |id: &&u64| main.node(**id).is_none_or(|it| it.is_active());
+            2 * voters.iter().filter(is_not_retired).count() > voters.len()
         };
         self.channels
             .iter()

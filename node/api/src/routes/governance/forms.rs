@@ -13,7 +13,7 @@ use utoipa::ToSchema;
 use super::decode_field;
 use crate::error::ApiError;
 
-const DEFAULT_EXPIRY_MS: u64 = 30 * DAY_MS;
+const DEFAULT_LIFETIME_MS: u64 = 30 * DAY_MS;
 
 /// A proposal to change the channel.
 #[derive(Deserialize, ToSchema)]
@@ -117,7 +117,7 @@ impl GovernanceProposalForm {
         Ok(Propose {
             actions: actions.collect::<Result<_, _>>()?,
             reason: self.reason,
-            expires_ms: self.expires_ms.unwrap_or(now_ms + DEFAULT_EXPIRY_MS),
+            expires_ms: self.expires_ms.unwrap_or(now_ms + DEFAULT_LIFETIME_MS),
             not_before_ms: self.not_before_ms.unwrap_or(0),
             not_before_height: self.not_before_height.unwrap_or(0),
         })
@@ -161,6 +161,7 @@ impl ActionForm {
             }
             ActionForm::ActivateProtocol { version } => Action::ActivateProtocol(version),
             ActionForm::CancelProposal { proposal } => {
+                // The contract fills in `quorums` from the proposal that is cancelled.
                 Action::CancelProposal { proposal, quorums: Vec::new() }
             }
         })

@@ -208,8 +208,8 @@ pub(crate) async fn vote(
     let admin = caller.acting_as(Role::Admin, &app.node.channel())?;
     require_enabled(&app.governance.state().await?.configuration)?;
     let (proposal, state) = find_proposal(&app, id).await?;
-    let has_voted = is_repetition() || proposal.ballot(&app.node.member()).is_some();
-    if form.approve && !form.force && !has_voted {
+    let is_repeated_ballot = is_repetition() || proposal.ballot(&app.node.member()).is_some();
+    if form.approve && !form.force && !is_repeated_ballot {
         preflight::check(&app, &proposal, &state).await?;
     }
     let args = cbor::encode(&Vote { proposal: id, approve: form.approve });

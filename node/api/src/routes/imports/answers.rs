@@ -1,4 +1,4 @@
-//! The response of a preview, and the bound on its size.
+//! The response to the preview of an import, and the limit on that response's size.
 
 use std::collections::BTreeMap;
 

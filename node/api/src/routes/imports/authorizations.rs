@@ -47,6 +47,7 @@ pub(super) fn read(
     let mut answer = survey.into_preview(&list.head);
     answer.total_rows = (list.rows.len() + list.invalid_row_count()) as u64;
     answer.set_fields(fields, list.columns);
+    // `unread` holds the headings of the columns that are not read.
     answer.unread = list.unread;
     answer.sender = list.sender;
     answer.partial = list.is_partial;

@@ -44,6 +44,7 @@ pub(super) fn read(
     output: &mut Output,
 ) -> Result<ImportPreviewAnswer, ApiError> {
     let Mapping { encoding, separator, sheet, .. } = mapping.clone();
+    // Refuse a mapping that sets any option besides these three.
     if json!(mapping) != json!(Mapping { encoding, separator, sheet, ..Mapping::default() }) {
         let rule = "of entries may have only `sheet`, `encoding` and `separator`";
         return Err(ApiError::field("mapping", rule));

@@ -157,7 +157,8 @@ impl Kind {
         }
     }
 
-    /// Returns the kind of draft, if this kind of import has drafts.
+    /// Returns the kind of mapping that the node can draft (suggest) for this kind of import, if
+    /// any.
     fn draft_kind(self) -> Option<DraftKind> {
         match self {
             Kind::Authorizations => Some(DraftKind::Authorizations),
@@ -176,7 +177,8 @@ impl Kind {
         }
     }
 
-    /// Returns the roles that are responsible for this kind of import.
+    /// Returns the roles that are responsible for this kind of import. `check_role` does not use
+    /// this list for declarations and entries.
     fn responsible_roles(self) -> &'static [Role] {
         match self {
             Kind::Authorizations => &[Role::Officer],

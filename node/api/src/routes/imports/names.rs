@@ -24,7 +24,7 @@ use crate::{
 
 const AEO: RecordType = RecordType::Aeo;
 
-/// The state of the member's `aeo` records.
+/// Plans how to store the company names of an import file in the member's `aeo` records.
 pub(super) struct Names<'a> {
     records_port: &'a dyn RecordsPort,
     member: String,

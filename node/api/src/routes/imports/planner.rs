@@ -212,6 +212,8 @@ impl Planner<'_> {
     /// batch route or the contract would refuse that request.
     async fn simulate(&self, plans: &[PlanResult]) -> Result<Vec<Option<ApiError>>, ApiError> {
         let mut calls = Vec::new();
+        // For each plan: `None` without a request, `Err` for an invalid request, and `Ok` if its
+        // call was added to `calls`.
         let mut results = Vec::with_capacity(plans.len());
         for plan_result in plans {
             results.push(match plan_result.as_ref().ok().and_then(Plan::first_request) {
@@ -241,7 +243,8 @@ impl Planner<'_> {
         self.proposed_numbers.clear();
         let mut query =
             PendingQuery { member: self.node.member(), after: Vec::new(), limit: MAX_PAGE };
-        // Proposals are read only if the import applies statuses. The loop ends at the last page.
+        // The condition never changes: it skips the loop unless the import applies statuses. The
+        // `break` ends the loop at the last page.
         while self.options.status_reason.is_some() {
             let (page, as_of): (PendingPage, _) =
                 query_aeo(self.node, "pending", &query, ConsistencyParam::Local).await?;

@@ -144,6 +144,7 @@ impl Checker {
         self.batch_bytes = 0;
         let now = now_rfc3339();
         let record_type = self.record_type;
+        // The entry time and the author to fill in where a control result omits them.
         let completion = Some((now.as_str(), PLACEHOLDER_PSEUDONYM));
         let submissions = batch
             .iter()

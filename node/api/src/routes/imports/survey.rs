@@ -16,6 +16,7 @@ pub(super) const MAX_SAMPLE_CHARS: usize = 60;
 
 /// The outline of a file. It is available even if the columns do not match the import's fields.
 pub(super) struct Survey {
+    /// The table's headings and format, not its first rows.
     pub(super) head: Head,
     samples: Vec<Vec<String>>,
     row_count: u64,
@@ -58,7 +59,8 @@ impl Survey {
         Ok(())
     }
 
-    /// Returns a preview without rows, for the headings that the import found.
+    /// Returns a preview without rows. `head` has the headings that the import found. The sample
+    /// values are included only if this survey found the same headings.
     pub(super) fn into_preview(self, head: &Head) -> ImportPreviewAnswer {
         let mut answer = ImportPreviewAnswer::new(head);
         answer.total_rows = self.row_count;

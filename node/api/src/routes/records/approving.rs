@@ -224,6 +224,7 @@ pub(crate) async fn decline(
         let author = caller.acting_as_one_of(author_roles(record_type), &node.channel())?;
         let proposed_by = find_proposer(&*records_port, record_type, proposal_ref).await?;
         if proposed_by.is_some_and(|proposed_by| proposed_by.pseudonym != author.pseudonym) {
+            // This always fails here, with the usual error for a missing role.
             caller.require(Role::Supervisor)?;
         }
     }

@@ -216,9 +216,9 @@ pub(crate) async fn file(
     if follows.len() != form.records.len() {
         return Err(ApiError::field("follows", "must have one entry for each document"));
     }
-    let completion = params.complete.then_some((now.as_str(), pseudonym.as_str()));
+    let time_and_author_defaults = params.complete.then_some((now.as_str(), pseudonym.as_str()));
     let submission = |index: usize, follows| {
-        Submission::new(record_type, form.records[index].get(), completion, follows)
+        Submission::new(record_type, form.records[index].get(), time_and_author_defaults, follows)
     };
     let documents: Vec<_> =
         follows.iter().enumerate().map(|(index, version)| submission(index, *version)).collect();
@@ -236,8 +236,8 @@ pub(crate) async fn file(
         }
         check_results.into_iter().map(FilingAnswer::from_check).collect()
     } else {
-        for card in form.records.iter().filter(|_| record_type == RecordType::Model) {
-            state.analytics.check_card(card.get().into()).await?;
+        for model_card in form.records.iter().filter(|_| record_type == RecordType::Model) {
+            state.analytics.check_card(model_card.get().into()).await?;
         }
         let strict = form.mode == BatchMode::Strict;
         let filing_port = records_port.clone();

@@ -149,6 +149,7 @@ impl FindParams {
         let has_operators = matches!(record_type, ControlResult | Aeo);
         let has_irregularities = matches!(record_type, ControlResult | ReferenceData);
         let has_goods = has_irregularities || record_type == Document;
+        // `by_operator` is true if the filter `identifier` names operators, not a consignment.
         let identifiers = match by_operator {
             true => (has_operators, "operator identifiers"),
             false => (has_goods, "consignment identifiers"),
@@ -193,7 +194,8 @@ impl FindParams {
         filters.into_iter().find(|(_, value)| value.is_some()).map(|(name, _)| name)
     }
 
-    /// Whether the search is for valid findings, and so omits withdrawn records by default.
+    /// Whether the search filters by what a control found, or by purpose. Such a search omits
+    /// withdrawn records by default.
     pub(super) fn is_for_findings(&self) -> bool {
         let filters = [
             &self.finding,

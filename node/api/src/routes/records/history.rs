@@ -175,7 +175,8 @@ pub(crate) async fn versions(
     }
     let audit_params = json!({ "type": record_type.name(), "id": id.to_string(), "from": first });
     audit.record(audit_params, None, stored_versions.len())?;
-    // Report a single read, however many of the documents this node holds.
+    // Count a single read in the owner's access report, however many of the documents this node
+    // holds.
     let read_version = stored_versions.iter().find(|it| it.document.is_some());
     let read_version = read_version.map(std::slice::from_ref).unwrap_or_default();
     report_reads(&*records_port, ReadContext::for_caller(&caller), record_type, read_version)

@@ -53,14 +53,14 @@ pub(super) async fn find_for_firms(
     let removals = state.extender.removals().await?;
     for log in removals.withholdings().logs() {
         let first_decision = &log[0].decision;
-        let is_withheld = |authorization: &&Authorization| {
+        let is_subject_of_log = |authorization: &&Authorization| {
             authorization.operator == first_decision.operator
                 && authorization.member != first_decision.party
         };
         mentions.extend(
             authorizations
                 .iter()
-                .find(is_withheld)
+                .find(is_subject_of_log)
                 .map(|authorization| withholding_mention(log, authorization, scope)),
         );
     }
@@ -80,6 +80,7 @@ async fn authorization_mention(
         authorization.number.as_bytes(),
     ];
     let (_, mut log) = state.node.record_log(CONTRACT, key.map(<[u8]>::to_vec).into(), 0).await?;
+    // `record_log` returns the newest entry first.
     log.reverse();
     let mut entries = Vec::new();
     for entry in log {

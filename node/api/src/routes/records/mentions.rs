@@ -99,11 +99,13 @@ pub(crate) async fn find(
     })?;
     let cursor =
         params.cursor.as_deref().map_or(Ok(Hash::ZERO), |it| parse_parameter("cursor", it))?;
-    let excluded = read_identifiers(params.exclude.as_deref(), &mut Terms::default())?;
+    let excluded_identifiers = read_identifiers(params.exclude.as_deref(), &mut Terms::default())?;
     let node = state.node.clone();
     let lookup_tag = move |scheme: Scheme, identifier: &str| node.lookup_tag(scheme, identifier);
     let is_excluded = |firm: &Firm| {
-        excluded.iter().any(|(scheme, value)| firm.has_identifier(*scheme, value, &lookup_tag))
+        excluded_identifiers
+            .iter()
+            .any(|(scheme, value)| firm.has_identifier(*scheme, value, &lookup_tag))
     };
     let matching_firms = firms::find_mentioned_firms(&state, &caller, &operators, &query).await?;
     let (excluded_firms, firms): (Vec<_>, Vec<_>) =
@@ -132,6 +134,8 @@ pub(crate) async fn find(
     // The query is personal data, so the audit trail records the ids of the results instead.
     let ids: Vec<_> = records.iter().map(|it| it.id.to_string()).collect();
     let mut audit_details = json!({ "records": ids });
+    // Also record the optional parts of the answer to the data subject: partners' records, and
+    // `selection`, which covers the reasons for controls and the grounds of withholdings.
     let included = records
         .iter()
         .map(|it| it.owner.as_str())

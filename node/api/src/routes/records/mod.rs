@@ -84,6 +84,7 @@ pub(crate) fn check_reader(caller: &Caller, record_type: RecordType) -> Result<(
     let mut readers = author_roles(effective_type).iter().chain(&GENERAL_READERS);
     match readers.any(|role| caller.roles().contains(role)) {
         true => Ok(()),
+        // The caller is no analyst either, so this always returns the error for a missing role.
         false => caller.require(Role::Analyst),
     }
 }

@@ -235,12 +235,12 @@ pub(crate) async fn find(
         .report_reads(reader, Content::Document, reads_to_report.into_iter().collect())
         .await?;
     let member = node.member();
-    let has_subject = |stored: &StoredRecord| {
+    let may_show_subject = |stored: &StoredRecord| {
         record_type == RecordType::ControlResult
             && (counts_as_read || stored.version.member == member)
     };
     let answer = |stored| match params.outline {
-        true if has_subject(&stored) => RecordAnswer::outline_with_subject(stored),
+        true if may_show_subject(&stored) => RecordAnswer::outline_with_subject(stored),
         true => RecordAnswer::outline(stored),
         false => RecordAnswer::try_from(stored),
     };
@@ -376,9 +376,9 @@ pub(crate) async fn show(
     }
     let owner = member.unwrap_or_else(|| node.member());
     // Allow partners to disclose `/images`, so that they can prove that an image is genuine.
-    let is_images =
+    let discloses_only_scan_images =
         record_type == RecordType::ReferenceData && fields.as_deref() == Some("/images");
-    if fields.is_some() && owner != node.member() && !is_images {
+    if fields.is_some() && owner != node.member() && !discloses_only_scan_images {
         return Err(ApiError::parameter(
             "fields",
             "is allowed only for records that this node's member owns, and for the /images of a scan",

@@ -60,8 +60,8 @@ impl Scope<'_> {
             .as_ref()
             .map(|(version, ..)| (version.number.to_string(), format_time(version.recorded_ms)));
         let (number, recorded) = filing.unwrap_or_default();
-        let version = [number, state.into(), recorded];
-        let mut rows: Vec<_> = items.into_iter().map(|it| row(&version, it)).collect();
+        let version_cells = [number, state.into(), recorded];
+        let mut rows: Vec<_> = items.into_iter().map(|it| row(&version_cells, it)).collect();
         // Deliveries and reads belong to the whole record, so the version's cells stay empty.
         rows.extend(holders.iter().flat_map(delivery_items).map(|it| row(&Default::default(), it)));
         AnswerPart { rows, left_out, onward }

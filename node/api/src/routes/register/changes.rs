@@ -99,8 +99,9 @@ pub(crate) async fn list(
     } = results.unwrap_or_default();
     let total_own_findings = own_findings.len();
     let signed_agreements = state.search.agreements().await?;
-    let naming = if limit == 0 { NameRequirement::Unneeded } else { NameRequirement::Preferred };
-    let reader = RegisterReader::new(&state, &caller, naming).await?;
+    let name_requirement =
+        if limit == 0 { NameRequirement::Unneeded } else { NameRequirement::Preferred };
+    let reader = RegisterReader::new(&state, &caller, name_requirement).await?;
     let RegisterState { height, time_ms } = reader.register.state();
     let member = state.node.member();
     let watch = state.watch_lists.change(caller.name(), |watch| {
@@ -137,6 +138,7 @@ pub(crate) async fn list(
     );
     let total_withholdings = withholding_logs.len();
     let is_supervisor = caller.require(Role::Supervisor).is_ok();
+    // An extension applies one of this member's withholdings to a linked operator.
     let extension_logs = if is_supervisor { open_extensions(&view, &watch) } else { Vec::new() };
     let extensions = Vec::from_iter(
         extension_logs.iter().take(limit).map(|it| WithholdingHistory::from_log(it, register, now)),
@@ -189,7 +191,8 @@ pub(crate) async fn list(
         .map(|result| result.holders.iter().cloned().filter_map(with_verdict).collect());
     let holders: Vec<Vec<_>> = holders.collect();
 
-    // Release the register, and record the reads in the audit trail and for the owners.
+    // Release the register (`reader.finish`). Then record the reads in the audit trail, and in the
+    // access reports for the records' owners.
     let lacks_names = reader.names.is_none() && super::may_read_names(&caller);
     let indexing = limit > 0 && (lacks_names || total_findings.is_none());
     let shown_authorizations = undismissed
@@ -216,8 +219,9 @@ pub(crate) async fn list(
         undismissed.len() + withholdings.len() + extensions.len() + finding_ids.len(),
     )?;
     record_shown_findings(&state, &caller, read_versions).await?;
-    let has_findings = total_findings.is_some() && limit > 0;
-    let unpermitted = state.feed.findings.omitted_owners(has_findings, incomplete_owners).await?;
+    let can_list_findings = total_findings.is_some() && limit > 0;
+    let unpermitted =
+        state.feed.findings.omitted_owners(can_list_findings, incomplete_owners).await?;
     let rows = RowBuilder {
         names: names.report_reads_or_clear(&state, &caller).await,
         removals,

@@ -175,12 +175,12 @@ pub(crate) async fn check(
         check_provable(&reader, &results, &inquiry)?;
         // A match through a private record reveals which operator the record describes. It
         // therefore counts as a read, even if the proof contains no names.
-        let has_names = params.names && format != ProofParam::Bare;
+        let discloses_names = params.names && format != ProofParam::Bare;
         let private_matches = results
             .iter()
             .filter(|it| it.matched == Match::OtherIdentifier || it.evidence.contains(&Part::Name));
         let named_verdicts =
-            results.iter().filter_map(|it| it.verdict.as_ref().filter(|_| has_names));
+            results.iter().filter_map(|it| it.verdict.as_ref().filter(|_| discloses_names));
         let read_authorizations: Vec<_> = private_matches
             .flat_map(authorizations_in_result)
             .chain(named_verdicts.map(|it| &it.authorization))
@@ -190,10 +190,10 @@ pub(crate) async fn check(
             texts.into_iter().zip(results).map(|it| proof_row(it, &reader.register)).collect();
         let (names, _) = reader.finish(read_authorizations.iter());
         audit.record(names.extend_audit_params(audit_details), height, None)?;
-        let names = Some(names.report_reads(&state, &caller).await?).filter(|_| has_names);
+        let names = Some(names.report_reads(&state, &caller).await?).filter(|_| discloses_names);
         return prove(&state, format, inquiry, rows, &names.unwrap_or_default()).await;
     }
-    let has_names = reader.names.is_some();
+    let has_name_index = reader.names.is_some();
     let unnamed = reader.register.count_unnamed(reader.name_index());
     let (names, removals) = reader.finish(results.iter().flat_map(authorizations_in_result));
     audit.record(names.extend_audit_params(audit_details), height, results.len())?;
@@ -225,7 +225,7 @@ pub(crate) async fn check(
     let unpermitted =
         state.feed.findings.omitted_owners(params.findings, incomplete_owners).await?;
     let answer =
-        CheckAnswer { rows, eligible, role, names: has_names, unnamed, unpermitted, as_of };
+        CheckAnswer { rows, eligible, role, names: has_name_index, unnamed, unpermitted, as_of };
     // Serializing a long list makes many small writes, which are faster into a `Vec` than into the
     // buffer of `axum::Json`.
     let body = serde_json::to_vec(&answer)

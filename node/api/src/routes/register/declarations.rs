@@ -2,7 +2,7 @@
 
 use axum::{Json, extract::State};
 use precinto_protocol::aeo::{self, SupplyChainRole, verdict::Inquiry};
-use precinto_records::{MAX_PROBLEMS, Problem as Fault, RecordType, parse_time, read_declaration};
+use precinto_records::{MAX_PROBLEMS, Problem, RecordType, parse_time, read_declaration};
 use precinto_register::{CheckedEntry, Checker, FindingMatch, RegisterState, Shipment};
 use precinto_wire::{
     checks::OperatorEligibility,
@@ -104,7 +104,7 @@ struct CheckedOperator {
 }
 
 fn operator_results(
-    checked_declarations: &[Result<CheckedDeclaration, Vec<Fault>>],
+    checked_declarations: &[Result<CheckedDeclaration, Vec<Problem>>],
 ) -> impl Iterator<Item = &CheckedEntry> {
     let operators = checked_declarations.iter().flatten().flat_map(|it| &it.operators);
     operators.filter_map(|it| Some(&it.checked.as_ref()?.1))
@@ -161,8 +161,9 @@ pub(crate) async fn check(
             break (reader, checked_declarations, register_state);
         }
     };
-    let all_shown = || operator_results(&checked_declarations).flat_map(authorizations_in_result);
-    let (names, removals) = reader.finish(all_shown());
+    let shown_authorizations =
+        || operator_results(&checked_declarations).flat_map(authorizations_in_result);
+    let (names, removals) = reader.finish(shown_authorizations());
     let refused = checked_declarations.iter().filter(|it| it.is_err()).count();
     let shown_findings = matches
         .iter()
@@ -170,7 +171,7 @@ pub(crate) async fn check(
         .flat_map(|(_, listed_matches)| listed_matches)
         .map(|it| it.finding.clone());
     let shown_findings = Vec::from_iter(shown_findings);
-    let mut audit_details = names.extend_audit_params(audit_summary(all_shown()));
+    let mut audit_details = names.extend_audit_params(audit_summary(shown_authorizations()));
     if params.findings {
         audit_details["findings"] = shown_findings.len().into();
     }
@@ -181,7 +182,7 @@ pub(crate) async fn check(
     let as_of = aeo::AsOf { effective_ms: time_ms, recorded_ms: time_ms };
     let mut rows =
         RowBuilder { names: names.report_reads(&state, &caller).await?, removals, as_of };
-    let answer = |declaration: Result<CheckedDeclaration, Vec<Fault>>| match declaration {
+    let answer = |declaration: Result<CheckedDeclaration, Vec<Problem>>| match declaration {
         Err(faults) => DeclarationEligibility {
             faults: faults.into_iter().map(Into::into).collect(),
             ..Default::default()
@@ -230,9 +231,9 @@ pub(crate) async fn check(
 
 /// Parses a declaration, and returns the result with its warnings. Validation errors become
 /// warnings if each concerns a single value, and so cannot affect the result for another operator.
-fn parse(text: &str) -> (Result<Value, Vec<Fault>>, Vec<Fault>) {
+fn parse(text: &str) -> (Result<Value, Vec<Problem>>, Vec<Problem>) {
     use precinto_records::Fault::{CheckDigit, EntryTwice, TooLong, UnknownCode, WrongForm};
-    let affects_one_value = |error: &Fault| {
+    let affects_one_value = |error: &Problem| {
         [CheckDigit, EntryTwice, TooLong, UnknownCode, WrongForm].contains(&error.code)
             && !["", "/accepted", "/operators"].contains(&error.pointer.as_str())
     };
@@ -252,7 +253,7 @@ fn parse(text: &str) -> (Result<Value, Vec<Fault>>, Vec<Fault>) {
 async fn matching_findings(
     state: &AppState,
     caller: &Caller,
-    declarations: &[Result<Value, Vec<Fault>>],
+    declarations: &[Result<Value, Vec<Problem>>],
 ) -> Result<(Vec<(usize, Vec<FindingMatch>)>, Vec<String>), ApiError> {
     check_reader(caller, RecordType::ControlResult)?;
     let lookup = state.feed.findings.with_links(INDEX_WAIT, |index| {

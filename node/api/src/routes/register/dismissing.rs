@@ -132,12 +132,12 @@ pub(crate) async fn dismiss(
 ) -> Result<StatusCode, ApiError> {
     let ledger_state = AsOf::newest(&*state.node).await?;
     // Refuse a future time, which would hide changes that the caller has not seen.
-    let require_past = |name, time_ms, now_ms: u64| match time_ms <= now_ms {
+    let refuse_future = |name, time_ms, now_ms: u64| match time_ms <= now_ms {
         true => Ok(time_ms),
         false => Err(ApiError::field(name, format!("is after the ledger's time, {now_ms}"))),
     };
     let until_ms =
-        form.until_ms.map(|it| require_past("until_ms", it, ledger_state.time_ms)).transpose()?;
+        form.until_ms.map(|it| refuse_future("until_ms", it, ledger_state.time_ms)).transpose()?;
     let mut dismissals = Vec::new();
     for DismissedFinding { member, id, recorded_ms, awaited } in form.findings.iter().flatten() {
         let key = dismissal_key(
@@ -147,7 +147,7 @@ pub(crate) async fn dismiss(
         dismissals.push((
             key,
             Notice::dismissal_stamp(
-                require_past("recorded_ms", *recorded_ms, ledger_state.time_ms)?,
+                refuse_future("recorded_ms", *recorded_ms, ledger_state.time_ms)?,
                 *awaited,
             ),
         ));
@@ -157,7 +157,7 @@ pub(crate) async fn dismiss(
             fields::check_text_length("agreement", agreement)?,
             fields::check_text_length("partner", partner)?,
         );
-        dismissals.push((key, require_past("changed_ms", *changed_ms, ledger_state.time_ms)?));
+        dismissals.push((key, refuse_future("changed_ms", *changed_ms, ledger_state.time_ms)?));
     }
     if form.all_results && until_ms.is_none() {
         return Err(ApiError::field("all_results", "requires until_ms"));
@@ -229,7 +229,7 @@ pub(crate) async fn dismiss(
             };
             let seen_ms = watch.dismissed.entry(key).or_default();
             *seen_ms =
-                require_past("changed_ms", *changed_ms, ledger_state.now_ms())?.max(*seen_ms);
+                refuse_future("changed_ms", *changed_ms, ledger_state.now_ms())?.max(*seen_ms);
         }
         for DismissedArrangement { mra, partner, changed_ms } in &form.arrangements {
             let key = mra_key(
@@ -238,7 +238,7 @@ pub(crate) async fn dismiss(
             );
             let seen_ms = watch.dismissed.entry(key).or_default();
             *seen_ms =
-                require_past("changed_ms", *changed_ms, ledger_state.now_ms())?.max(*seen_ms);
+                refuse_future("changed_ms", *changed_ms, ledger_state.now_ms())?.max(*seen_ms);
         }
         // `watch.findings` also stores the dismissals of notices about agreements.
         for (key, recorded_ms) in dismissals {
@@ -252,10 +252,10 @@ pub(crate) async fn dismiss(
         watch.seen_ms = watch.seen_ms.max(until_ms);
         let seen_ms = watch.seen_ms;
         watch.dismissed.retain(|_, dismissed_ms| Some(*dismissed_ms) > seen_ms);
-        let has_individual_dismissals =
+        let lists_findings_or_agreements =
             form.findings.iter().any(|it| !it.is_empty()) || !form.agreements.is_empty();
         let has_too_many_findings =
-            has_individual_dismissals && watch.findings.len() > MAX_WATCHED_OPERATORS;
+            lists_findings_or_agreements && watch.findings.len() > MAX_WATCHED_OPERATORS;
         if watch.dismissed.len() > MAX_WATCHED_OPERATORS || has_too_many_findings {
             let detail =
                 format!("an account can dismiss up to {MAX_WATCHED_OPERATORS} single changes");

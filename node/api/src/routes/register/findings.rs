@@ -40,6 +40,8 @@ pub(crate) struct FindingsAnswer {
     findings: Vec<FindingAnswer>,
     /// Number of findings, including those beyond the first 20.
     total: usize,
+    // The members whose findings may be omitted, because they are not permitted or are missing at
+    // this node.
     #[serde(flatten)]
     unpermitted: Unpermitted,
 }

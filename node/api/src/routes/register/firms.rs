@@ -173,6 +173,7 @@ pub(in crate::routes) async fn find_mentioned_firms(
         firms.take(MAX_MENTIONED_FIRMS + 1).collect::<Vec<_>>()
     };
     let reader = RegisterReader::new(state, caller, NameRequirement::Required).await?;
+    // `[()]` is one placeholder item, so that `find` runs once.
     let firms = reader.check_all(state, [()], find).await?.1.concat();
     if firms.len() > MAX_MENTIONED_FIRMS {
         let detail =

@@ -259,6 +259,7 @@ pub(crate) async fn list(
 impl RegisterParams {
     /// Returns the conditions that do not depend on the register.
     fn filter(&self) -> Result<Filter<'_>, FieldError> {
+        // Only validate the status here. `issuer-left` is allowed, although `Standing` lacks it.
         fields::parse_optional_enum::<Standing>(
             "standing",
             self.standing.as_deref().filter(|it| *it != ISSUER_LEFT),

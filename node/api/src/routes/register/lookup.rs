@@ -55,18 +55,18 @@ impl IdentifierLookup {
     ) -> Result<IdentifierLookup, ApiError> {
         // Try without the name index first, because it may still be loading. That index covers the
         // private records, so it is needed only if the ledger has no match.
-        let mut naming = NameRequirement::Unneeded;
+        let mut name_requirement = NameRequirement::Unneeded;
         loop {
-            let reader = RegisterReader::new(state, caller, naming).await?;
+            let reader = RegisterReader::new(state, caller, name_requirement).await?;
             let inquiry = Inquiry::new(party.into(), reader.as_of(requested_times).times());
             let identifier = (operator.scheme, operator.identifier.clone());
             let checked =
                 reader.with_checker(|checker| checker.identify(text, identifier, &inquiry));
             if checked.matched == Match::None
-                && naming == NameRequirement::Unneeded
+                && name_requirement == NameRequirement::Unneeded
                 && may_read_names(caller)
             {
-                naming = NameRequirement::Required;
+                name_requirement = NameRequirement::Required;
             } else if !reader.learn_links(state, vec![&checked]).await {
                 // The result is final. If the lookup had revealed a link between operators along
                 // which a withholding may extend, the loop would repeat the lookup.

@@ -130,11 +130,11 @@ pub(crate) async fn missing(
         slot.run(compare).await?;
     let as_of = reader.as_of(None).times();
     let height = reader.register.state().height;
-    let authorizations_to_name =
+    let shown_with_names =
         || authorizations.iter().take(MAX_BATCH).map(|(authorization, _)| authorization);
-    let (names, removals) = reader.finish(authorizations_to_name());
+    let (names, removals) = reader.finish(shown_with_names());
     audit.record(
-        names.extend_audit_params(audit_summary(authorizations_to_name())),
+        names.extend_audit_params(audit_summary(shown_with_names())),
         height,
         authorizations.len(),
     )?;

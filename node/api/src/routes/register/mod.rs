@@ -103,8 +103,16 @@ impl RegisterReader {
         let tag = |scheme: Scheme, identifier: &str| self.node.lookup_tag(scheme, identifier);
         let RegisterReader { register, removals, members, countries, .. } = self;
         let names = self.name_index();
-        let country = precinto_import::country;
-        work(&Checker { register, names, removals, members, countries, tag: &tag, country })
+        let parse_country = precinto_import::country;
+        work(&Checker {
+            register,
+            names,
+            removals,
+            members,
+            countries,
+            tag: &tag,
+            country: parse_country,
+        })
     }
 
     /// Records the links between operators that the identifiers in `results` reveal. Returns true

@@ -42,6 +42,7 @@ fn dismissed_ms(watch: &Watch, change: &Change<'_>, causes: &[&Cause]) -> u64 {
         .map(|it| cause_key(it.name(), &authorization_key))
         .chain([authorization_key.clone()]);
     let times = keys.filter_map(|it| watch.dismissed.get(&it).copied());
+    // `seen_ms` is the time up to which the account has dismissed all changes.
     times.chain(watch.seen_ms).max().unwrap_or(0)
 }
 
@@ -81,7 +82,7 @@ pub(super) fn open_arrangements(view: &View<'_>, watch: &Watch) -> Vec<Arrangeme
         watch
             .dismissed
             .get(&mra_key(&change.mra, &change.partner))
-            .is_none_or(|seen_ms| *seen_ms < change.changed_ms)
+            .is_none_or(|dismissed_ms| *dismissed_ms < change.changed_ms)
     });
     open.sort_by_key(|it| Reverse((it.has_ended, it.changed_ms)));
     open
@@ -103,7 +104,7 @@ pub(super) fn open_withholdings<'a>(
             && watch
                 .withholdings
                 .get(&withholdings::log_key(last))
-                .is_none_or(|seen_ms| *seen_ms < last.recorded_ms)
+                .is_none_or(|dismissed_ms| *dismissed_ms < last.recorded_ms)
             && authorizations().iter().any(|it| it.authorization.member == view.party)
     };
     let logs = view.removals.withholdings().logs();
@@ -135,7 +136,7 @@ pub(super) fn open_extensions<'a>(
             && watch
                 .withholdings
                 .get(&withholdings::log_key(last))
-                .is_none_or(|seen_ms| *seen_ms < last.recorded_ms)
+                .is_none_or(|dismissed_ms| *dismissed_ms < last.recorded_ms)
     };
     let mut open = withholdings::logs(view.removals.withholdings());
     open.retain(|log| {

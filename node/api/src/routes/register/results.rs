@@ -147,7 +147,7 @@ impl OpenResult {
 /// The results that an account has not dismissed.
 #[derive(Default)]
 pub(super) struct OpenResults {
-    /// The owners of the findings that the node lacks.
+    /// The members that own findings which this node lacks.
     pub(super) incomplete_owners: Vec<String>,
     /// The details of the first results, up to the requested limit.
     pub(super) detailed: Vec<OpenResult>,
@@ -227,6 +227,8 @@ pub(super) async fn open_results(
             .filter_map(|it| it.usable_finding)
             .filter(|it| !it.authorizations.is_empty())
         {
+            // A member *monitors* the authorizations that it issued and that have not ended. They
+            // sort before the ones that are only watched.
             let mut authorizations = index.affected_authorizations(linked, &audience.watched);
             authorizations
                 .retain(|it| audience.watched.contains(&it.operator) || view.monitors(it));
@@ -282,6 +284,7 @@ pub(super) async fn record_shown_findings(
             for finding in partner_findings {
                 watch.told.entry(finding_key(finding)).or_insert(finding.recorded_ms);
             }
+            // The size limit of a watch list also serves as the limit for these findings.
             if watch.told.len() > MAX_WATCHED_OPERATORS {
                 let mut newest = Vec::from_iter(std::mem::take(&mut watch.told));
                 newest.sort_unstable_by_key(|(_, recorded_ms)| Reverse(*recorded_ms));

@@ -35,14 +35,14 @@ pub(crate) struct RowBuilder {
 impl RowBuilder {
     pub(super) fn authorization(&self, standing: StandingAuthorization) -> AuthorizationRow {
         let (status, since_ms) = self.removals.authorization(&standing, self.as_of);
-        let own = own_standing(status, &standing);
+        let status_if_issuer_stayed = own_standing(status, &standing);
         let authorization = standing.authorization;
         let details = self.names.get(&authorization.member, &authorization.number);
         AuthorizationRow {
             operator: authorization.operator.to_hex(),
             standing: status.into(),
             since_ms,
-            own,
+            own: status_if_issuer_stayed,
             types: authorization.terms.types.iter().map(|it| it.name().to_owned()).collect(),
             roles: authorization.terms.roles.iter().map(|it| it.name().to_owned()).collect(),
             valid_from: authorization.valid_from.to_string(),

@@ -138,7 +138,7 @@ pub(crate) async fn delete(
 }
 
 /// Builds the decision that a request describes. Fails unless a check would apply that decision
-/// now.
+/// now. `unresolved` is the result of checking the name without any confirmed spelling.
 fn build_decision(
     checker: &Checker<'_>,
     unresolved: &CheckedEntry,
@@ -146,6 +146,7 @@ fn build_decision(
     inquiry: &Inquiry,
     caller: &Caller,
 ) -> Result<StoredSpelling, ApiError> {
+    // `spelling` is a hash that identifies the spelling, not its text.
     let Some(spelling) = unresolved.confirmable_name.map(|it| it.spelling) else {
         let rule = format!(
             "must be only a similar or ambiguous name, but its check gives the match `{}` and the reason `{}`",

@@ -106,6 +106,8 @@ pub(crate) async fn change(
             watch.operators.remove(&tag.to_hex());
             watch.firms.remove(&tag.to_hex());
         }
+        // `operators` has every watched lookup tag. For a tag that was added by identifier, `firms`
+        // also has the encrypted identifier.
         watch.operators.extend(firms.iter().map(|(tag, _)| tag.clone()));
         watch.firms.extend(firms);
         check_firm_count(watch.firms.len())?;

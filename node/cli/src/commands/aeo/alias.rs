@@ -112,6 +112,7 @@ async fn list(
     }
     let mut table = Table::new(["MEMBER", "MODE", "ALIAS", "FROM (UTC)", "UNTIL (UTC)"]);
     for alias in &response.aliases {
+        // Show the lookup tag (`alias.alias`) if the response lacks the identifier.
         let name = alias.identifier.as_ref().map_or_else(
             || short(&alias.alias).to_owned(),
             |identifier| format!("{} {}", identifier.scheme, identifier.value),

@@ -148,6 +148,8 @@ impl Amend {
         number: &str,
     ) -> anyhow::Result<Received<TransactionAnswer>> {
         let member = client.status().await?.member;
+        // `ChangeGuard` is not a lock. It holds the conditions and options that are sent with the
+        // change.
         let mut guard = ChangeGuard::default();
         guard.overwrite = self.specified_terms();
         guard.renew_from = self.renew_from.clone();

@@ -127,8 +127,8 @@ fn describe(change: &StatusChange) -> String {
     let lost_or_gained = if change.lost { "lost" } else { "gained" };
     let decision = &change.decision;
     // An older node sends no decision, which leaves the reason empty.
-    let is_refused = !decision.eligible && !decision.reason.is_empty();
-    let refusal = is_refused.then_some(decision.reason.as_str());
+    let is_known_ineligible = !decision.eligible && !decision.reason.is_empty();
+    let ineligibility_reason = is_known_ineligible.then_some(decision.reason.as_str());
     if let Some(scheduled) = &change.scheduled {
         return format!("{} from {}", scheduled.standing, output::time(scheduled.effective_ms));
     }
@@ -142,8 +142,9 @@ fn describe(change: &StatusChange) -> String {
             None => format!("eligibility {lost_or_gained}: {}", Vec::from_iter(pairs).join(", ")),
         };
     }
-    let refusal = refusal.filter(|it| !["own-authorization", "no-arrangement"].contains(it));
-    match (&change.valid_instead, refusal) {
+    let ineligibility_reason =
+        ineligibility_reason.filter(|it| !["own-authorization", "no-arrangement"].contains(it));
+    match (&change.valid_instead, ineligibility_reason) {
         (Some(other), _) => format!("lost; {} is valid", other.number),
         _ if change.lost => lost_or_gained.into(),
         (_, Some(reason)) => format!("regained; not eligible now: {reason}"),

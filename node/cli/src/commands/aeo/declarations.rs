@@ -34,6 +34,7 @@ pub(super) async fn run(
 ) -> anyhow::Result<()> {
     let documents = documents::read(file)?;
     let mut checked = Received::empty_list();
+    // Collects, from all batches, the members whose findings are not permitted or are incomplete.
     let mut unpermitted = Unpermitted::default();
     for batch in batches(&documents) {
         // Invalid JSON would break the whole request. Send null instead, so that the node refuses
@@ -90,9 +91,10 @@ pub(super) async fn run(
             output::notice(format_args!("warning: line {line}: {pointer:?} {hint} [{code}]"));
         }
     }
-    let lacks_findings = |it: &CheckedDeclaration| it.faults.is_empty() && it.findings.is_none();
+    let lacks_findings_field =
+        |it: &CheckedDeclaration| it.faults.is_empty() && it.findings.is_none();
     anyhow::ensure!(
-        !(with_findings && checked.iter().any(lacks_findings)),
+        !(with_findings && checked.iter().any(lacks_findings_field)),
         "the node does not support --findings: upgrade it"
     );
     let invalid_count = checked.iter().filter(|it| !it.faults.is_empty()).count();

@@ -114,16 +114,16 @@ impl Export {
         }
         let holders = self.read_holders(client, &member, member == node.member).await?;
         let source = Source { client, member: &member, holders };
-        let has_left = former_members(client).await?.iter().any(|it| it.id == member);
+        let issuer_has_left = former_members(client).await?.iter().any(|it| it.id == member);
         // If the issuer has left the network, extra columns show the status that each authorization
         // would otherwise have: its "own status".
         let own_status_cells = |exported: &ExportRow| {
-            has_left
+            issuer_has_left
                 .then(|| own_status(&exported.with_status, &exported.newer_fields.own))
                 .into_iter()
                 .flatten()
         };
-        let is_partner_export = member != node.member;
+        let issuer_is_partner = member != node.member;
         let withheld_since = |exported: &ExportRow| {
             withheld_since_ms(&exported.newer_fields, &node.member).map(time)
         };
@@ -140,7 +140,7 @@ impl Export {
                 {
                     line[name] = value.into();
                 }
-                if is_partner_export {
+                if issuer_is_partner {
                     line[WITHHELD_COLUMN] = withheld_since(exported).into();
                 }
                 cut_off::with_cut_off_column(&line).unwrap_or(line)
@@ -150,12 +150,13 @@ impl Export {
         } else {
             let headings =
                 COLUMNS.into_iter().chain([OPERATOR]).chain(STATUS_COLUMNS).chain(DETAIL_COLUMNS);
-            let headings = headings.chain(OWN_STATUS_COLUMNS.into_iter().filter(|_| has_left));
-            let headings = headings.chain(is_partner_export.then_some(WITHHELD_COLUMN));
+            let headings =
+                headings.chain(OWN_STATUS_COLUMNS.into_iter().filter(|_| issuer_has_left));
+            let headings = headings.chain(issuer_is_partner.then_some(WITHHELD_COLUMN));
             let mut table = TableWriter::new(out, xlsx, headings.map(|it| (it, false)))?;
             let row = |exported: &ExportRow| {
                 let withheld_since =
-                    is_partner_export.then(|| withheld_since(exported).unwrap_or_default());
+                    issuer_is_partner.then(|| withheld_since(exported).unwrap_or_default());
                 table.row(
                     row_cells(exported)
                         .into_iter()

@@ -179,12 +179,13 @@ impl Eligibility {
         // A lookup by number does not need the name index, so it does not wait for that index to
         // load.
         let number = normalized_number(&text);
-        let is_partial = |search: &Received<DetailedSearch>| {
+        let needs_complete_index = |search: &Received<DetailedSearch>| {
             let matches = &search.matches;
             matches.indexing && matches.operators.iter().all(|it| it.number != number)
         };
         let request = || client.search_in_detail(&text, MAX_MATCHES).keep_json();
-        let mut search = OPERATOR_INDEX.when_complete(client, request, is_partial).await?;
+        let mut search =
+            OPERATOR_INDEX.when_complete(client, request, needs_complete_index).await?;
         search
             .value
             .similar

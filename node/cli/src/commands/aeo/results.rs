@@ -96,9 +96,12 @@ fn notes(notice: &ResultNotice) -> Vec<String> {
         notes.push(format!("{result_label} is corrected, and the correction has not arrived yet"));
     }
     for NamedHolder { role, authorization, measures, .. } in &notice.operators {
-        let Measures { former, suspended_ms, withheld_ms } = measures;
+        let Measures { former: is_no_longer_named, suspended_ms, withheld_ms } = measures;
         let name = authorization.name.as_ref().map(|name| format!("{name}, ")).unwrap_or_default();
-        let verb = match (former, notice.finding.as_ref().and_then(|it| it.subject.as_ref())) {
+        let verb = match (
+            is_no_longer_named,
+            notice.finding.as_ref().and_then(|it| it.subject.as_ref()),
+        ) {
             (true, _) => "no longer counts against",
             (false, Some(_)) => "names",
             (false, None) => "named, before its correction,",

@@ -75,9 +75,10 @@ impl Schedule {
         client: &Client,
         member: &str,
         number: &str,
-        recorded_by: Option<&str>,
+        recorded_until: Option<&str>,
     ) -> Result<Schedule, ClientError> {
-        let response = client.aeo_versions(member, number, recorded_by, Consistency::Local).await?;
+        let response =
+            client.aeo_versions(member, number, recorded_until, Consistency::Local).await?;
         let mut scheduled = response.versions;
         scheduled.retain(|it| it.phase == Phase::Scheduled.name());
         scheduled.sort_by_key(|it| it.effective_ms);
@@ -138,10 +139,10 @@ pub fn describe_kept_status(kept_status: &KeptStatus) -> String {
 /// Whether `new` schedules the same changes as `old`. Only the target values are compared: amending
 /// the present terms records a scheduled renewal again, but with different previous values.
 fn schedules_same_changes(new: &AuthorizationVersion, old: &AuthorizationVersion) -> bool {
-    let keeps_values = old.changes.iter().all(|old_change| {
+    let has_same_target_values = old.changes.iter().all(|old_change| {
         new.changes.iter().any(|it| it.term == old_change.term && it.to == old_change.to)
     });
-    new.effective_ms == old.effective_ms && new.action == old.action && keeps_values
+    new.effective_ms == old.effective_ms && new.action == old.action && has_same_target_values
 }
 
 fn describe_with_time(change: &AuthorizationVersion) -> String {

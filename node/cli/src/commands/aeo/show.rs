@@ -361,6 +361,8 @@ impl History {
                 let request =
                     client.aeo_versions(member, number, self.known.as_deref(), Consistency::Local);
                 versions.extend(request.await?.versions);
+                // Entries and versions are paired by position. Drop any version that was recorded
+                // after the entries were read.
                 versions.truncate(entries.len());
             }
         }
@@ -369,9 +371,11 @@ impl History {
                 &serde_json::json!({ "entries": entries, "versions": versions, "as_of": response.as_of.state }),
             );
         } else if entries.is_empty() {
-            let now = Asked::default();
-            let response =
-                client.aeo_find_with_names(scheme.name(), identifier, &now).keep_json().await?;
+            let default_options = Asked::default();
+            let response = client
+                .aeo_find_with_names(scheme.name(), identifier, &default_options)
+                .keep_json()
+                .await?;
             print_operators(&response, &response.decode::<additions::FoundOperators>()?, &[]);
         } else {
             print_history(&entries, &versions);
@@ -511,6 +515,7 @@ impl Benefit {
         if let Some(head_office) = extra_fields.head_office {
             query.identifier = head_office;
         }
+        // The proof takes both times from the response, so that it matches the printed result.
         query.date = None;
         query.known = None;
         self.proof.write_answer(client, ProofOf::Benefit(&query), &response.as_of).await?;

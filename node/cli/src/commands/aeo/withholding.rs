@@ -78,13 +78,13 @@ impl Decision {
         tx::report(&response, json)?;
         let own_member = client.status().await?.member;
         let rows = fetch_withholdings(client, Some(&own_member), true).await?;
-        let is_own_decision = |decision: &WithholdingAnswer| {
+        let is_submitted_decision = |decision: &WithholdingAnswer| {
             Some(decision.recorded_ms) == response.time_ms && decision.extends.is_none()
         };
         let number = normalized_number(&body.number);
         let decided_row = rows.iter().find(|row| {
             row.authorizations.iter().any(|it| it.number == number)
-                && row.earlier.iter().chain([&row.last]).any(is_own_decision)
+                && row.earlier.iter().chain([&row.last]).any(is_submitted_decision)
         });
         decided_row.into_iter().for_each(|it| print_effects(it, &rows, response.time_ms));
         Ok(())
@@ -97,7 +97,7 @@ fn print_effects(decided_row: &WithholdingRow, rows: &[WithholdingRow], time_ms:
     let mut rows = rows.to_vec();
     rows.sort_by_cached_key(|row| describe_authorizations(&row.authorizations));
     for row in &rows {
-        let is_open = row.last.action == "withhold";
+        let is_withheld = row.last.action == "withhold";
         let is_lifted_too = |decision: &WithholdingAnswer| {
             decision.action == "lift"
                 && decision.extends.as_ref() == source
@@ -105,11 +105,11 @@ fn print_effects(decided_row: &WithholdingRow, rows: &[WithholdingRow], time_ms:
         };
         let was_lifted = row.earlier.iter().chain([&row.last]).any(is_lifted_too);
         let operator = describe_authorizations(&row.authorizations);
-        if is_open && row.last.extends.as_ref() == source {
+        if is_withheld && row.last.extends.as_ref() == source {
             output::notice(format_args!("The withholding extends to {operator}"));
-        } else if was_lifted && !is_open {
+        } else if was_lifted && !is_withheld {
             output::notice(format_args!("The extension to {operator} is lifted too"));
-        } else if let Some(other) = row.source.as_ref().filter(|_| is_open)
+        } else if let Some(other) = row.source.as_ref().filter(|_| is_withheld)
             && (was_lifted || row.last.operator == decided_row.last.operator)
         {
             output::notice(format_args!(

@@ -102,16 +102,16 @@ pub async fn run(command: TrailCommand, target: &Target, json: bool) -> anyhow::
 
 /// Verifies the hash chain of audit trail files.
 pub fn verify(files: &[PathBuf], json: bool) -> anyhow::Result<()> {
-    let mut head: Option<Head> = None;
+    let mut chain_end: Option<Head> = None;
     let mut line_count = 0;
     let mut gaps = Vec::new();
     for path in files {
         let name = path.display();
         let file = File::open(path).with_context(|| format!("cannot read {name}"))?;
-        let checked = audit::verify(BufReader::new(file), &mut head, &mut gaps);
+        let checked = audit::verify(BufReader::new(file), &mut chain_end, &mut gaps);
         line_count += checked.with_context(|| format!("{name} failed verification"))?;
     }
-    let Some(Head { seq, hash }) = head else {
+    let Some(Head { seq, hash }) = chain_end else {
         bail!("these files contain no audit trail entries")
     };
     let first_seq = seq + 1 - line_count;

@@ -41,10 +41,10 @@ pub(crate) async fn print_other_channel_commands(
 /// Prints a note for each other node of `member`, because that node may serve channels that the
 /// change did not reach.
 pub(crate) async fn warn_of_other_nodes(client: &Client, member: &str) -> anyhow::Result<()> {
-    let own_node = client.status().await?.node;
+    let target_node = client.status().await?.node;
     let nodes = client.nodes().await?.nodes;
     for node in nodes.iter().filter(|it| it.member == member && it.retired_ms.is_none()) {
-        if node.id != own_node {
+        if node.id != target_node {
             output::notice(format_args!(
                 "note: node {} of {member} may serve other channels. `precinto status` at that node lists those that \
                  still need this change",

@@ -119,6 +119,7 @@ async fn next_transfer(client: &Client, document: Hash, to: [u8; 32]) -> anyhow:
         Failure::failed("no-title", "the document is not a title and has no holder", hint)
     })?;
     let holder = title.holder.as_deref().map(parse_public_key).transpose();
+    // A title without a holder is with its issuer, for whom `ISSUER` is the placeholder key.
     let from = holder.map_err(anyhow::Error::msg)?.unwrap_or(ISSUER);
     Ok(HandOver { channel, document, from, to, number: title.number + 1 })
 }

@@ -79,13 +79,13 @@ impl Rotation {
     ) -> anyhow::Result<Option<Received<TransactionAnswer>>> {
         let client = target.client()?;
         let status = client.status().await?;
-        let until_ms = |days: u32| status.as_of.time_ms + u64::from(days) * DAY_MS;
+        let days_from_now_ms = |days: u32| status.as_of.time_ms + u64::from(days) * DAY_MS;
         let keys = identities(&client, &status.member).await?;
         let old_identity = keys.iter().find(|it| KeyId::of(&it.public_key) == self.old);
         let Some(old_identity) = old_identity.filter(|identity| {
             is_selected
                 || (identity.status == IdentityStatus::Active
-                    && identity.valid_until_ms > until_ms(0))
+                    && identity.valid_until_ms > days_from_now_ms(0))
         }) else {
             return Ok(None);
         };
@@ -98,8 +98,8 @@ impl Rotation {
             old: self.old,
             public_key,
             possession,
-            old_until_ms: until_ms(self.overlap_days).min(old_identity.valid_until_ms),
-            valid_until_ms: until_ms(self.valid_days),
+            old_until_ms: days_from_now_ms(self.overlap_days).min(old_identity.valid_until_ms),
+            valid_until_ms: days_from_now_ms(self.valid_days),
         });
         let response = statement::submit(&client, &self.admin, (CONTRACT, "rotate"), args).await?;
         tx::check_committed(&response)?;

@@ -58,7 +58,7 @@ pub(super) fn print_warnings(warnings: &[Warning]) {
     }
 }
 
-/// Formats a share as a percentage; a dash if there is nothing to divide by.
+/// Formats `part / total` as a percentage; a dash if `total` is 0.
 pub(super) fn percent(part: u64, total: u64) -> String {
     match total {
         0 => "-".into(),

@@ -93,13 +93,13 @@ pub(super) async fn read_with(
 ) -> anyhow::Result<Vec<Input>> {
     let total = expected.map(|it| it.sources.iter().map(|source| source.held as usize).sum());
     let mut inputs = Vec::new();
-    let mut excluded_members = BTreeSet::new();
+    let mut findings_only_members = BTreeSet::new();
     for_each_result(client, query, Progress::new("Reading", total, !json), |result| {
         let text = result.record.as_ref().map_or("null", |it| it.get());
         let document: Value = serde_json::from_str(text)?;
         let mut control_result = ControlResult::read(&document, &result.member, result.recorded_ms);
         amend(&result.member, &document, &mut control_result);
-        excluded_members.extend(result.findings_only.then(|| result.member.clone()));
+        findings_only_members.extend(result.findings_only.then(|| result.member.clone()));
         inputs.push(Input {
             record: training_record(&result)?,
             result: control_result.pack(),
@@ -109,8 +109,8 @@ pub(super) async fn read_with(
         Ok(())
     })
     .await?;
-    if !excluded_members.is_empty() {
-        let partners = Vec::from_iter(excluded_members).join(", ");
+    if !findings_only_members.is_empty() {
+        let partners = Vec::from_iter(findings_only_members).join(", ");
         output::notice(format_args!(
             "note: results of {partners} are left out, because an agreement selects them by their findings"
         ));
@@ -266,7 +266,7 @@ pub(super) struct Changes {
 }
 
 impl Changes {
-    /// Compares a manifest's records with those that are usable now, without fetching content.
+    /// Compares a model's training records with those usable now, without fetching content.
     pub(super) async fn fetch_for_results(
         client: &Client,
         records: &[TrainingRecord],

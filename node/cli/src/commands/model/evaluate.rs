@@ -103,8 +103,8 @@ fn describe_cases(review: &Review) -> String {
     }
 }
 
-/// Returns a note if the holdout model, which was trained without the model card's test period, was
-/// evaluated in place of the model itself.
+/// Returns a note if the holdout model was evaluated in place of the model itself. The holdout
+/// model was trained without the controls of the model card's test period.
 fn holdout_note(model: &ReviewedModel) -> Option<String> {
     let name = &model.model;
     model.holdout.then(|| {
@@ -119,6 +119,7 @@ fn holdout_note(model: &ReviewedModel) -> Option<String> {
 pub(crate) fn summary(review: &Review) -> Vec<String> {
     let mut lines = vec![describe_cases(review)];
     for model in &review.models {
+        // `Method::Pooled` is the model itself, trained on all usable results.
         let metrics = model
             .evaluation
             .as_ref()

@@ -115,20 +115,26 @@ impl Options {
             warnings: vec![Warning::new("unverified-model", unverified)],
         };
         registry::check_can_register(client).await?;
-        let is_same = |other: &AnyCard| {
+        let is_same_model = |other: &AnyCard| {
             let AnyCard::External(other) = other else { return false };
             other.file == card.file
                 && other.engine == card.engine
                 && other.external == card.external
                 && other.reference.starts_with(&format!("{family}/"))
         };
-        let store = async || {
+        let upload_files = async || {
             upload(&mut open_model_file()?, client, json).await?;
             upload(&mut Cursor::new(&encoded_manifest), client, json).await.map(drop)
         };
         let unnamed_card = serde_json::to_value(&card)?;
-        let Some(model) =
-            register_once(client, (family, &unnamed_card, &manifest), is_same, store, json).await?
+        let Some(model) = register_once(
+            client,
+            (family, &unnamed_card, &manifest),
+            is_same_model,
+            upload_files,
+            json,
+        )
+        .await?
         else {
             return Ok(());
         };

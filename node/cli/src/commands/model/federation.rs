@@ -19,6 +19,7 @@ const IN_FORCE: &str = "in-force";
 pub(super) async fn status(client: &Client, run: &Federation) -> anyhow::Result<String> {
     let agreement = client.agreement(&run.agreement).keep_json().await?;
     let parties = agreement.value.parties.iter().map(|it| &it.member);
+    // Both `terms.text` and `run.plan` are digests of the run's plan.
     if agreement.value.terms.text.as_ref() != Some(&run.plan)
         || parties.ne(run.participants.iter().map(|it| &it.member))
     {
@@ -28,7 +29,7 @@ pub(super) async fn status(client: &Client, run: &Federation) -> anyhow::Result<
     status.context("the node does not report an agreement's status; upgrade the node")
 }
 
-/// Refuses a registration unless all participants still approve the run.
+/// Refuses to register the model unless all participants still approve its training run.
 pub(super) async fn check_approved(client: &Client, run: &Federation) -> anyhow::Result<()> {
     let status = status(client, run).await?;
     let message = format!("nothing was registered: {}", describe_missing_approval(run, &status));

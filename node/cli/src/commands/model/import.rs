@@ -66,6 +66,7 @@ impl Import {
                 "copy the file again from the machine that trained the model"
             )
         );
+        // `holdout` is a second model, which was trained without the test period.
         let holdout = self.holdout_model.as_deref().map(read_model).transpose()?;
         // The lineage (`table.json`) describes the table's data. The manifest lists its records.
         let (lineage, manifest) = table::read(&self.table)?;

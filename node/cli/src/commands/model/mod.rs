@@ -1,5 +1,5 @@
-//! `precinto model`: training and the registry. Training runs in this process, as a client of a
-//! node.
+//! `precinto model`: trains models, and manages those registered on the ledger. Training runs in
+//! this process, as a client of a node.
 
 mod card;
 mod classifier;

@@ -16,6 +16,7 @@ pub(super) async fn run(client: &Client, model: Option<&str>, json: bool) -> any
     let inputs = data::read(client, query, None, json).await?;
     let history = data::history(&inputs, Arc::default());
     let mut rates: Vec<_> = history.hit_rates().map(|(_, rate)| rate).collect();
+    // Always keep the rates without a model: these are the random controls, for comparison.
     rates.retain(|rate| model.is_none() || rate.model.is_none() || rate.model.as_deref() == model);
     match registry::find(client, model).await {
         Ok(model) => health::report(health::fetch(client, &model).await?.as_ref()),

@@ -92,13 +92,13 @@ fn bars(
                 rect x=(left + 130.0 * index as f64) y="3" width="12" height="12" fill=(colour) {}
                 text x=(left + 130.0 * index as f64 + 18.0) y="14" { (name) }
             }
-            @for (row, (name, shares)) in rows.iter().enumerate() {
+            @for (row, (name, values)) in rows.iter().enumerate() {
                 text x=(left - 8.0) y=(top(row) + BAR_HEIGHT * series.len() as f64 / 2.0 + 4.0) text-anchor="end" { (name) }
-                @for (index, (share, (_, colour))) in shares.iter().zip(series).enumerate() {
+                @for (index, (value, (_, colour))) in values.iter().zip(series).enumerate() {
                     @let y = top(row) + BAR_HEIGHT * index as f64;
-                    @let width = ((WIDTH - left - 60.0) * share / largest).round().max(0.0);
+                    @let width = ((WIDTH - left - 60.0) * value / largest).round().max(0.0);
                     rect x=(left) y=(y) width=(width) height=(BAR_HEIGHT - 1.0) fill=(colour) {}
-                    text x=(left + width + 5.0) y=(y + 11.0) font-size="11" { (label(*share)) }
+                    text x=(left + width + 5.0) y=(y + 11.0) font-size="11" { (label(*value)) }
                 }
             }
         }

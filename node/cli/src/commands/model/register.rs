@@ -103,6 +103,7 @@ impl Classifier {
             "warnings": trainer_card.warnings,
         });
         let mut named_card = unnamed_card.clone();
+        // The number 0 is a placeholder for validation. `register_once` chooses the real number.
         named_card["reference"] = format!("{}/0", self.name).into();
 
         registry::check_can_register(client).await?;
@@ -154,11 +155,11 @@ impl Classifier {
             Some(_) => ("federated classifiers", "model/4"),
             None => ("classifiers", "model/2"),
         };
-        let is_newer_field =
+        let needs_newer_schema =
             |pointer: &str| matches!(pointer, "/classifier" | "/classifier/federation");
         if validation_errors
             .iter()
-            .any(|it| is_newer_field(&it.pointer) && it.code == "unknown-field")
+            .any(|it| needs_newer_schema(&it.pointer) && it.code == "unknown-field")
         {
             let message = format!("the node files model cards under a schema that has no {kind}");
             let hint = format!(

@@ -447,9 +447,9 @@ pub(super) async fn activate(
     if json {
         return Ok(());
     }
-    let is_reported =
+    let is_health_warning =
         |code: &str| health.iter().flat_map(|it| &it.warnings).any(|it| it.code == code);
-    for warning in model.card.warnings().iter().filter(|it| !is_reported(&it.code)) {
+    for warning in model.card.warnings().iter().filter(|it| !is_health_warning(&it.code)) {
         output::notice(format_args!("warning: {} [{}]", warning.message, warning.code));
     }
     // Compare only after the activation, so that the comparison never delays a rollback.

@@ -101,7 +101,7 @@ fn evaluation_section(evaluation: &Evaluation) -> Markup {
         (table(&card::method_table(evaluation, card::BUDGET_PERCENT)))
         details {
             summary { "Other inspection budgets" }
-            @for budget in [1, 2, 10] { (table(&card::method_table(evaluation, budget))) }
+            @for budget_percent in [1, 2, 10] { (table(&card::method_table(evaluation, budget_percent))) }
         }
         @if !other_segments.is_empty() { (table(&segment_table("PART OF THE TEST CASES", &other_segments))) }
         @if !origins.is_empty() {

@@ -46,10 +46,13 @@ pub(super) async fn evaluate(
             result.set_score(model, reference.and_then(|it| scores.remove(it)));
         })
         .await?;
-    let unknown_references = scores.keys().next().map(|first| {
+    // `scores` now holds only the references that matched no control result.
+    let unknown_references_message = scores.keys().next().map(|first| {
         format!("{} of the {score_count} references in {} name none of your control results; the first is {first:?}", scores.len(), file.display())
     });
-    if let Some(message) = unknown_references.as_ref().filter(|_| scores.len() == score_count) {
+    if let Some(message) =
+        unknown_references_message.as_ref().filter(|_| scores.len() == score_count)
+    {
         let hint = "write the references as they are on record, with their leading zeros";
         return Err(Failure::failed("unknown-record", message, hint).into());
     }
@@ -75,7 +78,7 @@ pub(super) async fn evaluate(
         review(&member, (&results, &references), &candidates, (period, data::today()?));
     review
         .warnings
-        .extend(unknown_references.map(|it| Warning::new("unknown-references", it + ".")));
+        .extend(unknown_references_message.map(|it| Warning::new("unknown-references", it + ".")));
     Ok(review)
 }
 

@@ -179,11 +179,12 @@ impl Lifecycle {
                 changes_unknown: Vec::new(),
             });
         }
-        let records = model.manifest(client, json).await?.records;
+        let training_records = model.manifest(client, json).await?.records;
         let changes = match DataKind::for_card(&model.card) {
-            RESULTS => Some(Changes::fetch_for_results(client, &records, json).await?),
+            // The training data is either control results or scans.
+            RESULTS => Some(Changes::fetch_for_results(client, &training_records, json).await?),
             _ => match UsableScans::read(client, json).await {
-                Ok(usable) => Some(usable.changes(&records)),
+                Ok(usable) => Some(usable.changes(&training_records)),
                 Err(error) if is_role_required(&error) => {
                     output::notice(format_args!(
                         "Changes to the training data are not shown: this account may not read reference data."

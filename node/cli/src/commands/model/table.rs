@@ -66,7 +66,7 @@ pub(super) struct Lineage {
     /// `holdout` 1.
     pub(super) test_from_ms: Option<u64>,
     pub(super) data: Data,
-    /// The records that were missing when the table was written.
+    /// A description of the records that were missing when the table was written.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) incomplete: Option<String>,
 }
@@ -110,13 +110,13 @@ pub(super) async fn write(
     let weights = rows.iter().map(|it| format!("{}\n", it.weight as f32));
     let weights = ["weight\n".to_owned()].into_iter().chain(weights).collect::<String>();
     write_file(&directory.join(WEIGHTS_FILE), weights.as_bytes())?;
-    let rows = rows.len() as u64;
+    let row_count = rows.len() as u64;
     let manifest = Manifest { seed: keyfile::random(), records: training_set.records() };
     write_file(&directory.join(MANIFEST_FILE), &cbor::encode(&manifest))?;
     let lineage = Lineage {
         feature_version: FEATURE_VERSION,
         features: FEATURES.map(|it| it.name.to_owned()).into(),
-        rows,
+        rows: row_count,
         sha256: digest(&mut File::open(&table)?)?.0.to_hex(),
         weights_sha256: Some(sha256(&[weights.as_bytes()]).to_hex()),
         currency: training_set.currency(),
@@ -132,7 +132,7 @@ pub(super) async fn write(
         output::json(&lineage);
     } else {
         output::line(format_args!(
-            "{name}: {rows} rows of {} control results\n\
+            "{name}: {row_count} rows of {} control results\n\
              The table is not encrypted, and erasing a record does not remove its rows. \
              Delete the table after the import.",
             manifest.records.len()

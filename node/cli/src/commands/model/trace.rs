@@ -88,6 +88,7 @@ impl Trace {
             proof::fetch(client, subject).await
         };
         let record = fetch_proof(kind.record_type, owner, &id.to_string(), "").await?;
+        // This proves that the record is in the training set, or that it is not.
         let membership = manifest.prove(owner, &id);
         let trace = trace::Trace {
             model: fetch_proof(

@@ -31,6 +31,7 @@ use crate::{
     output::{self, progress::Progress},
 };
 
+/// The gradient boosting library that trains the model, as the model card names it.
 const ENGINE: &str = "forust-ml 0.8";
 
 /// Options of training.

@@ -195,6 +195,7 @@ async fn submit(
     Ok(response)
 }
 
+/// Fails unless the channel's governance is enabled, which proposals require.
 async fn require_enabled(client: &Client) -> anyhow::Result<()> {
     if client.governance().await?.enabled {
         return Ok(());

@@ -1,4 +1,7 @@
 //! Prints proposals as text for the administrators who vote on them.
+//!
+//! A *caution* is printed like a warning, but describes a consequence that does not block the
+//! change.
 
 use precinto_client::types::{
     Installs, Proposal, ProposalChange, ProposalPreview, ProposalWarning,

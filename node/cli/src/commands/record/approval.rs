@@ -93,8 +93,9 @@ impl Decision {
                 let reasons = result.error.iter().map(ToString::to_string);
                 let reasons = reasons.chain(result.faults.iter().map(|it| it.hint.clone()));
                 let reasons: String = reasons.map(|it| format!(": {it}")).collect();
-                let is_removal = record.withdrawal.is_some() && result.outcome == "filed";
-                let outcome = if is_removal {
+                let is_approved_withdrawal_or_erasure =
+                    record.withdrawal.is_some() && result.outcome == "filed";
+                let outcome = if is_approved_withdrawal_or_erasure {
                     format!("approved ({})", describe_action(record))
                 } else {
                     result.outcome.clone()
@@ -123,8 +124,8 @@ impl Decision {
     }
 }
 
-/// Returns this node's proposals and the counts at the member's other nodes, and warns of the
-/// latter.
+/// Returns this node's pending proposals, and the number of proposals at the member's other nodes.
+/// Prints a warning for each other node that has proposals.
 async fn fetch_pending(
     client: &Client,
     record_type: RecordType,

@@ -135,6 +135,7 @@ pub(super) async fn fetch(
     json: bool,
 ) -> anyhow::Result<()> {
     let record = client.record(record_type.name(), id, member).keep_json().await?;
+    // The fields of the response that the Rust client's type lacks.
     let extra_fields: additions::Record = record.decode()?;
     let is_lost = client.is_lost(record_type.name(), &record).await?;
     documents::print_sharing_note(&record);

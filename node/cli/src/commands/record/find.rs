@@ -207,7 +207,7 @@ impl Find {
         }
         let limit = if self.export { usize::MAX } else { self.limit };
         let mut records = Received::<Vec<KeptRecord>>::empty_list();
-        let mut is_complete = false;
+        let mut has_reached_last_page = false;
         let mut count = 0;
         let mut excluded_count = 0;
         let mut resume_point = None;
@@ -249,8 +249,8 @@ impl Find {
             excluded_count += page.excluded;
             resume_point = resume_point.or(page.resume.clone());
             count += page.records.len();
-            is_complete = page.next.is_none();
-            if !is_complete && count < limit {
+            has_reached_last_page = page.next.is_none();
+            if !has_reached_last_page && count < limit {
                 // Request the next page now, so that the node reads it while this page is being
                 // written.
                 pending_request = Some(request_page(page.next.clone(), limit - count));
@@ -280,7 +280,9 @@ impl Find {
                 output::notice(format_args!("For later changes: --changed-since {point}"));
             }
         } else if json {
-            output::json(&serde_json::json!({ "records": records, "complete": is_complete }));
+            output::json(
+                &serde_json::json!({ "records": records, "complete": has_reached_last_page }),
+            );
         } else {
             let extra_fields: Vec<additions::Record> = records.decode()?;
             output::table(&table(
@@ -288,7 +290,8 @@ impl Find {
                 &extra_fields,
                 kind == RecordType::ControlResult.name(),
             ));
-            let limit_hint = if is_complete { "" } else { "; increase --limit to see more" };
+            let limit_hint =
+                if has_reached_last_page { "" } else { "; increase --limit to see more" };
             let noun = if count == 1 { "record" } else { "records" };
             output::line(format_args!("{count} {noun}{limit_hint}"));
             cut_off::print_warning();

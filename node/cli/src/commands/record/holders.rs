@@ -6,7 +6,7 @@ use crate::output::{self, Table};
 
 /// Describes whether and when the holder erased the record's replaced versions. Returns `None` if
 /// the owner has not ordered that erasure.
-fn erasure_status(holder: &HolderAnswer) -> Option<String> {
+fn replaced_versions_status(holder: &HolderAnswer) -> Option<String> {
     let ReplacedErasure { before, destroyed_ms, .. } = holder.replaced?;
     Some(match destroyed_ms {
         Some(time_ms) => format!("versions before {before}: {}", output::time(time_ms)),
@@ -37,7 +37,7 @@ pub(super) fn print(holders: &[HolderAnswer]) {
             holder
                 .destroyed_ms
                 .map(output::time)
-                .or_else(|| erasure_status(holder))
+                .or_else(|| replaced_versions_status(holder))
                 .unwrap_or("no".into()),
         ]);
         for reader in &holder.readers {

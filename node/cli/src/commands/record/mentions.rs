@@ -309,6 +309,7 @@ fn print_added_identifiers(firms: &BTreeSet<Vec<String>>) {
     }
 }
 
+/// Writes the answer to the data subject's access request.
 fn write_answer_file(file: &Path, columns: &[String], rows: &[Vec<String>]) -> anyhow::Result<()> {
     let (destination, out) = Destination::open(Some(file), is_xlsx(file))?;
     let columns = columns.iter().map(|it| (it.as_str(), it == "version"));

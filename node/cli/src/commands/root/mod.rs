@@ -211,6 +211,7 @@ async fn dispatch(command: RootCommand, target: &TargetArgs, json: bool) -> anyh
                 learners: learner.into_iter().collect(),
             };
             let dir = channel_dir(node_dir, target);
+            // This is the directory that contains the output file.
             let scratch_dir = to.with_file_name(".");
             let (statement, audit) =
                 root::draft_recovery(&dir, survivors, &successor, &scratch_dir)?;

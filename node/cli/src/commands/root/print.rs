@@ -93,6 +93,7 @@ pub(super) fn decision(decision: &Decision, json: bool) {
     }
 }
 
+/// Prints a request with which a member replaces its root key or enrols an admin key.
 pub(super) fn call(request: &RootRequest, files: &[String], json: bool) {
     let (action, revoke_others, text) = match request.change {
         RootChange::RotateRoot => ("rotate-root", false, "Replace the root key"),
@@ -138,6 +139,7 @@ pub(super) fn recovery_report(recovery: &RecoveryReport, json: bool) {
         Outcome::Successor => {
             line(&format!("Node {node} is ready to join epoch {epoch}: start the node"))
         }
+        // This node has executed transactions after the cut, so it cannot start in the new epoch.
         Outcome::BeyondCut => {}
     }
 }

@@ -182,6 +182,7 @@ async fn submit_unless_in_effect(
         }
         _ => configuration.member(member).is_some_and(|it| it.root_key == *key),
     };
+    // `channel` is the genesis hash of the channel for which the call was signed.
     if in_effect && checkpoint.genesis == *channel {
         return Ok(None);
     }

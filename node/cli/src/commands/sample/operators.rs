@@ -84,10 +84,10 @@ const HISTORIES: [(usize, &[(i32, Step)]); 10] = [
     (PENDING_NUMBER, &[(-40, Suspend("infringement"))]),
 ];
 
-/// The number of an authorization that is left suspended. At the members in [`PENDING_MEMBERS`],
-/// its revocation also awaits approval.
+/// The number of an authorization that is left suspended. At the members in
+/// [`MEMBERS_WITH_PENDING_REVOCATION`], its revocation also awaits approval.
 const PENDING_NUMBER: usize = 61;
-const PENDING_MEMBERS: [&str; 2] = ["uy-dna", "br-rfb"];
+const MEMBERS_WITH_PENDING_REVOCATION: [&str; 2] = ["uy-dna", "br-rfb"];
 
 /// Numbers of the authorizations whose holder's D-U-N-S number is declared as an alias.
 const ALIASED_NUMBERS: [usize; 2] = [53, 60];
@@ -130,7 +130,7 @@ pub(super) async fn load(member: &Member, with_details: bool) -> anyhow::Result<
     let officer = &member.staff.officer;
     let request = change_request(member, company(PENDING_NUMBER), 0, "infringement");
     let request = ChangeRequest { effective: None, ..request };
-    if PENDING_MEMBERS.contains(&member.id.as_str()) {
+    if MEMBERS_WITH_PENDING_REVOCATION.contains(&member.id.as_str()) {
         tx::check_committed(&officer.aeo_revoke(&request, Some(TRANSACTION_TIMEOUT)).await?)?;
     }
     // Suspend the authorization again on purpose, so that the demo's ledger contains a rejected

@@ -27,10 +27,10 @@ pub(super) async fn file_records(
     documents: impl Iterator<Item = &str>,
 ) -> anyhow::Result<Vec<String>> {
     let documents = documents.map(|it| RawValue::from_string(it.into()));
-    let description = format!("filing {record_type} records");
+    let operation_name = format!("filing {record_type} records");
     let mut ids = Vec::new();
     for batch in documents.collect::<Result<Vec<_>, _>>()?.chunks(RECORDS_PER_REQUEST) {
-        let batch_ids = poll(&description, async || {
+        let batch_ids = poll(&operation_name, async || {
             let mode = BatchMode::SkipBad;
             let response = client
                 .file_records(record_type.name(), batch, mode, Some(TRANSACTION_TIMEOUT))

@@ -51,11 +51,12 @@ const DUTIES: [DutyVersion; 2] = [
 pub(super) async fn publish(members: &[Member]) -> anyhow::Result<()> {
     try_join_all(members.iter().map(async |member| {
         let officer = &member.staff.officer;
+        let quiet = true;
         // Upload the label table to each member's node. The X-ray records that use the labels are
         // submitted right afterwards, and a busy node may not have fetched the table by then.
-        upload(&mut Cursor::new(LABELS), officer, true).await?;
+        upload(&mut Cursor::new(LABELS), officer, quiet).await?;
         for DutyVersion { label, start_day_offset, csv } in DUTIES {
-            upload(&mut Cursor::new(csv), officer, true).await?;
+            upload(&mut Cursor::new(csv), officer, quiet).await?;
             let duties = publish_request(
                 "import-duties",
                 TableKind::Duties,
@@ -69,7 +70,8 @@ pub(super) async fn publish(members: &[Member]) -> anyhow::Result<()> {
     }))
     .await?;
     let [first_member, other_members @ ..] = members else { return Ok(()) };
-    // A common table needs the endorsement of a second member.
+    // A common table needs the endorsement of a second member, so a lone member publishes the
+    // labels as its own table.
     let common = !other_members.is_empty();
     let publisher =
         if common { &first_member.staff.supervisor } else { &first_member.staff.officer };

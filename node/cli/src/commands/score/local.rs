@@ -206,6 +206,7 @@ pub(super) async fn print_features(
     let features = Feature::for_version(version).unwrap_or_default();
     let xlsx = file.is_some_and(is_xlsx);
     let (destination, out) = Destination::open(file, xlsx)?;
+    // Each heading is paired with whether its column is numeric.
     let columns = [("reference", false), ("line", true)].into_iter();
     let mut rows =
         TableWriter::new(out, xlsx, columns.chain(features.iter().map(|it| (it.name, true))))?;

@@ -174,14 +174,14 @@ pub(super) fn keep_top(
             ));
         }
     }
-    let ranking_value = |outcome: &Outcome| {
+    let sort_value = |outcome: &Outcome| {
         if outcome.is_refused() {
             f64::INFINITY
         } else {
             outcome.ranking_value(rank_by).unwrap_or(-1.0)
         }
     };
-    outcomes.sort_by(|a, b| ranking_value(b).total_cmp(&ranking_value(a)));
+    outcomes.sort_by(|a, b| sort_value(b).total_cmp(&sort_value(a)));
     outcomes.truncate(top.saturating_add(outcomes.len() - scored_count));
     Ok(())
 }

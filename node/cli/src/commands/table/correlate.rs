@@ -13,7 +13,7 @@ use crate::{
     output::{self, Table},
 };
 
-/// Maximum size of the list of codes on standard input. It exceeds the size of any nomenclature.
+/// Maximum size of the list of codes on standard input. All codes of an HS edition fit easily.
 const MAX_LIST_BYTES: usize = 16 * 1024 * 1024;
 
 /// Arguments of `table correlate`.

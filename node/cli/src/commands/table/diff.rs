@@ -143,11 +143,11 @@ fn describe_version(version: &TableVersion) -> String {
 /// If either version has no unique key, removes the rows without a code (such as a tariff's
 /// subtitles) from both. Returns the number of rows removed from each version.
 fn drop_subtitles(mut versions: [&mut Rows; 2], key: &[String]) -> [usize; 2] {
-    let mut has_duplicate_keys = false;
+    let mut lacks_unique_key = false;
     for rows in &mut versions {
         let mut key = key.to_vec();
         match_headings(&mut key, &rows.columns);
-        has_duplicate_keys |= match key.first() {
+        lacks_unique_key |= match key.first() {
             Some(first) => {
                 rows.code_column = rows.columns.iter().position(|it| it == first);
                 rows.index_by(&key).is_err()
@@ -155,7 +155,7 @@ fn drop_subtitles(mut versions: [&mut Rows; 2], key: &[String]) -> [usize; 2] {
             None => default_key(rows, rows).is_err(),
         };
     }
-    if has_duplicate_keys { versions.map(Rows::drop_rows_without_code) } else { [0; 2] }
+    if lacks_unique_key { versions.map(Rows::drop_rows_without_code) } else { [0; 2] }
 }
 
 /// Compares the rows of two versions.
@@ -240,11 +240,11 @@ impl Rows {
     fn drop_rows_without_code(&mut self) -> usize {
         let non_data_rows = std::mem::take(&mut self.non_data_rows);
         let mut positions = 0..;
-        let is_uncoded = |row: &mut Vec<String>| {
+        let should_drop = |row: &mut Vec<String>| {
             positions.next().is_some_and(|index| non_data_rows.binary_search(&index).is_ok())
                 || self.code_column.is_some_and(|index| row[index].is_empty())
         };
-        self.rows.extract_if(.., is_uncoded).count()
+        self.rows.extract_if(.., should_drop).count()
     }
 
     /// Indexes the rows by their values in the `key` columns. Identical rows count once.

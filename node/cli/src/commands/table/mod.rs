@@ -205,6 +205,7 @@ fn print_version(version: &TableVersion) {
     output::line(format_args!("version    {label}, in force from {effective} (number {number})"));
     output::line(format_args!("published  {} UTC", output::time(version.published_ms)));
     output::line(format_args!("file       {rows} rows, SHA-256 {digest}"));
+    // The field `source` can hold the file's layout too, which is printed on its own line.
     let (source, layout) = Layout::split(source).unwrap_or((source, None));
     if let Some(layout) = layout {
         output::line(format_args!("layout     {layout}"));

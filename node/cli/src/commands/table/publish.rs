@@ -147,7 +147,7 @@ impl Publish {
             response.as_ref().is_err_and(|it| it.code() == Some("already-published"));
         let should_print_receivers = !json && (response.is_ok() || is_already_published);
         let outcome = response.map_err(anyhow::Error::from).and_then(|it| report(&it, json));
-        // Ignore a failure of this request, because nodes of earlier releases do not have the
+        // Ignore a failure of `table_receivers`, because nodes of earlier releases do not have that
         // route.
         if should_print_receivers
             && let Ok(receivers) = client.table_receivers(&digest, request.common).await

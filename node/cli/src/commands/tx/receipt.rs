@@ -86,9 +86,10 @@ pub async fn collect(
         sleep(RETRY_INTERVAL).await;
     };
     let signers: Vec<Signer> = nodes.iter().filter_map(signer).collect();
-    let (receipt_signers, unknown_count) = verify_receipts(&sealed_statement.transparent, &signers)
-        .map_err(|it| bad_receipt(it.to_string()))?;
-    if sealed_statement.transparent.statement.id() != id || unknown_count > 0 {
+    let (receipt_signers, unknown_key_count) =
+        verify_receipts(&sealed_statement.transparent, &signers)
+            .map_err(|it| bad_receipt(it.to_string()))?;
+    if sealed_statement.transparent.statement.id() != id || unknown_key_count > 0 {
         return Err(bad_receipt(
             "a receipt is for another transaction, or is signed by an unknown key".into(),
         )
@@ -155,8 +156,8 @@ fn verify_receipts(
                 .push(ReceiptSigner::new(signer, &receipt.verify_inclusion(&leaf, &key)?));
         }
     }
-    let unknown_count = file.receipts.len() - receipt_signers.len();
-    Ok((receipt_signers, unknown_count))
+    let unknown_key_count = file.receipts.len() - receipt_signers.len();
+    Ok((receipt_signers, unknown_key_count))
 }
 
 fn print(report: &ReceiptReport<'_>, json: bool) {

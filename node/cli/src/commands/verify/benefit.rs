@@ -175,6 +175,7 @@ impl BenefitArgs {
                         .collect(),
                 });
             }
+            // `max` acts as "or" here, because `None < Some(false) < Some(true)`.
             any_eligible =
                 any_eligible.max(Some(arrangement.eligibility.iter().any(|decision| decision.due)));
         }

@@ -301,6 +301,7 @@ impl Verify {
         );
         if stored_answer.is_none() && shown.iter().any(ShownClaim::depends_on_time) {
             let effective_time = output::time(as_of.effective_ms);
+            // The cut-off is the recorded time up to which data counts, not an outage of a node.
             let cut_off = cut_off_clause(as_of, proof_time_ms);
             conclusion.question = format!("none; the result is for {effective_time} UTC{cut_off}");
         }
@@ -408,13 +409,13 @@ pub(super) fn reevaluate(
 }
 
 fn print_claims(shown: &[ShownClaim], names: &Names, has_disclosed_fields: bool) {
-    let is_details = |claim: &ShownClaim| matches!(claim, ShownClaim::Versions { versions } if versions.iter().all(|it| it.contract == precinto_protocol::records::details::CONTRACT));
+    let is_operator_details = |claim: &ShownClaim| matches!(claim, ShownClaim::Versions { versions } if versions.iter().all(|it| it.contract == precinto_protocol::records::details::CONTRACT));
     // In a proof of authorizations, the issuer's record serves only to prove the holder's name, so
     // it is not printed separately.
     let hide_details =
         !has_disclosed_fields && shown.iter().any(|it| matches!(it, ShownClaim::Authorizations(_)));
     shown
         .iter()
-        .filter(|it| !(hide_details && is_details(it)))
+        .filter(|it| !(hide_details && is_operator_details(it)))
         .for_each(|it| shown::print(it, names));
 }

@@ -160,7 +160,7 @@ pub(super) fn extend(old: TrustFile, new: TrustFile) -> anyhow::Result<TrustFile
 }
 
 /// Whether a recovery removed the pinned checkpoint from the log. A recovery's seal shows where the
-/// log was truncated: its head is the first block after that point.
+/// log was truncated: `seal.head` describes the first block after that point.
 fn was_lost_in_recovery(pin: &Pin, served: &Verifier) -> bool {
     let mut epoch = 0;
     served.seals.iter().any(|DatedSeal { seal, .. }| {
@@ -170,8 +170,8 @@ fn was_lost_in_recovery(pin: &Pin, served: &Verifier) -> bool {
     })
 }
 
-/// Adds the checkpoints of an older file to `trust_file.linked`. For each checkpoint, first
-/// verifies that the pinned log extends it.
+/// Adds the checkpoints of `file`, a proof or receipt that is older than the pin, to
+/// `trust_file.linked`. For each checkpoint, first verifies that the pinned log extends it.
 async fn link_to_pin(
     client: &Client,
     trust_file: &mut TrustFile,

@@ -166,6 +166,7 @@ fn document_state(answer: &DocumentAnswer, removals: &Removals, as_of: AsOf) -> 
 }
 
 fn shown_change(entry: &RecordLogEntry, change: DocumentChange) -> ShownChange {
+    // `ISSUER` is a placeholder key for the time before the first holder and after the last.
     let holder = change.document.title.map(|title| title.holder).filter(|it| *it != ISSUER);
     ShownChange {
         action: change.action.name(),

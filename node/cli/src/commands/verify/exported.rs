@@ -145,6 +145,7 @@ pub(super) fn compare(
     })
 }
 
+/// Returns the owner's own name for the record: its field `reference` or `number`.
 fn reference(fields: &[Field]) -> Option<String> {
     let field =
         fields.iter().find(|it| ["/reference", "/number"].contains(&it.pointer.as_str()))?;

@@ -97,6 +97,7 @@ impl Verify {
         let results = list
             .results(verify_part, contract, details_contract, key)
             .map_err(chain_or_lookup_key_failure)?;
+        // The part with the earliest signed block determines the time of the whole proof.
         let bundle = &list.parts[results.earliest].bundle;
         let proven = &results.proven;
         let shown = ShownList {
@@ -121,6 +122,7 @@ impl Verify {
         }
         description.not_proven_text = "that the list is complete; that an entry has no other reading; later changes; that the data \
                      recorded by members is true";
+        // `is_due` means that a row is proven and eligible.
         description.passes_check = results.rows.iter().all(ProvenRow::is_due);
         let mut inquiry = Inquiry::new(list.party, list.as_of);
         inquiry.aeo_type = list.aeo_type;
@@ -255,13 +257,13 @@ impl ShownList<'_> {
     /// Returns up to two notes. One explains why the totals differ from the officer's result. The
     /// other counts the rows whose link to an authorization is only the officer's claim.
     fn notes(&self) -> impl Iterator<Item = String> {
-        let unauthorized_count = self.count(|it| it.proven && it.number.is_none());
+        let no_authorization_count = self.count(|it| it.proven && it.number.is_none());
         let unidentified_count = self.count(|it| it.reason == "not-identified");
-        let totals = (unauthorized_count + unidentified_count > 0).then(|| {
+        let totals = (no_authorization_count + unidentified_count > 0).then(|| {
             format!(
-                "The officer's result counts {} rows as \"not identified\": {unauthorized_count} here are not eligible because their \
+                "The officer's result counts {} rows as \"not identified\": {no_authorization_count} here are not eligible because their \
                  identifier has no authorization, and {unidentified_count} are not proven because they name no operator.",
-                unauthorized_count + unidentified_count
+                no_authorization_count + unidentified_count
             )
         });
         let unlinked_count = self.count(|it| it.number.is_some() && it.tie.is_none());

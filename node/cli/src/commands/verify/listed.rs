@@ -103,7 +103,7 @@ impl ShownFile {
         self.current && !self.has_own_status
     }
 
-    /// Describes the file's position in the record, such as `photo 2`.
+    /// Returns the line `GENUINE FILE: ...` with the file's position, such as `photo 2`.
     pub(super) fn describe_position(&self) -> String {
         let (list, position) =
             self.pointer.trim_start_matches('/').split_once('/').unwrap_or_default();

@@ -20,7 +20,7 @@ pub(super) fn find_key_file(channel: Hash, dir: &Path) -> Option<PathBuf> {
         candidates.extend(channels.map(|it| (it.path().join(GENESIS_FILE), it.path())));
     }
     candidates.into_iter().find_map(|(genesis, candidate_dir)| {
-        let key = candidate_dir.join("keys/lookup.key");
-        (key.exists() && read_genesis(&genesis).ok()?.hash() == channel).then_some(key)
+        let key_file = candidate_dir.join("keys/lookup.key");
+        (key_file.exists() && read_genesis(&genesis).ok()?.hash() == channel).then_some(key_file)
     })
 }

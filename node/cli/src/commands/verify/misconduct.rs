@@ -135,9 +135,9 @@ fn verify_with_genesis(
 /// removed. The remaining ones may still form a majority.
 fn remove_later_cosigners(misconduct: &mut Misconduct, genesis: &Genesis) -> usize {
     let Misconduct::Outvoted { cosignatures, .. } = misconduct else { return 0 };
-    let is_known = |id: NodeId| genesis.nodes.iter().any(|node| node.id == id);
+    let is_in_genesis = |id: NodeId| genesis.nodes.iter().any(|node| node.id == id);
     let total = cosignatures.len();
-    cosignatures.retain(|it| is_known(it.node));
+    cosignatures.retain(|it| is_in_genesis(it.node));
     total - cosignatures.len()
 }
 

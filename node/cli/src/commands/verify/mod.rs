@@ -169,6 +169,7 @@ struct VerifyContext<'a> {
     genesis: &'a Path,
     target: &'a TargetArgs,
     lookup_key_file: Option<PathBuf>,
+    /// The lookup key, once it has been read from `lookup_key_file`.
     key: OnceCell<Zeroizing<[u8; 32]>>,
 }
 
@@ -237,7 +238,7 @@ impl Verify {
     ) -> anyhow::Result<VerifyContext<'a>> {
         let verifier = trust::parse(trusted)?;
         // Ignore an unreadable key file, unless the user specified it.
-        let default_key = || {
+        let default_key_file = || {
             self.find_local_lookup_key(target, verifier.trust.channel)
                 .filter(|it| keyfile::read(it).is_ok())
         };
@@ -245,7 +246,7 @@ impl Verify {
         // tag is computed, so that a later error can say that the key may belong to another
         // channel.
         let lookup_key_file =
-            self.lookup_key.clone().filter(|_| self.operator.is_none()).or_else(default_key);
+            self.lookup_key.clone().filter(|_| self.operator.is_none()).or_else(default_key_file);
         Ok(VerifyContext {
             trust_file: trusted,
             verifier,
@@ -382,8 +383,8 @@ impl Verify {
         let identifier = scheme
             .normalize_lenient(identifier)
             .map_err(|error| invalid_operator(error.to_string()))?;
-        let default_key = self.find_local_lookup_key(target, channel);
-        let file = self.lookup_key.clone().or_else(|| default_key.clone());
+        let default_key_file = self.find_local_lookup_key(target, channel);
+        let file = self.lookup_key.clone().or_else(|| default_key_file.clone());
         let file = file.unwrap_or_else(|| target.genesis_and_keys().1.join("lookup.key"));
         let public_identifier =
             PublicIdentifier { scheme: scheme.name().into(), value: identifier.clone() };
@@ -393,7 +394,7 @@ impl Verify {
                 "the proof does not show this identifier, and the channel's lookup key cannot be read; specify its file with --lookup-key",
             )?,
         };
-        let unconfirmed_key = Some(file).filter(|file| Some(file) != default_key.as_ref());
+        let unconfirmed_key = Some(file).filter(|file| Some(file) != default_key_file.as_ref());
         let head_office = aeo::establishment::head_office(scheme, &identifier);
         Ok(Some(Subject::Operator {
             tag: tag.to_hex(),

@@ -92,8 +92,9 @@ pub(super) fn operator_state_key(contract: u32, kind: &[u8], tag: Hash) -> Optio
     StateKey::new(contract).component(kind).ok()?.component(tag.as_bytes()).ok()
 }
 
-/// Returns a warning if any answer would change when the question's cut-off time is ignored, so
-/// that all data in the file counts.
+/// Returns a warning if any answer would change when all data in the file counts. Normally, a
+/// question ignores the data that was recorded after its *cut-off* time, `as_of.recorded_ms`. This
+/// is unrelated to a node that is cut off.
 pub(super) fn cut_off_warning(
     mut parts: Vec<VerifiedPart>,
     ctx: &VerifyContext<'_>,
@@ -198,8 +199,8 @@ impl NewestData {
 
     /// If `prefix` lists aliases, returns the history prefix of each operator to which they refer.
     fn alias_targets(&self, prefix: &StateKey) -> Vec<StateKey> {
-        let is_aliases = prefix.components().next().is_some_and(|it| it == aeo::ALIAS);
-        let records = is_aliases.then(|| self.records(prefix)).flatten();
+        let is_alias_prefix = prefix.components().next().is_some_and(|it| it == aeo::ALIAS);
+        let records = is_alias_prefix.then(|| self.records(prefix)).flatten();
         let target = |record: Record| {
             let RecordValue::Plain(value) = record.value else { return None };
             operator_state_key(

@@ -160,6 +160,7 @@ impl NoteFile {
 impl InclusionProof {
     fn parse(text: &str) -> Option<InclusionProof> {
         let mut lines = text.split('\n');
+        // The `extra` line holds the log's leaf, which is the encoded statement.
         let leaf = Base64::decode_vec(lines.next()?.strip_prefix("extra ")?).ok()?;
         let index = lines.next()?.strip_prefix("index ")?.parse().ok()?;
         let hash = |line| Some(Hash(Base64::decode_vec(line).ok()?.try_into().ok()?));

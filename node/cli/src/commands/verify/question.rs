@@ -193,7 +193,7 @@ impl AnsweredQuestion {
     /// states that the link is only the officer's claim.
     fn identifier_evidence(&self, has_lookup_key: bool) -> Option<String> {
         let identifier = format_identifier(operator(&self.asked.subject)?);
-        let claim = match (self.tie, &self.number) {
+        let unproven_part = match (self.tie, &self.number) {
             (Some("published"), _) => {
                 return Some("The authorization publishes this identifier.".into());
             }
@@ -206,7 +206,7 @@ impl AnsweredQuestion {
             }
             (_, None) => format!("that the node looked up {identifier}, and no other identifier"),
         };
-        Some(format!("The officer's claim, not proven: {claim}."))
+        Some(format!("The officer's claim, not proven: {unproven_part}."))
     }
 
     pub(super) fn conclusion(&self, proof_time_ms: u64, has_lookup_key: bool) -> Conclusion {

@@ -105,6 +105,7 @@ pub(super) fn versions(listing: &Listing, contract: &str) -> Option<Vec<ShownVer
     listing.records().iter().flat_map(encoded_values).map(decode_with_contract).collect()
 }
 
+/// Returns the values of an entry of the ledger's state. `Record` is not a private record here.
 fn encoded_values(record: &Record) -> Vec<&[u8]> {
     match &record.value {
         RecordValue::Plain(value) => vec![value],

@@ -155,6 +155,7 @@ pub(super) fn describe_proven(
     let mut warnings = Vec::new();
     for member in bundle.named_members() {
         let is_signer_in = |set: &SignerSet| set.signers.iter().any(|it| it.member == member);
+        // The seals are visited newest first, so `last` below is the earliest of them.
         let seals_without_member = verifier.seals.iter().rev().take_while(|dated_seal| {
             dated_seal.seal.next.version > proof_signers.version
                 && !is_signer_in(&dated_seal.seal.next)

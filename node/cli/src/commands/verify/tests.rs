@@ -112,9 +112,15 @@ fn the_check_of_a_list_needs_every_row_and_the_right_key() {
     };
     let with_key = ["--lookup-key", key.to_str().unwrap()];
     for vector in vectors["accepted"].as_array().unwrap() {
-        let is_due = vector["rows"].as_array().unwrap().iter().all(|it| it["reason"] == "due");
+        let are_all_eligible =
+            vector["rows"].as_array().unwrap().iter().all(|it| it["reason"] == "due");
         let outcome = check(vector, &with_key).map_err(|it| it.is::<ConditionNotMet>());
-        assert_eq!(outcome, if is_due { Ok(()) } else { Err(true) }, "{}", vector["name"]);
+        assert_eq!(
+            outcome,
+            if are_all_eligible { Ok(()) } else { Err(true) },
+            "{}",
+            vector["name"]
+        );
     }
     for vector in vectors["refused"].as_array().unwrap() {
         let error = check(vector, &with_key).unwrap_err().to_string();
@@ -248,7 +254,7 @@ fn a_report_sorts_its_files_by_result_and_escapes_html() {
             Command::parse_from(["verify", &directory, "--trust", &trust, "--report", &report]);
         (verify.run(&target, false).is_ok(), std::fs::read(report).unwrap())
     };
-    let (is_clean, report) = run("report.json");
+    let (has_succeeded, report) = run("report.json");
     let report: Value = serde_json::from_slice(&report).unwrap();
     let results = report["files"]
         .as_array()
@@ -267,15 +273,15 @@ fn a_report_sorts_its_files_by_result_and_escapes_html() {
             "sub/<i>good.precinto verified"
         ]
     );
-    assert!(!is_clean);
+    assert!(!has_succeeded);
     for name in ["altered.bin", "empty.precinto", "other.precinto", "later.precinto"] {
         assert!(!run("report.json").0, "{name}");
         std::fs::remove_file(path_of(name)).unwrap();
     }
-    let (is_clean, page) = run("report.html");
+    let (has_succeeded, page) = run("report.html");
     let page = String::from_utf8(page).unwrap();
     assert!(
-        is_clean
+        has_succeeded
             && page.contains("Lanas &lt;b&gt;del")
             && page.contains("&lt;i&gt;good")
             && !page.contains("<i>")

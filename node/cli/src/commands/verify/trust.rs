@@ -28,8 +28,8 @@ pub(super) fn contract_id(contracts: &BTreeMap<String, u32>, name: &str) -> Resu
     contracts.get(name).copied().ok_or_else(|| unknown_contract(name))
 }
 
-/// Returns the id of the first contract that has a listing in the bundle but is missing from
-/// `trusted`.
+/// Returns the id of the first contract whose state the bundle lists, but which the trust file does
+/// not name.
 pub(super) fn first_unlisted_contract(trusted: &TrustFile, bundle: &ProofBundle) -> Option<u32> {
     let mut contract_ids = bundle.listings().map(|it| it.prefix.contract());
     contract_ids.find(|id| *id != SYSTEM_CONTRACT && trusted.contracts.values().all(|it| it != id))
@@ -117,6 +117,7 @@ pub(super) fn parse(trusted: &TrustFile) -> anyhow::Result<Verifier> {
 
 fn parse_trust(trusted: &TrustFile) -> anyhow::Result<Trust> {
     let parse_signer = |entry: &SignerEntry| {
+        // A public key has 32 bytes, so the parser of hashes can read it.
         let key: Hash = entry.key.parse()?;
         Ok(Signer { node: entry.node, member: entry.member.clone(), key: key.0 })
     };

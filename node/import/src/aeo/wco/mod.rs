@@ -2,8 +2,8 @@
 //!
 //! This module is untested against messages from other systems, so it claims no conformance.
 //! docs/using/IMPORT.md describes the elements and the codes, which are those of UN/EDIFACT D.24A.
-//! A party has one role, and one `AdditionalDocument` is one authorization. The message has no
-//! elements for consent and publication.
+//! A *party* (`MasterDataParty`) is an operator in one role, and one `AdditionalDocument` is one
+//! authorization. The message has no elements for consent and publication.
 
 mod read;
 mod write;
@@ -12,7 +12,7 @@ use precinto_protocol::aeo::{Scheme, SupplyChainRole};
 pub use read::Message;
 pub use write::Writer;
 
-/// Codes of document types (list 1001).
+/// Codes of document types (UN/EDIFACT code list 1001), each with the AEO types that it stands for.
 const TYPES: [(&str, &str); 3] = [("878", "AEOS"), ("879", "AEOC"), ("891", "AEOC+AEOS")];
 
 /// Codes of statuses (list 1373).

@@ -178,17 +178,18 @@ impl MessageParser<'_> {
         self.ignore_unknown_children(party, &PARTY_ELEMENTS);
         let (scheme, identifier) = self.identifier(party)?;
         let empty_element = Element { line: party.line, ..Element::default() };
-        let mut registered = None;
+        let mut registered_address = None;
         for address in party.children.iter().filter(|it| it.name == "Address") {
-            if registered.is_none() && ["", REGISTERED].contains(&child_text(address, "TypeCode")?)
+            if registered_address.is_none()
+                && ["", REGISTERED].contains(&child_text(address, "TypeCode")?)
             {
                 self.ignore_unknown_children(address, &ADDRESS_ELEMENTS);
-                registered = Some(address);
+                registered_address = Some(address);
             } else {
                 self.ignore(&party.name, "Address other than the registered one");
             }
         }
-        let address = registered.unwrap_or(&empty_element);
+        let address = registered_address.unwrap_or(&empty_element);
         let details = [
             child_text(party, "Name")?,
             child_text(address, "CityName")?,
@@ -333,11 +334,13 @@ impl MessageParser<'_> {
         let rule =
             rules.find(|(key, _)| field(key).as_deref() == Some(name)).map(|(_, source)| &source.0);
         let mapped = |key: &str| rule.and_then(|it| it.codes.get(key)).map(String::as_str);
-        let is_replaced = rule.is_some_and(|it| it.value.is_some());
+        let has_constant_value = rule.is_some_and(|it| it.value.is_some());
+        // As a key, `*` matches any other non-empty code. As a translation, it keeps the standard
+        // meaning, or else the code itself.
         match mapped(code).or(standard).or(mapped("*").filter(|_| !code.is_empty())) {
             Some("*") => Ok(cell(standard.unwrap_or(code))),
             Some(value) => Ok(cell(value)),
-            None if code.is_empty() || is_replaced => Ok(cell(code)),
+            None if code.is_empty() || has_constant_value => Ok(cell(code)),
             None => {
                 let reason =
                     if code == ANY_ROLE { "stands for any role" } else { "is not a known code" };
@@ -518,6 +521,7 @@ fn date(document: &Element, name: &str) -> Result<Cell, Error> {
     let text = leaf_text(value)?;
     let digits = text.bytes().take_while(u8::is_ascii_digit).count();
     let day = || format!("{}-{}-{}", &text[..4], &text[4..6], &text[6..8]);
+    // Format 102 is YYYYMMDD. Format 304 is YYYYMMDDhhmmss, followed by a time zone.
     Ok(match value.attribute("formatCode") {
         Some("102") if digits == 8 && text.len() == 8 => Cell::Time(day()),
         // Ignore the time zone and use the day as written, as for other file formats.

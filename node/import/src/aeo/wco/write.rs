@@ -17,6 +17,7 @@ use crate::{
 pub struct Writer {
     roles_without_code: Examples,
     statuses_without_code: Examples,
+    /// The authorizations whose holder's name or address was shortened.
     truncated_authorizations: Examples,
 }
 
@@ -168,7 +169,7 @@ fn document(number: &str, recorded: &RecordedAuthorization) -> Result<String, Er
     ))
 }
 
-/// Returns an element with a text, or nothing if the text is empty.
+/// Returns an element with a text, or an empty string if the text is empty.
 fn element(name: &str, text: &str) -> Result<String, Error> {
     Ok(if text.is_empty() { String::new() } else { format!("<{name}>{}</{name}>", escaped(text)?) })
 }

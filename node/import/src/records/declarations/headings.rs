@@ -38,8 +38,8 @@ const OPERATOR_WORDS: [(&str, &str); 2] = [
     ("scheme", "scheme esquema kindofidentifier tipodeidentificador typedidentifiant"),
 ];
 
-/// Folded headings of each field. A heading with `?` counts only if the table has no other heading
-/// for the field.
+/// Folded headings of each field. A heading that ends with `?` is a fallback: it counts only if the
+/// table has no other heading for the field.
 const HEADINGS: [(&str, &str); 26] = [
     (
         "reference",

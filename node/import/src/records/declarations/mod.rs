@@ -42,6 +42,7 @@ pub struct Declaration {
 /// Returns the fields of a declaration table. Each name is paired with `true` if the field is
 /// required.
 pub fn fields() -> Vec<(String, bool)> {
+    // The required fields are those that a table without any columns would lack.
     let required = plan::missing(&[]);
     let names = SHAPE.field_names().into_iter().filter(|it| !it.starts_with("operators/"));
     names.map(|name| (name.clone(), required.contains(&name))).collect()

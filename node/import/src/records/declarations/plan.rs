@@ -16,6 +16,7 @@ use crate::{
     records::layout::{Layout, class, required_field_of},
 };
 
+/// The field that identifies the declaration to which a row belongs.
 const KEY_FIELD: &str = "reference";
 
 /// The field that a plain `Currency` column maps to.
@@ -93,9 +94,11 @@ impl Plan {
             plan.notices
                 .push(Notice { value: Some(key.clone()), ..Notice::new("unused-default", detail) });
         }
-        let is_used =
+        // Ignore a field that has no meaning alone, such as a currency without its amount.
+        let has_prerequisite =
             |name: &&String| required_field_of(name).is_none_or(|it| supplied_fields.contains(&it));
-        plan.missing = missing(&supplied_fields.iter().filter(is_used).collect::<Vec<_>>());
+        plan.missing =
+            missing(&supplied_fields.iter().filter(has_prerequisite).collect::<Vec<_>>());
         Ok(plan)
     }
 
@@ -126,6 +129,7 @@ impl Plan {
         }
         for name in guessed.into_iter().map(|it| &it.name) {
             if let Some(&[index]) = exact_columns.get(name).map(Vec::as_slice) {
+                // With an empty heading, `label` returns the position of the column, such as `#7`.
                 self.set(name, Rule { column: Some(label(index, "")), ..Rule::default() });
             }
         }

@@ -47,13 +47,13 @@ impl StrayRowDetector {
         else {
             return [None, None];
         };
-        let is_first_line =
+        let lower_row_is_line_one =
             self.line_number_column.is_some_and(|index| row.cells[index].text() == "1");
         let stray_error = |stray: &Row,
                            stray_reference: Option<&str>,
                            neighbour: &Row,
-                           reference: Option<&str>| {
-            let reference = reference?;
+                           neighbour_reference: Option<&str>| {
+            let neighbour_reference = neighbour_reference?;
             let filled_columns = || {
                 self.common_columns.iter().copied().filter(|index| !stray.cells[*index].is_empty())
             };
@@ -61,11 +61,11 @@ impl StrayRowDetector {
                 _ if stray.kind == RowKind::Title => false,
                 // In a malformed row, cells may have shifted, so search every column for the
                 // reference.
-                (Some(_), _) => stray.cells.iter().any(|it| it.text() == reference),
+                (Some(_), _) => stray.cells.iter().any(|it| it.text() == neighbour_reference),
                 (None, Some(_)) => false,
                 // A row that omits all common fields continues the row above.
                 (None, None) => {
-                    !is_first_line
+                    !lower_row_is_line_one
                         && filled_columns()
                             .all(|index| stray.cells[index].text() == neighbour.cells[index].text())
                         && (stray.position > neighbour.position
@@ -73,8 +73,9 @@ impl StrayRowDetector {
                 }
             };
             may_belong.then(|| {
-                let reason =
-                    format!("the row has no readable reference, and may be a line of {reference}");
+                let reason = format!(
+                    "the row has no readable reference, and may be a line of {neighbour_reference}"
+                );
                 let hint = "write the reference in every row, or merge its cells";
                 RowError::for_row(layout.binding.place(stray), reason, hint)
             })

@@ -91,12 +91,14 @@ impl ClockMonitor {
             let mut voter_offsets: Vec<_> =
                 peers.iter().filter_map(|it| offsets.get(it).copied()).collect();
             voter_offsets.sort_unstable();
-            // While no voter replies, keep the last measurement.
+            // Record the median offset of a wrong clock, or clear it. If the clock is wrong and
+            // no voter has replied, the last measurement stays.
             if !is_wrong || !voter_offsets.is_empty() {
                 self.link.set_clock_ahead(is_wrong.then(|| voter_offsets[voter_offsets.len() / 2]));
             }
             self.metrics.problems.set(Code::Clock, self.link.clock_problem());
-            if self.halt.set_clock_wrong(is_wrong) {
+            let has_changed = self.halt.set_clock_wrong(is_wrong);
+            if has_changed {
                 match is_wrong {
                     true => {
                         self.metrics.raise_alarm("clock");

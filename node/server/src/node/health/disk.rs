@@ -137,8 +137,8 @@ impl Disk {
         self.free_bytes().is_ok_and(|free| free >= self.reserve.saturating_add(bytes))
     }
 
-    /// Whether twice the reserve is free on every disk. Work that can wait stops below that level,
-    /// so that it never causes writes to be refused.
+    /// Whether twice the reserve is free on every disk. Work that can wait is paused while this is
+    /// false, so that it never fills the disk to the point where writes are refused.
     pub(in crate::node) fn has_spare_space(&self) -> bool {
         self.least_free().is_ok_and(|(free_bytes, _)| free_bytes >= self.reserve.saturating_mul(2))
     }

@@ -1,6 +1,6 @@
-//! The reasons for which a node stops. It halts if it finds itself inconsistent, or if a majority
-//! of the members signed a different history. A full disk and a wrong clock are temporary reasons,
-//! which clear automatically.
+//! The conditions that halt or restrict a node. It halts if it finds itself inconsistent, or if a
+//! majority of the members signed a different history. A full disk and a wrong clock only restrict
+//! the node, and those restrictions end automatically.
 
 use std::{
     fs::File,

@@ -72,16 +72,16 @@ impl State {
 }
 
 impl Link {
-    /// Creates the link of a starting node, whose newest block has the time `head_ms`.
+    /// Creates the link of a starting node, whose newest block has the time `newest_block_ms`.
     pub(in crate::node) fn new(
-        head_ms: u64,
+        newest_block_ms: u64,
         election_timeout: Duration,
         max_age: Duration,
     ) -> Link {
         Link {
             state: Arc::new(Mutex::new(State {
-                up_to_date_ms: head_ms,
-                confirmed_ms: head_ms,
+                up_to_date_ms: newest_block_ms,
+                confirmed_ms: newest_block_ms,
                 ..State::default()
             })),
             validity: MIN_VALIDITY.max(election_timeout * VALID_ELECTION_TIMEOUTS),
@@ -111,8 +111,8 @@ impl Link {
 
     /// Returns the time that a query uses as "now". While the node is cut off, the ledger's time
     /// does not advance, so the node's clock is used.
-    pub(in crate::node) fn query_time_ms(&self, head_ms: u64) -> u64 {
-        self.cut_off().map_or(head_ms, |it| it.now_ms.max(head_ms))
+    pub(in crate::node) fn query_time_ms(&self, newest_block_ms: u64) -> u64 {
+        self.cut_off().map_or(newest_block_ms, |it| it.now_ms.max(newest_block_ms))
     }
 
     /// Returns the reason why the node is cut off, unless it has just started or is only catching
@@ -302,12 +302,15 @@ mod tests {
 
     #[test]
     fn a_starting_node_is_cut_off_since_its_last_block_and_corrects_a_wrong_clock() {
-        let head_ms = wall_clock_ms() - 9 * HOUR_MS;
-        let link = Link::new(head_ms, Duration::from_secs(1), Duration::ZERO);
+        let newest_block_ms = wall_clock_ms() - 9 * HOUR_MS;
+        let link = Link::new(newest_block_ms, Duration::from_secs(1), Duration::ZERO);
         link.state.lock().no_quorum_reason = Some("no leader".into());
-        assert_eq!((link.cut_off().unwrap().since_ms, link.outage_cause()), (head_ms, None));
+        assert_eq!(
+            (link.cut_off().unwrap().since_ms, link.outage_cause()),
+            (newest_block_ms, None)
+        );
         link.set_clock_ahead(Some(4 * HOUR_MS as i64));
-        assert_eq!((link.query_time_ms(head_ms) - head_ms) / HOUR_MS, 5);
+        assert_eq!((link.query_time_ms(newest_block_ms) - newest_block_ms) / HOUR_MS, 5);
         assert!(link.clock_problem().unwrap().contains("14400 s ahead"));
     }
 }

@@ -47,7 +47,8 @@ pub(super) const ALARMS: [&str; 21] = [
     "vault",
 ];
 
-/// Time for which records may stay undelivered before a problem is reported.
+/// Age at which an undelivered record is overdue. A problem is reported once there have been
+/// overdue records for the same time again.
 const DELIVERY_GRACE: Duration = Duration::from_secs(3600);
 
 /// A key is reported as a problem this many days before it expires.
@@ -271,7 +272,7 @@ impl Metrics {
             let key = precinto_protocol::identity::KeyId::of(&identity.public_key).to_string();
             let roles: Vec<String> = identity.roles.iter().map(ToString::to_string).collect();
             let remaining_ms = identity.valid_until_ms as f64 - now_ms as f64;
-            // The first eight bytes are enough to distinguish a member's keys.
+            // The first 16 hex digits of the id are enough to distinguish a member's keys.
             let labels = [&key[..16], &roles.join("+")];
             self.identity_days_left.with_label_values(&labels).set(remaining_ms / DAY_MS);
             if (0.0..KEY_WARNING_DAYS).contains(&(remaining_ms / DAY_MS)) {

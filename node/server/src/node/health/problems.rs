@@ -58,7 +58,7 @@ impl Problems {
         conditions.extend(detail.map(|detail| (code, Condition { detail, active_from })));
     }
 
-    /// Reports an alarm as an event. Ignores alarms that are already reported as a condition.
+    /// Reports an alarm as an event. Ignores the kinds of alarm that have a condition of their own.
     pub(super) fn record_alarm(&self, kind: &str) {
         let code = match kind {
             "split" | "misconduct" | "seal" | "disk-full" | "clock" => return,
@@ -111,6 +111,7 @@ mod tests {
             assert!(problems.active_at(Instant::now() + EVENT_LIFETIME).is_empty(), "{kind}");
             problems.active_at(Instant::now()).values().any(|it| it.contains(**kind))
         });
+        // `record_alarm` ignores five kinds.
         assert_eq!(listed.count(), ALARMS.len() - 5);
     }
 

@@ -90,11 +90,12 @@ impl Contacts {
         &self,
         registered: &[Node],
     ) -> impl Iterator<Item = NodeId> {
-        let is_new = |node: &&Node| match registered.iter().find(|known| known.id == node.id) {
-            Some(known) => known.role == NodeRole::Learner && node.role == NodeRole::Voter,
-            None => true,
-        };
-        self.0.values().filter(is_new).map(|node| node.id)
+        let is_new_or_promoted =
+            |node: &&Node| match registered.iter().find(|known| known.id == node.id) {
+                Some(known) => known.role == NodeRole::Learner && node.role == NodeRole::Voter,
+                None => true,
+            };
+        self.0.values().filter(is_new_or_promoted).map(|node| node.id)
     }
 
     /// Returns the peers that may connect. If a node is in the registry, being a contact does not
@@ -104,8 +105,9 @@ impl Contacts {
         registered: &[Node],
         group: &Membership,
     ) -> Vec<Peer> {
-        let known = registered.iter().filter(|node| node.is_active() || group.contains(node.id));
-        let mut peers: Vec<Peer> = known.map(peer).collect();
+        let allowed_nodes =
+            registered.iter().filter(|node| node.is_active() || group.contains(node.id));
+        let mut peers: Vec<Peer> = allowed_nodes.map(peer).collect();
         for node in self.0.values() {
             let is_registered = registered.iter().any(|known| known.id == node.id);
             if !is_registered && !peers.iter().any(|peer| peer.network_key == node.network_key) {

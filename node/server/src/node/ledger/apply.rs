@@ -34,7 +34,7 @@ pub(in crate::node) enum Job {
     Entry {
         /// The entry.
         job: apply::Job,
-        /// Size of the entry's block, in bytes.
+        /// Size of the entry's block, in bytes. Used only for metrics.
         bytes: usize,
     },
     /// Replace the ledger with a snapshot. All earlier entries are executed first.
@@ -165,6 +165,7 @@ impl Applier {
         let _ = done.send(());
     }
 
+    /// Passes a job's result to the waiting clients, the replica and this node's other tasks.
     fn publish(&self, result: JobResult) {
         match result.remove_finished_from(&self.pending) {
             Ok(finished_ids) => self.waiters.wake(finished_ids),

@@ -56,17 +56,17 @@ pub fn module_directory(data: &Path) -> PathBuf {
 
 /// Returns the dependencies of execution, and the engine's fingerprint for the peer handshake.
 ///
-/// Contracts are read from `code`, and compiled contracts are cached under `data`. `runtime` is one
-/// of [`Runtime`]'s constructors.
+/// Contracts are read from `code`, and compiled contracts are cached under `data`. `new_runtime` is
+/// one of [`Runtime`]'s constructors.
 pub fn create_execution_tools(
-    runtime: fn(ModuleCache, Box<dyn CodeSource>) -> Runtime,
+    new_runtime: fn(ModuleCache, Box<dyn CodeSource>) -> Runtime,
     code: Box<dyn CodeSource>,
     data: &Path,
 ) -> anyhow::Result<(Tools, Hash)> {
     let engine = Arc::new(Engine::new()?);
     let fingerprint = engine.fingerprint();
     let modules = ModuleCache::open(engine, &module_directory(data))?;
-    let runtime = Arc::new(runtime(modules, code));
+    let runtime = Arc::new(new_runtime(modules, code));
     Ok((
         Tools {
             runtime,

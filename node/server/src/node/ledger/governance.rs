@@ -53,7 +53,7 @@ pub(in crate::node) struct Governance {
     pub channel: Hash,
     /// The ledger.
     pub ledger: LedgerCell,
-    /// Stores modules, and reaches peers.
+    /// Stores contract modules, and queries peers for their protocol versions.
     pub modules: Modules,
     /// The states that members have signed.
     pub provable: Provable,
@@ -197,13 +197,18 @@ impl GovernancePort for Governance {
 }
 
 fn governance_state(state: &StatePort, genesis: Hash) -> anyhow::Result<GovernanceState> {
-    let head = state.0.head()?.context("the ledger has no genesis block")?.block;
+    let last_block = state.0.head()?.context("the ledger has no genesis block")?.block;
     let registry = Registry::new(state);
     let epoch = registry.epoch()?.into();
     Ok(GovernanceState {
-        height: head.height,
-        time_ms: head.time_ms,
-        checkpoint: Checkpoint { genesis, epoch, size: head.log_size, root: head.log_root },
+        height: last_block.height,
+        time_ms: last_block.time_ms,
+        checkpoint: Checkpoint {
+            genesis,
+            epoch,
+            size: last_block.log_size,
+            root: last_block.log_root,
+        },
         configuration: registry.configuration()?,
         pending: registry.pending_proposal_ids()?,
         recovery_pending: registry.pending_recovery()?.is_some(),

@@ -39,6 +39,7 @@ pub(in crate::node) fn start(
             tracing::error!(
                 "stopped writing the Raft log: a halted node cannot activate a snapshot"
             );
+            // Keep receiving jobs, and discard them.
             jobs.into_iter().for_each(drop);
         }
     });

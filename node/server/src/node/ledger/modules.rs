@@ -26,7 +26,8 @@ use crate::{
 
 /// Time for a peer to send a module of up to a mebibyte over a slow link.
 const MODULE_TIMEOUT: Duration = Duration::from_secs(15);
-/// Time for a peer to report its protocol version. Releases before version 2 do not reply.
+/// Time for a peer to report its protocol version. A peer that supports only protocol version 1
+/// does not reply.
 const VERSION_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// The reason why a module is not available on this node.
@@ -51,7 +52,7 @@ pub(in crate::node) enum ModuleError {
 pub(in crate::node) struct Modules {
     /// The node's code directory.
     pub code: Arc<CodeDirectory>,
-    /// Admits and compiles modules.
+    /// The contract runtime, which checks modules against the rules of admission and compiles them.
     pub runtime: Arc<Runtime>,
     /// The channel's peers.
     pub network: NetworkHandle,

@@ -108,6 +108,7 @@ impl Installer {
             });
             for proposal in pending.iter().filter(|it| it.needs_installs()) {
                 let own_report = proposal.installs.iter().find(|report| report.node == self.node);
+                // `None`: this node has not reported yet. `Some(None)`: it reported success.
                 let reported_problem = own_report.map(|report| &report.problem);
                 let has_reported_success = reported_problem == Some(&None);
                 if has_reported_success || last_attempts.contains_key(&proposal.id) {

@@ -43,6 +43,7 @@ const SLOW_LINK_EXTENSION: Duration = Duration::from_secs(20);
 enum Event {
     Internal(Input),
     External(Input),
+    /// A read barrier. The reply says whether the ledger is confirmed to be current.
     Read(oneshot::Sender<bool>),
     Stop,
 }

@@ -131,6 +131,7 @@ impl Snapshots {
         mut requests: tokio::sync::mpsc::Receiver<Request>,
     ) {
         self.blocking(Self::reopen).await;
+        // `GRACE` is the time for which a replaced ledger stays on disk.
         let mut sweep = interval(GRACE);
         loop {
             tokio::select! {
@@ -143,6 +144,7 @@ impl Snapshots {
         }
     }
 
+    /// Offers the replica the snapshot that was built before the node started, if there is one.
     fn reopen(self: &Arc<Self>) {
         match self.state.serving.reopen(&self.directory.snapshots_path()) {
             Ok(Some(source)) => self.raft.send_internal(Input::SnapshotReady(source)),
@@ -250,6 +252,7 @@ impl Snapshots {
         .await??;
         let chunks = ChunkFetcher { network: &self.network, from: offer.from, index };
         while let Some(chunk) = install.loader().next_chunk_index() {
+            // With 0 bytes, this checks only that the disk's reserve is still free.
             ensure!(self.disk.has_space_for(0), "the disk is full");
             let bytes = chunks.fetch(chunk as u32).await?;
             let put = spawn_blocking(move || install.loader().put_chunk(&bytes).map(|()| install));

@@ -90,8 +90,8 @@ impl Submitter {
         Submitter { inner: Arc::new(parts) }
     }
 
-    /// Accepts a client's transactions, and counts the results in the metrics. The signature checks
-    /// block, so call this only on a thread that may block.
+    /// Accepts a client's transactions, and counts the results in the metrics. Call this only on a
+    /// thread that may block, because verifying the signatures takes time.
     pub(in crate::node) fn submit_local(
         &self,
         transactions: Vec<Vec<u8>>,

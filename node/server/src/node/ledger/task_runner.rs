@@ -83,9 +83,9 @@ impl TaskRunner {
                 Ok(TaskAction::NotYet) => {}
                 Ok(TaskAction::CallSoon(_)) if checks_while_pending < GRACE_CHECKS => {}
                 Ok(TaskAction::Call(call) | TaskAction::CallSoon(call)) => {
-                    let should_submit = checks_while_pending >= TAKEOVER_CHECKS
+                    let may_submit = checks_while_pending >= TAKEOVER_CHECKS
                         || self.raft.status().leader == Some(self.node);
-                    if should_submit
+                    if may_submit
                         && (checks_while_pending % TAKEOVER_CHECKS == 0
                             || last_submitted.as_ref() != Some(&call))
                     {

@@ -35,7 +35,7 @@ pub(in crate::node) struct Batcher<R>(Arc<Mutex<State<R>>>);
 
 struct State<R> {
     requests: Vec<R>,
-    /// Transactions that the open group still waits for.
+    /// Number of further transactions after which the open group is full.
     remaining: usize,
     /// Dropping this sender closes the open group.
     close_signal: Option<oneshot::Sender<()>>,

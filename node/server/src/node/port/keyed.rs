@@ -107,9 +107,9 @@ impl KeyIndex {
         for stored in view.outcomes(summary.height, 0, summary.outcome_count as usize)? {
             let record: OutcomeRecord = cbor::decode(&stored.bytes)?;
             let item = items.get(record.index as usize).context("a block lacks an item")?;
-            let is_stale =
+            let is_version_conflict =
                 matches!(&record.outcome, Outcome::Rejected { code } if code == codes::NOT_NEWEST);
-            if record.member != member || is_stale || !has_marker(item) {
+            if record.member != member || is_version_conflict || !has_marker(item) {
                 continue;
             }
             let nonce = Transaction::decode(item)?.statement.call().nonce;

@@ -10,8 +10,8 @@ use tokio::time::timeout;
 use super::SharedPort;
 use crate::node::ledger::attest::SignatureProgress;
 
-/// Writes are delayed when more than this many log leaves still lack a majority's signatures. That
-/// equals 8,000 transactions, more than are normally in flight.
+/// Writes are delayed when more than this many log leaves still lack a majority's signatures. A
+/// transaction adds two leaves, so this is 8,000 transactions, more than are normally in flight.
 const MAX_UNSIGNED_LEAVES: u64 = 16_000;
 
 /// Time without progress after which the lagging members count as offline. Waiting for offline
@@ -26,6 +26,8 @@ const DELAY_PER_TRANSACTION: Duration = Duration::from_millis(4);
 /// writes.
 const MAX_DELAY: Duration = Duration::from_secs(2);
 
+/// Whether the majority's signatures are far behind the log, but still advancing. Members that have
+/// stopped signing count as offline, not as lagging.
 fn is_lagging(progress: &SignatureProgress, log_size: u64, now: Instant) -> bool {
     log_size.saturating_sub(progress.majority_signed_size) > MAX_UNSIGNED_LEAVES
         && progress

@@ -23,17 +23,17 @@ impl Port {
     /// Returns an encoded proof bundle for all `subjects`. The proven values are at least as recent
     /// as this node's state at the time of the call.
     pub(super) async fn prove(&self, subjects: &[ProofOf]) -> Result<Vec<u8>, NodeError> {
-        // Choose the minimum state once, before waiting. Otherwise a state entry that changes in
+        // Read the newest state once, before waiting. Otherwise a state entry that changes in
         // every block could never be proven.
-        let minimum_state = self.provable.newest().ok_or_else(not_attested)?;
-        let proof_queries = proof_queries(&minimum_state, subjects)?;
+        let state_at_request = self.provable.newest().ok_or_else(not_attested)?;
+        let proof_queries = proof_queries(&state_at_request, subjects)?;
         let mut signature_progress = self.signature_progress.clone();
         let deadline = Instant::now() + SIGNATURE_TIMEOUT;
         loop {
             signature_progress.mark_unchanged();
             let result = self.provable.proven().ok_or_else(not_attested).and_then(|proven| {
                 proven
-                    .prove_current(&proof_queries, &minimum_state, &self.ledger.view())
+                    .prove_current(&proof_queries, &state_at_request, &self.ledger.view())
                     .map_err(to_node_error)
             });
             let awaits_signatures = result.as_ref().is_err_and(|it| it.code == codes::NOT_ATTESTED);

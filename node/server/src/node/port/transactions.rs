@@ -127,9 +127,9 @@ struct BlockReader<'v> {
 }
 
 impl BlockReader<'_> {
-    /// Returns an item of a block, if the ledger has it.
+    /// Returns the encoded transaction at `index` of a block, if the ledger has it.
     fn item(&mut self, height: u64, index: u32) -> anyhow::Result<Option<&[u8]>> {
-        if self.cached.as_ref().is_none_or(|(cached, _)| *cached != height) {
+        if self.cached.as_ref().is_none_or(|(cached_height, _)| *cached_height != height) {
             self.cached = self.view.shared_block(height)?.map(|block| (height, block));
         }
         Ok(self.cached.as_ref().and_then(|(_, block)| Block::item_of(block, index)))

@@ -48,6 +48,8 @@ pub(super) fn node_view(port: &Port, node: Node) -> NodeView {
     let is_this_node = node.id == port.node.id;
     let peer = port.network.peers().into_iter().find(|peer| peer.node == node.id);
     let progress = raft.peers.iter().find(|peer| peer.node == node.id);
+    // The lag counts Raft entries. For this node, these are committed but not yet executed. For a
+    // peer, they are in this node's log but not yet confirmed by the peer.
     let lag = if is_this_node {
         Some(raft.commit.saturating_sub(raft.applied))
     } else {

@@ -136,7 +136,7 @@ impl SharedPort {
             return vec![Err(refusal); count];
         }
         let Port { submissions, pending, batcher, halt, .. } = &*self.0;
-        let load = submissions.load(pending);
+        let in_flight_count = submissions.load(pending);
         let _preparing = submissions.start_preparing(count);
         self.pace(count).await;
         let (transactions, slots) = split_errors(signed.await);
@@ -148,7 +148,8 @@ impl SharedPort {
         // therefore be refused if it shared a batch with another request.
         if count < MIN_BULK_TRANSACTIONS
             && halt.writes_stopped().is_none()
-            && let Some(limits) = batcher.limits(Instant::now(), load, pending.block_interval())
+            && let Some(limits) =
+                batcher.limits(Instant::now(), in_flight_count, pending.block_interval())
         {
             batcher.add((write, count), limits, |writes| port.write_all(writes, true));
         } else {

@@ -164,8 +164,8 @@ impl Shared {
     }
 }
 
-/// Forwards `heights` until the node stops. The streams that watch the returned receiver then end
-/// with a final message, instead of breaking off.
+/// Forwards `heights`, which may also be arrival numbers, until the node stops. The streams that
+/// watch the returned receiver then end with a final message, instead of breaking off.
 fn until_stopped(
     mut heights: watch::Receiver<u64>,
     mut stopping: watch::Receiver<bool>,

@@ -18,6 +18,7 @@ use crate::{
 
 /// Returns the accounts if the starting channel is `main`, which replicates them.
 fn replicated_accounts(host: &Host) -> Option<Accounts> {
+    // `host.main` links an additional channel to `main`, so it is `None` in `main` itself.
     host.main.is_none().then(|| host.accounts.clone())
 }
 

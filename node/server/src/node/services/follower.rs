@@ -167,6 +167,7 @@ pub(in crate::node) struct Follower<T> {
     due: BTreeSet<(u64, RecordRef)>,
     /// Records to reconsider at the next delivery ([`Recheck::OnDelivery`]).
     awaiting_delivery: BTreeSet<RecordRef>,
+    /// The records whose sharing depends on an authorization.
     details: DetailsIndex,
     /// Signals every delivery to this node.
     deliveries: watch::Receiver<u64>,
@@ -341,10 +342,10 @@ impl<T: Tracker> Follower<T> {
         }
         // Start a pass if an installed snapshot has left a gap in the events. The snapshot's own
         // block has a summary but no events, so check the summary of the previous block.
-        let block = view
+        let previous_summary = view
             .summary(self.next_event.height.saturating_sub(1))
             .map_err(|error| internal(&error.into()))?;
-        if self.last_pass_day.is_none() || block.is_none() {
+        if self.last_pass_day.is_none() || previous_summary.is_none() {
             self.pass = Some(Pass::default());
             self.next_event = end;
         }

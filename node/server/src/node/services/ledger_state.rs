@@ -38,7 +38,7 @@ use crate::node::port::internal;
 const PAGE_SIZE: usize = 1000;
 
 /// Maximum number of versions that a search through one record's history reads.
-const MAX_EARLIER: usize = 1000;
+const MAX_EARLIER_VERSIONS: usize = 1000;
 
 /// A version on the ledger, and the transaction that recorded it.
 pub(in crate::node) type RecordedVersion = (Version<Facts>, TransactionId);
@@ -115,14 +115,14 @@ impl LedgerState {
         }
     }
 
-    /// Returns at most [`MAX_EARLIER`] of the versions before `newest`, in descending order.
+    /// Returns the versions before `newest`, newest first; at most [`MAX_EARLIER_VERSIONS`].
     pub(in crate::node) fn earlier_versions(
         &self,
         record_type: RecordType,
         newest: &Version<Facts>,
     ) -> impl Iterator<Item = Result<Version<Facts>, NodeError>> + use<'_> {
         let record = RecordKey::of(newest).into_record_ref(record_type);
-        let numbers = (1..newest.number).rev().take(MAX_EARLIER);
+        let numbers = (1..newest.number).rev().take(MAX_EARLIER_VERSIONS);
         numbers
             .filter_map(move |it| self.version_by_number(&record, it).transpose())
             .map(|result| result.map(|(version, _)| version))
@@ -403,9 +403,9 @@ impl LedgerState {
         }
     }
 
-    /// Returns the state key of a record under `component`. Returns `None` if the
-    /// owner's name is too long for a key, which is possible because the name may come from a
-    /// request.
+    /// Returns the state key of a record. `component` is the key's first component, such as
+    /// `RECORD` or `HISTORY`. Returns `None` if the owner's name is too long for a key, which is
+    /// possible because the name may come from a request.
     fn record_key(
         &self,
         component: &[u8],

@@ -1,5 +1,6 @@
-//! Carries the updates of the member store between the member's nodes, and keeps this node's
-//! profile current. [`precinto_api::member`] has the rules.
+//! Carries the updates of the member store between the member's nodes. Also keeps this node's
+//! *profile* in that store current: its safeguards, its settings and its counts of proposals.
+//! [`precinto_api::member`] has the rules.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -29,13 +30,13 @@ const RECONNECT_PAUSE: Duration = Duration::from_millis(200);
 /// Pause between updates to a sibling of release 0.5, which logs each one as malformed.
 const OUTDATED_PAUSE: Duration = Duration::from_secs(60);
 
-/// A sibling that once had this release counts as downgraded after refusing updates for this long.
-/// A shorter refusal means that it is busy.
+/// Time after which a sibling that refuses updates counts as downgraded to release 0.5, although it
+/// has published a profile before. Until then, the sibling counts as busy.
 const DOWNGRADED_AFTER: Duration = Duration::from_secs(30);
 
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(10);
 
-/// Maximum number of proposals of one record type that the profile counts.
+/// Maximum number of four-eyes proposals of one record type that the profile counts.
 const MAX_COUNTED_PROPOSALS: usize = 1_000;
 
 pub(in crate::node) struct MemberService {
@@ -120,10 +121,10 @@ impl MemberService {
         while siblings.active().contains(&node) {
             let sequence = *changes.borrow_and_update();
             let error = match self.exchange_update(node).await {
-                Ok(is_equal) => {
+                Ok(are_stores_equal) => {
                     refusing_since = None;
                     is_failing = false;
-                    if is_equal {
+                    if are_stores_equal {
                         timeout(HEARTBEAT, changes.changed()).await.ok();
                     }
                     continue;

@@ -46,6 +46,7 @@ impl OfflineLedger {
             let mut result = Ok(());
             self.state.ledger.each_record_after(record_type, Some(member), None, |version| {
                 result = visit(record_type, version.map(drop));
+                // `false` stops the iteration at the first error.
                 Ok(result.is_ok())
             })?;
             result

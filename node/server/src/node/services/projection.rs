@@ -52,7 +52,7 @@ pub(in crate::node) trait Projection: Default + Send + Sync + 'static {
         exchange.basis(agreement_view, (Self::TYPE, version), None)
     }
 
-    /// Reads a document, on any thread. The document lacks the fields that `basis` withholds.
+    /// Reads a document, on any thread. The fields that `basis` withholds are already removed.
     fn read(version: &Version<Facts>, document: &Value, basis: Basis<'_>) -> Self::Read;
 
     /// Adds a record.
@@ -78,7 +78,7 @@ struct IncludedRecord<T> {
 /// A document that was read for a projection.
 pub(in crate::node) struct ParsedDocument<P: Projection> {
     record: IncludedRecord<P::Read>,
-    /// The time at which the record may no longer be used; see [`IncludedRecord::ends_ms`].
+    /// The time at which the record stops being usable; see [`IncludedRecord::ends_ms`].
     ends_ms: Option<u64>,
 }
 

@@ -52,7 +52,7 @@ pub(in crate::workbook) fn check(content: impl BufRead) -> Result<(), Error> {
     let mut cell_depth = 0_u64;
     loop {
         buffer.clear();
-        let mut event_bytes = 0;
+        let mut added_text_bytes = 0;
         match reader.read_event_into(&mut buffer).map_err(damaged)? {
             Event::Eof => return Ok(()),
             Event::Start(tag) => match tag.name().as_ref() {
@@ -76,12 +76,12 @@ pub(in crate::workbook) fn check(content: impl BufRead) -> Result<(), Error> {
                         let attribute = attribute.map_err(damaged)?;
                         let key: &str = attribute.key.as_ref();
                         if VALUE_ATTRIBUTES.contains(&key) || key.ends_with(":value-type") {
-                            event_bytes += attribute.value.len().max(1) as u64;
+                            added_text_bytes += attribute.value.len().max(1) as u64;
                         }
                     }
                 }
-                "text:s" => event_bytes = repeat_count(&tag, "text:c")?,
-                "text:p" | "text:tab" | "text:line-break" => event_bytes = 1,
+                "text:s" => added_text_bytes = repeat_count(&tag, "text:c")?,
+                "text:p" | "text:tab" | "text:line-break" => added_text_bytes = 1,
                 _ => {}
             },
             Event::End(tag) => match tag.name().as_ref() {
@@ -97,11 +97,12 @@ pub(in crate::workbook) fn check(content: impl BufRead) -> Result<(), Error> {
                 }
                 _ => {}
             },
-            Event::Text(content) => event_bytes = content.len() as u64,
-            Event::GeneralRef(_) => event_bytes = 4,
+            Event::Text(content) => added_text_bytes = content.len() as u64,
+            // A reference such as `&amp;` stands for one character, of at most four bytes.
+            Event::GeneralRef(_) => added_text_bytes = 4,
             _ => {}
         }
-        if cell_depth > 0 && event_bytes > 0 {
+        if cell_depth > 0 && added_text_bytes > 0 {
             if sheet.columns > MAX_COLUMNS as u64 {
                 return Err(Error::wide_row(sheet.rows));
             }
@@ -110,8 +111,9 @@ pub(in crate::workbook) fn check(content: impl BufRead) -> Result<(), Error> {
             }
             sheet.height = sheet.rows;
             sheet.width = sheet.width.max(sheet.columns);
-            text_bytes = text_bytes
-                .saturating_add(event_bytes.saturating_mul(sheet.row_repeats * sheet.cell_repeats));
+            text_bytes = text_bytes.saturating_add(
+                added_text_bytes.saturating_mul(sheet.row_repeats * sheet.cell_repeats),
+            );
         }
         if (earlier_sheet_cells + sheet.height * sheet.width).max(stored_cells) > MAX_ODS_CELLS {
             return Err(Error::too_large(format!(

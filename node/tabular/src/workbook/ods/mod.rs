@@ -106,9 +106,9 @@ struct OpenCell {
     style: Option<Style>,
     is_formula: bool,
     is_percentage: bool,
-    is_text: bool,
+    lacks_numeric_value: bool,
     /// Whether the value is neither 0 nor empty.
-    has_result: bool,
+    has_nonzero_value: bool,
     has_struck_text: bool,
 }
 
@@ -148,7 +148,7 @@ impl Sheet {
             Node::Text(text) if !text.trim().is_empty() => {
                 if let Some(cell) = &mut self.cell {
                     cell.has_struck_text |= self.span_is_struck.last() == Some(&true);
-                    cell.has_result |= cell.is_text;
+                    cell.has_nonzero_value |= cell.lacks_numeric_value;
                 }
             }
             Node::Close("table-cell" | "covered-table-cell") => self.close_cell()?,
@@ -170,15 +170,16 @@ impl Sheet {
             "boolean-value",
             "string-value",
         ]);
-        let has_result = number.as_ref().is_some_and(|it| it.parse() != Ok(0.0))
+        let has_nonzero_value = number.as_ref().is_some_and(|it| it.parse() != Ok(0.0))
             || other_values.iter().flatten().any(|it| !it.is_empty());
-        let has_value = has_result || kind.is_some() || formula.is_some() || number.is_some();
+        let has_value =
+            has_nonzero_value || kind.is_some() || formula.is_some() || number.is_some();
         let cell = OpenCell {
             style: self.style(tag, "style-name")?.or(self.row_style),
             is_formula: formula.is_some(),
             is_percentage: kind.as_deref() == Some("percentage"),
-            is_text: number.is_none(),
-            has_result,
+            lacks_numeric_value: number.is_none(),
+            has_nonzero_value,
             has_struck_text: false,
         };
         self.cell = has_value.then_some(cell);
@@ -215,11 +216,12 @@ impl Sheet {
             let mut style = cell.style.or(inherited).unwrap_or_default();
             style.is_struck |= cell.has_struck_text;
             style.is_formula = cell.is_formula;
+            // Format 0 is the default display format.
             if cell.is_percentage && style.format == 0 {
                 style.format = self.appearance.formats.add("0%")?;
             }
             self.appearance.set_style(self.rows.start, column, style)?;
-            if cell.is_formula && cell.has_result {
+            if cell.is_formula && cell.has_nonzero_value {
                 self.appearance.calculated_columns.insert(column);
             }
         }

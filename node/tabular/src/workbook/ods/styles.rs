@@ -24,7 +24,7 @@ const MAX_PLACES: u32 = 100;
 struct NamedStyle {
     parent: String,
     /// The name of the number style that this style uses.
-    number: Option<String>,
+    number_style_name: Option<String>,
     /// Whether the text is struck through; `None` if the parent style decides.
     struck: Option<bool>,
 }
@@ -73,16 +73,19 @@ impl Styles {
             {
                 let name = tag.text("name");
                 let parent = tag.text("parent-style-name");
-                let number = tag.get("data-style-name").map(String::from);
-                self.bytes += name.len() + parent.len() + number.as_ref().map_or(0, String::len);
-                self.open_named = Some((name, NamedStyle { parent, number, struck: None }));
+                let number_style_name = tag.get("data-style-name").map(String::from);
+                self.bytes +=
+                    name.len() + parent.len() + number_style_name.as_ref().map_or(0, String::len);
+                self.open_named =
+                    Some((name, NamedStyle { parent, number_style_name, struck: None }));
             }
             Node::Open("text-properties", tag) => {
                 if let Some((_, style)) = &mut self.open_named {
-                    let lines = tag.get_many(["text-line-through-style", "text-line-through-type"]);
+                    let strike_attributes =
+                        tag.get_many(["text-line-through-style", "text-line-through-type"]);
                     // The text is struck through unless one of the attributes is `none`. If both
                     // are absent, `min` gives `None`, and the parent style decides.
-                    style.struck = lines.iter().flatten().map(|it| it != "none").min();
+                    style.struck = strike_attributes.iter().flatten().map(|it| it != "none").min();
                 }
             }
             Node::Close("style") => self.named.extend(self.open_named.take()),
@@ -134,7 +137,7 @@ impl Styles {
         };
         let mut code = String::new();
         if let Some(number) = inheritance_chain()
-            .find_map(|style| style.number.as_ref())
+            .find_map(|style| style.number_style_name.as_ref())
             .and_then(|name| self.number_styles.get(name))
         {
             for (condition, name) in &number.cases {
@@ -179,8 +182,10 @@ impl NumberStyle {
             Node::Close("embedded-text") => {
                 self.placeholders
                     .resize(self.placeholders.len().max(self.position + 1), "#".into());
-                let place = &mut self.placeholders[self.position];
-                place.extend(self.text.chars().take(MAX_CODE_BYTES.saturating_sub(place.len())));
+                let placeholder = &mut self.placeholders[self.position];
+                placeholder.extend(
+                    self.text.chars().take(MAX_CODE_BYTES.saturating_sub(placeholder.len())),
+                );
             }
             Node::Open("map", tag) if self.cases.len() < 3 => {
                 let condition = tag.text("condition").replace("value()", "").replace("!=", "<>");

@@ -56,7 +56,7 @@ pub(super) struct Xls {
     /// Whether each font is struck through.
     font_is_struck: Vec<bool>,
     format_codes: BTreeMap<u32, String>,
-    /// Font and format of each style.
+    /// The font index and the number format id of each style.
     styles: Vec<[u32; 2]>,
     /// Whether dates count from 1904 instead of 1900.
     is_1904: bool,
@@ -167,9 +167,12 @@ impl Xls {
 
     /// Returns the cell styles. A cell refers to its style by an index into this list.
     fn cell_styles(&self, formats: &mut Formats) -> Result<Vec<Style>, Error> {
-        let style = |&[font, id]: &[u32; 2]| {
-            let format = formats
-                .add(self.format_codes.get(&id).map_or(built_in_format_code(id), String::as_str))?;
+        let style = |&[font, format_id]: &[u32; 2]| {
+            let format = formats.add(
+                self.format_codes
+                    .get(&format_id)
+                    .map_or(built_in_format_code(format_id), String::as_str),
+            )?;
             Ok(Style { format, is_struck: self.is_struck(font), is_formula: false })
         };
         self.styles.iter().map(style).collect()

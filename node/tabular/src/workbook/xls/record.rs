@@ -3,7 +3,9 @@
 
 use crate::{Error, workbook::damaged};
 
+/// Record type that begins a substream, such as a sheet. A file can have several.
 pub(super) const BOF: u16 = 0x0809;
+/// Record type that ends a substream.
 const EOF: u16 = 0x000a;
 const CONTINUE: u16 = 0x003c;
 
@@ -65,6 +67,7 @@ impl<'a> Record<'a> {
     }
 
     pub(super) fn u8(&mut self) -> Result<u8, Error> {
+        // Called only to move on to a `Continue` record.
         self.has_more();
         self.data.split_off_first().copied().ok_or_else(incomplete_error)
     }
@@ -108,21 +111,21 @@ impl<'a> Record<'a> {
         // the characters.
         let run_count = if flags & 8 == 0 { 0 } else { self.u16()? };
         let phonetic_bytes = if flags & 4 == 0 { 0 } else { self.u32()? };
-        let mut units = Vec::new();
+        let mut utf16_units = Vec::new();
         for _ in 0..length {
             // Each `Continue` record starts with a new flags byte, which selects 8-bit or 16-bit
             // characters.
             while self.data.is_empty() {
                 flags = self.u8()?;
             }
-            units.push(if flags & 1 == 0 { self.u8()?.into() } else { self.u16()? });
+            utf16_units.push(if flags & 1 == 0 { self.u8()?.into() } else { self.u16()? });
         }
-        let text = String::from_utf16(&units).map_err(damaged)?;
+        let text = String::from_utf16(&utf16_units).map_err(damaged)?;
         let runs =
             (0..run_count).map(|_| self.fields()).collect::<Result<Vec<[u32; 2]>, Error>>()?;
         let mut fonts = Vec::new();
         for [start, font] in runs.into_iter().rev() {
-            if units.drain(units.len().min(start as usize)..).any(|unit| unit > 0x20) {
+            if utf16_units.drain(utf16_units.len().min(start as usize)..).any(|unit| unit > 0x20) {
                 fonts.push(font);
             }
         }

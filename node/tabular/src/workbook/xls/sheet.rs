@@ -147,6 +147,7 @@ impl<'a> Content<'a> {
             }
             COL_INFO => {
                 let [first, last, width, _, flags] = record.fields()?;
+                // The flag 1 hides the columns.
                 if flags & 1 != 0 || width == 0 {
                     self.appearance.hide_columns(first..=last)?;
                 }
@@ -191,8 +192,10 @@ impl<'a> Content<'a> {
                 (value, 0) => Value::Bool(value != 0),
                 (code, _) => error_value(code),
             },
+            // `NUMBER` or `FORMULA`. If the last two bytes are 0xff, the value is not a number, and
+            // the first byte states its type.
             _ => match record.u64()?.to_le_bytes() {
-                // The formula's result is text. Store a placeholder, which the following `String`
+                // The formula's result is text. Store a placeholder, which the following `STRING`
                 // record replaces.
                 [0, .., 0xff, 0xff] => Value::Error(cell::NO_RESULT),
                 [1, _, value, .., 0xff, 0xff] => Value::Bool(value != 0),

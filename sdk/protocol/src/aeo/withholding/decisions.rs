@@ -116,6 +116,7 @@ impl Withholdings {
             .chain([operator]);
         let decisions = tags.filter_map(|tag| self.deciding(&tag, party, as_of));
         prevailing_decision(decisions, |entry| {
+            // `false` sorts first, so the operator's own withholding takes precedence.
             (entry.decision.operator != operator, entry.decision.operator)
         })
     }

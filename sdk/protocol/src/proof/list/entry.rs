@@ -21,6 +21,7 @@ fn normalize_entry(entry: &str) -> String {
         '\t' | '/' | ':' | '#' | '°' | 'º' => ' ',
         ',' => '.',
         'ñ' => 'Ñ',
+        // Arabic-Indic, Persian and full-width digits. Each range starts at a multiple of 16.
         '\u{660}'..='\u{669}' | '\u{6f0}'..='\u{6f9}' | '\u{ff10}'..='\u{ff19}' => {
             char::from_digit(u32::from(character) % 16, 10).unwrap_or(character)
         }

@@ -15,8 +15,8 @@ use crate::{
     proof::{ChainError, ProofBundle, ProofError, Proven, Removals, Verifier, details::Details},
 };
 
-/// Maximum number of subjects in a row. Nodes write at most two: a national tax number, and the
-/// same number as a TIN.
+/// Maximum number of subjects (lookup tags) per row. Nodes write at most two: a national tax
+/// number, and the same number as a TIN.
 const MAX_SUBJECTS: usize = 8;
 
 const NOT_IDENTIFIED: &str = "not-identified";
@@ -131,7 +131,8 @@ impl ListProof {
         self.results(|it| verifier.bundle(it), contract, details, lookup_key)
     }
 
-    /// Derives the results from the bundles that `verify` accepts.
+    /// Derives the results from the bundles that `verify` accepts. `contract` and `details` are
+    /// contract ids, as in [`ListProof::verify_with_details`].
     #[doc(hidden)]
     pub fn results(
         &self,

@@ -29,7 +29,7 @@ const IDENTIFIER_MISMATCH: ProofError =
 pub struct ProvenAnswer {
     /// The checkpoint and the signers.
     pub proven: Proven,
-    /// The issuers' details.
+    /// The operators' details that the file discloses from the issuers' `aeo` records.
     pub details: Details,
     /// For a question about an operator or an authorization: a status, the name of a
     /// [`BenefitReason`], `withheld`, `no-authorization`, or `unproven` if the file lacks data on
@@ -37,8 +37,8 @@ pub struct ProvenAnswer {
     pub reason: Option<&'static str>,
     /// The authorization on which the answer is based.
     pub authorization: Option<StandingAuthorization>,
-    /// The way in which the question is shown to refer to that authorization; `None` if nothing
-    /// shows it.
+    /// The link between the queried identifier or number and that authorization, such as a
+    /// published identifier; `None` if no link is proven.
     pub tie: Option<Tie>,
 }
 

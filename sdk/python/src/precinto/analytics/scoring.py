@@ -57,7 +57,7 @@ class Analytics:
     def __init__(self, transport: Transport) -> None:
         self._transport = transport
         self.models = Models(transport)
-        """The member's registered models."""
+        """The member's model registry."""
         self.training = Training(transport)
         """The training of risk models at the node."""
 

@@ -140,7 +140,7 @@ class Score:
     absent: tuple[str, ...] = ()
     """Fields that the model relies on and the declaration lacks, such as `origin`."""
     unchecked: tuple[str, ...] = ()
-    """Stated fields that the node could not compare, such as a `value` without an exchange rate."""
+    """Declared fields that the node could not compare, such as a `value` without an exchange rate."""
     later_results: bool = False
     """Whether the rates include controls after the declaration's day, which makes a test too optimistic."""
     warnings: tuple[ModelWarning, ...] = ()

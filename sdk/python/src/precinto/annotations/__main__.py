@@ -296,6 +296,7 @@ def _compare(args: Namespace) -> str:
     for path in args.annotations:
         author_sets = read_file(path, from_json).by_author()
         for author_set in author_sets:
+            # Name each annotator by the file, or by the author if the file has several.
             name = str(path) if len(author_sets) == 1 else str(author_set.annotations[0].author)
             sets[f"{name} in {path}" if name in sets and len(author_sets) > 1 else name] = author_set
     if len(sets) == 1:

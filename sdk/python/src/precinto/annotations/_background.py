@@ -12,8 +12,9 @@ from precinto.annotations.records import AnnotationSet, Review
 def without_doubtful_images(
     root: Value, consensus: AnnotationSet, contested_images: Collection[int], annotator_count: int
 ) -> AnnotationSet:
-    """Returns the `consensus` annotations of the record `root`, without the doubtful images.
+    """Returns the `consensus` annotations of a record, without the doubtful images.
 
+    `root` is the record's JSON document. An image is doubtful if it may show an unannotated object.
     `contested_images` has the positions of the images with a contested object.
     """
     new_positions: dict[int, int] = {}

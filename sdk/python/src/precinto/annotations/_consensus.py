@@ -19,6 +19,7 @@ class ScanObject:
     """The annotations of one object, at most one by each annotator, in filing order."""
 
     members: tuple[Annotation, ...]
+    """The annotations that show this object."""
     annotators: int
     """Number of the scan's annotators. It includes those who drew nothing, but not the adjudicator."""
     majority: Annotation | None
@@ -89,7 +90,8 @@ def objects_of(
     can_be_outvoted = root["answers"].value is None
     objects = []
     for image_annotations in annotation_set.by_image():
-        # If an agreement withholds the authors, each shape is treated as the work of another annotator.
+        # Only shapes with different author keys can match. With a single annotator, every key is `False`.
+        # Otherwise, if a sharing agreement withholds the author, the shape's index serves as a unique key.
         authored_shapes = [
             (annotator_count > 1 and (it.author or index), it) for index, it in enumerate(image_annotations)
         ]

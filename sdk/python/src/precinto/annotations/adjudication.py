@@ -53,6 +53,7 @@ def adjudicate(
     consensus = [it.majority for it in scan_objects if it.is_unanimous]
     reviews = {it.id: Review.ACCEPTED for scan_object in scan_objects for it in scan_object.members}
     for scan_object in contested_objects:
+        # An object's `members` are the annotations that mark it.
         ids = [it.id for it in scan_object.members]
         accepted_annotations = [it for it in scan_object.members if it.id in holds]
         if len(accepted_annotations) + any(it in nothing for it in ids) != 1:
@@ -97,6 +98,7 @@ def standing(text: str | bytes) -> AnnotationSet:
     annotation_set = from_json(text)
     consensus = root["consensus"].value
     consensus_ids = {str(it) for it in consensus} if isinstance(consensus, list) else None
+    # Only a record, not an annotation file, identifies its images by digest.
     is_record = any(it["sha256"].value for it in root["images"].items())
     included_ids: set[str] = set()
     contested_images: set[int] = set()

@@ -149,7 +149,7 @@ def compare(sets: Sequence[AnnotationSet], least: Fraction = HALF) -> Comparison
     findings = []
     for position, image in enumerate(images):
         authored_shapes = [
-            (annotator, it) for annotator, images in enumerate(by_annotator) for it in images[image]
+            (annotator, it) for annotator, by_image in enumerate(by_annotator) for it in by_image[image]
         ]
         findings += _findings(position, authored_shapes, len(sets), least)
     return Comparison(

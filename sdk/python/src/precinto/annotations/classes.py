@@ -104,9 +104,9 @@ def _from_yaml(text: str) -> Classes:
             problems.append(f"names: class {number} is listed twice")
         elif number is not None and name:
             names[number] = name
-    count = fields.get("nc")
-    if entries and isinstance(count, yaml.ScalarNode) and count.value != str(len(entries)):
-        problems.append(f"nc: is {count.value}, but names has {len(entries)} classes")
+    class_count = fields.get("nc")
+    if entries and isinstance(class_count, yaml.ScalarNode) and class_count.value != str(len(entries)):
+        problems.append(f"nc: is {class_count.value}, but names has {len(entries)} classes")
     if problems:
         raise AnnotationError(problems)
     return Classes(names, "kpt_shape" in fields)

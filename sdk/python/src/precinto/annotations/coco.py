@@ -18,7 +18,8 @@ from precinto.annotations.reading import LOG, AnnotationError, Value, numbers, r
 from precinto.annotations.records import Annotation, AnnotationSet, read_annotation, told_json
 from precinto.annotations.shapes import Box, Image, Polygon, Shape, read_box, read_polygon, read_rotated
 
-_BOX_NUMBERS = 4
+_BBOX_LENGTH = 4
+_BOX_CORNERS = 4
 _UNSUPPORTED_FIELDS = {
     "iscrowd": "marks a crowd of objects, and is read as one object",
     "ignore": "marks an object to ignore, and is read as an ordinary object",
@@ -247,14 +248,14 @@ def _is_rotated_rectangle(source: Value) -> bool:
     parts = _polygons(Value(source["segmentation"].value, "", []))
     corners = numbers(it for part in parts for it in part.items()) or []
     # An unrotated box has four corners, with two distinct values of x and two of y.
-    return len(corners) == 2 * _BOX_NUMBERS and (len({*corners[::2]}), len({*corners[1::2]})) == (2, 2)
+    return len(corners) == 2 * _BOX_CORNERS and (len({*corners[::2]}), len({*corners[1::2]})) == (2, 2)
 
 
 def _read_bbox(source: Value, image: Image, *, clip: bool, rotate: bool = True) -> Shape | None:
     box = numbers(source["bbox"].items())
     if box is None:
         return None
-    if len(box) != _BOX_NUMBERS:
+    if len(box) != _BBOX_LENGTH:
         source["bbox"].refuse("expected [x, y, width, height]")
         return None
     rotation = _field(source, "rotation")

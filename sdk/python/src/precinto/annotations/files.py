@@ -148,6 +148,7 @@ def _measure_from_header(path: Path) -> tuple[int, int, int] | None:
             if head.startswith(b"Exif\0\0", start):
                 with suppress(*_READ_ERRORS):
                     exif.load(head[start:offset])
+        # `sides` is the width and then the height, but a JPEG frame header has the height first.
         sides = head[offset + 7 : offset + 9], head[offset + 5 : offset + 7]
     else:
         return None

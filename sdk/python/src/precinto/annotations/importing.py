@@ -16,6 +16,7 @@ UNKNOWN_TOOL = "unknown"
 """The tool of a detection whose detector was not specified."""
 
 _CONFIDENCE_STEP = Decimal("0.000001")
+"""The precision to which a confidence is rounded."""
 
 
 class Importer:
@@ -34,7 +35,7 @@ class Importer:
         self._tool = tool
         self._skip_invalid = skip_invalid
         self._checked_problem_count = 0
-        self._skipped_items = 0
+        self._skipped_count = 0
         self._detections_without_tool = 0
 
     def accept(self, item: str) -> bool:
@@ -48,7 +49,7 @@ class Importer:
                 "skipped %s: %s", item, "; ".join(it.removeprefix(f"{item}: ") for it in new_problems)
             )
             del self.problems[self._checked_problem_count :]
-            self._skipped_items += 1
+            self._skipped_count += 1
         self._checked_problem_count = len(self.problems)
         return not new_problems
 
@@ -113,8 +114,8 @@ class Importer:
         Raises `AnnotationError` if there were problems.
         """
         annotation_set = finish(Value(None, "", self.problems), images, annotations)
-        if self._skipped_items:
-            LOG.warning("invalid items skipped: %d", self._skipped_items)
+        if self._skipped_count:
+            LOG.warning("invalid items skipped: %d", self._skipped_count)
         if self._detections_without_tool:
             LOG.warning(
                 "annotations with a confidence: %d; their tool is stored as %r: name it with --tool",

@@ -34,6 +34,7 @@ def mask_corners(mask: Value, image: Image) -> list[Decimal] | None:
         if number % 2 and run:
             (left, top), (right, bottom) = (divmod(it, image.height) for it in (start, start + run - 1))
             columns += (left, right)
+            # A run that continues into another column touches both the bottom row and the top row.
             rows += (top, bottom) if left == right else (0, image.height - 1)
         start += run
     if not columns:
@@ -55,6 +56,7 @@ def _decompress(text: str) -> list[int] | None:
             return None
         number |= (code & 0x1F) << bits
         bits += 5
+        # The bit 0x20 means that the number continues. In its last character, 0x10 is the sign bit.
         if not code & 0x20:
             if code & 0x10:
                 number -= 1 << bits

@@ -8,6 +8,8 @@ from dataclasses import replace
 from precinto.annotations.records import AnnotationSet
 from precinto.annotations.shapes import Box, Image, Point, Polygon, Shape
 
+_UPRIGHT = 1
+"""The EXIF orientation of an image that is displayed as it is stored."""
 _INVERSE = {6: 8, 8: 6}
 """The EXIF orientations 6 and 8 are opposite quarter turns. Every other orientation is its own inverse."""
 _TRANSPOSED = (5, 6, 7, 8)
@@ -38,7 +40,7 @@ def _convert(source: AnnotationSet, orientation_overrides: Mapping[int, int]) ->
         orientation = orientation_overrides.get(image.orientation, image.orientation)
         annotations.append(
             annotation
-            if orientation == 1
+            if orientation == _UPRIGHT
             else replace(annotation, shape=_reorient_shape(annotation.shape, image, orientation))
         )
     return AnnotationSet(tuple(map(turned, source.images)), tuple(annotations))

@@ -14,6 +14,7 @@ class _Edge(NamedTuple):
     """An edge that is not horizontal, directed downwards. Coordinates are in millionths of a pixel."""
 
     x: int
+    """The x coordinate of the top end."""
     top: int
     bottom: int
     run: int
@@ -33,8 +34,8 @@ def iou(first: Shape, second: Shape) -> Fraction:
     if not _bounds_overlap(first, second):
         return Fraction(0)
     edges = [*_edges(first, 0), *_edges(second, 1)]
-    levels = {level for it in edges for level in (it.top, it.bottom)}
-    strips = pairwise(sorted(levels.union(_crossings(edges))))
+    corner_ys = {level for it in edges for level in (it.top, it.bottom)}
+    strips = pairwise(sorted(corner_ys.union(_crossings(edges))))
     intersection_area = Fraction(0)
     union_area = Fraction(0)
     for top, bottom in strips:
@@ -82,7 +83,7 @@ def _crossings(edges: list[_Edge]) -> Iterator[Fraction]:
 def _widths(edges: list[_Edge], top: int | Fraction, bottom: int | Fraction) -> tuple[Fraction, Fraction]:
     """Returns the widths of the shapes' intersection and of their union, at half the height of a strip."""
     middle = Fraction(top + bottom) / 2
-    sides = sorted(
+    edge_positions = sorted(
         (edge.x + (middle - edge.top) * edge.run / (edge.bottom - edge.top), edge.shape_index)
         for edge in edges
         if edge.top <= top and bottom <= edge.bottom
@@ -90,7 +91,7 @@ def _widths(edges: list[_Edge], top: int | Fraction, bottom: int | Fraction) -> 
     is_inside = [False, False]
     intersection = Fraction(0)
     union = Fraction(0)
-    for (x, shape_index), (next_x, _) in pairwise(sides):
+    for (x, shape_index), (next_x, _) in pairwise(edge_positions):
         is_inside[shape_index] = not is_inside[shape_index]
         intersection += (next_x - x) * all(is_inside)
         union += (next_x - x) * any(is_inside)

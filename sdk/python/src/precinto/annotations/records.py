@@ -149,6 +149,7 @@ def from_json(text: str | bytes) -> AnnotationSet:
     annotations = []
     annotation_list = root["annotations"]
     for source in annotation_list.items() if annotation_list.value is not None else []:
+        # `whole` reads an integer within these bounds.
         position = source["image"].whole(0, max(len(images) - 1, 0))
         image = None if position is None or not images else images[position]
         shape = None if image is None else _read_shape(source["shape"], image)
@@ -217,7 +218,7 @@ def finish(
 ) -> AnnotationSet:
     """Returns the set that was read; raises `AnnotationError` if there were problems."""
     valid_images = {position: it for position, it in enumerate(images) if it}
-    new_positions = {position: number for number, position in enumerate(valid_images)}
+    new_positions = {old: new for new, old in enumerate(valid_images)}
     valid_annotations = (
         replace(it, image=new_positions[it.image]) for it in annotations if it and it.image in new_positions
     )

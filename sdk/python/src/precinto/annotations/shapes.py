@@ -154,7 +154,8 @@ def read_rotated(
     if abs(degrees) > _MAX_DEGREES:
         source.refuse(f"the rotation {degrees:.12g} is not an angle in degrees")
         return None
-    if not degrees % 180 or left >= right or top >= bottom:
+    # Rotation by a multiple of 180 degrees changes nothing. `read_box` also refuses a box without area.
+    if degrees % 180 == 0 or left >= right or top >= bottom:
         return read_box(source, image, corners, clip=clip)
     angle = math.radians(degrees)
     cos, sin = (Decimal(f"{it:.15f}") for it in (math.cos(angle), math.sin(angle)))

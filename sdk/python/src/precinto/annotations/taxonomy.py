@@ -21,7 +21,7 @@ from precinto.delimited import separator_of
 Taxonomy = Mapping[str, str]
 """The agreed label for each spelling. The keys are normalized by `label_form`."""
 
-_COLUMN = "code"
+_LABEL_COLUMN = "code"
 """Heading of the labels in a published table."""
 
 
@@ -33,8 +33,8 @@ def read_taxonomy(text: str) -> Taxonomy:
         rows = list(csv.reader(text.splitlines(), delimiter=separator_of(text)))
     except csv.Error as error:
         raise AnnotationError([f"invalid CSV: {error}"]) from None
-    if rows and _COLUMN in rows[0]:
-        column = rows[0].index(_COLUMN)
+    if rows and _LABEL_COLUMN in rows[0]:
+        column = rows[0].index(_LABEL_COLUMN)
         # An empty row replaces the headings, so that line numbers still match the file.
         rows = [[], *(row[column : column + 1] for row in rows[1:])]
     for number, row in enumerate(rows, 1):

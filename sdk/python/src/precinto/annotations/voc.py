@@ -27,7 +27,7 @@ _UNSUPPORTED_ELEMENTS = {
     "polygon": "only the box was imported",
     "part": "the parts were not imported",
 }
-"""Elements of an object that are not read."""
+"""Maps each unsupported child element of `<object>` to the text of its warning."""
 
 
 def to_voc(annotations: AnnotationSet, *, edges: bool = False) -> dict[str, str]:
@@ -95,6 +95,7 @@ def from_voc(
         filename = Value(_fields(root), name, problems)["filename"]
         stem = PureWindowsPath(name).stem
         declared_path = PureWindowsPath(filename.value or "")
+        # `folded` makes the comparison ignore case and Unicode form.
         if folded(stem) not in (folded(declared_path.stem), folded(declared_path.name)):
             if xml_names:
                 filename.value = stem + declared_path.suffix

@@ -22,7 +22,7 @@ from precinto.annotations.records import Annotation, AnnotationSet
 from precinto.annotations.shapes import Box, Image, Polygon, Shape, plain, read_box, read_polygon
 
 CLASSES = "classes.txt"
-"""The file with the labels."""
+"""Name of the file that lists the class names."""
 COLUMNS = ("box", "box,confidence", "confidence,box", "polygon", "polygon,confidence")
 """Layouts of the columns after the class. Further columns after a box are ignored."""
 
@@ -153,10 +153,10 @@ def _check_columns(lines: Sequence[Value]) -> None:
     if len({len(it) for it in rows}) != 1 or len(rows[0]) < _TRIANGLE_NUMBERS:
         return
     # The layout is ambiguous only if the first four numbers of every line describe a box inside the image.
-    # The limit is slightly above one half, to allow for rounding.
-    max_centre_distance = Decimal("0.501")
+    # Each edge is then at most 0.5 from the image's centre, plus a margin for rounding.
+    max_edge_offset = Decimal("0.501")
     if not all(
-        w > 0 < h and max(abs(2 * x - 1) + w, abs(2 * y - 1) + h) <= 2 * max_centre_distance
+        w > 0 and h > 0 and max(abs(2 * x - 1) + w, abs(2 * y - 1) + h) <= 2 * max_edge_offset
         for x, y, w, h, *_ in rows
     ):
         return

@@ -31,6 +31,7 @@ def main(arguments: list[str]) -> int:
         getattr(import_module("precinto.federation.commands"), args.command)(args)
         return 0
 
+    # `run` first checks that Flower (`flwr`) is installed, and otherwise asks for the extra `federation`.
     return run(command, "federation", "flwr")
 
 

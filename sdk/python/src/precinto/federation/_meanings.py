@@ -40,6 +40,7 @@ def _check_pair(plan: Plan, pair: dict[str, Counts]) -> None:
     rows = zip(plan.labels, *(it.meanings for it in pair.values()), strict=True)
     meanings = {label: set(digests) for label, *digests in rows}
     remedy = "all participants must build their sets with one common table (--table)"
+    # An empty digest means that a participant's table does not describe the label.
     if undescribed_labels := [label for label, it in meanings.items() if "" in it]:
         raise TrainingError(
             f"{members} have different label tables, which do not both describe"

@@ -108,8 +108,8 @@ def add(fleet: Fleet, plan: Plan) -> Vector:
         context.client_manager.register(GridClientProxy(node, fleet, fleet.run_id))
     # Every participant shares keys with all others, and all are needed to unmask the total.
     secure_workflow = SecAggPlusWorkflow(
-        1.0,
-        1.0,
+        1.0,  # the number of key shares, as a fraction of the participants
+        1.0,  # the fraction of those shares that reconstructs a key
         max_weight=1.0,
         clipping_range=1.0,
         quantization_range=_QUANTIZATION_STEPS,

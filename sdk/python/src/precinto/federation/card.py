@@ -50,11 +50,11 @@ def baselines(
     """
     truth = truth_of(images.split()[0], labels)
     is_learnable = learnable(truth)
-    histogram = np.zeros((len(unseen), len(labels)), np.float32)
+    histogram_scores = np.zeros((len(unseen), len(labels)), np.float32)
     if not (is_learnable.any() and len(unseen)):
-        return {"histogram": histogram}
-    histogram[:, is_learnable] = images.baseline(list(compress(labels, is_learnable)))
-    return {"local": fit_head(known, truth).logits(unseen), "histogram": histogram}
+        return {"histogram": histogram_scores}
+    histogram_scores[:, is_learnable] = images.baseline(list(compress(labels, is_learnable)))
+    return {"local": fit_head(known, truth).logits(unseen), "histogram": histogram_scores}
 
 
 def card_of_run(plan: Plan, own: OwnData, outcome: Outcome) -> dict[str, Any]:
@@ -93,6 +93,7 @@ def card_of_run(plan: Plan, own: OwnData, outcome: Outcome) -> dict[str, Any]:
     ]
     # `sizes[0]` counts all images. The other entries count the images with each label.
     positives = dict(zip(plan.labels, outcome.totals.sizes[1:], strict=True))
+    # A label is not learnt if no image shows it, or if every image does.
     for quantifier, is_shown in (("No", False), ("Every", True)):
         if unlearnt_labels := [
             it for it in plan.labels if it not in labels and (positives[it] > 0) == is_shown

@@ -131,7 +131,7 @@ def join(asked: Namespace) -> None:
 
 
 def verify(asked: Namespace) -> None:
-    """Compares the participants' registrations."""
+    """Checks that the participants' model records have the same weights and counts."""
     run_plan = Plan.read(asked.plan)
     with _client(asked) as client:
         # This query is linearizable, so it also ensures that the node knows every withdrawal.

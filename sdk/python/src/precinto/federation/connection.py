@@ -38,7 +38,7 @@ from precinto.federation.plan import Plan
 from precinto.training import TrainingError, say
 
 _MAX_PAUSE_SECONDS = 2.0
-_ATTEMPTS = 3
+_REQUEST_TRIES = 3
 
 
 class Connection:
@@ -103,7 +103,7 @@ def connect(plan: Plan, key: Key, seconds: float) -> Iterator[Connection]:
         insecure=False,
         root_certificates=plan.certificate.encode(),
         interceptors=[NodeAuthHttpInterceptor(key.private, key.private.public_key())],
-        retry_invoker=RetryInvoker(constant, httpx.TransportError, max_tries=_ATTEMPTS, max_time=None),
+        retry_invoker=RetryInvoker(constant, httpx.TransportError, max_tries=_REQUEST_TRIES, max_time=None),
     ) as client:
         node_id = _activate(client, plan, key, seconds)
         connection = Connection(client, Node(node_id=node_id))

@@ -71,7 +71,8 @@ def grouped(
         group, content, sha256 = name.split("/")
         contributed_file_by_content[content] = sha256
         groups[group][content] = label_set
-    # If several files have the same pixels, use the file that was contributed first.
+    # If several files have the same pixels, use the file that was already contributed. That file sorts
+    # last, and so replaces the others in `images_by_content`.
     sorted_cases = sorted(
         cases, key=lambda it: it.sha256 == contributed_file_by_content.get(contents[it.sha256])
     )

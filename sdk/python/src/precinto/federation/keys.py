@@ -54,7 +54,7 @@ class Participant:
 
 @dataclass(frozen=True, slots=True)
 class Key:
-    """A key directory."""
+    """A member's key pair, with the directory that stores it."""
 
     directory: Path
     public: Participant

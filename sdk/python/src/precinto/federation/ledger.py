@@ -77,7 +77,7 @@ def check_approved(client: Client, plan: Plan) -> None:
 
 
 def check_scans(client: Client, member: str, cases: Sequence[Case]) -> None:
-    """Refuses a set with withdrawn or corrected scans, because sent feature sums are irrevocable."""
+    """Refuses withdrawn or corrected scans, because feature sums cannot be taken back once sent."""
     records = client.reference_data.find(outline=True, member=member, purpose="risk-model-training")
     current_versions = {(it.id, it.commitment) for it in records if not it.withdrawn}
     if stale_ids := sorted(
@@ -140,9 +140,9 @@ def check_same(plan: Plan, found: dict[str, Registration]) -> None:
     """
     if missing_members := [it for it in plan.members if it not in found]:
         raise TrainingError(f"there is no proof of {', '.join(missing_members)}")
-    reference = found[plan.coordinator]
+    expected = found[plan.coordinator]
     if differing_members := [
-        member for member, it in found.items() if (it.sha256, it.run) != (reference.sha256, reference.run)
+        member for member, it in found.items() if (it.sha256, it.run) != (expected.sha256, expected.run)
     ]:
         raise TrainingError(
             f"{', '.join(differing_members)} registered other weights or counts than {plan.coordinator}"

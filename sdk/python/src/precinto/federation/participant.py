@@ -154,7 +154,7 @@ def _move_to_training_split(images: CheckedImages, files: set[str]) -> CheckedIm
     return replace(images, histograms=dict(zip(cases, histograms.values(), strict=True)))
 
 
-def _describe_left_out(plan: Plan, ungrouped_cases: Sequence[Case], total: int) -> str:
+def _describe_left_out(plan: Plan, ungrouped_cases: Sequence[Case], omitted_count: int) -> str:
     scans = {
         it.scan: "+".join(sorted(it.labels.intersection(plan.labels))) or "no label"
         for it in ungrouped_cases
@@ -162,7 +162,7 @@ def _describe_left_out(plan: Plan, ungrouped_cases: Sequence[Case], total: int) 
     kinds = cautions.listed([f"{n} with {kind}" for kind, n in Counter(scans.values()).most_common()])
     causes = {
         f"waiting for a group of {plan.min_scans} with the same labels ({kinds})": len(scans),
-        "to protect a withdrawn, changed, copied or earlier contributed scan": total - len(scans),
+        "to protect a withdrawn, changed, copied or earlier contributed scan": omitted_count - len(scans),
     }
     return f"Scans left out: {'; '.join(f'{n} {cause}' for cause, n in causes.items() if n)}."
 

@@ -27,7 +27,7 @@ Release 0.4 refuses this format, which is intended: that release sends sums of p
 can reveal single images. A plan that release 0.4 wrote is still accepted, but its run uses sums of squares.
 """
 MAX_PARTICIPANTS = 16
-"""The maximum number of parties to an agreement."""
+"""An agreement approves the run, and an agreement can have at most this many parties."""
 MAX_LABELS = 100
 MAX_FEATURES = 3200
 """With this limit, the sums stay below 8 MB."""

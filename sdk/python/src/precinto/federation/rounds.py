@@ -79,6 +79,7 @@ class Outcome:
 def coordinate(plan: Plan, key: Key, *, listen: str, wait: float, check: Callable[[], None]) -> Outcome:
     """Leads one run. `check` raises an error if the run is no longer approved."""
     with serve(plan, key, listen) as fleet:
+        # The participants get this message after an unexpected exception. An empty message means success.
         failure = "the coordinator stopped; the output of its command has the cause"
         try:
             fleet.await_all(wait)

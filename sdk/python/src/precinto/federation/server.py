@@ -78,18 +78,18 @@ class Fleet:
         self.heartbeat = HeartbeatSender(lambda: state.acknowledge_task_heartbeat(task))
 
     def online(self) -> set[int]:
-        """Returns the nodes that are connected."""
+        """Returns Flower's node ids of the connected participants."""
         return set(self._state.get_nodes(self.run_id))
 
     def await_all(self, seconds: float) -> None:
         """Waits until every participant is connected."""
         deadline = time.monotonic() + seconds
-        reported_members = ""
+        last_printed = ""
         while absent_members := self._member_names(self.members.keys() - self.online()):
             if time.monotonic() > deadline:
                 raise TrainingError(f"{absent_members} did not join within {seconds:g} seconds")
-            if absent_members != reported_members:
-                say(f"Waiting for {(reported_members := absent_members)}")
+            if absent_members != last_printed:
+                say(f"Waiting for {(last_printed := absent_members)}")
             time.sleep(_POLL_SECONDS)
 
     def send_and_receive(

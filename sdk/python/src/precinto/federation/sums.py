@@ -42,7 +42,7 @@ Digits are multiplied by this step, so that the total of 16 members stays below 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Counts:
-    """The counts and metadata that a participant sends unmasked."""
+    """The counts and metadata that a participant sends openly, outside secure aggregation."""
 
     scans: int
     natures: tuple[int, ...]
@@ -120,6 +120,7 @@ class Sums:
         squares = np.einsum("ij,ij->j", features, features, dtype=np.float64)
         if not (squares < _DIGIT_BASE * _PLACE_VALUES[0]).all():
             raise TrainingError("the backbone's features of an image are too large, or not finite")
+        # `slice(None)` selects all images. Each column of `truth` selects the images of one label.
         parts = (features[it] for it in (slice(None), *truth.T))
         return cls(np.stack([it.sum(axis=0, dtype=np.float64) for it in parts]), squares)
 
@@ -145,6 +146,7 @@ def fit(total: Vector, totals: Totals, width: int) -> Head:
     """
     digits = np.round(total / _AGGREGATION_STEP).reshape(len(_PLACE_VALUES), -1)
     sums = (digits * _PLACE_VALUES).sum(axis=0).reshape(-1, width)
+    # The rows of `sums` are: all images, then one row per label, then the sums of squares.
     means = sums[:-1] / np.maximum(totals.sizes, 1)[:, None]
     variance = np.maximum(sums[-1] / totals.sizes[0] - means[0] ** 2, 0)
 

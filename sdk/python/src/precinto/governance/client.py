@@ -76,7 +76,7 @@ class Governance:
         not_before_height: int | None = None,
         force: bool = False,
     ) -> Proposal:
-        """Opens a proposal, which expires in 30 days by default. Proposing is not a ballot.
+        """Opens a proposal, which expires in 30 days by default. The proposer must still vote.
 
         The node refuses a proposal that has a warning, unless `force` is set.
         """

@@ -46,6 +46,7 @@ def build(client: Client, asked: Namespace) -> Summary:
     directory.check_target(root)
     member = client.status().member
     table = find_labels(client, member, args.table, args.table_version, prefer_common=True)
+    # `held` is the same table with the meanings of its labels.
     if (held_table := table.held) is None:
         detail = "the node does not report what labels mean, so a set could merge different labels"
         raise PrecintoError("node-outdated", detail, "Upgrade the node to 0.6 or later.")
@@ -118,6 +119,7 @@ def _update_images(client: Client, args: Namespace, entries: Sequence[Entry], su
     for entry in entries:
         for view in entry.views:
             views_by_digest[view.sha256].append((entry, view))
+    # `keep_images` deletes every image whose digest is not listed.
     existing_files, summary.removed = directory.keep_images(args.directory, views_by_digest)
     files = Fetcher(client.library, args.directory, existing_files).fetch_all(views_by_digest)
     # Drop the unusable views, and move each remaining file to the directory of its split.

@@ -39,7 +39,7 @@ class Library:
         self._transport = transport
 
     def scans(self, **question: Unpack[ScanQuestion]) -> Iterator[ScanOutline]:
-        """Lists the matching scans, the newest capture first. No read is reported to the owners.
+        """Lists the matching scans, the newest capture first. The owners get no access report.
 
         Raises `indexing` while the node builds its index, because the list would be incomplete.
         """
@@ -73,7 +73,7 @@ class Library:
         return read(AgreedTerms, self._transport.get("v1", "agreements", agreement)["terms"])
 
     def agreement(self, id: str) -> Agreement:
-        """Returns an agreement with every committed change. A node that is cut off refuses the query."""
+        """Returns the latest committed state of an agreement. A node that is cut off refuses the query."""
         return read(
             Agreement, self._transport.get("v1", "agreements", id, query={"consistency": "linearizable"})
         )

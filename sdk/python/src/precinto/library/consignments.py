@@ -12,7 +12,7 @@ def split_by_consignment(entries: Sequence[Entry], validation: Decimal) -> None:
     """Assigns one split to all records that consignment identifiers link, directly or indirectly.
 
     Identifiers are compared by their lookup tags, which are normalized and cannot be withheld. The split
-    depends on the group's lowest tag, so further scans of a consignment do not change the split.
+    depends on the group's lowest tag, so further scans with the same tags do not change the split.
 
     `validation` is the fraction of the groups, from 0 to 1, that goes into the validation split.
     """

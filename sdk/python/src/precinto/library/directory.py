@@ -56,12 +56,12 @@ def remove_labels(root: Path) -> None:
     names += (name for it in SPLITS for name in (f"annotations/{it}.json", f"labels/{it}.cache"))
     for name in names:
         (root / name).unlink(missing_ok=True)
-    labels = [root / "labels" / it for it in SPLITS]
-    for folder in (root, root / "annotations", *labels, *_image_folders(root)):
+    label_folders = [root / "labels" / it for it in SPLITS]
+    for folder in (root, root / "annotations", *label_folders, *_image_folders(root)):
         for path in _files(folder):
             if _DERIVED_FILE_NAME.fullmatch(path.name):
                 path.unlink()
-    for folder in (root / "annotations", *labels, root / "labels"):
+    for folder in (root / "annotations", *label_folders, root / "labels"):
         if folder.is_dir() and not folder.is_symlink() and not any(folder.iterdir()):
             folder.rmdir()
 

@@ -33,7 +33,7 @@ _FATAL_STATUSES = (401, 403)
 """HTTP statuses with which the local node refuses the account."""
 
 Sources = Sequence[tuple[Entry, View]]
-"""The records that list one file."""
+"""The records that list the same file, each with its view (image) that refers to the file."""
 
 
 @dataclass(frozen=True, slots=True)

@@ -24,7 +24,7 @@ class LabelTable:
     classes: dict[str, int]
     """Class number of each label, from 0 in the order of the table's rows."""
     held: HeldTable | None = None
-    """The table with the meanings of its labels; `None` at a node before 0.6."""
+    """The table with the meanings of its labels; `None` if the node is older than release 0.6."""
 
     @property
     def written_name(self) -> str:
@@ -58,6 +58,7 @@ def find_labels(
         table_version = client.tables.in_force(owner, name)
     else:
         versions = [it for it in client.tables.versions(owner, name) if not it.withdrawn]
+        # A version's `label` is its name, not one of the labels in the table.
         matching_versions = [it for it in versions if it.label == version]
         if not matching_versions:
             version_list = ", ".join(it.label for it in versions) or "none"

@@ -30,7 +30,7 @@ class ImageError(Exception):
 
 @dataclass(frozen=True, slots=True)
 class Levels:
-    """The values of a 16-bit grey image."""
+    """A histogram of a 16-bit grey image, by the number of bits that each pixel value needs."""
 
     counts: list[int]
     """Number of pixels for each bit length from 0 to 16, followed by the number of saturated pixels."""
@@ -81,24 +81,24 @@ class Picture:
 
     def plain_bytes(self) -> Image.Image:
         """Converts the image to 8-bit grey or colour. If `is_deep_grey`, use `grey_bytes` instead."""
-        colour = self.image.convert("L" if self.image.mode in ("1", "L", "LA") else "RGB")
+        converted = self.image.convert("L" if self.image.mode in ("1", "L", "LA") else "RGB")
         if self.bits > BYTE_BITS:
             # Refuse the 16-bit colour images that Pillow would spoil. It misreads uncompressed separate
             # planes, and it keeps only the upper byte of each sample, which darkens images that use fewer
             # bits.
             if self.planar:
                 raise ImageError("has 16-bit colour in separate planes, which is not supported")
-            counts = colour.histogram()
+            counts = converted.histogram()
             bright_count = sum(it for value, it in enumerate(counts) if value % 256 >= _MIN_BRIGHT_VALUE)
             if bright_count <= OUTLIERS * sum(counts):
                 raise ImageError("has 16-bit colour that uses at most 14 bits, which is not supported")
-        return colour
+        return converted
 
 
 def open_picture(path: Path, *, decode: bool = True) -> Picture:
     """Reads a file. Without `decode`, only the header is read, and the pixels are not available."""
     with path.open("rb") as file:
-        head = file.read(_PNG_DEPTH_OFFSET + 1)
+        first_bytes = file.read(_PNG_DEPTH_OFFSET + 1)
         with warnings.catch_warnings():
             warnings.simplefilter("ignore")  # Pillow warns of damaged metadata, and of large sizes.
             try:
@@ -122,7 +122,8 @@ def open_picture(path: Path, *, decode: bool = True) -> Picture:
         kind = "tiff"
         bits = max(tags.get(TiffImagePlugin.BITSPERSAMPLE, (1,)))
     else:
-        kind, bits = ("png", head[_PNG_DEPTH_OFFSET]) if image.format == "PNG" else ("jpeg", BYTE_BITS)
+        kind = "png" if image.format == "PNG" else "jpeg"
+        bits = first_bytes[_PNG_DEPTH_OFFSET] if image.format == "PNG" else BYTE_BITS
     return Picture(
         image=image,
         format=kind,

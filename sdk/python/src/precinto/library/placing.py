@@ -42,6 +42,7 @@ def place(
     """
     entry_by_digest: dict[str, Entry] = {}
     sorted_entries = sorted(entries, key=lambda it: (it.recorded, it.member, it.id))
+    # `shown` yields every entry, and displays the progress.
     for entry in shown("checked records", sorted_entries, len(sorted_entries)):
         views = entry.views
         entry.views = []

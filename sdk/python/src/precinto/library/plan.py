@@ -65,6 +65,7 @@ class View:
     offset: int
     """Position of the image's annotations in the spool file, a temporary file of the build."""
     orientation: int = 1
+    """The EXIF orientation; 1 means that the image is displayed as stored."""
     is_unlocated: bool = False
     """Whether a label has the whole image as its box."""
     bit_depth: int | None = None

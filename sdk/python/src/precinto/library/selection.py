@@ -100,6 +100,7 @@ class Selection:
 
     def _training_agreement(self, record: ReferenceData) -> str | None:
         """Returns the agreement that allows training. If there are several, the node applies the widest."""
+        # The widest sorts first: no restriction to categories, then the fewest withheld fields.
         candidates = (
             (bool(share.categories), len(share.withheld), name)
             for name, share in self._agreed_shares(record)
@@ -153,8 +154,8 @@ class Selection:
         if not is_stated_clean and (has_objects or state is ReviewState.NONE):
             detail = "the image has no annotation, and goods.irregularities is absent or withheld"
             raise LeftOutError(Reason.NOT_ANNOTATED, detail)
-        # Trust "no irregularity" only with `--unannotated`: the image can still show harmless objects that
-        # need a label, such as pallets.
+        # "No irregularity" alone is enough only with `--unannotated`, because the image can still show
+        # harmless objects that need a label, such as pallets.
         if is_stated_clean and self.unannotated:
             return
         if state is ReviewState.NONE:

@@ -66,6 +66,7 @@ class Summary:
     negatives: int = 0
     """Number of images without objects."""
     converted: int = 0
+    """Number of images that an 8-bit copy replaces in the set."""
     downloaded: int = 0
     removed: int = 0
     left_out: Counter[Reason] = field(default_factory=Counter)

@@ -232,7 +232,7 @@ class LibraryReport:
     """Whether the node is still building its index, so that the counts are too low."""
     member: str
     few: int
-    """Threshold for `LabelCount.gap`: a label can be a gap only if the member has fewer images of it."""
+    """Threshold for `LabelCount.gap`: a label can be a gap only if `LabelCount.own` is below this."""
     scans: int
     images: int
     threats: tuple[LibraryCount, ...]

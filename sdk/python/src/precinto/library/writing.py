@@ -39,14 +39,14 @@ class LabelWriter:
         for split in SPLITS:
             images = [Image(it.name, it.width, it.height) for it in self._views(split)]
             # Leave the JSON object open, so that the annotations can be appended one at a time.
-            head = json.dumps(coco_head(images, self.classes)).removesuffix("}")
+            unclosed_json = json.dumps(coco_head(images, self.classes)).removesuffix("}")
             annotations = (
                 replace(it, image=position)
                 for position, (_, annotation_set) in enumerate(self._annotated_views(split))
                 for it in annotation_set.annotations
             )
             with staged(self.root / f"annotations/{split}.json") as path, path.open("w") as file:
-                file.write(f'{head}, "annotations": [')
+                file.write(f'{unclosed_json}, "annotations": [')
                 for n, it in enumerate(annotations, 1):
                     fields = coco_annotation(n, replace(it, id=str(n)), self.classes, outline=outline)
                     file.write(f"{',' if n > 1 else ''}\n{json.dumps(fields)}")
@@ -80,6 +80,7 @@ class LabelWriter:
 
     def _annotated_views(self, split: str) -> Iterator[tuple[View, AnnotationSet]]:
         views = self._views(split)
+        # `shown` yields every view, and displays the progress.
         for view in shown(f"labels of {split}", views, len(views)):
             annotation_set = self.spool.displayed(view)
             yield view, annotation_set.boxes() if self.boxes else annotation_set

@@ -138,6 +138,7 @@ class Records(Generic[R]):
         )
         for page_count, page in enumerate(self._pages(question, withdrawn=include_withdrawn or None), 1):
             if page_count == 1:
+                # `resume` is the value of `changed_since` that selects the changes after this page.
                 resume = read(str, page.get("resume"))
             excluded_count += page.get("excluded", 0)
             by_key |= {(item.member, item.id): item for item in map(self._read, page["records"])}

@@ -322,9 +322,9 @@ def rows(result: ControlResult, *, lines: bool, cell: Cell | None = None) -> Ite
     if result.withdrawn:
         # Keep only the reference, so that no present or future column can show withdrawn data.
         document = {"reference": document.get("reference")}
-    result_source = _RowData(result, document)
-    leading_cells = values(_RESULT_COLUMNS, result_source)
-    details = values(_RESULT_DETAILS, result_source)
+    result_row = _RowData(result, document)
+    leading_cells = values(_RESULT_COLUMNS, result_row)
+    details = values(_RESULT_DETAILS, result_row)
     if not lines:
         yield (*leading_cells, *details)
         return

@@ -43,8 +43,8 @@ class _Reads:
 class _TrackedObject(dict[str, Any]):
     """An object of a document. Column functions read objects with `get` only."""
 
-    def __init__(self, reads: _Reads, pointer: str, members: dict[str, Any]) -> None:
-        super().__init__(members)
+    def __init__(self, reads: _Reads, pointer: str, children: dict[str, Any]) -> None:
+        super().__init__(children)
         self._reads = reads
         self._pointer = pointer
 
@@ -148,10 +148,10 @@ def _with_lists(pointer: str, value: Any) -> Any:
     """Converts each object whose keys are all numbers into a list."""
     if not value or not isinstance(value, dict):
         return value
-    members = {name: _with_lists(f"{pointer}/{name}", it) for name, it in value.items()}
-    if not all(it.isdecimal() for it in members):
-        return members
+    children = {name: _with_lists(f"{pointer}/{name}", it) for name, it in value.items()}
+    if not all(it.isdecimal() for it in children):
+        return children
     try:
-        return [members[str(it)] for it in range(len(members))]
+        return [children[str(it)] for it in range(len(children))]
     except KeyError as error:
         raise ProofError(f"the disclosure omits {pointer}/{error.args[0]}") from None

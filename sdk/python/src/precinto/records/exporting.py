@@ -74,11 +74,11 @@ def export(client: Client, asked: Namespace) -> int:
         if increment:
             state = PullState(scope=scope, resume=listing.resume, delivered=increment.delivered)
             files.enter_context(staged(args.state)).write_text(state.to_json(), encoding="utf-8")
-        table = files.enter_context(staged(args.file))
-        write_export(outage.mark(frame), table)
+        table_path = files.enter_context(staged(args.file))
+        write_export(outage.mark(frame), table_path)
         if manifest:
             ids = ((it.member, it.id) for it in listing.records)
-            proof_count = write_proofs(results, ids, args.file, manifest=manifest, mode_of=table)
+            proof_count = write_proofs(results, ids, args.file, manifest=manifest, mode_of=table_path)
     print(f"{args.file}: {len(frame)} rows")
     if args.proofs:
         print(f"{folder_of(args.file)}: {proof_count} proofs")

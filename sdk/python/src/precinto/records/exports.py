@@ -53,8 +53,8 @@ def _amount_columns(frame: pd.DataFrame) -> Sequence[str]:
         return columns.AMOUNTS
     # Amounts with trailing zeros stay text. An import would read 1250.50 as 1250.5, and change the
     # document.
-    numbers = filter(is_number_field, frame.columns)
-    return [it for it in numbers if not frame[it].str.contains(r"\..*0$").any()]
+    number_columns = filter(is_number_field, frame.columns)
+    return [it for it in number_columns if not frame[it].str.contains(r"\..*0$").any()]
 
 
 def exported_cells(path: Path) -> tuple[list[str], Iterator[tuple[int, Sequence[object]]]]:
@@ -93,6 +93,7 @@ def read_export(path: str | Path) -> pd.DataFrame:
 def typed(cell: object, kind: columns.Kind) -> object:
     """Converts a cell of an exported file to a value of its column's type, or raises `ValueError`."""
     if cell is None or cell == "":
+        # These pandas types allow no missing value, unlike "Int64" and "boolean".
         if kind in ("int64", "bool"):
             raise ValueError("the cell is empty")
         return None

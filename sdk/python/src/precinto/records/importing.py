@@ -45,7 +45,7 @@ class _ValidationResult:
     valid_records: list[_Record]
     row_count: int
     invalid_count: int
-    complete: bool = False
+    node_fills_fields: bool = False
     """Whether the node fills in the fields that the documents omit."""
 
 
@@ -95,8 +95,9 @@ def run_import(client: Client, asked: Namespace) -> int:
         for it in validation.valid_records
     )
     filing_stream = records.file_each(
-        documents, mode=BatchMode.SKIP_BAD, complete=validation.complete, follows=follows
+        documents, mode=BatchMode.SKIP_BAD, complete=validation.node_fills_fields, follows=follows
     )
+    # `shown` passes the items through, and displays the progress.
     filings = list(shown("Filing", filing_stream, len(validation.valid_records)))
     refused_count = validation.invalid_count + _show_refused(validation.valid_records, filings)
     # Check the transaction too, because a node of release 0.4 reports `filed` while it is still pending.
@@ -211,7 +212,7 @@ def _check_at_node(records: Records[Any], args: Namespace, mapping: dict[str, An
     ]
     invalid_count = sum(len(it.lines) for it in preview.rows if it.document is None)
     return _ValidationResult(
-        valid_records, preview.total_rows, invalid_count, complete=args.type == "control-result"
+        valid_records, preview.total_rows, invalid_count, node_fills_fields=args.type == "control-result"
     )
 
 

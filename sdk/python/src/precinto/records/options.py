@@ -135,8 +135,8 @@ def _add_import(parser: argparse.ArgumentParser) -> None:
         choices=("read", "skip"),
         help="read or skip the repeated rows of a record",
     )
-    # Hidden options: they apply only to formats other than Parquet, whose import by this command is
-    # deprecated.
+    # Hidden options: they apply only to formats other than Parquet. Importing those formats with this
+    # command is deprecated.
     group.add_argument("--encoding", help=argparse.SUPPRESS)
     group.add_argument("--separator", help=argparse.SUPPRESS)
     group.add_argument("--sheet", help=argparse.SUPPRESS)

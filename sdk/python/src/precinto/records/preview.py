@@ -73,7 +73,7 @@ class PreviewRow:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Notice:
-    """A decision of the reader that the user should check, such as a guessed encoding or a skipped row."""
+    """A choice of the node's parser for the user to check, such as a guessed encoding or a skipped row."""
 
     code: str
     detail: str

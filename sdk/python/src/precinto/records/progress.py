@@ -13,7 +13,7 @@ REFRESH = 0.1
 
 T = TypeVar("T")
 MAX_SHOWN = 50
-"""Number of problems that are printed: further ones are usually of the same kinds."""
+"""Maximum number of problems that are printed: further ones are usually of the same kinds."""
 
 
 def shown(what: str, items: Iterable[T], total: int) -> Iterator[T]:

@@ -153,6 +153,7 @@ def pull(
         if key not in rows and consumer_fingerprints.get(key) != it
     }
     rows |= {_key(it): it for it in _documents(client, question, to_redeliver, stored_results)}
+    # Retract a result that no longer matches, or whose document could not be read for redelivery.
     to_retract = [
         key
         for key in consumer_fingerprints

@@ -32,7 +32,8 @@ def without_rivals(
 
     Each rival is replaced by an empty document, so that the node refuses it and applies the request's mode.
 
-    In a collection, all rivals are refused. An iterator is read only once, so its first rival is sent.
+    If `documents` is a collection, all rivals are refused. An iterator cannot be read ahead, so the first
+    document with each reference is sent, and only its later rivals are refused.
     """
     positions_by_reference: dict[str, dict[bytes, int]] = {}
 

@@ -144,6 +144,7 @@ def read_table(path: Path) -> Iterator[Row]:
                 subtree[last] = field_value
         if fields.get("kind") == "dismissal":
             # A dismissal requires an empty list of controls, which a cell cannot express.
+            # `Row.document` turns this empty dictionary into that list.
             fields.setdefault("controls", {})
         if fields:
             yield Row(number, fields)

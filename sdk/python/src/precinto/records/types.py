@@ -309,7 +309,7 @@ class Filing:
     error: PrecintoError | None
     """The reason for a refusal other than a validation error."""
     comparison: Comparison | None = None
-    """For `Outcome.GOOD`: the comparison with the record. Nodes of earlier releases return none."""
+    """For `Outcome.GOOD`: the comparison with the stored versions; `None` from an earlier release."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

@@ -16,7 +16,7 @@ if TYPE_CHECKING:
 def records_frame(documents: Iterable[Mapping[str, Any]]) -> pd.DataFrame:
     """Returns a data frame with one text column per field.
 
-    A record with several declaration lines gets an additional row for each line.
+    A record with several declaration lines gets one row for each line, after a row with its other fields.
     """
     import pandas as pd  # noqa: PLC0415 - pandas is optional
 

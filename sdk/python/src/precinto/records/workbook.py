@@ -45,6 +45,7 @@ def write_workbook(frame: pd.DataFrame, path: Path, amounts: Collection[str]) ->
 
     _check_size(frame)
     # A column never mixes numbers and text, because a spreadsheet silently omits text from a sum.
+    # NumPy's kinds are `f` for floats, and `i` and `u` for integers.
     is_numeric = [
         all(map(math.isfinite, column.dropna()))
         if column.dtype.kind == "f"
@@ -89,10 +90,10 @@ def _require(package: str) -> None:
 
 
 def _texts(column: pd.Series[Any]) -> Iterator[str]:
-    is_day = column.dtype.kind == "M" and column.dt.tz is None and column.equals(column.dt.normalize())
+    omits_time = column.dtype.kind == "M" and column.dt.tz is None and column.equals(column.dt.normalize())
     # Iterating over the array keeps float32 values from being widened.
     for value, is_missing in zip(column.array, column.isna(), strict=True):
-        yield "" if is_missing else str(value.date() if is_day else value)
+        yield "" if is_missing else str(value.date() if omits_time else value)
 
 
 def _fits_number_cell(text: str) -> bool:

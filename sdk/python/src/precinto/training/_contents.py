@@ -27,11 +27,12 @@ def content_of(case: Case) -> str:
     picture = open_picture(case.path)
     if picture.is_deep_grey:
         values = np.asarray(picture.image).astype("<u2")
-        scale = (picture.levels().depth(case.bit_depth), picture.inverted)
+        depth_and_inversion = (picture.levels().depth(case.bit_depth), picture.inverted)
     else:
         values = np.asarray(picture.plain_bytes().convert("RGB"))
-        scale = (8, False)
-    return hashlib.sha256(json.dumps([values.shape, scale]).encode() + values.tobytes()).hexdigest()
+        depth_and_inversion = (8, False)
+    header = json.dumps([values.shape, depth_and_inversion]).encode()
+    return hashlib.sha256(header + values.tobytes()).hexdigest()
 
 
 def stored_features(
@@ -48,6 +49,7 @@ def stored_features(
     features_by_digest = _read_cache(file, cache_key)
     new_images = {digest: it for digest, it in images if digest not in features_by_digest}
     say(f"Computing the features of {len(new_images)} images, and reusing {len(images) - len(new_images)}")
+    # `shown` yields the items, and shows a progress line.
     for digest, it in shown("images", new_images.items(), len(new_images)):
         features_by_digest[digest] = backbone.features(read_image(it.path, pixels, it.bit_depth).pixels)
     digests = [digest for digest, _ in images]

@@ -29,6 +29,7 @@ class Scan:
     commitment: str
     agreement: str | None
     nature: str
+    """The way in which the images were produced: one of `NATURES`."""
     is_validation: bool
     consignment: str | None = None
     """The consignment's name, which is equal for all scans of one cargo."""

@@ -22,6 +22,7 @@ Flags = NDArray[np.bool_]
 Numbers = NDArray[np.int64]
 _FOLDS = 3
 _INVERSE_PENALTY = 0.1
+"""The inverse of the regularization strength: a smaller value regularizes more."""
 
 
 @dataclass(frozen=True, slots=True)

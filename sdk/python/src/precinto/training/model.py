@@ -33,6 +33,7 @@ class Model:
     """A trained classifier without its backbone."""
 
     head: Head
+    """The linear layer that turns the backbone's features into one logit per label."""
     labels: list[str]
     pixels: int
     """Number of pixels to which larger images are shrunk."""
@@ -100,5 +101,6 @@ class Model:
         """Returns an image's score from 0 to 1 for each label, the highest first."""
         if features.shape != self.head.weight.shape[1:]:
             raise TrainingError("the model does not fit the backbone's features; use the training's timm")
+        # The sigmoid of the logits, in a form that cannot overflow.
         scores = np.exp(-np.logaddexp(0, -self.head.logits(features).astype(np.float64)))
         return dict(sorted(zip(self.labels, scores.tolist(), strict=True), key=lambda it: -it[1]))

@@ -34,6 +34,8 @@ def report(card: dict[str, Any], out: Path) -> str:
 def _results_table(results: list[dict[str, Any]]) -> str:
     rows: dict[tuple[str, ...], list[str]] = {}
     for result in results:
+        # Show each mean over the labels (it has no "label"). Show a single label only for all natures
+        # together: real, staged and synthetic images.
         if "label" not in result or result["nature"] == "all":
             label = result.get("label", "(mean)")
             key = (label, result["owner"], result["nature"], str(result["cases"]), str(result["positives"]))

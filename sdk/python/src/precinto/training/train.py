@@ -83,6 +83,7 @@ def train(root: Path, out: Path, source: str, pixels: int) -> dict[str, Any]:
     truth = truth_of(training_cases, labels)
     head = fit_head(training_features, truth)
     is_own = np.array([it.scan.member == training_set.member for it in training_cases])
+    # The labels that can be learnt from the member's own images alone.
     local_labels = [it for it, is_learnt in zip(labels, learnable(truth[is_own]), strict=True) if is_learnt]
     comparisons = []
     if validation_cases:
@@ -224,7 +225,7 @@ def count(cases: Sequence[Case], label: str) -> int:
 
 
 def sources_of(cases: Sequence[Case]) -> list[dict[str, Any]]:
-    """Returns the card's counts by member and agreement."""
+    """Counts the real, staged and synthetic images by member and agreement, for the model card."""
     counts = Counter((it.scan.member, it.scan.agreement or "", it.scan.nature) for it in cases)
     return [
         {

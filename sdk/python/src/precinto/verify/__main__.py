@@ -81,12 +81,12 @@ def _passes(
     question: BenefitQuestion,
     lookup_key: bytes | None,
 ) -> bool:
-    """Whether the report satisfies `--check`."""
+    """Whether the report satisfies `--check`. `question` has the parts from the command line."""
     if not report.is_yes():
         return False
     if isinstance(report, ListReport) or args.known or not (args.effective or given_parts(question)):
         return True
-    # The stored times are not signed, so the file's holder can choose them. A question from the command
+    # The question's times in the file are unsigned, so anyone can edit them. A question from the command
     # line must therefore also pass with all data up to the time of the proof.
     effective = report.effective if args.effective else report.proof.time
     return Report.of(report.proof, effective, report.proof.time, question, lookup_key).is_yes()

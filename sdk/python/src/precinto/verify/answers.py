@@ -35,8 +35,10 @@ def answer(proof: Proof, question: Question, lookup_key: bytes | None = None) ->
     result = derive(proof, question)
     if (authorization := result.authorization) is None:
         return result
-    is_direct_match = lookup_key is None and authorization.operator == question.tag
-    if is_direct_match and authorization.identifier not in (None, question.identifier):
+    # Without the lookup key, only a published identifier can be checked. An authorization that was found
+    # through an alias has another tag, and so another identifier.
+    must_match_published = lookup_key is None and authorization.operator == question.tag
+    if must_match_published and authorization.identifier not in (None, question.identifier):
         raise ProofError("the question names another identifier than the authorization publishes")
     holder = next(
         (

@@ -52,7 +52,7 @@ def _array_of(count: int, read: Callable[[Reader], T]) -> Callable[[Reader], T]:
 def _read_arrangement(reader: Reader) -> Mra:
     name = reader.text()
     # The terms are a nested array of 7 fields. An optional eighth field is the digest of the legal text.
-    term_count = reader.array(7, 8)
+    term_field_count = reader.array(7, 8)
     return Mra(
         id=name,
         parties=reader.items(Reader.text),
@@ -64,7 +64,7 @@ def _read_arrangement(reader: Reader) -> Mra:
         activations=reader.items(
             _array_of(3, lambda it: PairActivation(a=it.text(), b=it.text(), start=it.day()))
         ),
-        text=reader.trailing(8, term_count, lambda it: it.hash().hex()),
+        text=reader.trailing(8, term_field_count, lambda it: it.hash().hex()),
         proposed_by=reader.text(),
         acceptances=reader.items(_array_of(2, lambda it: Acceptance(member=it.text(), accepted=it.time()))),
         departures=reader.items(

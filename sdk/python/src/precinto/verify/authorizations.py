@@ -44,7 +44,8 @@ class ProvenAuthorization:
     def standing(self, effective: datetime, known: datetime | None = None) -> StandingAuthorization | None:
         """Returns the authorization with its status at the time `effective`.
 
-        With `known`, only data recorded by then counts. Returns `None` if nothing was recorded yet.
+        If the time `known` is specified, only data recorded by then counts. Returns `None` if nothing was
+        recorded yet.
         """
         issuer_left = None if known and self.issuer_left and known < self.issuer_left else self.issuer_left
         known = known or self.history[-1].recorded

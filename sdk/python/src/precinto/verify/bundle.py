@@ -30,6 +30,7 @@ MAX_BYTES = 4 * 1024 * 1024
 _REQUIRED_BODY_FIELDS = 3
 """Every body has seals, a head and claims. An optional fourth field has a disclosure."""
 _ANSWER_FORMATS = ("precinto/answer/1", "precinto/answer/2")
+"""The format labels of the files that store an officer's question beside the bundle."""
 _DOMAIN_TAGS = {
     "precinto/proof/1": "precinto/proof",
     "precinto/proof/2": "precinto/proof/2",
@@ -194,6 +195,7 @@ def _read_disclosed(reader: Reader, listings: tuple[Listing, ...]) -> Disclosed:
 
 
 def _read_claim(reader: Reader, head: Head, trust: Trust) -> ProvenTransaction | Listing:
+    # Variant 0 is a transaction, and variant 1 a listing. Each has one field.
     if reader.variant(1, 1) == 0:
         return read_transaction(reader, head)
     return read_listing(reader, head, trust.contracts)

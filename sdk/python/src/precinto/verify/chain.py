@@ -1,6 +1,7 @@
 """The chain of signer sets: from the genesis, through the seals of a trust file or of a bundle.
 
-A seal is the proof with which one signer set hands over to the next.
+A seal is the proof with which one signer set hands over to the next. A head is the newest block of a log,
+with the checkpoint that members signed for it.
 """
 
 from __future__ import annotations

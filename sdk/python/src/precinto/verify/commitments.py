@@ -78,6 +78,7 @@ def read_disclosure(reader: Reader) -> Disclosure:
     record_type = reader.choice(RecordType)
     schema = reader.hash()
     leaf_count = reader.number(MAX_U32)
+    # The number of leaves must also be a power of two.
     if not 0 < leaf_count <= MAX_FIELDS or leaf_count & (leaf_count - 1):
         raise ProofError(f"invalid number of leaves for a record: {leaf_count}")
     disclosed_fields = reader.items(_read_disclosed_field)
@@ -170,8 +171,8 @@ def _mac(secret: bytes, content: bytes) -> bytes:
 
 
 def _commitment(record_type: RecordType, schema: bytes, leaf_count: int, root: bytes) -> bytes:
-    number = list(RecordType).index(record_type)
-    return tagged("precinto/record", bytes([number]) + schema + _u32(leaf_count) + root)
+    type_index = list(RecordType).index(record_type)
+    return tagged("precinto/record", bytes([type_index]) + schema + _u32(leaf_count) + root)
 
 
 def _u32(number: int) -> bytes:

@@ -216,7 +216,8 @@ class Inputs:
         # one may hold the withholding.
         may_be_due = has_all_listings or not self.is_joined
         candidates = [it for it in self._results(mra, tag) if it.reason != "due" or may_be_due]
-        # Omit the results that depend on an unproven membership. The reasons up to `mra-ended` do not.
+        # Omit the results that depend on an unproven membership. The reasons up to `mra-ended` hold
+        # whatever the membership is, so those results stay.
         results = tuple(
             it
             for it in candidates

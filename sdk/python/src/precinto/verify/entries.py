@@ -22,6 +22,7 @@ _NATIONAL_SCHEMES = {it[:2].upper(): it.value for it in Scheme if "-" in it and 
 _AMBIGUOUS_END = re.compile(r"(-|\.0*|[0-9][ .-][0-9]{3})\Z")
 """Matches an ending which suggests that a number lacks its check digit or has decimal places."""
 _MAX_PREFIX_LENGTH = 24
+"""The maximum length of the labels before an identifier, such as "BR CNPJ No", without separators."""
 
 
 def text_of(entry: str) -> str:

@@ -20,6 +20,7 @@ _MAX_TEXT_BYTES = 65_535
 _MAX_PROBLEMS = 100
 _POINTER = re.compile(r"(/([^~/]|~[01])*)*")
 _MAX_DIGITS = len(str(MAX_INTEGER)) + 1
+"""Length of the longest allowed integer, including a minus sign."""
 
 
 class Unfit(Enum):
@@ -110,6 +111,7 @@ class _FieldCollector:
         if problem:
             self.problems.append((pointer[:_MAX_POINTER_BYTES], problem))
         elif isinstance(value, list) and value:
+            # This includes JSON objects, because `_Object` is a list.
             for name, child in self._children(pointer, value):
                 self.add(f"{pointer}/{name}", child)
         else:

@@ -30,5 +30,5 @@ def removal_time(record: Record) -> datetime:
 
 def _read_time(reader: Reader) -> datetime:
     reader.array(2)
-    reader.skip(1)  # the member as it was registered
+    reader.skip(1)  # the member's registry entry before the removal
     return reader.time()

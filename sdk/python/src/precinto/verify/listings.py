@@ -52,7 +52,7 @@ class Listing:
 
     @property
     def former_member(self) -> str | None:
-        """The member whose removal this listing proves.
+        """The member whose removal this listing proves or disproves; `None` for any other listing.
 
         An empty listing proves that the member was not removed.
         """

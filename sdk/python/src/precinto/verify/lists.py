@@ -99,6 +99,7 @@ class _Row:
 
 def is_list(file: bytes) -> bool:
     """Whether a file begins like the proof of a list."""
+    # The format label starts at offset 1, after the header of the CBOR array.
     return file.startswith(tuple(map(encode, _DOMAIN_TAGS)), 1)
 
 
@@ -134,9 +135,9 @@ def _read_list(reader: Reader, label: str, trust: Trust, key: bytes | None) -> P
     reader.array(2)
     effective_time = moment(reader.number(LAST_MS))
     recorded_time = moment(reader.number(LAST_MS))
-    kind = reader.optional(lambda it: it.choice(AeoType))
+    aeo_type = reader.optional(lambda it: it.choice(AeoType))
     role = reader.optional(lambda it: it.choice(Role))
-    question = BenefitQuestion(type=kind, role=role)
+    question = BenefitQuestion(type=aeo_type, role=role)
     rows: list[ProvenRow] = []
     oldest_proof = None
     highest_epoch = 0
@@ -159,7 +160,7 @@ def _read_list(reader: Reader, label: str, trust: Trust, key: bytes | None) -> P
     return ProvenList(
         proof=replace(oldest_proof, epoch=highest_epoch),
         party=party,
-        type=kind,
+        type=aeo_type,
         role=role,
         effective=effective_time,
         known=recorded_time,
@@ -205,6 +206,7 @@ class _Part:
     mras: tuple[Mra, ...] | None
     holders: dict[tuple[str, str], Holder]
     has_key: bool
+    """Whether the verifier has the lookup key, and has checked the identifiers against their tags."""
 
     def decide(self, row: _Row) -> ProvenRow:
         inputs = self.inputs
@@ -215,6 +217,7 @@ class _Part:
         if not tags or self.mras is None or any(it not in inputs.aliases for it in tags):
             return result
         operators = {*tags, *(alias.operator for it in tags for alias in inputs.aliases[it])}
+        # `reached` yields the authorizations that a tag resolves to, directly or through an alias.
         authorizations = [it for tag in tags for it in inputs.reached(tag, self.party)]
         authorizations = [
             it for it in authorizations if row.issuer_and_number in (None, (it.member, it.number))

@@ -18,7 +18,7 @@ def root_by_path(leaf: bytes, index: int, size: int, path: Sequence[bytes]) -> b
     last_index = size - 1
     for sibling in path:
         if last_index == 0:
-            break
+            break  # The path is too long: the root is already reached.
         # A node without a right sibling moves up a level unchanged.
         while index == last_index and index % 2 == 0:
             index = index // 2

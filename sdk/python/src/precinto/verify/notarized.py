@@ -100,6 +100,7 @@ def _read_version(reader: Reader, contract: str | None) -> RecordVersion:
 
 def _control_facts(reader: Reader) -> Facts:
     reader.array(4)
+    # The month is stored as the number of months since January of the year 0.
     year, month = divmod(reader.number(MAX_U32), 12)
     return {
         "month": f"{year:04}-{month + 1:02}",

@@ -41,6 +41,7 @@ _KINDS = (
 )
 _ONE_BYTE_ARGUMENT = 24
 _EIGHT_BYTE_ARGUMENT = 27
+"""Values of an initial byte's low five bits, which mean that an argument of that size follows."""
 _FALSE = b"\xf4"
 _TRUE = b"\xf5"
 _NULL = b"\xf6"

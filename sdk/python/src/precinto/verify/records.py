@@ -36,6 +36,7 @@ def read_record(reader: Reader) -> tuple[Record, Leaf]:
     reader.array(2)
     key = read_key(reader)
     _, components = split_key(key)
+    # There are two variants, a plain value and a record log, with one field each.
     if reader.variant(1, 1) == PLAIN:
         value = reader.binary()
         return Record(components, value), Leaf.of_value(key, value)

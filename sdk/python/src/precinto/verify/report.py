@@ -71,6 +71,7 @@ class Report:
     proof: Proof
     effective: datetime
     known: datetime
+    """The recorded time: only data that the ledger had recorded by then counts."""
     benefits: tuple[ProvenBenefit, ...] = ()
     question: Question | None = None
     """The stored question, after command-line options have overridden parts of it."""
@@ -224,16 +225,16 @@ class Report:
             yield "This file stores no question, so it does not show what the officer asked."
 
     def _answer_change_lines(self) -> Iterator[str]:
-        """Yields a notice if the question is about the future, or if the answer has changed since."""
+        """Yields a notice if the question postdates the proof, or has another answer as of the proof."""
         question = self.question
-        now = self.proof.time
+        proof_time = self.proof.time
         if question is None:
             return
-        if question.effective > now:
+        if question.effective > proof_time:
             yield "The question is about a time after the proof, so the answer can still change."
-        current_answer = answer(self.proof, replace(question, effective=now, known=now))
-        if current_answer and self.answer and current_answer.reason != self.answer.reason:
-            yield f"At the time of the proof, the answer is: {_verdict(question, current_answer)}"
+        latest_answer = answer(self.proof, replace(question, effective=proof_time, known=proof_time))
+        if latest_answer and self.answer and latest_answer.reason != self.answer.reason:
+            yield f"At the time of the proof, the answer is: {_verdict(question, latest_answer)}"
 
     def _limit_lines(self) -> Iterator[str]:
         proof = self.proof

@@ -90,7 +90,8 @@ def read_leaf(reader: Reader) -> Leaf:
     reader.array(2)
     key = read_key(reader)
     reader.array(2)
-    return Leaf(key, reader.number(RECORD_LOG), reader.hash())
+    max_kind = RECORD_LOG
+    return Leaf(key, reader.number(max_kind), reader.hash())
 
 
 def read_step(reader: Reader) -> Step:

@@ -14,6 +14,7 @@ _NONCE_BYTES = _PSEUDONYM_BYTES = 16
 _COSE_SIGN1 = b"\xd2\x84"
 """The start of a COSE_Sign1 message: CBOR tag 18, then the header of an array with four items."""
 _NO_HEADERS = b"\xa0"
+"""An empty CBOR map: the message has no unprotected headers."""
 
 
 @dataclass(frozen=True, slots=True)

@@ -60,7 +60,7 @@ class _Outcome:
 def read_transaction(reader: Reader, head: Head) -> ProvenTransaction:
     """Reads the claim of a transaction, and verifies it against the log that ends with `head`."""
     reader.array(6)
-    leaf, outcome = head.read_leaf(reader, _read_outcome)
+    leaf_index, outcome = head.read_leaf(reader, _read_outcome)
     included_block = reader.optional(lambda it: _read_included_block(it, head))
     block = included_block or head.block
     # The encoding must be unique, so a claim must not repeat the head's own block.
@@ -74,7 +74,7 @@ def read_transaction(reader: Reader, head: Head) -> ProvenTransaction:
         height=outcome.height,
         index=outcome.index,
         time=block.time,
-        leaf=leaf,
+        leaf=leaf_index,
         author=outcome.author.hex(),
         member=outcome.member,
         roles=outcome.roles,
@@ -101,6 +101,7 @@ def _read_outcome(reader: Reader) -> _Outcome:
     member = reader.text()
     roles = reader.items(read_role)
     reader.skip(1)  # endorsements
+    # Variant 0 (committed) has no field. Variant 1 (rejected) has one, the error code.
     code = reader.text() if reader.variant(0, 1) else None
     reader.skip(1)  # events
     return _Outcome(height, index, transaction, author, member, roles, code)

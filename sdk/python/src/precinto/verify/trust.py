@@ -210,8 +210,8 @@ def _read_genesis(reader: Reader) -> _Genesis:
     signers = reader.items(_read_node)
     if version > 1:
         members_with_nodes = {it.member for it in signers}
-        roots = enumerate((it for it in members if it[0] in members_with_nodes), FIRST_ROOT_SIGNER)
-        signers += tuple(Signatory(number, member, key) for number, (member, key) in roots)
+        root_keys = enumerate((it for it in members if it[0] in members_with_nodes), FIRST_ROOT_SIGNER)
+        signers += tuple(Signatory(number, member, key) for number, (member, key) in root_keys)
     reader.skip(1)  # identities
     return signers, dict(reader.items(_read_contract)), dict(reader.items(_read_parameter))
 

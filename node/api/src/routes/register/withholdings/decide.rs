@@ -94,6 +94,7 @@ pub(crate) async fn lift(
     decide(&state, &caller, &wait, "lift", form).await
 }
 
+/// Submits a decision. `method` is the contract method: `withhold` or `lift`.
 async fn decide(
     state: &AppState,
     caller: &Caller,

@@ -98,7 +98,7 @@ pub(crate) async fn list(
         }
     };
     let firm_sources = same_firm.map(|tag| withholding_sources(all_withholdings, tag, &member));
-    let is_same_firm = |operator: Hash, firm: &BTreeSet<Hash>| {
+    let is_other_operator_of_firm = |operator: Hash, firm: &BTreeSet<Hash>| {
         Some(operator) != same_firm
             && !withholding_sources(all_withholdings, operator, &member).is_disjoint(firm)
     };
@@ -108,7 +108,8 @@ pub(crate) async fn list(
             && params.party.as_ref().is_none_or(|it| *it == last_decision.party)
             && operator.is_none_or(|it| it == last_decision.operator)
             && firm_sources.as_ref().is_none_or(|sources| {
-                last_decision.party == member && is_same_firm(last_decision.operator, sources)
+                last_decision.party == member
+                    && is_other_operator_of_firm(last_decision.operator, sources)
             })
     };
     let total = logs.iter().filter(matches_filters).count();

@@ -92,8 +92,8 @@ pub(super) async fn prepare_lifting(
     }
     // The effective time must not precede the operator's previous lifting, or it would also shorten
     // an earlier withholding.
-    let lifted_ms = decisions.last().map_or(0, |it| it.decision.effective_ms);
-    let earliest_ms = lifted_ms.max(now_ms.saturating_sub(MAX_BACKDATING_MS));
+    let previous_lifting_ms = decisions.last().map_or(0, |it| it.decision.effective_ms);
+    let earliest_ms = previous_lifting_ms.max(now_ms.saturating_sub(MAX_BACKDATING_MS));
     let effective_ms =
         Some(requested_effective_ms.unwrap_or(earliest_ms).max(extension.effective_ms));
     let args = ChangeWithholding {

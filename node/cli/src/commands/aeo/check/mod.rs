@@ -290,7 +290,7 @@ async fn write_proof(
     };
     let proof = ListProof::decode(&bytes).context("cannot read the node's proof")?;
     let proven = verify::list::verify_with_node_trust_file(client, &proof).await?;
-    let is_same =
+    let matches_proof =
         |(row, proven): (&CheckRow, &ProvenRow)| match (&row.result.authorization, &proven.verdict)
         {
             (Some(shown), Some((verdict, standing))) => {
@@ -304,7 +304,7 @@ async fn write_proof(
         };
     let entries = checked.rows.iter().map(|it| (&it.entry, &it.result.matched));
     if !entries.eq(proof.rows().map(|it| (&it.entry, &it.matched)))
-        || !checked.rows.iter().zip(&proven).all(is_same)
+        || !checked.rows.iter().zip(&proven).all(matches_proof)
     {
         let message = "no proof was written: the data changed between the results and their proof";
         return Err(Failure::retry("result-changed", message, "run the command again").into());

@@ -93,10 +93,11 @@ pub(in crate::commands::aeo) fn unidentified_note(result: &CheckedAnswer) -> Str
 }
 
 pub(super) fn print_rows(manifest: &Manifest, checked: &CheckAnswer, with_findings: bool) {
-    let is_read = |index: &usize| manifest.columns.iter().any(|(_, column)| column == index);
-    let (mut shown_columns, unread_columns): (Vec<usize>, Vec<usize>) =
-        (0..manifest.headings.len()).partition(is_read);
-    shown_columns.extend(unread_columns.iter().take(MAX_SHOWN_COLUMNS));
+    let is_used_by_check =
+        |index: &usize| manifest.columns.iter().any(|(_, column)| column == index);
+    let (mut shown_columns, unused_columns): (Vec<usize>, Vec<usize>) =
+        (0..manifest.headings.len()).partition(is_used_by_check);
+    shown_columns.extend(unused_columns.iter().take(MAX_SHOWN_COLUMNS));
     shown_columns.sort_unstable();
     let input_headings =
         shown_columns.iter().map(|index| truncate_cell(&manifest.headings[*index]).to_uppercase());
@@ -127,6 +128,7 @@ pub(super) fn print_rows(manifest: &Manifest, checked: &CheckAnswer, with_findin
         );
         let note = row_note(entry, row);
         // Rows with the same spelling need only one confirmation, so they share one note.
+        // A row without a spelling gets its own note: `Err(line)` is only a key, not a failure.
         let note_key = row.spelling.as_ref().ok_or(entry.line);
         let index = *note_indexes.entry(note_key).or_insert(notes.len());
         match notes.get_mut(index) {
@@ -223,7 +225,8 @@ fn may_match_missing_name(checked: &CheckAnswer, row: &CheckRow) -> bool {
 
 pub(super) fn warn_of_missing_names(checked: &CheckAnswer) {
     if checked.rows.iter().any(|it| may_match_missing_name(checked, it)) {
-        let cause = match checked.names {
+        let can_read_names = checked.names;
+        let cause = match can_read_names {
             true => format!("this node lacks the names of {} authorizations", checked.unnamed),
             false if crate::cut_off::column_value().is_some() => {
                 "this node shows no names until it has caught up, or not to your account".into()

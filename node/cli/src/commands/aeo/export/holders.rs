@@ -59,8 +59,8 @@ impl Holders {
             let page = client
                 .find_records_with(AEO_RECORD_TYPE, query, None, cursor.as_deref(), Some(PAGE_SIZE))
                 .await?;
-            let current = page.records.iter().filter(|it| it.withdrawn.is_none());
-            holders.extend(current.filter_map(|stored| {
+            let not_withdrawn = page.records.iter().filter(|it| it.withdrawn.is_none());
+            holders.extend(not_withdrawn.filter_map(|stored| {
                 let record: Value = serde_json::from_str(stored.record.as_ref()?.get()).ok()?;
                 Some((normalize_number(record["number"].as_str()?)?, Holder::from_record(&record)))
             }));

@@ -99,9 +99,9 @@ pub(super) async fn write(
     report: &mut Report,
     verbose: bool,
 ) -> anyhow::Result<()> {
-    let (statuses, other_rows): (Vec<PendingRow>, Vec<PendingRow>) =
+    let (status_rows, other_rows): (Vec<PendingRow>, Vec<PendingRow>) =
         pending.into_iter().partition(|it| it.status_request.is_some());
-    let status_count = statuses.len();
+    let status_count = status_rows.len();
     let other_count = other_rows.len();
     let refused_before = report.refused.len();
     if status_count > 0 {
@@ -110,7 +110,7 @@ pub(super) async fn write(
             report,
             progress: Progress::new("Changing statuses", Some(status_count), verbose),
         }
-        .send_until_done(statuses)
+        .send_until_done(status_rows)
         .await?;
         if verbose {
             report.print_recorded_statuses(status_count);
@@ -184,6 +184,8 @@ impl Writer<'_> {
         let text = |request: Option<&Box<RawValue>>| request.map(|it| it.get().to_owned());
         let planned_status_request =
             text(planned.status_change.as_ref().and_then(|it| it.request.as_ref()));
+        // A request that the new plan no longer needs counts as committed. `mark_committed` marks
+        // one request at a time: first the grant or amendment, then the change of status.
         if planned.errors.is_empty() && planned.request.is_none() {
             if pending.request.is_some() {
                 problem = None;

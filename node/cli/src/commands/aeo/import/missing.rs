@@ -46,7 +46,8 @@ pub struct MissingFromFile {
     /// The result of the node's comparison of the file with the ledger.
     #[serde(skip)]
     comparison: MissingAuthorizations,
-    /// The number of suspensions that failed, and the last error.
+    /// The number of suspensions that failed, and an error of the last attempt, preferably a
+    /// retryable one.
     #[serde(skip)]
     failed: Option<(usize, Option<ClientError>)>,
 }

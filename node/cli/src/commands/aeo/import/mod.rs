@@ -236,6 +236,8 @@ async fn import_table(
         is_partial,
         ..
     } = list;
+    // `unread` lists the columns that were not read. `unaddressed` lists the lines whose city and
+    // country are not a complete address.
     let mut report = Report {
         file: name,
         read_as,

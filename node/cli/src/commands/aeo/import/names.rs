@@ -146,6 +146,7 @@ impl Names {
     ) {
         let mut progress = Progress::new("Filing names", Some(names.len()), verbose);
         for batch in names.chunks(BATCH_SIZE) {
+            // Once a batch has stayed unconfirmed, count the later batches without sending them.
             if self.unfinished > 0 {
                 self.unfinished += batch.len();
             } else {
@@ -170,7 +171,7 @@ impl Names {
                 Ok(results) => {
                     let mut results = results.into_iter().map(|it| it.filing);
                     pending.retain(|name| {
-                        !results.next().is_some_and(|it| self.record_outcome(name.row, &it))
+                        !results.next().is_some_and(|it| self.count_outcome(name.row, &it))
                     });
                 }
                 Err(error) if error.retryable() => {}
@@ -187,7 +188,7 @@ impl Names {
     }
 
     /// Counts the outcome of a filing. Returns whether the outcome is final.
-    fn record_outcome(&mut self, row: &Row, filing: &Filing) -> bool {
+    fn count_outcome(&mut self, row: &Row, filing: &Filing) -> bool {
         let is_committed =
             filing.transaction.as_ref().is_some_and(|it| it.status == Status::Committed);
         if let Some(fault) = filing.faults.first() {

@@ -248,9 +248,9 @@ impl Report {
             count(&["revoke"]),
             unchanged.len()
         ));
-        if let undone @ 1.. = to_change.iter().filter(|row| row.undoes.is_some()).count() {
+        if let undoing_count @ 1.. = to_change.iter().filter(|row| row.undoes.is_some()).count() {
             output::notice(format_args!(
-                "warning: {undone} rows end a suspension or a reinstatement that is on the ledger; check that the file is newer"
+                "warning: {undoing_count} rows end a suspension or a reinstatement that is on the ledger; check that the file is newer"
             ));
         }
     }

@@ -70,11 +70,11 @@ impl<'a> WritePlan<'a> {
             _ => {}
         }
         let mut status_request = None;
-        let mut is_granted = true;
+        let mut has_authorization = true;
         if let Some(status_change) = planned.status_change.take() {
             let status_rows = report.statuses.get_or_insert_default();
             status_request = status_change.request.map(|request| (status_rows.len(), request));
-            is_granted = status_change.code != "not-granted";
+            has_authorization = status_change.code != "not-granted";
             status_rows.push(StatusRow {
                 place: row.place,
                 number: row.number.clone(),
@@ -91,7 +91,7 @@ impl<'a> WritePlan<'a> {
         if should_write && (request.is_some() || status_request.is_some()) {
             self.pending.push(PendingRow { index, request, status_request, conflict });
         }
-        if row.name.is_some() && is_granted && !is_refused {
+        if row.name.is_some() && has_authorization && !is_refused {
             let name_to_file =
                 report.names.get_or_insert_default().add(row, planned, self.options.restore);
             self.names.extend(name_to_file.filter(|_| should_write));
@@ -134,6 +134,7 @@ impl<'a> WritePlan<'a> {
         };
         report.refused.extend(is_rejected_by_ledger.then(|| error.clone()));
         report.errors.push(error);
+        // `rows` counts only the valid rows.
         report.rows -= 1;
     }
 }

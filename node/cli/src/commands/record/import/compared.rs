@@ -36,14 +36,14 @@ struct Difference {
 }
 
 impl Comparisons {
-    pub(super) fn add(&mut self, place: Place, comparison: Comparison, max_shown: usize) {
+    pub(super) fn add(&mut self, place: Place, comparison: Comparison, requested_limit: usize) {
         for warning in &comparison.warnings {
             self.warnings.entry(warning.hint.clone()).or_insert(place.line);
         }
         let places = self.places.entry(comparison.verdict.clone()).or_default();
         places.push(place);
         let differs = !["new", "unchanged"].contains(&comparison.verdict.as_str());
-        if differs && places.len() <= max_shown.max(MAX_LISTED) {
+        if differs && places.len() <= requested_limit.max(MAX_LISTED) {
             self.differences.push(Difference { place, comparison });
         }
     }

@@ -126,8 +126,8 @@ impl Import {
             }
         })?;
         let skipped_places = report.finish_check(summary);
-        let is_blocked = report.invalid > 0 && !self.skip_bad;
-        if !self.dry_run && !is_blocked {
+        let is_blocked_by_bad_rows = report.invalid > 0 && !self.skip_bad;
+        if !self.dry_run && !is_blocked_by_bad_rows {
             let progress = Progress::new("Filing", Some(report.valid), !json);
             self.run_pass(
                 client,
@@ -138,8 +138,12 @@ impl Import {
             )
             .await?;
         }
-        report.finish_and_print(self.dry_run || is_blocked, start_time.elapsed(), json)?;
-        if is_blocked {
+        report.finish_and_print(
+            self.dry_run || is_blocked_by_bad_rows,
+            start_time.elapsed(),
+            json,
+        )?;
+        if is_blocked_by_bad_rows {
             offer_draft();
             let invalid = report.invalid;
             let total = report.invalid + report.valid;
@@ -152,9 +156,9 @@ impl Import {
             let hint = "run the same import again: records that are on the ledger stay unchanged";
             return Err(Failure::retry("not-final", message, hint).into());
         }
-        let refused =
+        let refused_count =
             if self.dry_run { report.compared.skipped_count(self.restore) } else { report.refused };
-        if report.invalid + refused == 0 { Ok(()) } else { Err(ProblemsFound.into()) }
+        if report.invalid + refused_count == 0 { Ok(()) } else { Err(ProblemsFound.into()) }
     }
 
     /// Streams the table to the node. If `first_pass` is `None`, the node only validates the

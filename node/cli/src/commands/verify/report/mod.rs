@@ -139,6 +139,7 @@ impl Verify {
             path.canonicalize().map_or(true, |it| !excluded_paths.contains(&Some(it)))
         });
         let report_output = self.report.as_deref().map(open_report).transpose()?;
+        // Fail now if the lookup key cannot be read, instead of once for each file.
         ctx.key()?;
         paths.sort();
 
@@ -163,9 +164,9 @@ impl Verify {
         } else {
             report.print(self.report.as_deref());
         }
-        let is_clean =
+        let all_verified_or_unrelated =
             report.files.iter().all(|it| it.result == Outcome::Verified || it.is_unrelated);
-        if is_clean && report.counts[&Outcome::Verified] > 0 {
+        if all_verified_or_unrelated && report.counts[&Outcome::Verified] > 0 {
             Ok(())
         } else {
             Err(ProblemsFound.into())

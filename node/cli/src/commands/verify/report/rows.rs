@@ -125,7 +125,8 @@ pub(super) fn looks_like_proof(path: &Path) -> bool {
     let has_text_prefix = ["precinto/", "c2sp.org/tlog-proof", qr::PREFIX]
         .iter()
         .any(|it| text.trim_start().starts_with(it));
-    let is_json = ["\"precinto/record/", "\"precinto/audit/"].iter().any(|it| text.contains(it));
+    let has_json_format_label =
+        ["\"precinto/record/", "\"precinto/audit/"].iter().any(|it| text.contains(it));
     // Ignore the extension of a file named `._NAME`: macOS creates such files to store the
     // attributes of `NAME`.
     let is_attribute_file =
@@ -134,7 +135,7 @@ pub(super) fn looks_like_proof(path: &Path) -> bool {
         || header.starts_with(RECEIPT_PREFIX)
         || is_labelled_cbor
         || has_text_prefix
-        || is_json
+        || has_json_format_label
 }
 
 fn digest(path: &Path) -> anyhow::Result<String> {

@@ -5,7 +5,7 @@ use prometheus::{GaugeVec, IntGaugeVec, Result};
 
 use super::register::Registrar;
 
-/// Warning codes, exported as zero from the start.
+/// The codes of the warnings. Each has a gauge, which is zero while the warning is absent.
 const CODES: [&str; 5] = [
     "not-better-than-random",
     "worse-than-card",

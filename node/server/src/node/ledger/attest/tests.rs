@@ -99,7 +99,7 @@ async fn agreeing_checkpoints_are_kept_and_those_ahead_wait() {
     let first = fixture.commit_block();
     fixture.send(2, first);
     wait_until(|| fixture.storage.has_checkpoint(2, &first)).await;
-    // Node 2 is ahead of this node. Node 3 signs a false root for the same size.
+    // Node 3 signs a false root for a size that this node has not reached yet.
     let ahead = fixture.storage.next_checkpoint();
     fixture.send(3, false_root(ahead, 9));
     fixture.commit_block_and_wait(2).await;
@@ -397,8 +397,8 @@ async fn signing_pauses_during_a_snapshot_install_and_then_resumes() {
     let mut fixture = Fixture::start(TestLedger::new(), &[2]).await;
     let first = fixture.commit_block();
     fixture.receive(2, first.size).await;
-    // Node 2's checkpoint is within a block. It raises an alarm only after this node has handled
-    // the next height.
+    // Node 2 signs a log size in the middle of the next block. That raises an alarm only after this
+    // node has handled the block.
     fixture.send(2, fixture.storage.checkpoint_after_leaves(1));
     fixture.wait_processed(2).await;
     let second = fixture.storage.commit_block();

@@ -73,7 +73,7 @@ enum MissingCause {
 }
 
 impl EndorsementFailed {
-    /// Returns whether a retry may succeed, because a member gave no usable reply.
+    /// Returns whether any member gave no usable reply, in which case a retry may succeed.
     pub(in crate::node) fn is_retryable(&self) -> bool {
         self.members.iter().any(|missing| matches!(missing.cause, MissingCause::Unavailable(_)))
     }

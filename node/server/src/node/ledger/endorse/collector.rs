@@ -181,6 +181,7 @@ impl Collector {
         let mut results =
             self.run_collections(self.prepare(transactions.clone(), local_check).await).await;
         if is_bulk {
+            // The collection either failed, or returned the transaction unchanged.
             let is_still_unendorsed =
                 |(bytes, lacks_endorsements): &(Vec<u8>, bool), result: &CollectResult| {
                     *lacks_endorsements && !result.as_ref().is_ok_and(|endorsed| endorsed != bytes)
@@ -524,8 +525,8 @@ impl Candidates {
         let mut nodes: Vec<&(Rank, Candidate)> = self.nodes.iter().collect();
         nodes.sort_by_key(|(rank, candidate)| {
             let Rank { member, index_in_member, connected } = *rank;
-            let rotation = member.wrapping_add(rotation) % self.member_count;
-            (candidate.signer.member == *author, !connected, index_in_member, rotation)
+            let member_position = member.wrapping_add(rotation) % self.member_count;
+            (candidate.signer.member == *author, !connected, index_in_member, member_position)
         });
         nodes.into_iter().map(|(_, candidate)| candidate.clone()).collect()
     }

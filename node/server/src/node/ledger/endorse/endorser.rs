@@ -22,9 +22,9 @@ use crate::node::{
 /// Maximum number of transactions in one request. Each must be simulated before the reply is sent.
 pub(super) const MAX_TRANSACTIONS: usize = 64;
 
-/// Maximum number of concurrent simulations, for peers' requests and this node's collections
-/// together. The engine allows 32 concurrent calls. Half of them are for queries, and the apply
-/// thread must never wait for a slot.
+/// Maximum number of concurrent simulations, for peers' requests and this node's own transactions
+/// together. The contract engine allows 32 concurrent calls. Half of them are for queries, and the
+/// apply thread must never wait for a slot.
 pub(super) const SIMULATION_SLOTS: usize = 8;
 
 /// Maximum time that a request waits for a simulation slot, and for this node to reach the
@@ -92,8 +92,8 @@ impl Endorser {
         request: EndorseRequest,
     ) -> Option<Vec<EndorseReply>> {
         let EndorseRequest { height, transactions } = request;
-        let is_refused = |transaction: &ByteVec| self.halt.refusal(transaction).is_some();
-        if transactions.len() > MAX_TRANSACTIONS || transactions.iter().any(is_refused) {
+        let is_write_stopped = |transaction: &ByteVec| self.halt.refusal(transaction).is_some();
+        if transactions.len() > MAX_TRANSACTIONS || transactions.iter().any(is_write_stopped) {
             return None;
         }
         let mut heights = self.heights.clone();

@@ -101,7 +101,8 @@ impl SnapshotServer {
                 Ok(ChunkLookup::Chunk { bytes, last })
             }
             Ok(None) => Ok(ChunkLookup::Gone),
-            // A newer snapshot replaced this one during the read, and its files were removed.
+            // The guard stops serving the snapshot after any error. If the snapshot was already
+            // unlisted, a newer one replaced it during the read, and its files were removed.
             Err(_) if self.0.lock().remove(&index).is_none() => Ok(ChunkLookup::Gone),
             Err(error) => Err(error),
         }

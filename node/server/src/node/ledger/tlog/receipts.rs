@@ -39,7 +39,8 @@ impl Tlog {
         // Read the checkpoint first and open the view second, so that the view contains every leaf
         // that the checkpoint covers.
         let view = self.ledger.view();
-        let path = merkle_path(&view, |node| inclusion_proof(index, checkpoint.size, node))?;
+        let path =
+            merkle_path(&view, |subtrees| inclusion_proof(index, checkpoint.size, subtrees))?;
         let receipt = Receipt::sign(&checkpoint, Evidence::Inclusion { index, path }, &self.key);
         let statement = or_internal(Statement::decode(&leaf))?;
         Ok(TransparentStatement { statement, receipts: vec![receipt] }.encode())
@@ -99,7 +100,8 @@ impl Tlog {
     pub(super) fn consistency_receipt(&self, old_size: u64) -> Result<Vec<u8>, NodeError> {
         let checkpoint = self.checkpoint_covering(old_size)?;
         let view = self.ledger.view();
-        let path = merkle_path(&view, |node| consistency_proof(old_size, checkpoint.size, node))?;
+        let path =
+            merkle_path(&view, |subtrees| consistency_proof(old_size, checkpoint.size, subtrees))?;
         let evidence = Evidence::Consistency { old: old_size, path };
         Ok(Receipt::sign(&checkpoint, evidence, &self.key).encode())
     }

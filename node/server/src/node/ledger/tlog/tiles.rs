@@ -21,6 +21,7 @@ impl Tlog {
         // On overflow use `u64::MAX`, which no checkpoint covers.
         let end_leaf =
             leaves_per_item.and_then(|leaves| end.checked_mul(leaves)).unwrap_or(u64::MAX);
+        // Fail unless a checkpoint covers the tile's last leaf.
         self.checkpoint_covering(end_leaf - 1)?;
         let view = self.ledger.view();
         let width = usize::from(tile.width);

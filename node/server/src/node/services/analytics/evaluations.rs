@@ -38,7 +38,7 @@ const MIN_PAUSE: Duration = Duration::from_secs(5);
 
 /// A failed evaluation is not retried for at least this long. A finished one stays valid this long
 /// for the client that requested it.
-const RETENTION: Duration = Duration::from_secs(30);
+const OUTCOME_GRACE_PERIOD: Duration = Duration::from_secs(30);
 
 /// An evaluation query: one or two models, and a period.
 #[derive(Clone)]
@@ -126,7 +126,7 @@ impl Evaluation {
     fn is_fresh_enough(&self, freshness: Freshness, current_version: &RatesVersion) -> bool {
         let Some(rates_version) = self.rates_version.as_ref().filter(|_| self.outcome.is_ok())
         else {
-            return self.finished_at.elapsed() < RETENTION.max(self.duration);
+            return self.finished_at.elapsed() < OUTCOME_GRACE_PERIOD.max(self.duration);
         };
         let changes = current_version.changes.saturating_sub(rates_version.changes);
         let is_tolerated = freshness != Freshness::Metrics
@@ -175,7 +175,7 @@ impl Evaluations {
                 entry
                     .last_evaluation
                     .as_ref()
-                    .filter(|evaluation| evaluation.finished_at.elapsed() < RETENTION)
+                    .filter(|evaluation| evaluation.finished_at.elapsed() < OUTCOME_GRACE_PERIOD)
                     .is_some_and(|evaluation| {
                         evaluation.rates_version.as_ref().zip(required_changes).is_some_and(
                             |(rates_version, changes)| rates_version.changes >= changes,
@@ -185,11 +185,11 @@ impl Evaluations {
             entry.required_changes =
                 (!is_current).then_some(earlier_requirement.unwrap_or(current_version.changes));
         }
-        let is_paused = |evaluation: &Evaluation| {
+        let is_too_recent_to_repeat = |evaluation: &Evaluation| {
             evaluation.finished_at.elapsed() < MIN_PAUSE.max(evaluation.duration * PAUSE_FACTOR)
         };
         let is_due = freshness != Freshness::Background
-            || !entry.last_evaluation.as_ref().is_some_and(is_paused);
+            || !entry.last_evaluation.as_ref().is_some_and(is_too_recent_to_repeat);
         let outcome = entry.last_evaluation.as_ref().map(|it| it.outcome.clone());
         if !is_current && is_due && entry.pending_job.is_none() && queued_count < MAX_WAITING {
             entry.pending_job = Some(job.clone());

@@ -141,8 +141,8 @@ impl Analytics {
                 self.exchange.metrics.set_training_records(0, 0);
                 self.update_model_metrics(None);
             }
-            let is_needed = active.is_some() || self.has_rates.load(Ordering::Relaxed);
-            if !is_needed || self.exchange.check_caught_up().await.is_err() {
+            let needs_rates = active.is_some() || self.has_rates.load(Ordering::Relaxed);
+            if !needs_rates || self.exchange.check_caught_up().await.is_err() {
                 continue;
             }
             // Enable the rates first. Otherwise a request for the counters could start a pass over
@@ -206,6 +206,7 @@ impl Analytics {
         Ok(())
     }
 
+    /// Makes the rates use the currently published tables, and enables the rates if necessary.
     async fn recount_with_tables(&self) -> Result<(), NodeError> {
         let references = self.tables.current().await?.references.clone();
         let recount = move |controls: &mut Controls| {
@@ -289,6 +290,7 @@ impl Analytics {
                 let declaration = read_declaration(text.as_bytes())?;
                 let consignment = Consignment::of_declaration(&declaration, &member);
                 let reference = declaration["reference"].as_str().unwrap_or_default();
+                // Whether the declaration is selected for a random control, whatever its score.
                 let random = keys
                     .random_control_value(reference)
                     .is_some_and(|draw| draw < request.random_share);

@@ -64,7 +64,7 @@ pub(super) struct Models {
     exchange: Arc<Exchange>,
     /// The loaded models, the most recently loaded first.
     cache: Mutex<VecDeque<Arc<LoadedModel>>>,
-    /// Held while a file is read, so that concurrent requests do not multiply memory use.
+    /// Held while a model loads, so that concurrent requests do not multiply memory use.
     load_lock: Arc<AsyncMutex<()>>,
 }
 
@@ -97,6 +97,7 @@ impl Models {
         if let Some(loaded) = cached() {
             return Ok(loaded);
         }
+        // Another request may load the model during this wait, so check the cache again after it.
         let load_lock = self.load_lock.clone().lock_owned().await;
         if let Some(loaded) = cached() {
             return Ok(loaded);

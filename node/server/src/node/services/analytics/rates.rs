@@ -37,8 +37,8 @@ impl Projection for Rates {
         agreement_view: &'a AgreementView,
         version: &Version<Facts>,
     ) -> Result<Option<Basis<'a>>, NodeError> {
-        // Skip a result whose agreement shares only findings. Without the conforming results, the
-        // rates would be too high.
+        // Skip a result whose agreement shares only results with irregularities. Without the
+        // conforming results, the rates would be too high.
         Ok(training_basis(exchange, agreement_view, version)?.filter(|it| !it.findings_only()))
     }
 

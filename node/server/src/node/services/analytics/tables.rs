@@ -88,6 +88,7 @@ impl Tables {
     pub(super) async fn current(&self) -> Result<Arc<LoadedTables>, NodeError> {
         let mut state = self.state.lock().await;
         let links = self.indexes.links(&self.lookup_key).await?;
+        // `tables` is `None` if the published tables are unchanged.
         let tables = self.reload(&mut state).await?.filter(|it| *it != state.loaded.tables);
         let links_unchanged = links == state.links;
         if tables.is_some() || !links_unchanged {
@@ -99,7 +100,8 @@ impl Tables {
             });
             state.loaded = Arc::new(LoadedTables { references: Arc::new(references), tables });
         }
-        // Keep the newest pointer, so that the next comparison can skip the contents.
+        // Store this `Arc` even if the aliases are equal, so that the next comparison finds the
+        // same pointer and can skip the contents.
         state.links = links;
         Ok(state.loaded.clone())
     }

@@ -74,7 +74,8 @@ impl Analytics {
         review.map(Arc::new).map_err(|cause| NodeError::new(codes::INTERNAL, cause))
     }
 
-    /// Returns the model's file (empty for an external model) and its description for a review.
+    /// Returns the model's file (empty for an external model) and its description, as inputs of an
+    /// evaluation.
     async fn describe(
         &self,
         model: &EvaluableModel,
@@ -176,20 +177,20 @@ impl Analytics {
     /// Updates the metrics of the active model, and keeps its verdict current.
     pub(super) fn update_model_metrics(&self, active: Option<(&Arc<LoadedModel>, &RatesVersion)>) {
         let mut warnings = Vec::new();
-        let mut shares = Vec::new();
+        let mut drift_comparisons = Vec::new();
         if let Some((active, rates_version)) = active {
             (_, warnings) = self.known_verdict(active, rates_version);
             let drift = self.drift.lock();
             if drift.commitment == Some(active.commitment) {
                 warnings.extend(drift.monitor.warnings(&active.model));
-                shares = [
+                drift_comparisons = [
                     drift.monitor.compare_known_values(&active.model),
                     drift.monitor.compare_distributions(&active.model),
                 ]
                 .concat();
             }
         }
-        self.exchange.metrics.model.set(&warnings, &shares);
+        self.exchange.metrics.model.set(&warnings, &drift_comparisons);
     }
 }
 

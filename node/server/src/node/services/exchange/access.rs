@@ -84,12 +84,13 @@ impl Exchange {
         let is_hidden = |field| {
             absent_fields.contains(field) || basis.is_some_and(|it| it.withheld().contains(field))
         };
+        // Keep only the agreements that share every field that the reader will see.
         grants.retain(|grant| grant.share.withheld.iter().all(is_hidden));
         Ok(Some(ReadTerms { basis, grants }))
     }
 
     /// Returns the part of a version's copy that may be read for `purpose`, or without a purpose if
-    /// that is `None`.
+    /// `purpose` is `None`. Returns `None` if the read is refused.
     pub(in crate::node) fn access(
         &self,
         agreement_view: &AgreementView,

@@ -134,6 +134,8 @@ impl Exchange {
             let reporter = (&*node.member, node.id);
             let Some(mut old_report_count) = ledger.report_count(reporter)? else { continue };
             let Some(progress) = self.vault.report_progress(node.id).map_err(vault_error)? else {
+                // The partner node is new to this node. Count only its reports from before the
+                // start.
                 while let Some(newest) = old_report_count.checked_sub(1)
                     && ledger
                         .notarized_report(reporter, newest)?
@@ -197,6 +199,7 @@ impl Exchange {
             tracing::error!(member, node = reading.node, %transaction, "a partner node did not deliver its notarized access report");
             return self.vault.set_report_progress(reading.node, &progress).map_err(vault_error);
         };
+        // `add_report` returns whether the number of reads is unusually high.
         if progress.add_report(reading.until_ms, &contents.reads) {
             self.metrics.raise_alarm("reading");
             tracing::warn!(member, node = reading.node, %transaction, "a partner node read far more of this member's records than usual");

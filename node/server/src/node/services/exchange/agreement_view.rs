@@ -57,8 +57,8 @@ impl AgreementView {
         let agreements = self.agreements.for_version(version);
         let grants =
             || self.ledger.grants(agreements, receiver, RecordType::ControlResult, version);
-        let has_photos = can_have_photos(version) && grants()?.iter().any(shares_photos);
-        Ok(if has_photos { self.agreements.with_photos() } else { agreements })
+        let are_photos_shared = can_have_photos(version) && grants()?.iter().any(shares_photos);
+        Ok(if are_photos_shared { self.agreements.with_photos() } else { agreements })
     }
 
     /// Among the agreements that share `record_type`, returns the one that `partner` signed last,

@@ -21,12 +21,12 @@ use crate::node::{health::clock::wall_clock_ms, port::internal};
 /// The purposes that permit alerts, sorted.
 pub(super) const ALERT_PURPOSES: [Purpose; 2] = [Purpose::Recognition, Purpose::JointOperation];
 
-/// The part of a partner's version that may appear in an alert.
+/// The part of a partner's control result that may appear in an alert.
 pub(in crate::node) struct AlertDocument {
     pub document: Value,
     /// The end of the retention period.
     pub ends_ms: Option<u64>,
-    /// Whether an agreement withholds the operators.
+    /// Whether an agreement withholds the fields that identify the operators.
     pub hides_operators: bool,
 }
 

@@ -37,10 +37,10 @@ struct MissingFile {
 /// Copies missing files, for the life of the node.
 pub(super) async fn copy_missing_files(exchange: Arc<Exchange>) {
     loop {
-        let (scan_time, is_complete) = exchange.copy_files().await;
+        let (scan_time, is_finished) = exchange.copy_files().await;
         sleep(scan_time * PAUSE_FACTOR).await;
         let scan_request = exchange.file_scan_needed.notified();
-        match is_complete {
+        match is_finished {
             true => scan_request.await,
             false => drop(timeout(REPEAT_AFTER, scan_request).await),
         }
@@ -52,7 +52,7 @@ impl Exchange {
     /// file is left to retry.
     async fn copy_files(self: &Arc<Self>) -> (Duration, bool) {
         let mut scan_time = Duration::ZERO;
-        let mut is_complete = true;
+        let mut is_finished = true;
         let mut after = (Hash::ZERO, Hash::ZERO);
         loop {
             let this = self.clone();
@@ -61,10 +61,10 @@ impl Exchange {
             scan_time += start.elapsed();
             let missing = missing.unwrap_or_else(|error| {
                 tracing::error!(%error, "failed to determine which files to copy");
-                is_complete = false;
+                is_finished = false;
                 Vec::new()
             });
-            let Some(last) = missing.last() else { return (scan_time, is_complete) };
+            let Some(last) = missing.last() else { return (scan_time, is_finished) };
             after = last.reference;
             for missing_file in missing {
                 match self.copy_file(&missing_file).await {
@@ -73,12 +73,12 @@ impl Exchange {
                     Err(error) if error.code == codes::UNKNOWN_FILE => {}
                     // Retry if the member has another node, which may still get the file.
                     Err(error) if error.code == codes::FILE_LOST => {
-                        is_complete &= self.other_nodes_of(&self.member).is_empty()
+                        is_finished &= self.other_nodes_of(&self.member).is_empty()
                     }
                     Err(error) => {
                         let (file, _) = missing_file.reference;
                         tracing::debug!(%error, %file, "a file is not copied yet");
-                        is_complete = false;
+                        is_finished = false;
                     }
                 }
             }

@@ -109,17 +109,17 @@ impl Counters {
         let record = RecordKey::of(version).into_record_ref(record_type);
         // Partners may have to erase an operator's details (if consent is missing), a withdrawn
         // record, or replaced versions whose erasure was ordered.
-        let is_erasable = is_own
+        let partners_may_owe_erasure = is_own
             && (record_type == RecordType::Aeo
                 || version.withdrawn.is_some()
                 || (version.number > 1
                     && agreement_view.ledger.erase_replaced_order(&record)?.is_some()));
         let mut holders = Vec::new();
-        if is_erasable || (is_own && !grants.is_empty()) {
+        if partners_may_owe_erasure || (is_own && !grants.is_empty()) {
             holders =
                 exchange.vault.deliveries_of(record_type, &version.id).map_err(vault_error)?;
         }
-        if is_erasable && !holders.is_empty() {
+        if partners_may_owe_erasure && !holders.is_empty() {
             let erasures = Erasures::read_for(&agreement_view.ledger, &record)?;
             for records in self.unerased.values_mut() {
                 records.remove(&key);

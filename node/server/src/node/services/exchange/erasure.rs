@@ -76,6 +76,7 @@ impl Exchange {
             let Some(newest) = agreement_view.version(record)? else { continue };
             let newest = (record.record_type, &newest);
             let state = agreement_view.copy_terms(&self.member, newest.into(), None)?.state;
+            // `erase_replaced` returns true if the whole record must be erased instead.
             if !state.is_readable() || self.erase_replaced(&agreement_view, newest)? {
                 self.erase(&agreement_view.ledger, std::slice::from_ref(record))?;
             }

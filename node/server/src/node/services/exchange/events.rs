@@ -42,6 +42,7 @@ pub(in crate::node) struct EventPage {
 }
 
 impl EventPage {
+    /// Whether none of the page's events is relevant. `count` can still be above 0.
     fn is_empty(&self) -> bool {
         self.versions.is_empty()
             && self.erased_records.is_empty()

@@ -155,6 +155,7 @@ impl Exchange {
         let mut downloaded = Vec::new();
         loop {
             let next = request((downloaded.len() / CHUNK_BYTES) as u32);
+            // `bytes` is the size of the whole record or file, not of this chunk.
             let ChunkReply { bytes, content } = self.request_chunk(node, next).await??;
             let remaining_bytes = bytes.checked_sub(downloaded.len() as u64)?;
             if bytes > max_bytes || content.len() as u64 != remaining_bytes.min(CHUNK_BYTES as u64)
@@ -252,8 +253,9 @@ impl Exchange {
     }
 
     /// Whether a file of this member's record can be declared lost when no holder has it. All
-    /// holders must be known. The record must also predate this node's start, because a client may
-    /// still upload the files of a newer record.
+    /// holders must be known, so the recovery of lost records must no longer await any reply. The
+    /// record must also predate this node's start, because a client may still upload the files of a
+    /// newer record.
     fn may_be_lost(&self, record: &VersionRef) -> Result<bool, NodeError> {
         let version = LedgerState::newest(&self.ledger)?.version(&self.own_record_ref(record))?;
         Ok(version.is_some_and(|version| {

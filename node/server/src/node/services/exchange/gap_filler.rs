@@ -1,5 +1,6 @@
 //! Finds the vault's [gaps](super::gaps) as the ledger changes, and fills them from the member's
-//! other nodes. A *sweep* asks those siblings for every open gap.
+//! other nodes. A *sweep* asks those siblings for every open gap. A sibling *denies* a version
+//! by replying that it does not have it.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -30,7 +31,8 @@ use crate::node::{
 /// Time that an owner has to deliver a version before the siblings are asked for it.
 const OWNER_HEAD_START: Duration = Duration::from_secs(1);
 
-/// Pause after a sweep, as a multiple of its duration. A waiting feed ends the pause.
+/// Pause after a sweep, as a multiple of the time that it spent on denied gaps. The pause ends
+/// early if a consumer of the feed awaits records.
 const PAUSE_FACTOR: u32 = 19;
 const MAX_PAUSE: Duration = Duration::from_secs(300);
 
@@ -140,6 +142,7 @@ impl GapFiller {
                 exchange.wake_followers();
                 true
             };
+            // The closure returns `true`, which makes the finder reconsider all records.
             self.finder.change(forget_denials).await;
             self.asked_siblings.lock().clone_from(&siblings);
         }
@@ -162,7 +165,8 @@ impl GapFiller {
         Ok(denial_time)
     }
 
-    /// Asks for one group's gaps. Returns whether each was filled, or denied by all siblings.
+    /// Requests the missing versions of one owner and record type. Returns true if every version
+    /// was either received or denied by all siblings.
     async fn sweep_group(
         &self,
         key: &(MemberId, RecordType),

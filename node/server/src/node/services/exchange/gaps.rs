@@ -1,9 +1,10 @@
 //! The *gaps* of a vault: the newest versions that this node may hold and lacks, and that a sibling
 //! may have. There is at most one entry per record, and none at a member with one node.
 //!
-//! A sibling that denies having a version may receive it from the owner a moment later. A denial is
-//! therefore final only if the owner no longer delivers the version. Any other gap stays open, and
-//! a listing of the feed relies only on a sweep that began after the listing did.
+//! A sibling *denies* a version by replying that it does not have it. The sibling may still receive
+//! it from the owner a moment later, so a denial is final only if the owner no longer delivers the
+//! version. Any other gap stays open. A *sweep* is one pass that requests the open gaps from the
+//! siblings. A listing of the feed relies only on a sweep that began after the listing did.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -47,7 +48,7 @@ pub(in crate::node) struct GapGroup {
     open: BTreeMap<RecordId, Gap>,
     /// The open replacements that not all siblings have denied.
     awaited_replacements: BTreeSet<RecordId>,
-    /// The number of each version whose denial is final.
+    /// For each record with a final denial, the version number that was denied.
     finally_denied: RecordMap<u32>,
     /// Start of the last sweep in which every gap was filled or denied.
     pub(super) swept: Option<Instant>,
@@ -72,12 +73,12 @@ impl GapGroup {
 
     /// Closes a record's gap, unless it is that of a later version. Returns whether it did.
     fn close(&mut self, id: RecordId, version: u32) -> bool {
-        let is_closed = self.open.get(&id).is_some_and(|it| it.version <= version);
-        if is_closed {
+        let closes_gap = self.open.get(&id).is_some_and(|it| it.version <= version);
+        if closes_gap {
             self.open.remove(&id);
             self.awaited_replacements.remove(&id);
         }
-        is_closed
+        closes_gap
     }
 
     /// Records that all siblings have denied a version. Returns whether it was an awaited
@@ -145,10 +146,10 @@ impl Exchange {
             }
         }
         let mut gaps = self.gaps.lock();
-        let is_closed = gaps.get_mut(&key).is_some_and(|it| it.close(version.id, version.number));
+        let closes_gap = gaps.get_mut(&key).is_some_and(|it| it.close(version.id, version.number));
         // An own record has no arrival number. Signal it before the lock is released, so that a
         // feed that sees no gap also lists the record.
-        if is_closed && version.member == self.member {
+        if closes_gap && version.member == self.member {
             self.wake_followers();
         }
         Ok(false)

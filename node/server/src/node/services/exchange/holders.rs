@@ -29,7 +29,8 @@ fn declared_ms(
     destructions.iter().find(matches_delivery).map(|it| it.declared_ms)
 }
 
-/// Like `declared_ms`, for a record that can be delivered again.
+/// Like `declared_ms`, for a record that can still be delivered again. A declaration that is older
+/// than the delivery never counts.
 pub(super) fn erased_ms(destructions: &[Destruction], delivery: &DeliveryEntry) -> Option<u64> {
     declared_ms(destructions, delivery, u64::MAX)
 }
@@ -80,9 +81,12 @@ impl Erasures {
             (order.record.record_type, &newest),
             &delivery.record.commitment,
         )?;
-        let is_erased =
+        let got_only_replaced_versions =
             delivered_version.is_some_and(|it| it.number < order.before.min(newest.number));
-        Ok(self.replaced(delivery).and_then(|it| it.destroyed_ms).filter(|_| is_erased))
+        Ok(self
+            .replaced(delivery)
+            .and_then(|it| it.destroyed_ms)
+            .filter(|_| got_only_replaced_versions))
     }
 
     /// Returns the order to erase the replaced versions, with a node's declaration.

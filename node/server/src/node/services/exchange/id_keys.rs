@@ -142,7 +142,8 @@ impl Exchange {
         Err(error)
     }
 
-    /// Adds the keys of another node, and returns all keys; `None` for a node of another member.
+    /// Adds the keys of a sibling, and returns all keys. Returns `None` if `from` belongs to
+    /// another member, or if the keys cannot be stored.
     pub(in crate::node) fn merge_id_keys(&self, from: NodeId, new_keys: &IdKeys) -> Option<IdKeys> {
         self.member_of(from).filter(|it| *it == self.member)?;
         let known_keys = self.id_key_store.current_keys();
@@ -161,7 +162,7 @@ impl Exchange {
         loop {
             // Read the recovery status before the list of nodes. Once there is a status, this node
             // has caught up with the ledger, so the list is complete.
-            let mut may_create = self
+            let mut may_create_key = self
                 .recovery
                 .borrow()
                 .as_ref()
@@ -173,6 +174,8 @@ impl Exchange {
                 }) {
                     continue;
                 }
+                // The exchange is done once both nodes have keys, or once the sibling has refused
+                // for so long that it counts as a node of an earlier release.
                 let is_done = match self.offer_id_keys(node, known_keys.clone()).await {
                     Ok(has_keys) => has_keys,
                     Err(RequestError::Refused) => {
@@ -185,9 +188,9 @@ impl Exchange {
                     last_offers.insert(node, (known_keys, Instant::now()));
                 }
                 // Wait only for older nodes, which have lower ids.
-                may_create &= is_done || node > self.node;
+                may_create_key &= is_done || node > self.node;
             }
-            if may_create && self.id_key_store.current_keys().is_empty() {
+            if may_create_key && self.id_key_store.current_keys().is_empty() {
                 let this = self.clone();
                 let key = self.vault.own_id_key(self.node, wall_clock_ms());
                 if !owner::blocking(move || this.id_key_store.add(&this.vault, &key)).await {

@@ -28,6 +28,7 @@ impl Exchange {
     pub(in crate::node) async fn complete_index(self: Arc<Self>) {
         loop {
             let vault = self.vault.clone();
+            // `reindex` does one step, and returns whether the index is complete.
             match owner::blocking(move || vault.reindex(|it| terms_of(it).into_sorted())).await {
                 Ok(true) => return,
                 Ok(false) => sleep(STEP_PAUSE).await,

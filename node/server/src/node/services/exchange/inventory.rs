@@ -101,6 +101,7 @@ impl Exchange {
         let mut missing_count = 0;
         each_expected_record(self.ledger.view(), &self.member, |expected| {
             let should_be_here = is_only_node || expected.recorded_ms + COPIED_WITHIN_MS < now_ms;
+            // `withheld_if_stored` returns `None` if the vault has no usable copy.
             if should_be_here
                 && self
                     .vault

@@ -135,7 +135,7 @@ pub(in crate::node) struct Exchange {
     pub events: EventReader,
     /// The height of the last block that this node has executed.
     pub heights: watch::Receiver<u64>,
-    /// All registered nodes.
+    /// All nodes in the channel's registry, including retired ones.
     pub nodes: RegisteredNodes,
     /// Sends requests to other nodes.
     pub network: NetworkHandle,
@@ -156,8 +156,8 @@ pub(in crate::node) struct Exchange {
     pub recovery: watch::Sender<Option<Recovery>>,
     /// The records that this node lacks, and that another node of the member may hold.
     pub gaps: parking_lot::Mutex<gaps::Gaps>,
-    /// Shared while an owner's deliveries are stored, and exclusive while a sibling's copies are,
-    /// so that a version arrives only once.
+    /// A lock that makes each version arrive only once. Storing an owner's deliveries takes it for
+    /// reading, and storing a sibling's copies takes it for writing.
     pub storing: parking_lot::RwLock<()>,
     /// Signals that the vault has new acknowledgements, for copies from a sibling.
     pub acks_queued: watch::Sender<()>,

@@ -36,7 +36,7 @@ struct QuotaUsage {
     request_lock: Arc<tokio::sync::Mutex<()>>,
 }
 
-/// The quota usage of all members. There is at most one entry per registered member.
+/// The quota usage of all members. There is at most one entry per member of the channel.
 pub(in crate::node) struct Quotas {
     quota: Quota,
     usage: Mutex<BTreeMap<MemberId, QuotaUsage>>,

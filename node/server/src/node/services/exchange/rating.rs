@@ -46,8 +46,9 @@ impl Exchange {
             let biases_rates = |agreements| {
                 hides_rated_field_in_findings(agreements, &query, &all_category_grants, share)
             };
-            // Check a second time as if no agreement withheld photos. That variant applies to a
-            // result if any agreement that covers the result shares photos.
+            // If the rates would be biased, set `findings_only`, which excludes the result from
+            // them. Check a second time as if no agreement withheld photos. That variant applies to
+            // a result if any agreement that covers the result shares photos.
             let findings_only = shares.any(|share| !share.categories.is_empty())
                 && (biases_rates(&agreement_view.agreements[..])
                     || biases_rates(agreement_view.agreements.with_photos()));
@@ -69,11 +70,11 @@ fn hides_rated_field_in_findings(
     share: &Share,
 ) -> bool {
     let grants = covering(agreements, query, wall_clock_ms());
-    let covers_all_categories = |grant: &&Grant<'_>| {
+    let has_no_category_limit = |grant: &&Grant<'_>| {
         all_category_grants.iter().any(|other| other.agreement.id == grant.agreement.id)
     };
     let fewest_withheld =
-        grants.iter().filter(covers_all_categories).map(|it| it.share.withheld.len()).min();
+        grants.iter().filter(has_no_category_limit).map(|it| it.share.withheld.len()).min();
     grants.iter().map(|it| it.share).any(|other| {
         !other.categories.is_empty()
             && Some(other.withheld.len()) <= fewest_withheld

@@ -345,8 +345,8 @@ impl Exchange {
             watched_details.scheduled_checks.extend(times.map(|it| (it, record.clone())));
         }
         let next_check = (wall_clock_ms() + TICK.as_millis() as u64, record.clone());
-        // Read the vault only if a complete copy is forbidden. Otherwise, any partial copy is
-        // allowed too.
+        // If even a complete copy is allowed, so is every partial copy. The stored copies therefore
+        // need a check only if a complete copy is forbidden.
         if agreement_view.forbids_copy(&self.member, version, &[])? {
             for commitment in self.stored_commitments(&record)? {
                 let withheld = self.vault.withheld_fields(&commitment).map_err(vault_error)?;
@@ -394,8 +394,8 @@ impl Exchange {
         }
         match action {
             RequiredAction::Nothing => {}
-            // Postpone the fetch until the last erasure is declared. A copy that arrived earlier
-            // would be erased too.
+            // Postpone the fetch until this node has declared the record's last erasure on the
+            // ledger. A new copy that arrived before the declaration would be erased too.
             RequiredAction::Fetch(_)
                 if self.vault.has_undeclared_erasure(&record()).map_err(vault_error)? =>
             {
@@ -535,6 +535,7 @@ impl Exchange {
         queue: &OwnerQueue,
         mut round_result: RoundResult,
     ) -> Result<ReceiveOutcome, NodeError> {
+        // Hold this lock so that a sibling's copy of the same version is not stored concurrently.
         let _storing = self.storing.read();
         let agreement_view = AgreementView::newest(&self.ledger, &self.member)?;
         let rules = self.rules(&agreement_view);

@@ -83,6 +83,7 @@ impl OwnRecord {
         VersionRef { record_type: self.record_type, id, commitment }
     }
 
+    /// Whether the newest version is absent and not withdrawn. Earlier versions do not count.
     fn is_missing(&self) -> bool {
         let newest = &self.versions[0];
         newest.is_absent && newest.version.withdrawn.is_none()
@@ -108,10 +109,11 @@ struct Query {
 impl Page {
     /// Returns the queries for one source. They cover the absent versions and, for a survey, all
     /// records that the source is not known to hold.
-    fn queries(&self, node: NodeId, is_sibling: bool, is_surveyed: bool) -> Vec<Query> {
+    fn queries(&self, node: NodeId, is_sibling: bool, was_surveyed: bool) -> Vec<Query> {
         let mut queries = Vec::new();
         for (index, record) in self.records.iter().enumerate() {
-            let needs_survey = !is_sibling && !is_surveyed && !record.known_holders.contains(&node);
+            let needs_survey =
+                !is_sibling && !was_surveyed && !record.known_holders.contains(&node);
             let is_left_to_exchange = record.is_missing() && (is_sibling || record.is_at_sibling);
             // Query the oldest version first, so that the delivery that is recorded last refers to
             // the newest copy.
@@ -206,9 +208,10 @@ impl Exchange {
                 for source in page.sources.clone() {
                     // `awaited` lists the nodes that have failed to reply in this pass. Skip them.
                     if !status.awaited.contains(&source.node) {
-                        let is_surveyed = unsurveyed.is_some_and(|it| !it.contains(&source.node));
+                        let was_surveyed = unsurveyed.is_some_and(|it| !it.contains(&source.node));
                         let has_replied;
-                        (page, has_replied) = self.query_source(&source, page, is_surveyed).await?;
+                        (page, has_replied) =
+                            self.query_source(&source, page, was_surveyed).await?;
                         status.awaited.extend((!has_replied).then_some(source.node));
                     }
                 }
@@ -296,6 +299,7 @@ impl Exchange {
             );
         }
         versions.dedup_by_key(|own_version| own_version.version.commitment);
+        // `withheld_if_stored` returns `None` if the vault has no usable copy of the document.
         for OwnVersion { version, is_absent } in &mut versions {
             let subject = Subject { record_type, version, newest: &newest };
             *is_absent =
@@ -312,9 +316,9 @@ impl Exchange {
         self: &Arc<Self>,
         source: &Source,
         mut page: Page,
-        is_surveyed: bool,
+        was_surveyed: bool,
     ) -> Result<(Page, bool), NodeError> {
-        let mut queries = page.queries(source.node, source.member == self.member, is_surveyed);
+        let mut queries = page.queries(source.node, source.member == self.member, was_surveyed);
         while !queries.is_empty() {
             self.check_space()?;
             let requested: Vec<Reclaim> =

@@ -34,7 +34,7 @@ impl Exchange {
         reference: &str,
     ) -> Result<ReferenceMatch, NodeError> {
         let mut ids = keys.derive_ids(record_type, reference);
-        let mut id = ids[0];
+        let mut id_if_new = ids[0];
         let scope = (&self.member, record_type);
         let mut matches = newest_versions(ledger, scope, &ids)?;
         if matches.iter().all(|it| it.withdrawn.is_some()) {
@@ -42,7 +42,7 @@ impl Exchange {
             let indexed_ids = find_ids_in_index(&self.vault, scope, reference)?;
             for other in &indexed_ids {
                 if self.vault.proposal(record_type, other).map_err(vault_error)?.is_some() {
-                    id = *other;
+                    id_if_new = *other;
                 }
             }
             ids = indexed_ids.into_iter().filter(|it| !ids.contains(it)).collect();
@@ -51,7 +51,7 @@ impl Exchange {
         matches.sort_by_key(|it| it.withdrawn.is_some());
         let duplicate = matches.get(1).filter(|it| it.withdrawn.is_none()).map(|it| it.id);
         let version = matches.into_iter().next();
-        let id = version.as_ref().map_or(id, |it| it.id);
+        let id = version.as_ref().map_or(id_if_new, |it| it.id);
         Ok(ReferenceMatch {
             record: RecordRef { owner: self.member.clone(), record_type, id },
             version,
@@ -131,12 +131,12 @@ fn find_ids_in_index(
         for commitment in &matches.commitments {
             // Compare the reference itself, because the index also matches a document's `number`
             // field.
-            let is_new = |entry: &Entry| {
+            let is_further_match = |entry: &Entry| {
                 entry.member == *owner
                     && !ids.contains(&entry.id)
                     && reference_of(entry).as_deref() == Some(reference)
             };
-            let entry = usable_entry(vault.get(commitment))?.filter(is_new);
+            let entry = usable_entry(vault.get(commitment))?.filter(is_further_match);
             ids.extend(entry.map(|it| it.id));
         }
         search.after = matches.next;

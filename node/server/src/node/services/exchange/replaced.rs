@@ -62,9 +62,9 @@ impl ReplacedVersions {
 }
 
 impl Exchange {
-    /// Erases the replaced versions of a record that this node may no longer hold. Returns true,
-    /// and erases nothing, if all copies have expired: the caller then erases and declares the
-    /// whole record.
+    /// Erases those replaced versions of a record that this node may no longer hold. Returns
+    /// whether the caller must instead erase the whole record and declare that erasure. That is the
+    /// case if all stored versions have expired without an erasure order. Nothing is erased then.
     pub(super) fn erase_replaced(
         &self,
         agreement_view: &AgreementView,
@@ -174,7 +174,8 @@ impl Exchange {
         Ok(orders)
     }
 
-    /// Declares that this node has carried out an order. The vault must be wiped first.
+    /// Declares on the ledger that this node has carried out an erasure order. The vault must first
+    /// have wiped the erased versions' keys.
     pub(super) fn declare_replaced(&self, order: EraseReplaced) {
         let args = cbor::encode(&ReplacedDestroyed::new(order, self.member.clone(), self.node));
         self.calls.submit(agreements::CONTRACT, ReplacedDestroyed::METHOD, args);

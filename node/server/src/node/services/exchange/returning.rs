@@ -27,8 +27,8 @@ impl Exchange {
         self.reply_when_current(from, reply).await
     }
 
-    /// Returns a chunk of a file to the member that delivered the file. Returns `Some(None)` if
-    /// this node has no such file.
+    /// Sends a chunk of a file back to the member that delivered the file. Returns `Some(None)` if
+    /// this node has no such file for that member, and `None` if it cannot reply.
     pub(in crate::node) async fn return_chunk(
         self: &Arc<Self>,
         from: NodeId,
@@ -49,10 +49,10 @@ impl Exchange {
                 belongs_to_record |= copy
                     .is_some_and(|(entry, may_return)| may_return && entry.files.contains(&file));
             }
-            let came_from_owner = belongs_to_record
+            let may_return_file = belongs_to_record
                 && (*owner == this.member
                     || this.vault.was_delivered_by(&file, owner).map_err(vault_error)?);
-            let Some(bytes) = this.stored_bytes(&file).filter(|_| came_from_owner) else {
+            let Some(bytes) = this.stored_bytes(&file).filter(|_| may_return_file) else {
                 return Ok(None);
             };
             match this.vault.chunk(&file, index) {

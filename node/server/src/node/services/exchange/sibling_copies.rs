@@ -48,8 +48,9 @@ impl Exchange {
         self.reply_when_current(from, reply).await
     }
 
-    /// Fetches and stores a sibling's copies. Returns the versions that the sibling denied, or
-    /// `None` if the sibling did not reply, or this node cannot store copies now.
+    /// Fetches and stores a sibling's copies. Returns the *denied* versions: those of which the
+    /// sibling has no copy that this node may hold. Returns `None` if the sibling did not reply, or
+    /// if this node cannot store copies now.
     pub(super) async fn fetch_copies(
         self: &Arc<Self>,
         sibling: NodeId,
@@ -106,7 +107,8 @@ impl Exchange {
         let _storing = self.storing.write();
         let mut acceptable = Vec::new();
         for (record, reply) in replies {
-            // A copy that arrived before the last erasure is declared would be erased too.
+            // Skip a copy while this node has not yet declared its last erasure of the record.
+            // The new copy would be erased too.
             if reply == CopyReply::Absent
                 || !self.vault.has_undeclared_erasure(&record_ref(&record)).map_err(vault_error)?
             {

@@ -50,12 +50,13 @@ impl AgreementView {
         facts.withdrawn = newest.withdrawn;
         facts.is_replaced = version.commitment != newest.commitment;
         if facts.is_replaced {
-            let order =
+            let erasure_order =
                 ledger.erase_replaced_order(&RecordKey::of(newest).into_record_ref(record_type))?;
             // A copy is barred if its erasure was ordered, or if a required consent is missing.
-            facts.is_barred = order.is_some_and(|it| version.number < it.before);
+            facts.is_barred = erasure_order.is_some_and(|it| version.number < it.before);
         }
         if newest.member == holder {
+            // The owner needs no agreement to hold its own record.
             facts.is_covered = true;
             return Ok(CopyTerms { state: facts.state(), grants: Vec::new(), ends_ms: None });
         }

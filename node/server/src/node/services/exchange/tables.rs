@@ -175,8 +175,10 @@ impl Exchange {
                 !published.is_empty() && self.vault.records_referring_to(file).next().is_none()
             );
         }
-        let is_received = self.vault.is_common_table(file).map_err(vault_error)?;
-        Ok(published.iter().any(|(_, publisher)| is_received || *publisher == self.member)
+        let was_received_as_common = self.vault.is_common_table(file).map_err(vault_error)?;
+        Ok(published
+            .iter()
+            .any(|(_, publisher)| was_received_as_common || *publisher == self.member)
             && !self.is_private(file, true)?)
     }
 
@@ -243,13 +245,13 @@ impl Exchange {
             return Ok(false);
         }
         let published = self.publications(|it| it == file)?;
-        let first_ms =
+        let first_published_ms =
             published.iter().map(|(version, _)| version.published_ms).min().unwrap_or(u64::MAX);
         let ledger = LedgerState::newest(&self.ledger)?;
         for record in table_records {
             if ledger
                 .version_by_number(&record, 1)?
-                .is_some_and(|(version, _)| version.recorded_ms < first_ms)
+                .is_some_and(|(version, _)| version.recorded_ms < first_published_ms)
             {
                 return Ok(true);
             }

@@ -31,7 +31,8 @@ impl Exchange {
     ) -> Result<Vec<Upload>, NodeError> {
         let ledger = LedgerState::newest(&self.ledger)?;
         let mut uploads = Vec::new();
-        // Only the first call stores the time. For an older upload, retention counts from then.
+        // The vault stores the time of the first such call, and returns that time from then on. For
+        // a file that was uploaded earlier, retention starts at that time.
         let expiry_enabled_ms =
             self.vault.enable_upload_expiry(wall_clock_ms()).map_err(vault_error)?;
         for file in self.vault.unreferenced_files(after) {

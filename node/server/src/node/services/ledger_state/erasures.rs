@@ -70,6 +70,7 @@ impl LedgerState {
         record: Option<(RecordType, RecordId)>,
     ) -> Result<Option<u64>, NodeError> {
         let Some(contract) = self.contract_id(agreements::CONTRACT)? else { return Ok(None) };
+        // Cache whether the ledger has any order to erase copies. If it has none, skip the lookup.
         if self.has_copy_orders.get().is_none() {
             let first_order = or_internal(self.state.scan(&key(contract, &[COPIES]), None, 1))?;
             self.has_copy_orders.get_or_init(|| !first_order.is_empty());
@@ -121,6 +122,8 @@ impl LedgerState {
         Ok(None)
     }
 
+    /// Returns the state key of `record` under the prefix `kind`; `None` if the channel has no
+    /// `agreements` contract.
     fn erasure_key(&self, kind: &[u8], record: &RecordRef) -> Result<Option<StateKey>, NodeError> {
         let RecordRef { owner, record_type, id } = record;
         let components = [kind, owner.as_bytes(), &[*record_type as u8], &id.0];

@@ -148,8 +148,9 @@ impl LedgerState {
             boundaries.any(|it| it == midnight_ms)
         };
         let boundary = self.arrangements()?.iter().any(changes_at_midnight).then_some(midnight_ms);
-        let ends = departures.map(|it| it.effective_ms).filter(|it| *it > now_ms).chain(boundary);
-        Ok(ends.chain(self.current_authorization(version)?.next_ms).min())
+        let arrangement_changes =
+            departures.map(|it| it.effective_ms).filter(|it| *it > now_ms).chain(boundary);
+        Ok(arrangement_changes.chain(self.current_authorization(version)?.next_ms).min())
     }
 
     /// Builds the query that describes sharing `version` with `receiver`, and passes it to `rule`.
@@ -240,7 +241,7 @@ pub(in crate::node) fn is_limited_by_authorization(Agreement { terms, .. }: &Agr
 fn needs_consent_since(arrangements: &[Mra], mut pair: [&str; 2], now_ms: u64) -> Option<u64> {
     pair.sort_unstable();
     let mut required_since_ms = None::<u64>;
-    let mut is_waived = false;
+    let mut has_waiver_in_force = false;
     let mut waived_until_ms = 0;
     for mra in arrangements {
         let [one, other] = pair.map(|member| mra.acceptances.iter().find(|it| it.member == member));
@@ -260,12 +261,13 @@ fn needs_consent_since(arrangements: &[Mra], mut pair: [&str; 2], now_ms: u64) -
                 required_since_ms =
                     Some(required_since_ms.map_or(accepted_ms, |it| it.min(accepted_ms)))
             }
-            (None, false) => is_waived |= first_day.start_ms() <= now_ms,
+            (None, false) => has_waiver_in_force |= first_day.start_ms() <= now_ms,
             (Some(ended_ms), false) => waived_until_ms = waived_until_ms.max(ended_ms),
             (Some(_), true) => {}
         }
     }
-    if is_waived { required_since_ms } else { Some(waived_until_ms) }
+    // Consent is needed by default: without a waiver in force, since the last waiver ended.
+    if has_waiver_in_force { required_since_ms } else { Some(waived_until_ms) }
 }
 
 #[cfg(test)]

@@ -47,6 +47,7 @@ fn control_result_share(agreement: &mut Agreement) -> Option<&mut Share> {
 
 impl SignedAgreements {
     pub(super) fn new(mut agreements: Vec<Agreement>) -> SignedAgreements {
+        // `take_photos` removes the marker `WITH_PHOTOS`, and returns whether it was present.
         let shares_photos = agreements
             .iter_mut()
             .map(|it| control_result_share(it).is_some_and(Share::take_photos));

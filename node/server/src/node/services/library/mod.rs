@@ -58,8 +58,9 @@ impl Projection for Scans {
         if version.endorsed_by.is_empty() {
             return Ok(basis);
         }
-        // A partner that agrees with the annotations adds a version with the same document. Use the
-        // time at which the document was filed, not the time of that version.
+        // A partner that agrees with the annotations is listed in `endorsed_by`, and adds a version
+        // with the same document. Use the time at which the document was filed, not the time of
+        // that version.
         let filed_ms = agreement_view.ledger.filing_of(Self::TYPE, version)?.recorded_ms;
         Ok(basis.map(|it| it.filed_at(filed_ms)))
     }

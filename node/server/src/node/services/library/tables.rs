@@ -39,12 +39,13 @@ pub(super) async fn follow(exchange: Arc<Exchange>) {
 /// Returns the missing files that the member may read, each with the partner's record that shares
 /// it.
 fn missing_files(exchange: &Exchange) -> Result<Vec<(RecordRef, Hash)>, NodeError> {
+    // A taxonomy is a label table.
     let versions = taxonomies(&LedgerState::newest(&exchange.ledger)?, &exchange.member)?;
-    let is_missing = |file: &Hash| {
+    let needs_fetch = |file: &Hash| {
         let state = exchange.vault.file_state(file).ok().flatten();
         state.is_none_or(|it| !it.complete && it.bytes <= List::Labels.max_bytes())
     };
-    let files = versions.iter().map(|it| it.edition.digest).filter(is_missing);
+    let files = versions.iter().map(|it| it.edition.digest).filter(needs_fetch);
     Ok(files.filter_map(|file| Some((exchange.sharing_record(&file)?, file))).collect())
 }
 

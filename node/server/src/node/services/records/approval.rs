@@ -73,6 +73,7 @@ impl Inner {
         let step = if self.needs_approval(record_type)? {
             let _guard = self.proposal_lock.lock();
             self.check_no_approval_in_flight(&ledger, record_type, &id)?;
+            // Only a request with `follows` is checked against another person's proposal.
             let replacing_officer = Some(officer).filter(|_| follows.is_some());
             // A withdrawal for `Rights` without `follows` replaces any other proposal, because it
             // erases the whole record.
@@ -334,6 +335,7 @@ impl Inner {
             .vault
             .store_proposals(&[approved])
             .map_err(|error| internal(&error.into()))?;
+        // An erasure of replaced versions creates no version. Any other change creates one.
         let version = number.unwrap_or(0) + u32::from(proposal.erases_before.is_none());
         Ok((author, Draft { id: record.id, version, step: Step::Call(call) }))
     }

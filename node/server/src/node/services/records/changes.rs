@@ -22,10 +22,11 @@ use crate::node::{
     },
 };
 
-/// The journal's content for a record whose replacement may still come from a sibling.
+/// Placeholder fingerprint of a record whose replacement may still come from a sibling.
 const AWAITED: Fingerprint = [0; 16];
 
-/// The journal's content for an erased or expired record that a consumer may have from a sibling.
+/// Placeholder fingerprint of an erased or expired record that a consumer of the feed may have read
+/// from a sibling.
 const REMOVED: Fingerprint = [1; 16];
 
 /// The change journal of all records whose document is or was visible at this node.
@@ -78,8 +79,9 @@ impl Exchange {
             let is_awaited = self.awaits_replacement(agreement_view, newest)?;
             return Ok((is_awaited.then_some(AWAITED), terms.ends_ms));
         }
-        let may_be_copied = version.number > 1 || self.may_have_received(agreement_view, newest)?;
-        Ok((may_be_copied.then_some(REMOVED), None))
+        let consumer_may_have_copy =
+            version.number > 1 || self.may_have_received(agreement_view, newest)?;
+        Ok((consumer_may_have_copy.then_some(REMOVED), None))
     }
 
     fn visible_state(
@@ -128,10 +130,10 @@ impl Tracker for Changes {
                 None => exchange.absent_state(agreement_view, (record_type, version))?,
             };
             schedule.extend(ends_ms.map(|it| (index, Recheck::At(it))));
-            let lacks_own = visible.is_none()
+            let lacks_own_document = visible.is_none()
                 && version.member == exchange.member
                 && version.withdrawn.is_none();
-            if lacks_own || content == Some(AWAITED) {
+            if lacks_own_document || content == Some(AWAITED) {
                 schedule.push((index, Recheck::OnDelivery));
             }
             let record = RecordKey::of(version).into_record_ref(record_type);
@@ -162,14 +164,15 @@ impl Inner {
         let mut page = RecordChanges { next_after: query.after, is_current, changes: Vec::new() };
         let mut records = Vec::new();
         let journal = changes.journal.lock();
-        // This node has never listed such a record, so the marker `synced` normally deletes it.
-        let is_left_to_marker = |record: &RecordRef| {
+        // Skip a record that was already erased or expired when it entered the journal. This node
+        // has never listed it, so a consumer normally deletes it at the feed's marker `synced`.
+        let is_skipped_removal = |record: &RecordRef| {
             !query.lists_removed
                 && journal.is_new(record)
                 && journal.content(record) == Some(REMOVED)
         };
         for (number, record) in journal.changes_after(query.after) {
-            if query.types.contains(&record.record_type) && !is_left_to_marker(record) {
+            if query.types.contains(&record.record_type) && !is_skipped_removal(record) {
                 if records.len() == query.limit {
                     page.is_current = false;
                     break;

@@ -151,7 +151,7 @@ impl Inner {
         matches: impl Fn(&Value) -> bool,
     ) -> Result<(RecordVerdict, Option<u32>), NodeError> {
         let first = current.number.saturating_sub(MAX_COMPARED_VERSIONS).max(1);
-        let mut has_gaps = first > 1;
+        let mut has_uncompared_versions = first > 1;
         for number in (first..current.number).rev() {
             let stored = match ledger.version_by_number(record, number)? {
                 // A partner that agrees with the annotations adds a version with the same document.
@@ -162,9 +162,16 @@ impl Inner {
             if stored.as_ref().is_some_and(&matches) {
                 return Ok((RecordVerdict::Earlier, Some(number)));
             }
-            has_gaps |= stored.is_none();
+            has_uncompared_versions |= stored.is_none();
         }
-        Ok((if has_gaps { RecordVerdict::Earlier } else { RecordVerdict::Correction }, None))
+        Ok((
+            if has_uncompared_versions {
+                RecordVerdict::Earlier
+            } else {
+                RecordVerdict::Correction
+            },
+            None,
+        ))
     }
 
     /// Returns the document with a commitment, if the vault has it.

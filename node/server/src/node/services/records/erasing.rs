@@ -34,7 +34,7 @@ pub(super) fn erase_replaced_call(
 
 impl Inner {
     /// Drafts the order to erase a record's replaced versions, or stores it as a proposal if the
-    /// record type needs approval.
+    /// record type needs approval. If `follows` is set, it must be the newest version's number.
     pub(super) fn erase_replaced(
         &self,
         officer: OnBehalf,
@@ -45,6 +45,8 @@ impl Inner {
         let agreement_view = AgreementView::newest(&self.exchange.ledger, &self.exchange.member)?;
         let ledger = &agreement_view.ledger;
         let newest = ledger.version(&record)?.ok_or_else(|| unknown_record(id))?;
+        // A withdrawn record is refused only if its document is no longer readable. Otherwise its
+        // replaced versions can still be erased.
         if !agreement_view
             .copy_terms(&record.owner, (record_type, &newest).into(), None)?
             .state

@@ -35,17 +35,19 @@ use crate::{
 /// oldest schema that it fits, so that partners with an earlier release can read it.
 pub(super) fn validate_new_document(
     checker: &Checker,
-    (record_type, in_force): (RecordType, Option<&'static Schema>),
+    (record_type, schema_in_force): (RecordType, Option<&'static Schema>),
     document: &str,
     now_ms: u64,
 ) -> Result<Record, Vec<Problem>> {
     let check = |schema| checker.check(schema, document.as_bytes(), now_ms);
     let newest = Schema::newest(record_type);
     let is_older = |schema: &&Schema| {
-        in_force.is_none() && schema.record_type == record_type && schema.version < newest.version
+        schema_in_force.is_none()
+            && schema.record_type == record_type
+            && schema.version < newest.version
     };
     let record_in_older_schema = Schema::ALL.iter().filter(is_older).find_map(|it| check(it).ok());
-    record_in_older_schema.map_or_else(|| check(in_force.unwrap_or(newest)), Ok)
+    record_in_older_schema.map_or_else(|| check(schema_in_force.unwrap_or(newest)), Ok)
 }
 
 /// Marks documents of one request as invalid if they have the same reference but different content.
@@ -202,8 +204,8 @@ impl Inner {
         validation_results
     }
 
-    /// Refuses a control result unless its `prompted_by`, if present, refers to a partner's result.
-    /// Otherwise no partner would ever receive the feedback.
+    /// Checks `prompted_by`, the optional link to the result that led to this control. The link
+    /// must name a partner's result, or else no partner would receive this result as feedback.
     fn check_prompted_by(&self, record: &Record) -> Result<(), FilingError> {
         let Some((owner, id)) = prompted_by(record.value()) else { return Ok(()) };
         let prompting_result = RecordRef { owner, record_type: RecordType::ControlResult, id };
@@ -361,8 +363,12 @@ impl Inner {
                 scheme.lookup_tag(&self.lookup_key, identifier)
             };
         let mut tags: Vec<Hash> = identifiers.iter().map(tag).collect();
-        let operator = record.operator_identifiers_for_tags();
-        tags.extend(operator.iter().map(|(scheme, it)| lookup_tag(&self.lookup_key, *scheme, it)));
+        let operator_identifiers = record.operator_identifiers_for_tags();
+        tags.extend(
+            operator_identifiers
+                .iter()
+                .map(|(scheme, it)| lookup_tag(&self.lookup_key, *scheme, it)),
+        );
         tags.sort_unstable();
         tags.dedup();
         tags

@@ -124,10 +124,10 @@ impl Inner {
         let (entry, sharing) = access.map(|it| (it.entry, it.sharing)).unzip();
         let is_partial =
             |entry: &Entry| matches!(entry.opening, Opening::Part(_)) || !entry.withheld.is_empty();
-        let is_unshared = entry.is_none()
+        let lacks_partners_newest = entry.is_none()
             && version.number == newest.number
             && version.member != self.exchange.member;
-        let earlier_copy = if is_unshared {
+        let earlier_copy = if lacks_partners_newest {
             self.earlier_copy(agreement_view, (record_type, newest))?
         } else {
             None
@@ -217,9 +217,9 @@ impl PageBuilder<'_> {
                 .agreement_view
                 .ledger
                 .newest_with_transaction(&record.into_record_ref(self.record_type))?;
-            let may_be_replaced = self.includes_withdrawn && self.query_terms.is_by_reference();
+            let includes_replaced = self.includes_withdrawn && self.query_terms.is_by_reference();
             if let Some(recorded) = newest
-                .filter(|(version, _)| may_be_replaced || version.commitment == entry.commitment)
+                .filter(|(version, _)| includes_replaced || version.commitment == entry.commitment)
             {
                 matches.push((recorded, entry));
             }
@@ -310,15 +310,15 @@ impl PageBuilder<'_> {
         for (index, arrival) in arrivals.into_iter().enumerate() {
             let record_type = self.record_type;
             let arrived_version = arrival.record;
-            let is_new = since.arrival.is_some() || arrival.arrived_ms >= since.time_ms;
-            if is_new && arrived_version.record_type == record_type {
+            let arrived_since = since.arrival.is_some() || arrival.arrived_ms >= since.time_ms;
+            if arrived_since && arrived_version.record_type == record_type {
                 let record =
                     RecordRef { owner: arrival.owner, record_type, id: arrived_version.id };
                 let newest = self.agreement_view.ledger.version(&record)?;
-                let is_old = |it: &Version<Facts>| it.recorded_ms < since.time_ms;
-                if let Some(version) =
-                    newest.filter(|it| it.commitment == arrived_version.commitment && is_old(it))
-                {
+                let was_recorded_before = |it: &Version<Facts>| it.recorded_ms < since.time_ms;
+                if let Some(version) = newest.filter(|it| {
+                    it.commitment == arrived_version.commitment && was_recorded_before(it)
+                }) {
                     self.add_changed(&version)?;
                 }
             }
@@ -338,15 +338,15 @@ impl PageBuilder<'_> {
             return Ok(());
         };
         let entry = exchange.readable_entry(&version.commitment)?;
-        let is_covered = exchange
+        let may_use_version = exchange
             .basis(&self.agreement_view, (self.record_type, version), self.purpose)?
             .is_some();
-        if entry.is_none() && is_covered {
+        if entry.is_none() && may_use_version {
             // The document has not arrived yet. It is listed when it arrives.
             return Ok(());
         }
         let entry = self.matching_part(version, entry.clone(), None)?.and(entry);
-        let is_shown = entry.is_some() && (is_covered || self.purpose.is_none());
+        let is_shown = entry.is_some() && (may_use_version || self.purpose.is_none());
         if !is_shown && self.matched_earlier(version)? {
             self.add(recorded, None)
         } else if entry.is_some() {

@@ -24,7 +24,7 @@ const MAX_FOUND: usize = 100;
 /// A page ends once its documents exceed this many bytes.
 const MAX_PAGE_BYTES: usize = 4 * 1024 * 1024;
 
-/// Returns the JSON pointers of the document's fields that contain the mention.
+/// Returns the JSON pointers of the document's fields that mention the person or firm.
 fn matching_pointers(query: &Mention, entry: &Entry) -> Vec<String> {
     serde_json::from_str(&entry.text).map(|it| query.matching_pointers(&it)).unwrap_or_default()
 }
@@ -61,7 +61,7 @@ impl Inner {
         Ok(page)
     }
 
-    /// Describes a document, if its readable part contains the mention.
+    /// Describes a document, if its readable part mentions the person or firm.
     fn describe_match(
         &self,
         agreement_view: &AgreementView,
@@ -123,10 +123,11 @@ impl Inner {
         (filing, newest): (&Version<Facts>, &Version<Facts>),
         matching_fields: &[String],
     ) -> Result<Vec<(Holder, bool)>, NodeError> {
-        let version_with = |commitment| {
+        let version_by_commitment = |commitment| {
             agreement_view.ledger.version_with_commitment((record.record_type, newest), commitment)
         };
-        let version = version_with(&filing.commitment)?.map_or(filing.number, |it| it.number);
+        let version =
+            version_by_commitment(&filing.commitment)?.map_or(filing.number, |it| it.number);
         let next_version = (version < newest.number)
             .then(|| agreement_view.ledger.version_by_number(record, version + 1));
         let replaced_ms = next_version
@@ -147,8 +148,10 @@ impl Inner {
         let mut recipients = Vec::new();
         for holder in self.exchange.holders(record.record_type, record.id)? {
             let delivery = deliveries.iter().find(|it| it.node == holder.node);
-            let delivered_version =
-                delivery.map(|it| version_with(&it.record.commitment)).transpose()?.flatten();
+            let delivered_version = delivery
+                .map(|it| version_by_commitment(&it.record.commitment))
+                .transpose()?
+                .flatten();
             match fields.received(
                 agreement_view.agreements.for_version(filing),
                 &holder,

@@ -98,7 +98,7 @@ struct Inner {
     /// The delivery counters.
     status: Arc<super::exchange::Status>,
     changes: Live<changes::Changes>,
-    /// Arrival number of the newest record that this node has received.
+    /// The sequence number of the newest received record. Records are numbered in order of arrival.
     newest_arrival: watch::Receiver<u64>,
     /// The key under which the vault is encrypted.
     vault_key: VaultKey,
@@ -183,15 +183,11 @@ impl RecordsPort for RecordService {
                 Err(error) => return vec![Err(error.into()); documents.len()],
             };
             let options = FilingOptions { officer, strict };
-            let identify = |submission: &Submission| {
-                digest(
-                    "file",
-                    record_type,
-                    submission.follows,
-                    &[submission.as_written().as_bytes()],
-                )
+            let change_digest = |submission: &Submission| {
+                let text = submission.as_written();
+                digest("file", record_type, submission.follows, &[text.as_bytes()])
             };
-            let digests = documents.iter().map(identify).collect();
+            let digests = documents.iter().map(change_digest).collect();
             self.submit_changes(digests, move |inner, pending| {
                 Ok((officer, inner.draft((options, &keys), record_type, &documents, pending)))
             })
@@ -246,8 +242,8 @@ impl RecordsPort for RecordService {
                 it.approve(officer, record_type, &proposed)
             })
         };
-        let approved = stream::iter(proposed.into_iter().map(approve));
-        Box::pin(approved.buffered(CONCURRENT_APPROVALS).collect())
+        let approvals = stream::iter(proposed.into_iter().map(approve));
+        Box::pin(approvals.buffered(CONCURRENT_APPROVALS).collect())
     }
 
     fn decline(&self, record_type: RecordType, proposed: ProposalRef) -> PortFuture<'_, ()> {

@@ -19,7 +19,7 @@ use crate::{
 
 /// A table's description includes its column headings only if the file has at most this many bytes.
 /// An import preview has the same limit.
-const MAX_READ_BYTES: u64 = 32 << 20;
+const MAX_PARSED_FILE_BYTES: u64 = 32 << 20;
 
 impl Inner {
     /// Returns the other members that can fetch a table's file. `is_common` is true for a table
@@ -75,7 +75,7 @@ impl Inner {
         let file = publish.edition.digest;
         let exchange = self.exchange.clone();
         let bytes = exchange.stored_bytes(&file).unwrap_or(0);
-        if bytes > MAX_READ_BYTES {
+        if bytes > MAX_PARSED_FILE_BYTES {
             return Ok(tables::describe(publish, bytes, None).to_string());
         }
         let content =

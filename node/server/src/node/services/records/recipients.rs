@@ -12,7 +12,8 @@ use precinto_protocol::agreements::{Agreement, RecordRef};
 pub(super) struct Fields<'a> {
     pub(super) record: &'a RecordRef,
     pub(super) version: u32,
-    /// The period from the version's filing to its replacement, in ledger time.
+    /// The period in which the version was current: from its filing to its replacement, in ledger
+    /// time.
     pub(super) current_period_ms: Range<u64>,
     /// JSON pointers to the fields.
     pub(super) pointers: &'a [String],

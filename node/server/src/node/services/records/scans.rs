@@ -42,6 +42,7 @@ impl Inner {
         };
         let filed_ms = ledger.filing_of(RecordType::ReferenceData, current)?.recorded_ms;
         let old_labelling = Labelling::of(&current.member, &stored_document, filed_ms);
+        // The correction has no filing time yet, so `u64::MAX` selects the tables as they are now.
         let new_labelling = Labelling::of(&current.member, document, u64::MAX);
         let labels = annotations.iter().filter_map(|it| it["label"].as_str());
         self.code_tables.labels().check_meanings_preserved(&old_labelling, &new_labelling, labels).map_err(|cause| {

@@ -38,8 +38,8 @@ use super::{
     internal,
 };
 
-/// Minimum number of recent changes that the cache holds. An overloaded node refuses writes long
-/// before this many are pending.
+/// Capacity of each of the cache's two generations. A change stays cached until at least this many
+/// newer ones are sent. An overloaded node refuses writes long before this many are pending.
 const GENERATION_SIZE: usize = 25_000;
 
 /// The changes that are being drafted or were sent recently. Each is identified by its [`digest`].

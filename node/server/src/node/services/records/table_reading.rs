@@ -11,7 +11,8 @@ use serde::de::DeserializeOwned;
 use super::{RecordService, internal, tables};
 use crate::table_cache::Cache;
 
-/// Maximum size of a file that is decoded. Tables for validation have the same limit.
+/// Maximum size of a file that is decoded. The tables against which records are validated have the
+/// same limit.
 const MAX_FILE_BYTES: u64 = 64 << 20;
 
 impl RecordService {
@@ -40,7 +41,7 @@ impl RecordService {
                 return Err(NodeError { hint, ..NodeError::new(codes::TOO_MANY_ITEMS, message) });
             }
             if state.complete {
-                let content = self.blocking(move |inner| {
+                let read_content = self.blocking(move |inner| {
                     let content = tables::read_vault_file(&inner.exchange.vault, &file)
                         .map_err(|it| internal(&it))?;
                     // Check the size: the file may have been erased while this call waited for a
@@ -51,7 +52,7 @@ impl RecordService {
                         Err(incomplete_file_error())
                     }
                 });
-                return cache.get_or_decode((file, job), content).await;
+                return cache.get_or_decode((file, job), read_content).await;
             }
             chunk_index = state.chunks;
         }

@@ -90,6 +90,8 @@ struct Source {
     /// Whether this node has the file, and the file is within the size limit.
     is_available: bool,
     /// Whether this node lacks the file although other nodes may be validating records against it.
+    /// This is not the opposite of `is_available`: both are false for an oversized file, for
+    /// example.
     is_missing: bool,
     /// The member that published the table, or [`COMMON`].
     owner: String,
@@ -418,6 +420,7 @@ pub(in crate::node) fn taxonomies(
             continue;
         }
         let is_partner_table = ![member, COMMON].contains(&table.owner.as_str());
+        // All tables of one partner share a counter, so its key has no table name.
         let name = (!is_partner_table).then(|| table.name.clone());
         let count = counts.entry((table.owner.clone(), name)).or_default();
         if *count < MAX_TAXONOMY_VERSIONS {

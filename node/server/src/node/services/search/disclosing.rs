@@ -25,6 +25,7 @@ pub(super) fn disclose_holder(
     list_entries: &[String],
 ) -> Result<Option<Disclosure>, NodeError> {
     let Some(version) = agreements.version(record)? else { return Ok(None) };
+    // The basis is the member's right to use the record: ownership or an agreement.
     let basis = exchange.basis(agreements, (record.record_type, &version), None)?;
     let Some((basis, copy)) = basis.zip(exchange.copy_of(&version)?) else { return Ok(None) };
     let document: Value = serde_json::from_str(&copy.text).map_err(|it| internal(&it.into()))?;

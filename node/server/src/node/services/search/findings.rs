@@ -42,25 +42,31 @@ impl Tracker for Alerts {
         for (index, newest) in versions.iter().enumerate() {
             if has_finding(newest) || newest.number > 1 {
                 let key = (newest.member.clone(), newest.id);
-                let is_absent = has_finding(newest) && !self.0.contains(&key);
-                let basis =
-                    if is_absent { exchange.alert_basis(agreements, newest)? } else { None };
+                let node_lacks_finding = has_finding(newest) && !self.0.contains(&key);
+                let basis = if node_lacks_finding {
+                    exchange.alert_basis(agreements, newest)?
+                } else {
+                    None
+                };
                 self.0.set_missing(
                     key.clone(),
                     basis.is_some() && newest.recorded_ms >= recent_from_ms,
                 );
                 let ends_ms = basis.and_then(|it| it.keep_until_ms(newest));
                 schedule.extend(ends_ms.map(|it| (index, Recheck::At(it))));
-                let absence = if !is_absent || !has_siblings || newest.member == exchange.member {
-                    None
-                } else if basis.is_none() {
-                    exchange.former_alert_basis(agreements, newest).map(|_| Absence::Ended)
-                } else if exchange.awaits_replacement(agreements, (Findings::TYPE, newest))? {
-                    schedule.push((index, Recheck::OnDelivery));
-                    Some(Absence::Awaited)
-                } else {
-                    None
-                };
+                // A consumer of the feed may have received a partner's finding from a sibling. For
+                // that case, record why this node lacks the finding.
+                let absence =
+                    if !node_lacks_finding || !has_siblings || newest.member == exchange.member {
+                        None
+                    } else if basis.is_none() {
+                        exchange.former_alert_basis(agreements, newest).map(|_| Absence::Ended)
+                    } else if exchange.awaits_replacement(agreements, (Findings::TYPE, newest))? {
+                        schedule.push((index, Recheck::OnDelivery));
+                        Some(Absence::Awaited)
+                    } else {
+                        None
+                    };
                 self.0.set_absence(key, absence);
             }
             if newest.number > 1 && newest.member != exchange.member {

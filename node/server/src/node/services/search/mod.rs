@@ -314,6 +314,7 @@ fn usable_document(
 ) -> Result<Option<(String, Value)>, NodeError> {
     let version = agreements.ledger.version(&key.clone().into_record_ref(RecordType::Aeo))?;
     let Some(version) = version else { return Ok(None) };
+    // The basis determines which fields of the record this member may use.
     let Some(basis) = NameIndex::basis(exchange, agreements, &version)? else { return Ok(None) };
     let (Some(mut entry), Facts::Details(facts)) = (exchange.copy_of(&version)?, version.facts)
     else {

@@ -103,8 +103,10 @@ impl Follower {
     /// Whether the register is loaded, is at a block boundary, and includes all blocks before
     /// `end`.
     fn has_reached(&self, end: Position) -> bool {
-        let after_block = Position { height: self.register.state().height + 1, index: 0 };
-        self.loading.is_none() && self.next_event == Some(after_block) && after_block >= end
+        let next_block_start = Position { height: self.register.state().height + 1, index: 0 };
+        self.loading.is_none()
+            && self.next_event == Some(next_block_start)
+            && next_block_start >= end
     }
 
     fn report_progress(&self, exchange: &Exchange, state: &LedgerState) -> anyhow::Result<()> {
@@ -164,6 +166,7 @@ impl Follower {
                 self.load_history(view, contract, &authorization)?;
             }
         }
+        // After a full batch, more events may follow. A shorter batch has reached the end.
         self.next_event = Some(match events.get(STEP_SIZE - 1) {
             Some(last) => Position { index: last.position.index + 1, ..last.position },
             None => {

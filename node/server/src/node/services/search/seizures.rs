@@ -50,6 +50,7 @@ struct Tally {
 pub(in crate::node) struct Seizures(BTreeMap<(MemberId, Month), BTreeMap<Key, Tally>>);
 
 impl Projection for Seizures {
+    // Progress reports show these totals and the counters under one name.
     const NAME: &str = Counters::NAME;
     const TYPE: RecordType = RecordType::ControlResult;
 

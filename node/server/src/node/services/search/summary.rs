@@ -24,14 +24,14 @@ use crate::node::services::{
 const DELAY_BOUNDS_DAYS: [Option<u8>; 5] = [Some(0), Some(1), Some(7), Some(30), None];
 
 /// The possible outcomes of a control, in the order in which a summary lists them.
-const FINDINGS: [Finding; 4] =
+const OUTCOMES: [Finding; 4] =
     [Finding::Conforming, Finding::Discrepancy, Finding::Minor, Finding::NotVerified];
 
 /// The key of one counter for a member and month. A list of keys is stored for every control
 /// result, so the type must stay small. The first key in that list holds the month.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(in crate::node) enum Key {
-    /// Month, index into [`FINDINGS`], and whether the selection was random.
+    /// Month, index into [`OUTCOMES`], and whether the selection was random.
     Row(Month, u8, Option<bool>),
     /// The month of a result that is excluded from rates. The only other keys of such a result are
     /// its categories.
@@ -116,7 +116,7 @@ fn with_month(keys: &[Key]) -> impl Iterator<Item = (Month, Key)> {
 
 fn is_irregular(keys: &[Key]) -> bool {
     let Some(Key::Row(_, finding, _)) = keys.first() else { return false };
-    matches!(FINDINGS[usize::from(*finding)], Finding::Minor | Finding::Discrepancy)
+    matches!(OUTCOMES[usize::from(*finding)], Finding::Minor | Finding::Discrepancy)
 }
 
 fn keys(facts: &ControlFacts, document: &Value) -> BTreeSet<Key> {
@@ -161,7 +161,7 @@ impl Counters {
                 if let Key::Row(month, finding, random) = key {
                     let month = month.to_string();
                     let member = member.clone();
-                    let finding = FINDINGS[usize::from(finding)].name();
+                    let finding = OUTCOMES[usize::from(finding)].name();
                     summary.rows.push(SummaryRow { month, member, finding, random, count });
                 } else if let Key::LeftOut(_) = key {
                     left_out += count;

@@ -11,7 +11,7 @@ use precinto_protocol::{
 };
 use precinto_storage::{BlockSummary, LedgerView, Position};
 
-/// Maximum number of blocks and transactions that one page examines.
+/// Maximum number of blocks and transactions, counted together, that one page examines.
 const MAX_EXAMINED: usize = 4_000;
 
 pub(super) fn page(

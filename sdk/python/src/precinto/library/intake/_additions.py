@@ -17,7 +17,7 @@ from precinto.library.intake.collection import Item
 ADDITIONS = ("file_name", "answers")
 """The added fields. A difference in these fields alone does not make a stored scan count as changed."""
 
-_MAX_NAME = 500
+_MAX_NAME_LENGTH = 500
 _MIN_ANNOTATORS_FOR_MINORITY = 3
 """The smallest number of annotators that allows a minority."""
 _FORBIDDEN_CHARACTERS = re.compile(r"[\x00-\x1f\x7f-\x9f\u202a-\u202e\u2066-\u2069\ufeff\ud800-\udfff]")
@@ -30,7 +30,7 @@ def file_name(path: str) -> str:
     A long path loses its start, so the file name remains.
     """
     name = _FORBIDDEN_CHARACTERS.sub("\ufffd", unicodedata.normalize("NFC", path))
-    return name if len(name) <= _MAX_NAME else f"\u2026{name[1 - _MAX_NAME :]}"
+    return name if len(name) <= _MAX_NAME_LENGTH else f"\u2026{name[1 - _MAX_NAME_LENGTH :]}"
 
 
 def answers_of(annotations: Sequence[dict[str, Any]]) -> list[dict[str, str]]:

@@ -26,7 +26,7 @@ class Merge:
         self._is_endorsed = is_endorsed
         self._earlier_versions = cache(history.earlier)
         self._stored_labels = cache(history.labels)
-        self._is_moved = False
+        self._is_table_changed = False
         self.obstacle: str | None = None
         """The reason why `--correct` cannot submit the new version."""
 
@@ -58,7 +58,7 @@ class Merge:
             for name, it in self._new_scan.items()
         }
         has_table = "taxonomy" in new_scan and "taxonomy" in self._stored_scan
-        if has_table and not self._is_moved and not self._uses_input_table_version():
+        if has_table and not self._is_table_changed and not self._uses_input_table_version():
             new_scan["taxonomy"] = _moving.present_taxonomy(self._stored_scan, self._stored_labels())
         return new_scan
 
@@ -123,7 +123,7 @@ class Merge:
             self._new_scan = {**self._new_scan, "taxonomy": stored_scan["taxonomy"]}
             return
         self._new_scan = {**self._new_scan, "taxonomy": _moving.moved_taxonomy(table, stored_scan)}
-        self._is_moved = True
+        self._is_table_changed = True
         if has_input_labels:
             self._check_meaning_changes(table)
         elif cause := _moving.changed_meaning(table, stored_scan, self._stored_labels()):

@@ -29,7 +29,7 @@ class Past:
     version: int = 0
 
     def earlier(self) -> Versions:
-        """Returns the replaced versions."""
+        """Returns the documents of the versions before `version`, oldest first."""
         if self.client is None:
             return []
         return [

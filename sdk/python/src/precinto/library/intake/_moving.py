@@ -23,8 +23,8 @@ def taxonomy_of(table: LabelTable) -> Document:
 def moved_taxonomy(table: LabelTable, scan: Document) -> Document:
     """Returns the `taxonomy` that moves a scan to a table.
 
-    If the old and the new table have the same name, the result uses `OWNER/NAME`. Otherwise the document
-    would be unchanged, and the node would not file it.
+    If the old and the new table have the same name and version, the result uses `OWNER/NAME`. With the
+    short name, the document would be unchanged, and the node would not file it.
     """
     taxonomy = taxonomy_of(table)
     return taxonomy | {"table": table.path} if taxonomy == scan["taxonomy"] else taxonomy

@@ -58,6 +58,7 @@ class Result(StrEnum):
     """The outcome for one file."""
 
     NEW = "new"
+    """The initial state: the file is still to be filed, as a new scan or as a correction."""
     FILED = "filed"
     CORRECTED = "corrected"
     PROPOSED = "proposed"

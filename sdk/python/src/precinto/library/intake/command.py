@@ -29,6 +29,7 @@ class _Warnings(logging.Handler):
         self.messages: list[str] = []
 
     def emit(self, record: logging.LogRecord) -> None:
+        # A warning's kind is its format string, `record.msg`.
         self.count_by_kind[record.msg] += 1
         if self.count_by_kind[record.msg] <= _MAX_WARNINGS_PER_KIND:
             self.messages.append(

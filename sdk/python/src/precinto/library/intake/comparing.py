@@ -109,7 +109,8 @@ def compare(
     """Sets the outcome of an item whose file is in a scan, or prepares the scan's correction.
 
     `table` is the label table that the user named, to which a correction moves the scan. `default` is the
-    table of the input's labels if the user named none.
+    table of the input's labels if the user named none. `correct` says whether a scan that differs from the
+    item may be corrected (`--correct`).
     """
     stored_document = stored.document
     was_filed_another_way = (

@@ -105,7 +105,7 @@ def translate_labels(
 def write_documents(
     collection: Collection, table: LabelTable | None, asked: Namespace, person: str
 ) -> None:
-    """Stores the document in each item, and finds the items that repeat a file or a reference."""
+    """Builds each new item's `document` in memory, and marks the items that repeat a file or reference."""
     args = asked  # The parameter keeps its name for compatibility.
     entry_time = f"{datetime.now(UTC):%Y-%m-%dT%H:%M:%SZ}"
     for item in collection.having(Result.NEW):

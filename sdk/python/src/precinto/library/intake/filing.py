@@ -42,12 +42,12 @@ def file_directory(client: Client, asked: Namespace) -> Summary:
     # Decide whether each image without annotated objects is filed, skipped or refused.
     documents.settle_empty(collection, args)
     summary = Summary(collection, dry_run=args.dry_run)
-    is_table_named = bool(args.table or args.table_version)
+    is_table_specified = bool(args.table or args.table_version)
     stored_codes = _stored_label_codes(collection.having(Result.NEW), stored_scans)
     table = None
-    if any(it.annotations for it in collection.having(Result.NEW)) or (is_table_named and stored_codes):
+    if any(it.annotations for it in collection.having(Result.NEW)) or (is_table_specified and stored_codes):
         table = find_labels(client, member, args.table, args.table_version)
-        retained_codes = None if is_table_named else stored_codes
+        retained_codes = None if is_table_specified else stored_codes
         summary.unknown_labels = documents.translate_labels(
             collection, table, args, recorded=retained_codes
         )
@@ -56,7 +56,7 @@ def file_directory(client: Client, asked: Namespace) -> Summary:
     omit_if_refused(client, collection.having(Result.NEW))
     items_to_compare = collection.having(Result.NEW)
     for item in shown("scans compared", items_to_compare, len(items_to_compare)):
-        stored_scans.compare(item, args, table=table if is_table_named else None, default=table)
+        stored_scans.compare(item, args, table=table if is_table_specified else None, default=table)
     _validate_at_node(client, collection.having(Result.NEW))
     summary.is_refused = bool(collection.having(Result.INVALID)) and not args.skip_invalid
     if not summary.is_refused:
@@ -94,8 +94,8 @@ def _validate_at_node(client: Client, items: Sequence[Item]) -> None:
 
 def _problems(filing: Filing) -> Iterator[str]:
     for fault in filing.faults:
-        is_format = fault.pointer == "/images/0/format"
-        hint = "; JPEG needs a node that files under the schema reference-data/2" if is_format else ""
+        is_format_error = fault.pointer == "/images/0/format"
+        hint = "; JPEG needs a node that files under the schema reference-data/2" if is_format_error else ""
         yield f"{fault.pointer} {fault.hint}{hint} [{fault.code}]"
     if filing.error:
         yield str(filing.error)

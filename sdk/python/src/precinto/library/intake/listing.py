@@ -74,10 +74,10 @@ def _read_rows(path: Path) -> tuple[list[str], list[tuple[int, list[str]]]]:
     """Returns the headings, and each row that is not blank with its line number."""
     text = read_file(path, str)
     try:
-        head, rows = read_lines(text.encode(), "utf-8", lambda it, _: "file" in map(fold, it.cells))
+        header, rows = read_lines(text.encode(), "utf-8", lambda it, _: "file" in map(fold, it.cells))
     except PrecintoError as error:
         raise BuildError(f"{path}: is not a valid CSV file: {error.detail}") from None
-    headings = list(map(fold, head.cells))
+    headings = list(map(fold, header.cells))
     if "file" not in headings or any(headings.count(it) > 1 for it in _COLUMNS):
         raise BuildError(
             f"{path}: needs the heading file, and can have each of {', '.join(_COLUMNS[1:])} once"

@@ -43,8 +43,9 @@ def is_edited(scan: Document) -> bool:
     if "adjudication" in scan:
         return True
     if "annotations" not in scan:
-        is_answered = answers is not None and [it.get("review") for it in answers] != [Review.ACCEPTED]
-        return is_answered or "taxonomy" in scan or bool(scan["goods"].get("irregularities"))
+        # A single accepted answer does not count as an edit.
+        answers_edited = answers is not None and [it.get("review") for it in answers] != [Review.ACCEPTED]
+        return answers_edited or "taxonomy" in scan or bool(scan["goods"].get("irregularities"))
     if answers not in (None, answers_of(scan["annotations"])):
         return True
     return "agreement" in scan or "consensus" in scan or with_import_ids(scan) != scan

@@ -113,12 +113,13 @@ def _size_shows_orientation(source: Value, image: Image) -> bool:
 
     The file must state a size, and the orientation must swap two sides of different length.
     """
-    is_sized = all(str(source[it].value or 0) not in ("0", "0.0") for it in ("width", "height"))
-    return is_sized and turned(image) != image
+    states_size = all(str(source[it].value or 0) not in ("0", "0.0") for it in ("width", "height"))
+    return states_size and turned(image) != image
 
 
 def _as_annotated(image: Image, orientation: str | None) -> Image:
     """Returns the image with the orientation that the annotation tool applied."""
+    # The EXIF orientation 1 means that the image is neither rotated nor mirrored.
     if image.orientation != 1 and orientation is None:
         problem = f"the image has the EXIF orientation {image.orientation}"
         raise AnnotationError(
@@ -138,8 +139,8 @@ def _read_yolo(collection: Collection, args: Namespace) -> None:
     for path in shown("label files", paths, len(paths)):
         key = _yolo_key(path.relative_to(args.yolo).as_posix())
         if key not in images:
-            is_classes = args.classes and path.samefile(args.classes)
-            if not is_classes and key[-1].partition(".")[0] not in _NOT_LABELS:
+            is_class_file = args.classes and path.samefile(args.classes)
+            if not is_class_file and key[-1].partition(".")[0] not in _NOT_LABELS:
                 collection.add_stray(str(path), f"no image below {collection.root} has this name and path")
             continue
         labelled_directories.add(key[:-1])

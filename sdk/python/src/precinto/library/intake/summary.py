@@ -45,7 +45,7 @@ class Summary:
         return [*self.unknown_labels, *(f"{files[0]}{suffixes[it]}: {it}" for it, files in names.items())]
 
     def failure(self) -> str | None:
-        """Returns the reason for the exit status 1."""
+        """Returns the reason why the run failed (exit status 1), or `None` if it succeeded."""
         counts = self._counts()
         if self.is_refused:
             return (
