@@ -165,8 +165,11 @@ impl Mappings {
             audit_details["replaces"] =
                 json!({ "version": saved.version, "saved_by": saved.saved_by });
         }
-            for key in listed.get(&name).into_iter().flat_map(|it| &it.keys) {
-                values.remove(key);
+            // Store the other mappings under their listed names, so that `name (2)` does not take
+            // the place of a deleted `name`.
+            for (listed_name, Listed { saved, keys }) in &listed {
+                values.retain(|key, _| !keys.contains(key));
+                values.extend((*listed_name != name).then(|| saved.to_entry()));
             }
             if let Some((mapping, saved_by)) = new {
                 if current.is_none() && listed.len() >= MAX_MAPPINGS {

@@ -9,6 +9,7 @@ use std::{
 };
 
 use parking_lot::{Mutex, MutexGuard, RwLock};
+use precinto_protocol::aeo::DAY_MS;
 use serde::{Deserialize, Serialize};
 use tokio::sync::watch;
 use zeroize::Zeroizing;
@@ -175,6 +176,13 @@ impl MemberStore {
         let result = change(&mut values)?;
         self.write(&guard, name, section.entries_for_change(&values, now_ms()))?;
         Ok(result)
+    }
+
+    /// Deletes keys that are written only once, even if this node has not received them yet. The
+    /// markers are dated a day ahead, so that they also win against a sibling with a fast clock.
+    pub(crate) fn delete_permanently(&self, name: &str, keys: &[&str]) -> Result<(), StoreError> {
+        let time_ms = now_ms() + DAY_MS;
+        self.merge(name, keys.iter().map(|key| Entry::new(key, None, time_ms)).collect())
     }
 
     /// Stores the entries that supersede this node's versions, and ignores the others.

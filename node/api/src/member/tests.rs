@@ -357,6 +357,9 @@ fn the_files_of_two_old_nodes_add_up_and_undo_no_later_deletion() {
     let mappings = Mappings::new(one.siblings.clone()).read("entries");
     let mappings = Vec::from_iter(mappings.iter().map(|it| format!("{} {}", it.name, it.mapping)));
     assert_eq!(mappings, [r#"daily {"sheet":1}"#, r#"daily (2) {"sheet":0}"#]);
+    let remaining =
+        Mappings::new(one.siblings).replace("entries", "daily".into(), Some(3), None, |_| Ok(()));
+    assert!(remaining.is_ok_and(|mappings| mappings[0].name == "daily (2)"));
 }
 
 #[test]
@@ -382,8 +385,11 @@ fn a_first_visit_at_one_node_hides_no_notice_of_the_other() {
 async fn disabling_an_unshared_account_disables_its_copies() {
     let (copy, token) = account("risk");
     let [one, other] = [0, 1].map(|id| Node::new(id, std::slice::from_ref(&copy)));
-    one.accounts.set_disabled("risk", true).await.unwrap();
-    one.synchronize(&other);
+    for is_disabled in [true, false, true] {
+        one.accounts.set_disabled("risk", is_disabled).await.unwrap();
+        one.synchronize(&other);
+        assert_ne!(other.accepts(&token), is_disabled);
+    }
     other.accounts.share_all().unwrap();
     assert!(!other.accepts(&token));
 }

@@ -17,7 +17,7 @@ use crate::{
     executing,
     fake::{LOOKUP_KEY, TIME_MS},
     national::{day, duns},
-    support::{AUDITOR, Answer, Api, SUPERVISOR, api, request},
+    support::{AUDITOR, Answer, Api, SUPERVISOR, api, request, sibling_of, synchronize},
 };
 
 const PATH: &str = "/v1/aeo/withholdings";
@@ -354,5 +354,25 @@ async fn a_reinstatement_repeats_the_backdated_period_unless_that_was_dismissed(
         assert_eq!(changes.as_array().unwrap().len(), 1);
         assert_eq!(changes[0]["lost"], false);
         assert_eq!(changes[0]["past_losses"], if is_dismissed { Value::Null } else { period });
+    }
+}
+
+#[tokio::test]
+async fn an_erasure_reaches_grounds_that_only_the_sibling_holds() {
+    let first = granted();
+    let second = sibling_of(&first);
+    decide(&first, "", json!({ "number": "BR-1", "reference": "FILE-1" })).await.json();
+    synchronize(&first, &second);
+    assert_eq!(second.get(PATH).await.json()["withholdings"][0]["reference"], "FILE-1");
+    executing::advance_to(day("2026-07-02"));
+    decide(&first, "/lift", json!({ "number": "BR-1", "reference": "FILE-2" })).await.json();
+    second
+        .post_as(SUPERVISOR, &format!("{PATH}/erase-grounds"), json!({ "number": "BR-1" }))
+        .await
+        .json();
+    synchronize(&first, &second);
+    for api in [first, second] {
+        let file = api.directory.path().join("saved/member/grounds.json");
+        assert!(!std::fs::read_to_string(file).unwrap().contains("FILE-"));
     }
 }

@@ -4,7 +4,7 @@
 //! |---|---|
 //! | `account/<seed>` | The name, the single sign-on identity and the [`Claim`] |
 //! | `roles/<seed>`, `password/<seed>` | The roles; the hash of the password |
-//! | `disabled/<seed>` | Present while the account is disabled |
+//! | `disabled/<seed>` | Whether the account is disabled; absent if it never was |
 //! | `token/<seed>/<digest>` | An API token |
 //! | `revoked/<digest>` | The names of a revoked token and of its account |
 //!
@@ -63,7 +63,7 @@ fn read(values: &Values, seed: &str) -> Option<Account> {
     Some(Account {
         name,
         roles,
-        disabled: values.contains_key(&format!("disabled/{seed}")),
+        disabled: decode(values, &format!("disabled/{seed}")).unwrap_or(false),
         password: decode(values, &format!("password/{seed}")),
         tokens,
         pseudonym_seed: seed.parse().ok()?,
@@ -115,10 +115,9 @@ pub(super) fn revoke(values: &mut Values, account: &Account, token: &ApiToken) {
     values.insert(revocation_key(token), json!({ "user": account.name, "revoked": token.name }));
 }
 
-/// Stores whether a local account is disabled, which also disables its copies at other nodes.
+/// Stores whether a local account is disabled, which also applies to its copies at other nodes.
 pub(super) fn write_disabled(values: &mut Values, account: &Account) {
-    values.remove(&disabled_key(account));
-    values.extend(account.disabled.then(|| (disabled_key(account), true.into())));
+    values.insert(disabled_key(account), account.disabled.into());
 }
 
 fn disabled_key(account: &Account) -> String {
@@ -154,8 +153,10 @@ pub(super) fn combine(local: &[Account], values: &Values) -> AccountSet {
                 winner.former_seeds.insert(account.pseudonym_seed);
             }
         } else if account.validate().is_ok() {
-            account.disabled |=
-                account.name != EMERGENCY_ACCOUNT && values.contains_key(&disabled_key(&account));
+            if account.name != EMERGENCY_ACCOUNT {
+                account.disabled =
+                    decode(values, &disabled_key(&account)).unwrap_or(account.disabled);
+            }
             account.tokens.retain(|token| !values.contains_key(&revocation_key(token)));
             names_by_identity.extend(account.sso.clone().map(|it| (it, account.name.clone())));
             winners.insert(account.name.clone(), account);
@@ -178,7 +179,7 @@ pub(crate) fn describe_changes(stored: &Values, changes: &[(&str, Option<&Value>
         match (field, value) {
             ("revoked", Some(names)) => names.clone(),
             ("roles", _) => json!({ "user": user, "roles": value }),
-            ("disabled", _) => json!({ "user": user, "disabled": value.is_some() }),
+            ("disabled", _) => json!({ "user": user, "disabled": value }),
             ("token", Some(token)) => {
                 json!({ "user": user, "token": token["name"], "roles": token["roles"] })
             }

@@ -215,13 +215,17 @@ pub(crate) async fn erase_grounds(
     let removals = state.extender.recorded_removals().await?;
     let decisions = removals.withholdings().logs().flatten().map(|it| &it.decision);
     let own_decisions = decisions.filter(|it| it.operator == operator && it.party == party);
-    let locations = Vec::from_iter(own_decisions.map(|it| grounds::locate(it).0));
-    let count = |place| locations.iter().filter(|it| **it == place).count();
+    let locations = Vec::from_iter(own_decisions.map(grounds::locate));
+    let count = |place| locations.iter().filter(|(location, _)| *location == place).count();
     let audit_params = json!({ "operator": operator.to_hex() });
     state
         .trail
         .record(Act { asked: audit_params, ..new_action(&parts, &caller, Kind::Account) })?;
-    state.grounds.erase(operator)?;
+    let unavailable =
+        locations.iter().filter(|(location, _)| *location == GroundsLocation::Unavailable);
+    state
+        .grounds
+        .erase(operator, &Vec::from_iter(unavailable.map(|(_, placeholder)| *placeholder)))?;
     Ok(Json(GroundsErased {
         erased: count(GroundsLocation::Private),
         permanent: count(GroundsLocation::Ledger),
