@@ -116,7 +116,8 @@ struct ErrorReport {
 
 /// Prints an error on standard error, as text or as one line of JSON, and returns the exit code.
 pub fn report(error: &anyhow::Error, json: bool) -> ExitCode {
-    if error.chain().any(is_closed_pipe) {
+    // A connection to the node can also end in a broken pipe, and that is a failure.
+    if error.chain().take_while(|cause| !cause.is::<ClientError>()).any(is_closed_pipe) {
         // The reading process, such as `head`, closed the pipe, which is not an error.
         return ExitCode::SUCCESS;
     }

@@ -68,7 +68,12 @@ pub(crate) async fn observe(
     headers.insert(header::X_CONTENT_TYPE_OPTIONS, HeaderValue::from_static("nosniff"));
     let status = response.status();
     let duration = started_at.elapsed();
-    state.metrics.observe(method.as_str(), route, status, duration);
+    // A client can invent methods, and each new label would take memory permanently.
+    let method_label = match method.as_str() {
+        known @ ("DELETE" | "GET" | "HEAD" | "OPTIONS" | "PATCH" | "POST" | "PUT") => known,
+        _ => "other",
+    };
+    state.metrics.observe(method_label, route, status, duration);
     let status = status.as_u16();
     tracing::debug!(parent: &span, status, took_us = duration.as_micros() as u64, "answered");
     response

@@ -117,11 +117,12 @@ async fn metrics_are_for_auditors_or_this_machine_where_configured() {
     let as_officer = request(Method::GET, "/metrics", OFFICER).body(Body::empty()).unwrap();
     let detail = closed.send(as_officer).await.problem(403, "role-required");
     assert!(detail.contains("auditor"), "{detail}");
+    closed.send(Request::builder().method("INVENTED").body(Body::empty()).unwrap()).await;
     let answer = closed.get("/metrics").await;
     assert_eq!(answer.status, StatusCode::OK);
     let text = String::from_utf8(answer.body).unwrap();
     let counted = r#"precinto_http_requests_total{method="GET",route="/metrics",status="401"} 1"#;
-    assert!(text.contains(counted), "{text}");
+    assert!(text.contains(counted) && !text.contains("INVENTED"), "{text}");
     let open = api_with(true);
     assert_eq!(open.send(from(local)).await.status, StatusCode::OK);
     open.send(from(remote)).await.problem(401, "unauthorized");

@@ -175,7 +175,7 @@ async fn read_history_page(
     let (log_entries, as_of): (Vec<RecordLogEntry>, _) =
         query_aeo(node, "history", &query, page_params.consistency).await?;
     let known_entries = log_entries.into_iter().take_while(|entry| entry.time_ms <= known_ms);
-    let entries = (page_params.from..)
+    let entries = (page_params.from..=u64::MAX)
         .zip(known_entries)
         .map(|(index, entry)| HistoryEntry::read(index, entry));
     let entries = entries.collect::<Result<Vec<_>, _>>()?;

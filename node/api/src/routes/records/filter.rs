@@ -135,6 +135,9 @@ impl FindParams {
     pub(super) fn limit(&self) -> Result<u32, ApiError> {
         match self.limit {
             Some(limit @ 1..=MAX_OUTLINES) if self.outline => Ok(limit),
+            Some(_) if self.outline => {
+                Err(ApiError::parameter("limit", format!("must be between 1 and {MAX_OUTLINES}")))
+            }
             limit => read_limit(limit),
         }
     }
