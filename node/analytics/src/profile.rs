@@ -114,7 +114,7 @@ const MAX_DECLARATIONS: u64 = 300;
 pub struct DriftInput {
     /// For each compared field, whether an earlier control had the value; `None` if the declaration
     /// has none.
-    pub(crate) is_value_known: [Option<bool>; COMPARED_FIELDS.len()],
+    pub(crate) is_field_seen: [Option<bool>; COMPARED_FIELDS.len()],
     /// Each of [`AMOUNT_COLUMNS`], taken from the first line that has the amount.
     pub(crate) amounts: [Option<f32>; AMOUNT_COLUMNS.len()],
 }
@@ -150,7 +150,7 @@ impl Profile {
         });
         let known = COMPARED_FIELDS.iter().enumerate().filter_map(|(index, (field, _))| {
             let known_flags: Vec<bool> =
-                cases.iter().filter_map(|(input, _)| input.is_value_known[index]).collect();
+                cases.iter().filter_map(|(input, _)| input.is_field_seen[index]).collect();
             let share =
                 known_flags.iter().filter(|it| **it).count() as f64 / known_flags.len() as f64;
             (known_flags.len() >= MIN_CASES).then(|| (field.name().into(), share))
@@ -197,9 +197,9 @@ pub struct Comparison {
 impl DriftMonitor {
     /// Counts a score of the model.
     pub fn add(&mut self, model: &Model, score: &Score) {
-        let input: &DriftInput = &score.known;
+        let input: &DriftInput = &score.drift_input;
         self.declarations += 1;
-        for (index, known) in input.is_value_known.into_iter().enumerate() {
+        for (index, known) in input.is_field_seen.into_iter().enumerate() {
             self.with_value[index] += u64::from(known.is_some());
             self.known[index] += u64::from(known == Some(true));
         }

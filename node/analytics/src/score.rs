@@ -41,7 +41,7 @@ pub struct Score {
     pub later_results: bool,
     /// The input that is compared with the test period, for [`DriftMonitor`](crate::DriftMonitor).
     #[serde(skip)]
-    pub known: DriftInput,
+    pub drift_input: DriftInput,
 }
 
 /// The score of a declaration for one threat.
@@ -92,9 +92,9 @@ pub(crate) struct MeasuredLine<'a> {
     pub(crate) features: [Features; HEAD_COUNT],
     /// The share of the value that a revenue finding would recover.
     recovered_share: f64,
-    /// For each compared field, whether an earlier control had the line's value; `None` if the line
-    /// has no value.
-    is_value_known: [Option<bool>; COMPARED_FIELDS.len()],
+    /// For each compared field, whether its content on this line occurred in an earlier control;
+    /// `None` if the line omits the field.
+    is_field_seen: [Option<bool>; COMPARED_FIELDS.len()],
 }
 
 impl History {
@@ -152,7 +152,7 @@ impl Scorer<'_> {
                     line,
                     features,
                     recovered_share: 1.0,
-                    is_value_known: Default::default(),
+                    is_field_seen: Default::default(),
                 }
             }
             Counts::Version2OrLater(rates) => {
@@ -161,7 +161,7 @@ impl Scorer<'_> {
                     line,
                     features: rates.features(&subject, self.currency),
                     recovered_share: rates.recovered_share(&subject),
-                    is_value_known: COMPARED_FIELDS
+                    is_field_seen: COMPARED_FIELDS
                         .map(|(_, group)| rates.has_controls_in_group(&subject, group)),
                 }
             }
@@ -223,7 +223,7 @@ impl Scorer<'_> {
             absent: relevant_fields.filter(|it| is_incomplete(*it)).map(Field::name).collect(),
             unchecked: unchecked.iter().map(Field::name).collect(),
             later_results: self.has_later_results(declaration),
-            known: drift_input(&lines),
+            drift_input: drift_input(&lines),
         }
     }
 
@@ -340,8 +340,8 @@ pub(crate) fn predict(lines: &[MeasuredLine<'_>], head_index: usize, head: &Head
 /// line occurred in an earlier control.
 pub(crate) fn drift_input(lines: &[MeasuredLine<'_>]) -> DriftInput {
     DriftInput {
-        is_value_known: std::array::from_fn(|index| {
-            lines.iter().filter_map(|it| it.is_value_known[index]).max()
+        is_field_seen: std::array::from_fn(|index| {
+            lines.iter().filter_map(|it| it.is_field_seen[index]).max()
         }),
         amounts: AMOUNT_COLUMNS.map(|index| {
             lines.iter().map(|it| it.features[OVERALL][index]).find(|it| !it.is_nan())

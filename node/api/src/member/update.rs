@@ -2,8 +2,8 @@
 //!
 //! Each process numbers the entries of its store in the order in which it got them. An update
 //! carries the next page of entries that the receiver has not confirmed, and confirms the
-//! receiver's own entries. After a restart of either node, both start again at 0. Updates can
-//! therefore be lost, repeated or reordered, and a node can be restored from any backup.
+//! receiver's own entries. After a restart of either node, both start again at 0. The protocol
+//! therefore tolerates lost, repeated and reordered updates, and a node restored from any backup.
 
 use precinto_protocol::{
     aeo::DAY_MS,
@@ -113,9 +113,9 @@ impl Siblings {
         Ok(are_in_sync)
     }
 
-    /// Records the decisions that `entries` would change at this node. Accounts and webhooks grant
-    /// access, so each of their changes is described. Other keys can be personal data, and are only
-    /// counted.
+    /// Writes to the audit trail the changes that `entries` would make to this node's store.
+    /// Accounts and webhooks grant access, so each of their changes is described. Other keys can be
+    /// personal data, and are only counted.
     fn audit(&self, sender: NodeId, name: &str, entries: &[Entry]) -> Result<(), UpdateError> {
         let section = self.store.section(name);
         let new_entries = entries.iter().filter(|entry| section.is_superseded_by(entry));

@@ -65,7 +65,7 @@ async fn make_network() -> Network {
     let sections = config.split("\n\n").filter(|it| !it.contains("id = \"cl-sna\""));
     let config = Vec::from_iter(sections)
         .join("\n\n")
-        .replace("\"uy-dna\"\nrole = \"voter\"", "\"uy-dna\"\nrole = \"learner\"")
+        .replacen("\nrole = \"voter\"", "\nrole = \"learner\"", 1)
         .replace("\"cl-sna\"\nrole = \"learner\"", "\"uy-dna\"\nrole = \"voter\"");
     let directory = tempfile::tempdir().unwrap();
     let file = directory.path().join("siblings.toml");
