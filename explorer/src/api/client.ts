@@ -36,19 +36,25 @@ const IDLE_MS = 10_000;
 let lastInputMs = Date.now();
 for (const type of ["keydown", "pointerdown"]) addEventListener(type, () => (lastInputMs = Date.now()), true);
 
-/** The event for a write that other nodes of the member lack. Its detail is a header such as `4, 7;outdated`. */
+/** The event for a write that other nodes of the member lack. Its detail is an `UnconfirmedWrite`. */
 export const UNCONFIRMED_EVENT = "precinto:unconfirmed";
+
+export interface UnconfirmedWrite {
+  /** The HTTP header `Precinto-Unconfirmed-Nodes`, which lists node ids, such as `4, 7;outdated`. */
+  header: string;
+  url: string;
+}
 
 export const api = createClient<paths>({ baseUrl, fetch: (request) => fetchIdempotent(request, baseUrl) });
 api.use({
   onRequest({ request }) {
     if (Date.now() - lastInputMs > IDLE_MS) request.headers.set("Precinto-Background", "1");
   },
-  onResponse({ response }) {
+  onResponse({ request, response }) {
     const since = response.headers.get("Precinto-Cut-Off");
     if (response.ok) cutOffSince = since === null ? undefined : parseInt(since);
-    const unconfirmedNodes = response.headers.get("Precinto-Unconfirmed-Nodes");
-    if (unconfirmedNodes) dispatchEvent(new CustomEvent(UNCONFIRMED_EVENT, { detail: unconfirmedNodes }));
+    const header = response.headers.get("Precinto-Unconfirmed-Nodes");
+    if (header) dispatchEvent(new CustomEvent(UNCONFIRMED_EVENT, { detail: { header, url: request.url } }));
   },
 });
 

@@ -9,11 +9,12 @@ export function ProposalsElsewhere({ counts }: { counts: Schemas["ProposalsAtNod
   const t = useText("records");
   const totals = new Map<number, number>();
   for (const { node, count } of counts) totals.set(node, (totals.get(node) ?? 0) + count);
+  const isUnreachable = (node: number): boolean => counts.some((it) => it.node === node && it.unreachable);
   return (
     <>
       {[...totals].map(([node, count]) => (
         <Note key={node} tone="suspended">
-          {t("proposalsElsewhere", { node, count })}
+          {t(isUnreachable(node) ? "proposalsUnreachable" : "proposalsElsewhere", { node, count })}
         </Note>
       ))}
     </>

@@ -1,6 +1,6 @@
 /** The warning that other nodes of the member have not stored a change yet. */
 import { type ReactElement, useEffect, useState } from "react";
-import { UNCONFIRMED_EVENT } from "../api/client";
+import { UNCONFIRMED_EVENT, type UnconfirmedWrite } from "../api/client";
 import { useText } from "../text";
 import { Button } from "../ui/fields";
 import css from "./shell.module.css";
@@ -8,21 +8,24 @@ import css from "./shell.module.css";
 /** Stays until the user closes it, because the change may be a revocation. */
 export function UnconfirmedNodes(): ReactElement | null {
   const t = useText("shell", "common");
-  // The HTTP header `Precinto-Unconfirmed-Nodes`, which lists node ids, such as `4, 7;outdated`.
-  const [header, setHeader] = useState("");
+  const [write, setWrite] = useState<UnconfirmedWrite>();
   useEffect(() => {
-    const show = (event: Event): void => setHeader((event as CustomEvent<string>).detail);
+    const show = (event: Event): void => setWrite((event as CustomEvent<UnconfirmedWrite>).detail);
     addEventListener(UNCONFIRMED_EVENT, show);
     return () => removeEventListener(UNCONFIRMED_EVENT, show);
   }, []);
-  if (!header) return null;
-  const sentences = header
-    .split(",")
-    .map((item) => t(item.includes("outdated") ? "unconfirmedOutdated" : "unconfirmed", { node: parseInt(item) }));
+  if (!write) return null;
+  // The ledger carries a withholding or its lifting to every node.
+  const lacksOnlyGrounds = /\/aeo\/withholdings(\/lift)?$/.test(new URL(write.url).pathname);
+  const sentences = write.header.split(",").map((item) => {
+    const node = parseInt(item);
+    if (lacksOnlyGrounds) return t("unconfirmedGrounds", { node });
+    return t(item.includes("outdated") ? "unconfirmedOutdated" : "unconfirmed", { node });
+  });
   return (
     <p className={`${css.warning} ${css.foremost}`} role="alert">
-      {sentences.join(" ")} {t("unconfirmedAccess")}{" "}
-      <Button kind="link" onClick={() => setHeader("")}>
+      {sentences.join(" ")} {!lacksOnlyGrounds && t("unconfirmedAccess")}{" "}
+      <Button kind="link" onClick={() => setWrite(undefined)}>
         {t("close")}
       </Button>
     </p>

@@ -127,7 +127,7 @@ codes! {
         "Run the listed commands as an admin";
     MemberDiffers, "member-differs", Warning,
         "Another node of this member may answer differently: it is unreachable or outdated, or has other settings or accounts",
-        "Start, upgrade or retire that node. Make the named settings equal. Run `precinto user share` at the node whose version of an account is right";
+        "If settings differ, make them equal. If an account is unshared, run `precinto user share` at the node whose version is right. If a node is unreachable or outdated, start, upgrade or retire it";
     ChannelDiffers, "channel-differs", Warning,
         "An additional channel lacks a change of keys or of governance that `main` has",
         "Run the listed commands";

@@ -10,6 +10,8 @@ use crate::output;
 pub(crate) enum Change {
     TokenRevoked,
     AccountDisabled,
+    /// A withholding or its lifting. The ledger carries the decision, but not its grounds.
+    Grounds,
     /// A change of an unshared account, which no other node will ever receive.
     Unshared,
     Other,
@@ -50,6 +52,9 @@ fn warnings(header: &str, change: Change) -> Vec<String> {
             }
             // An upgrade is not enough, because the node then keeps its own version of the account.
             Change::AccountDisabled => ("the account still works", "disable it there too"),
+            Change::Grounds => {
+                ("only the grounds of the decision are missing", "upgrade that node")
+            }
             Change::Other => ("the change does not apply", "upgrade that node"),
             Change::Unshared => return None,
         };

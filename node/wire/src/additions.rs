@@ -278,6 +278,8 @@ pub struct ProposalsAtNode {
     pub node: u64,
     /// The number of proposals that the node last reported.
     pub count: usize,
+    /// Whether the node is unreachable, so that it may hold more proposals than `count`.
+    pub unreachable: bool,
 }
 
 /// The member's webhooks.

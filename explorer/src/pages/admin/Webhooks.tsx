@@ -97,10 +97,10 @@ function DeliveryStatus({ webhook: { failures, problem, delivered_ms, node } }: 
   const ownNode = useQuery(OWN_NODE_QUERY).data;
   // Only the delivering node knows whether the receiver accepts the deliveries.
   if (node && ownNode && node !== ownNode) return <Status tone="neutral">{t("deliveredBy", { node })}</Status>;
-  if (failures > 0) {
+  if (failures > 0 || problem) {
     return (
       <>
-        <Status tone="ended">{t("failing", { count: failures })}</Status>
+        <Status tone="ended">{failures > 0 ? t("failing", { count: failures }) : t("deliveryPaused")}</Status>
         <br />
         <small lang="en" className={css.url}>
           {problem}

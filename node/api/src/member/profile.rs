@@ -133,12 +133,26 @@ impl Siblings {
     }
 
     /// Returns the last known number of proposals of a record type at each sibling that has some.
-    pub(crate) fn proposal_counts(&self, record_type: &str) -> BTreeMap<NodeId, usize> {
+    /// If any node requires approval for the type, every unreachable sibling is included too.
+    pub fn proposal_counts(&self, record_type: &str) -> BTreeMap<NodeId, usize> {
+        let safeguards = with_prefix::<Safeguards>(&self.store.read(SECTION), "safeguards/");
+        let needs_approval = safeguards.values().any(|it| it.approval.contains(record_type));
         let count_at = |node| {
-            let mut counts: BTreeMap<String, usize> = self.field("proposals", node)?;
-            Some((node, counts.remove(record_type).filter(|count| *count > 0)?))
+            let counts: BTreeMap<String, usize> = self.field("proposals", node).unwrap_or_default();
+            let count = counts.get(record_type).copied().unwrap_or(0);
+            (count > 0 || (needs_approval && self.is_unreachable(node))).then_some((node, count))
         };
         self.active().into_iter().filter_map(count_at).collect()
+    }
+
+    /// Whether a sibling has stopped exchanging updates. An outdated sibling never exchanges any,
+    /// and does not count.
+    pub(crate) fn is_unreachable(&self, node: NodeId) -> bool {
+        let is_silent = self.state.borrow().links.get(&node).is_some_and(|link| {
+            link.complete_at
+                .map_or(link.failed.is_some(), |time| time.elapsed() > UNREACHABLE_AFTER)
+        });
+        is_silent && !self.is_outdated(node)
     }
 
     /// Returns the names of the accounts that a node has kept to itself since its upgrade.
@@ -153,13 +167,10 @@ impl Siblings {
         if links.is_empty() {
             return differences;
         }
-        for (&node, link) in &links {
-            let is_unreachable = link
-                .complete_at
-                .map_or(link.failed.is_some(), |time| time.elapsed() > UNREACHABLE_AFTER);
+        for &node in links.keys() {
             if self.is_outdated(node) {
                 differences.push(format!("node {node} runs release 0.5 or earlier, so it shares no accounts, revocations or safeguards"));
-            } else if is_unreachable {
+            } else if self.is_unreachable(node) {
                 differences.push(format!("node {node} exchanges no updates with this node, so either may lack the other's latest decisions"));
             }
             if let Some(names) = self.unequal_settings(node).filter(|it| !it.is_empty()) {

@@ -143,7 +143,8 @@ impl Webhooks {
             let mut state = self.0.delivery_state(&webhook.id);
             let sender = self.0.sender_of(&webhook);
             if sender.is_none() {
-                state.failures = state.failures.max(1);
+                // A 410 response was a failed attempt, but a pause is not.
+                state.failures = webhook.gone_ms.map_or(0, |_| state.failures.max(1));
                 state.problem = Some(match webhook.gone_ms {
                     Some(_) => GONE_PROBLEM.into(),
                     None => format!(

@@ -5,7 +5,7 @@ use std::path::PathBuf;
 use anyhow::Context;
 use clap::{Args, Subcommand};
 use precinto_client::{Request, types::User};
-use precinto_protocol::aeo::Date;
+use precinto_protocol::{aeo::Date, identity::Role};
 use precinto_server::keyfile;
 use precinto_wire::additions;
 use serde_json::Value;
@@ -150,6 +150,7 @@ pub async fn run(command: UserCommand, target: &Target, json: bool) -> anyhow::R
         _ => Change::Other,
     };
     unconfirmed::set_change(change);
+    let is_enabling = matches!(command, UserCommand::Enable { .. });
     let user: Received<User> = match command {
         UserCommand::List => {
             let response = client.users().keep_json().await?;
@@ -195,10 +196,18 @@ pub async fn run(command: UserCommand, target: &Target, json: bool) -> anyhow::R
                     output::notice(format_args!("Shared only {}", names[..index].join(", ")));
                 }
                 users.push(result?);
+                if name.parse::<Role>().is_ok() {
+                    output::notice(format_args!(
+                        "warning: the file tokens/{name} of each other node stops working. Replace it with this node's file"
+                    ));
+                }
             }
             return print_users(&users, json);
         }
         UserCommand::Export { name, output: file } => {
+            output::notice(format_args!(
+                "warning: `user export` is deprecated. Use `precinto user share`, unless the other node runs release 0.5"
+            ));
             let path = ["v1", "users", &name, "export"];
             let exported_account: Value = client.call(Request::Post(&()), &path, &()).await?;
             keyfile::write_new(&file, &exported_account.to_string())?;
@@ -253,11 +262,15 @@ pub async fn run(command: UserCommand, target: &Target, json: bool) -> anyhow::R
     // Warn that a change of an unshared account stays at this node. A token's revocation needs no
     // such warning, because it reaches the other nodes even for an unshared account.
     if change != Change::TokenRevoked && user.decode::<additions::User>()?.unshared {
-        unconfirmed::set_change(Change::Unshared);
+        // Disabling and enabling reach the account's copies, so an unconfirmed node matters.
+        if change != Change::AccountDisabled && !is_enabling {
+            unconfirmed::set_change(Change::Unshared);
+        }
         let consequence = match change {
             Change::AccountDisabled => {
-                "an account of that name still works at your member's other nodes"
+                "only copies made with `user export` are disabled with it: a separately created account of that name still works at another node"
             }
+            _ if is_enabling => "only copies made with `user export` are enabled with it",
             _ => "the change applies only at this node",
         };
         warn_of_unshared_account(&user.name, consequence);

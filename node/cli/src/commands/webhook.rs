@@ -93,7 +93,10 @@ pub async fn run(command: WebhookCommand, target: &Target, json: bool) -> anyhow
             for (webhook, extra_fields) in
                 response.value.webhooks.into_iter().zip(extra_fields.webhooks)
             {
-                let problem = webhook.problem.map(|it| format!("{it} ({}x)", webhook.failures));
+                let problem = webhook.problem.map(|problem| match webhook.failures {
+                    0 => problem,
+                    failures => format!("{problem} ({failures}x)"),
+                });
                 let cells = [
                     webhook.id,
                     webhook.url,

@@ -90,6 +90,7 @@ pub(crate) async fn an_approval_does_not_undo_a_change_at_another_node(network: 
         let supervisor = network.node(node).client("supervisor");
         supervisor.approve_records(TYPE, &named, Some(WAIT)).await.unwrap().results.remove(0)
     };
+    assert_eq!(result(&file(&second, "First.", Some(0)).await), "proposed");
     let id = approve_at(1, file(&first, "First.", Some(0)).await).await.id.unwrap();
     let arrived = async |version: u32| {
         let document = async || second.record_version(TYPE, &id, None, version).await.ok()?.record;
@@ -97,6 +98,8 @@ pub(crate) async fn an_approval_does_not_undo_a_change_at_another_node(network: 
     };
     let approve = async |proposed| approve_at(6, proposed).await;
     arrived(1).await;
+    let pending = chief.pending_records(TYPE, None).await.unwrap().pending;
+    assert!(pending.iter().all(|it| it.id != id), "the equal proposal is done: {pending:?}");
     let proposed = file(&second, "Proposed.", Some(1)).await;
     let withdrawal = chief.withdraw_record_version(TYPE, &id, 1, "mistake", Some(WAIT)).await;
     assert_eq!(withdrawal.unwrap_err().code(), Some("pending-exists"), "{proposed:?}");

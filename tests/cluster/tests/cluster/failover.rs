@@ -119,6 +119,7 @@ pub(crate) async fn decisions_reach_the_sibling(network: &mut Network) {
     }
     let pending = get(&first, &format!("records/{TYPE}/pending")).await;
     assert_eq!(pending["other_nodes"][0]["node"], 6, "{pending}");
+    assert_eq!(pending["other_nodes"][0]["unreachable"], false, "{pending}");
     assert!(
         get(&first, "problems").await.to_string().contains("other values for records.approval")
     );

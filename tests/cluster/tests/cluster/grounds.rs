@@ -78,8 +78,11 @@ pub(crate) async fn a_withholding_keeps_its_grounds_private(network: &Network) {
     let written = run(network, &words(&show));
     assert!(!String::from_utf8_lossy(&written.stderr).contains("warning"), "{written:?}");
     let verified = printed(network, &format!("verify {}", proof.display()));
-    for text in [verified, printed(network, "aeo withholdings")] {
-        assert!(text.contains("grounds not published"), "{text}");
+    let listed = printed(network, "aeo withholdings");
+    for (text, expected) in
+        [(verified, "grounds not published"), (listed, "grounds private or erased")]
+    {
+        assert!(text.contains(expected), "{text}");
         let secrets = [REFERENCE, "criminal-procedure", "examination", &result];
         assert!(!secrets.iter().any(|it| text.contains(it)), "{text}");
     }

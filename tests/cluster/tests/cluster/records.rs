@@ -170,6 +170,17 @@ async fn a_list_is_checked_whole_and_then_approved_by_a_second_person() {
     let refused = alone.results[0].error.as_ref().map(|it| it.code.as_str());
     assert_eq!(refused, Some("same-person"), "{alone:?}");
     chief.decline_record(TYPE, own).await.unwrap();
+
+    // The ids of the filing and of another withdrawal do not name a proposed erasure.
+    let erasure = chief.withdraw_record(TYPE, id, "rights", Some(WAIT)).await.unwrap();
+    for earlier in [(id, waiting.proposal.as_str()), own] {
+        let repeated = chief.approve_records(TYPE, &[earlier], Some(WAIT)).await.unwrap();
+        assert_eq!(repeated.results[0].error.as_ref().unwrap().code, "unknown-proposal");
+    }
+    let listed = chief.pending_records(TYPE, None).await.unwrap().pending.remove(0);
+    assert_eq!(erasure.proposal.as_ref(), Some(&listed.proposal));
+    assert!(listed.record.is_some());
+    chief.decline_record(TYPE, (id, listed.proposal.as_str())).await.unwrap();
     assert_eq!(officer.record(TYPE, id, None).await.unwrap().withdrawn, None);
 
     // An approved record keeps its document while it awaits the commit, even if it is declined or

@@ -48,7 +48,7 @@ pub(crate) struct WaitingAnswer {
     /// more results follow.
     #[serde(skip_serializing_if = "Option::is_none")]
     next: Option<String>,
-    /// The member's other nodes at which proposals of this type await approval.
+    /// The member's other nodes that hold proposals of this type, or may hold some.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     #[schema(required = false)]
     other_nodes: Vec<ProposalsAtNode>,
@@ -61,6 +61,8 @@ struct ProposalsAtNode {
     node: u64,
     /// The number of proposals that the node last reported. A node counts up to 1,000.
     count: usize,
+    /// Whether the node is unreachable, so that it may hold more proposals than `count`.
+    unreachable: bool,
 }
 
 /// A filing or withdrawal that one person of the member proposed.
@@ -69,7 +71,7 @@ struct ProposalsAtNode {
 struct WaitingProposal {
     /// Id of the record.
     id: String,
-    /// Id with which to approve the proposal: the commitment of the document in `record`.
+    /// Id with which to approve or decline the proposal.
     proposal: String,
     /// Reason for the proposed withdrawal; absent if the proposal is to store the document. The
     /// special value `replaced-versions` proposes to erase only the replaced versions and to keep
@@ -138,8 +140,14 @@ pub(crate) async fn pending(
     audit.record(json!({ "type": record_type.name(), "pending": true }), None, pending.len())?;
     let pending = pending.into_iter().map(WaitingProposal::from).collect();
     let counts = state.siblings.proposal_counts(record_type.name());
-    let other_nodes =
-        counts.into_iter().map(|(node, count)| ProposalsAtNode { node, count }).collect();
+    let other_nodes = counts
+        .into_iter()
+        .map(|(node, count)| ProposalsAtNode {
+            node,
+            count,
+            unreachable: state.siblings.is_unreachable(node),
+        })
+        .collect();
     Ok(Json(WaitingAnswer { pending, next: next.map(|it| it.to_string()), other_nodes }))
 }
 

@@ -28,9 +28,13 @@ use crate::{
         loading::OPERATOR_INDEX,
         received::{Receive, Received},
     },
+    unconfirmed::{self, Change},
 };
 
 const PATH: [&str; 3] = ["v1", "aeo", "withholdings"];
+
+/// The text for grounds that a node lacks, because they are a partner's or were erased.
+const MISSING_GROUNDS: &str = "grounds private or erased";
 
 /// The warning about disclosure that `aeo withhold --help` prints.
 pub(super) const DISCLOSURE_WARNING: &str = "Every member, auditor and recipient of the operator's proofs permanently learns the \
@@ -65,6 +69,7 @@ impl Decision {
     /// Withholds the benefits if `withholds` is set, and otherwise lifts the withholding.
     pub async fn run(self, client: &Client, withholds: bool, json: bool) -> anyhow::Result<()> {
         let Decision { number, issuer, reason, reference, result, effective } = self;
+        unconfirmed::set_change(Change::Grounds);
         let class = reason.to_string();
         let body = WithholdingForm { number, member: issuer, class, reference, result, effective };
         let path = [&PATH[..], if withholds { &[] } else { &["lift"] }].concat();
@@ -265,7 +270,7 @@ pub(super) fn print(rows: &[WithholdingRow], include_earlier: bool) {
         let authorizations = describe_authorizations(&row.authorizations);
         let name = row.authorizations.iter().find_map(|it| it.name.as_deref());
         for decision in row.earlier.iter().filter(|_| include_earlier).chain([&row.last]).cloned() {
-            let (mut class, reference) = shown_grounds(&decision);
+            let (mut class, reference) = shown_grounds(&decision, MISSING_GROUNDS);
             if let Some(source) = row
                 .source
                 .as_ref()
@@ -292,12 +297,12 @@ pub(super) fn print(rows: &[WithholdingRow], include_earlier: bool) {
 
 /// Returns the reason and the reference to print for a decision. For an extension, or if the
 /// grounds are unavailable, returns an explanation instead.
-fn shown_grounds(decision: &WithholdingAnswer) -> (String, String) {
+fn shown_grounds(decision: &WithholdingAnswer, if_missing: &str) -> (String, String) {
     match decision.grounds.as_deref() {
         _ if decision.extends.is_some() => {
             ("together with a linked operator".into(), String::new())
         }
-        Some("unavailable") => ("grounds not published".into(), String::new()),
+        Some("unavailable") => (if_missing.into(), String::new()),
         _ => (decision.class.clone(), decision.reference.clone()),
     }
 }
@@ -312,9 +317,14 @@ fn describe_authorizations(authorizations: &[WithheldAuthorization]) -> String {
 
 /// Describes a decision in words.
 pub(crate) fn describe(decision: &WithholdingAnswer) -> String {
+    describe_with(decision, MISSING_GROUNDS)
+}
+
+/// Describes a decision in words. `if_missing` stands in for unavailable grounds.
+pub(crate) fn describe_with(decision: &WithholdingAnswer, if_missing: &str) -> String {
     let verb =
         if decision.action == "lift" { "lifted its withholding" } else { "withheld the benefits" };
-    let (class, reference) = shown_grounds(decision);
+    let (class, reference) = shown_grounds(decision, if_missing);
     let reference = Some(reference).filter(|text| !text.is_empty());
     let result = decision.result.as_ref().map(|id| format!("control result {id}"));
     let grounds = Vec::from_iter([class].into_iter().chain(reference).chain(result));

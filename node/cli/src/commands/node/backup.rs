@@ -280,7 +280,7 @@ fn summary(description: &Description) -> String {
         return "The backup has format 1: configuration, accounts and modules, but no private records".into();
     }
     let mut text =
-        "Included: configuration, accounts, webhooks, modules, audit trail, and\n".to_owned();
+        "Included: configuration, accounts, webhooks, the member store (if any), modules, audit trail, and\n".to_owned();
     for channel in &description.channels {
         text += &format!(
             "  channel {}: private records ({} bytes; attached files: {}), {} the vault key\n",

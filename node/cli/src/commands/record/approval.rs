@@ -40,7 +40,7 @@ pub(super) async fn show_pending(
 ) -> anyhow::Result<()> {
     let (pending_records, other_nodes) = fetch_pending(client, record_type).await?;
     if let Some(proposal) = proposal {
-        let chosen = find_by_prefixes(&pending_records, &[proposal])?.remove(0);
+        let chosen = find_by_prefixes(&pending_records, &[proposal], &other_nodes)?.remove(0);
         if chosen.withdrawal.is_some() {
             output::notice(format_args!(
                 "The proposal does not file this document. Its action: {}",
@@ -64,8 +64,8 @@ pub(super) async fn show_pending(
 impl Decision {
     /// Approves the selected proposals.
     pub(super) async fn approve(self, client: &Client, json: bool) -> anyhow::Result<()> {
-        let (pending_records, _) = fetch_pending(client, self.record_type).await?;
-        let chosen = find_by_prefixes(&pending_records, &self.proposals)?;
+        let (pending_records, other_nodes) = fetch_pending(client, self.record_type).await?;
+        let chosen = find_by_prefixes(&pending_records, &self.proposals, &other_nodes)?;
         let mut results = Received::empty_list();
         for batch in chosen.chunks(MAX_BATCH_PROPOSALS) {
             let proposals: Vec<(&str, &str)> = batch.iter().map(|it| id_and_proposal(it)).collect();
@@ -108,8 +108,8 @@ impl Decision {
 
     /// Declines the selected proposals.
     pub(super) async fn decline(self, client: &Client, json: bool) -> anyhow::Result<()> {
-        let (pending_records, _) = fetch_pending(client, self.record_type).await?;
-        let chosen = find_by_prefixes(&pending_records, &self.proposals)?;
+        let (pending_records, other_nodes) = fetch_pending(client, self.record_type).await?;
+        let chosen = find_by_prefixes(&pending_records, &self.proposals, &other_nodes)?;
         for declined in &chosen {
             client.decline_record(self.record_type.name(), id_and_proposal(declined)).await?;
             if !json {
@@ -125,7 +125,7 @@ impl Decision {
 }
 
 /// Returns this node's pending proposals, and the number of proposals at the member's other nodes.
-/// Prints a warning for each other node that has proposals.
+/// Prints a warning for each other node that has proposals, or may have some.
 async fn fetch_pending(
     client: &Client,
     record_type: RecordType,
@@ -138,10 +138,15 @@ async fn fetch_pending(
         let other_nodes = page.decode::<additions::PendingRecords>()?.other_nodes;
         cursor = pending_records.append_page(page, "pending", |it| &mut it.pending).next;
         if cursor.is_none() {
-            for ProposalsAtNode { node, count } in &other_nodes {
+            for ProposalsAtNode { node, count, unreachable } in &other_nodes {
                 let proposals = output::count_with_noun(*count, "pending proposal");
+                let state = match (*unreachable, *count) {
+                    (false, _) => format!("has {proposals}"),
+                    (true, 0) => "is unreachable and may have pending proposals".to_owned(),
+                    (true, _) => format!("is unreachable and last reported {proposals}"),
+                };
                 output::notice(format_args!(
-                    "warning: node {node} has {proposals}, which only that node can list and decide"
+                    "warning: node {node} {state}, which only that node can list and decide"
                 ));
             }
             return Ok((pending_records, other_nodes));
@@ -165,6 +170,7 @@ fn id_and_proposal(record: &PendingRecord) -> (&str, &str) {
 fn find_by_prefixes<'w>(
     pending_records: &'w [PendingRecord],
     prefixes: &[String],
+    other_nodes: &[ProposalsAtNode],
 ) -> anyhow::Result<Vec<&'w PendingRecord>> {
     let find_unique = |prefix: &String| {
         let mut matching =
@@ -172,7 +178,10 @@ fn find_by_prefixes<'w>(
         match (matching.next(), matching.next()) {
             (Some(only), None) => Ok(only),
             (None, _) => {
-                let hint = "see `precinto record pending`: the proposal may have been replaced, approved or declined";
+                let mut hint = "see `precinto record pending`: the proposal may have been replaced, approved or declined".to_owned();
+                for ProposalsAtNode { node, .. } in other_nodes {
+                    hint += &format!("; if it was made at node {node}, run this command there");
+                }
                 Err(Failure::failed(
                     "unknown-proposal",
                     format!("no pending proposal begins with {prefix}"),
@@ -220,7 +229,7 @@ mod tests {
             record: None,
         });
         let find_record_id = |prefix: &str| {
-            let chosen = find_by_prefixes(&pending_records, &[prefix.into()]);
+            let chosen = find_by_prefixes(&pending_records, &[prefix.into()], &[]);
             chosen.map(|it| it[0].id.as_str()).map_err(|error| error.to_string())
         };
         assert_eq!(find_record_id("c"), Ok("id of c"));

@@ -505,7 +505,7 @@ fn print_authorizations(claim: &ShownAuthorizations, operator: &str) {
         output::table(&table);
     }
     for entry in &claim.withholdings {
-        let decision = withholding::describe(entry);
+        let decision = withholding::describe_with(entry, "grounds not published");
         let recorded = output::time(entry.recorded_ms);
         output::line(format_args!("At its own border, {decision}; recorded {recorded} UTC"));
     }

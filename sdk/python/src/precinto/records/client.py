@@ -334,6 +334,8 @@ class Records(Generic[R]):
             if "cursor" not in query:
                 for other in page.get("other_nodes", ()):
                     message = f"the list omits the proposals at node {other['node']}: {other['count']}"
+                    if other.get("unreachable"):
+                        message = f"node {other['node']} is unreachable, and may hold further proposals"
                     warnings.warn(message, stacklevel=2)
             yield from (read(Pending, it) for it in page["pending"])
             if page.get("next") is None:

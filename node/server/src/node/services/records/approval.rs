@@ -12,10 +12,11 @@ use precinto_exchange::{Proposal, VersionRef};
 use precinto_protocol::{
     agreements::RecordRef,
     cbor,
+    hash::{Hash, tagged},
     records::{RecordId, Version, Withdraw, WithdrawNewest, WithdrawalReason},
     statement::OnBehalf,
 };
-use precinto_records::{Facts, RecordType, Schema};
+use precinto_records::{Facts, RecordType, Schema, changes};
 use tokio::runtime::Handle;
 
 use super::{
@@ -82,8 +83,9 @@ impl Inner {
             }
             let withdrawn = VersionRef { record_type, id, commitment: current.commitment };
             let proposal = new_proposal(withdrawn, Some(reason), officer, follows);
+            let step = Step::Approval(proposal_id(&proposal));
             self.propose(&[proposal])?;
-            Step::Approval(current.commitment)
+            step
         } else {
             let withdrawal = Withdraw { id, reason, approved_by: None };
             Step::Call(self.withdrawal_call(record_type, withdrawal, follows)?)
@@ -146,9 +148,6 @@ impl Inner {
         id: &RecordId,
     ) -> Result<(), NodeError> {
         let stored_proposal = self.proposal(record_type, id)?;
-        let is_in_flight = |proposal: &Proposal| {
-            proposal.approved_ms.is_some_and(|at_ms| wall_clock_ms() < at_ms + IN_FLIGHT_MS)
-        };
         let Some(stored_proposal) = stored_proposal.filter(is_in_flight) else { return Ok(()) };
         if self.is_applied_or_obsolete(ledger, &stored_proposal)? {
             return Ok(());
@@ -175,7 +174,10 @@ impl Inner {
                 || officer.is_some_and(|caller| proposal.proposer.pseudonym != caller.pseudonym)
         };
         match self.proposal(record_type, id)?.filter(is_protected) {
-            Some(proposal) if !self.is_applied_or_obsolete(ledger, &proposal)? => {
+            Some(proposal)
+                if !self.is_applied_or_obsolete(ledger, &proposal)?
+                    && !self.is_duplicate(ledger, &proposal)? =>
+            {
                 let description =
                     if is_erasure(&proposal) { "an erasure" } else { "another person's change" };
                 let hint = "Ask a supervisor to approve or decline that change, then save again.";
@@ -230,6 +232,7 @@ impl Inner {
         after: Option<&RecordId>,
         limit: usize,
     ) -> Result<PendingPage, NodeError> {
+        let _guard = self.proposal_lock.lock();
         let ledger = self.ledger()?;
         let vault = &self.exchange.vault;
         let proposals = vault.proposals(record_type, after, limit);
@@ -238,6 +241,9 @@ impl Inner {
         let next = last.map(|it| it.record.id);
         let mut pending = Vec::new();
         for proposal in proposals {
+            if self.discard_if_duplicate(&ledger, &proposal)? {
+                continue;
+            }
             let Proposal { record, withdrawal, proposer, proposed_ms, erases_before, .. } =
                 proposal;
             let record_ref = self.own_record_ref(record_type, record.id);
@@ -255,7 +261,7 @@ impl Inner {
                 result.map_err(|error| internal(&error.into()))?;
                 continue;
             }
-            let proposed = ProposalRef { id: record.id, commitment: record.commitment };
+            let proposed = ProposalRef { id: record.id, commitment: proposal_id(&proposal) };
             pending.push(PendingChange {
                 proposal: proposed,
                 withdrawal,
@@ -291,6 +297,53 @@ impl Inner {
         Ok(ledger.version_with_commitment((record_type, &newest), &commitment)?.is_some())
     }
 
+    /// Whether the proposed document has become the record's newest version through another filing,
+    /// such as an equal proposal at a sibling.
+    fn is_duplicate(&self, ledger: &LedgerState, proposal: &Proposal) -> Result<bool, NodeError> {
+        if !proposal.is_filing() || is_in_flight(proposal) {
+            return Ok(false);
+        }
+        let VersionRef { record_type, id, commitment } = proposal.record;
+        let Some(newest) = ledger.version(&self.own_record_ref(record_type, id))? else {
+            return Ok(false);
+        };
+        if newest.withdrawn.is_some()
+            || proposal.base_version == Some(newest.number)
+            || ledger.version_with_commitment((record_type, &newest), &commitment)?.is_some()
+        {
+            return Ok(false);
+        }
+        let Some(filed) = self.stored_document(&newest.commitment)? else { return Ok(false) };
+        let Some(proposed) = self.stored_document(&commitment)? else { return Ok(false) };
+        // Each node fills in these fields itself. They count if the base version is unknown,
+        // because the proposal may then be a correction of just these fields.
+        let is_filled_in = |pointer: &str| {
+            record_type == RecordType::ControlResult
+                && proposal.base_version.is_some()
+                && matches!(pointer, "/entered" | "/author/pseudonym")
+        };
+        Ok(changes(&filed, &proposed).iter().all(|change| is_filled_in(&change.pointer)))
+    }
+
+    /// Removes a duplicate proposal and erases its document. Returns whether it was a duplicate.
+    /// The caller holds [`Inner::proposal_lock`].
+    fn discard_if_duplicate(
+        &self,
+        ledger: &LedgerState,
+        proposal: &Proposal,
+    ) -> Result<bool, NodeError> {
+        if !self.is_duplicate(ledger, proposal)? {
+            return Ok(false);
+        }
+        let VersionRef { record_type, id, commitment } = proposal.record;
+        let vault = &self.exchange.vault;
+        vault
+            .erase_all(&[commitment])
+            .and_then(|_| vault.remove_proposal(record_type, &id))
+            .map_err(|error| internal(&error.into()))?;
+        Ok(true)
+    }
+
     /// Approves a proposal. Returns its author, on whose behalf the call is sent, and the draft.
     pub(super) fn approve(
         &self,
@@ -310,9 +363,14 @@ impl Inner {
         }
         let approved_by = Some(approver.pseudonym);
         let record_ref = self.own_record_ref(record_type, record.id);
-        let current =
-            self.ledger()?.newest_with_transaction(&record_ref)?.map(|(version, _)| version);
+        let ledger = self.ledger()?;
+        let current = ledger.newest_with_transaction(&record_ref)?.map(|(version, _)| version);
         let number = current.as_ref().map(|current| current.number);
+        if let Some(version) = number
+            && self.discard_if_duplicate(&ledger, &proposal)?
+        {
+            return Ok((author, Draft { id: record.id, version, step: Step::Nothing }));
+        }
         self.check_unchanged(&proposal, current.as_ref())?;
         let call = if let Some(before) = proposal.erases_before {
             erasing::erase_replaced_call(record_ref, before, approved_by)
@@ -362,13 +420,31 @@ impl Inner {
         &ProposalRef { id, commitment }: &ProposalRef,
     ) -> Result<Proposal, NodeError> {
         let stored_proposal = self.proposal(record_type, &id)?;
-        stored_proposal.filter(|it| it.record.commitment == commitment).ok_or_else(|| {
+        stored_proposal.filter(|it| proposal_id(it) == commitment).ok_or_else(|| {
             let message = format!(
                 "no such proposal is pending for record {id}: it was replaced or already decided"
             );
-            NodeError::new("unknown-proposal", message)
+            let counts = self.exchange.siblings.proposal_counts(record_type.name());
+            let nodes = Vec::from_iter(counts.keys().map(ToString::to_string)).join(" or ");
+            let hint = (!nodes.is_empty())
+                .then(|| format!("If the proposal was made at node {nodes}, decide it there."));
+            NodeError { hint, ..NodeError::new("unknown-proposal", message) }
         })
     }
+}
+
+/// Returns the id by which a client decides a proposal. A withdrawal's id depends on its reason, so
+/// that a repeated approval of the filing, or of another withdrawal, cannot approve it.
+fn proposal_id(proposal: &Proposal) -> Hash {
+    let commitment = proposal.record.commitment;
+    proposal.withdrawal.map_or(commitment, |reason| {
+        tagged("precinto/withdrawal-proposal", &[commitment.as_bytes(), reason.name().as_bytes()])
+    })
+}
+
+/// Whether a proposal was approved so recently that its transaction may still be pending.
+fn is_in_flight(proposal: &Proposal) -> bool {
+    proposal.approved_ms.is_some_and(|at_ms| wall_clock_ms() < at_ms + IN_FLIGHT_MS)
 }
 
 pub(super) fn unknown_record(id: RecordId) -> NodeError {
