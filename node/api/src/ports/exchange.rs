@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use precinto_protocol::{
-    agreements::{Reading, Reads, ToldList},
+    agreements::{Reading, Reads, ToldList as ProvenAccessReport},
     identity::{MemberId, NodeId},
     transaction::TransactionId,
 };
@@ -175,7 +175,7 @@ pub struct AccessReport {
     /// The part of the report that the node notarized.
     pub reading: Reading,
     /// The encoded list of reads of this member's records, with its proof, as delivered.
-    pub list: ToldList,
+    pub list: ProvenAccessReport,
     /// The decoded entries of `list`.
     pub reads: Vec<Reads>,
 }

@@ -1,7 +1,7 @@
 //! Consistency check of a whole vault, for `precinto fsck`.
 
 use precinto_protocol::{
-    agreements::{RecordRef, ToldList},
+    agreements::{RecordRef, ToldList as ProvenAccessReport},
     hash::Hash,
 };
 use rocksdb::IteratorMode;
@@ -105,7 +105,7 @@ impl Vault {
             // A key of 8 bytes is the end time of a period, and its value is the root hash of that
             // period. A longer key holds the access report for one owner.
             REPORTS if key.len() == 8 => decode::<Hash>(table, value).map(drop),
-            REPORTS => decode::<ToldList>(table, value).map(drop),
+            REPORTS => decode::<ProvenAccessReport>(table, value).map(drop),
             REPORT_PROGRESS => decode::<ReportProgress>(table, value).map(drop),
             RECEIVED_REPORTS => decode::<ReceivedReport>(table, value).map(drop),
             READERS => decode::<ReportedReads>(table, value).map(drop),

@@ -3,7 +3,7 @@
 
 use minicbor::{Decode, Encode};
 use precinto_protocol::{
-    agreements::{Reading, Reads, ToldList},
+    agreements::{Reading, Reads, ToldList as ProvenAccessReport},
     cbor,
     commitment::RecordType,
     identity::{MemberId, NodeId},
@@ -91,7 +91,7 @@ pub struct ReceivedReport {
     pub transaction: TransactionId,
     /// The reads of this member's records.
     #[n(3)]
-    pub list: ToldList,
+    pub list: ProvenAccessReport,
 }
 
 /// Reads of one of this member's records at another member's node.

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use minicbor::{Decode, Encode};
 use precinto_protocol::{
-    agreements::{ReadingList, Reads, ToldList, reading},
+    agreements::{ReadingList, Reads, ToldList as ProvenAccessReport, reading},
     cbor,
     hash::Hash,
     identity::MemberId,
@@ -113,7 +113,7 @@ impl Vault {
         &self,
         until_ms: u64,
         owner: &MemberId,
-    ) -> Result<Option<ToldList>, VaultError> {
+    ) -> Result<Option<ProvenAccessReport>, VaultError> {
         self.read(REPORTS, report_key(until_ms, owner))
     }
 

@@ -112,7 +112,7 @@ pub enum RootCommand {
     /// Submit a signed statement, a seal or a root call through the target node; needs the role
     /// admin
     Submit {
-        /// The statement or root call. Calls for additional channels (FILE.NAME, in the same
+        /// The statement or root call. Calls for additional channels (FILE.CHANNEL, in the same
         /// directory) are submitted too
         file: PathBuf,
     },
@@ -157,7 +157,7 @@ pub struct CallArgs {
     root_key: PathBuf,
     #[command(flatten)]
     next: NextKey,
-    /// Root call file to create; the call for an additional channel is written to FILE.NAME
+    /// Root call file to create; the call for an additional channel is written to FILE.CHANNEL
     #[arg(long = "output", short = 'o', alias = "to", value_name = "FILE")]
     to: PathBuf,
 }

@@ -62,7 +62,7 @@ fn ask_remarks(remarks: &[String], mut replies: impl BufRead) -> io::Result<bool
     for remark in remarks {
         output::notice(format_args!(
             "The remark {remark:?} may state a status.\n\
-             If it marks an operator as suspended, that operator would become valid. Is the remark harmless? [y/N]"
+             If it marks an operator as suspended, the import would miss that, and that operator would become valid. Is the remark harmless? [y/N]"
         ));
         if !read_confirmation(&mut replies)? {
             return Ok(false);
@@ -75,7 +75,7 @@ fn ask_columns(columns: &[UnknownColumn], mut replies: impl BufRead) -> anyhow::
     for UnknownColumn { heading, samples } in columns {
         output::notice(format_args!(
             "The column {heading:?} is not read. Its first values are {samples:?}.\n\
-             If it marks an operator as suspended, that operator would become valid. Ignore the column? [y/N]"
+             If it marks an operator as suspended, the import would miss that, and that operator would become valid. Ignore the column? [y/N]"
         ));
         if !read_confirmation(&mut replies)? {
             let message = format!("nothing was imported: the column {heading:?} needs a decision");

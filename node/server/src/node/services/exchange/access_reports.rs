@@ -13,7 +13,7 @@ use precinto_api::{AccessReport, NodeError};
 use precinto_exchange::{ReceivedReport, ReportProgress};
 use precinto_network::RequestLane;
 use precinto_protocol::{
-    agreements::{self, Reading, ToldList},
+    agreements::{self, Reading, ToldList as ProvenAccessReport},
     cbor,
     identity::{MemberId, NodeId},
     transaction::TransactionId,
@@ -118,7 +118,7 @@ impl Exchange {
         &self,
         from: NodeId,
         until_ms: u64,
-    ) -> Result<Option<ToldList>, NodeError> {
+    ) -> Result<Option<ProvenAccessReport>, NodeError> {
         let Some(member) = self.member_of(from) else { return Ok(None) };
         self.vault.report_for(until_ms, &member).map_err(vault_error)
     }
@@ -183,7 +183,7 @@ impl Exchange {
     fn verify_and_store_report(
         &self,
         pending: PendingReport,
-        delivered: Option<ToldList>,
+        delivered: Option<ProvenAccessReport>,
     ) -> Result<(), NodeError> {
         let PendingReport { member, reading, transaction, mut progress } = pending;
         let is_period_end =

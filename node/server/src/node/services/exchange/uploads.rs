@@ -31,7 +31,7 @@ impl Exchange {
     ) -> Result<Vec<Upload>, NodeError> {
         let ledger = LedgerState::newest(&self.ledger)?;
         let mut uploads = Vec::new();
-        // The vault stores the time of the first such call, and returns that time from then on. For
+        // `enable_upload_expiry` stores the time of its first call, and always returns it. For
         // a file that was uploaded earlier, retention starts at that time.
         let expiry_enabled_ms =
             self.vault.enable_upload_expiry(wall_clock_ms()).map_err(vault_error)?;

@@ -121,7 +121,7 @@ fn an_endorsement_that_became_surplus_is_left_out() {
 }
 
 #[test]
-fn no_reply_falls_back_to_another_node_and_a_refusal_to_another_member() {
+fn an_unanswered_request_goes_to_another_node_and_a_refused_one_to_another_member() {
     let mut silent = collection("2 of members", &["br", "br"]);
     silent.unanswered_by(1);
     assert_eq!(silent.next_step(), Step::Request(vec![2]));
@@ -175,7 +175,7 @@ fn a_policy_that_no_node_can_meet_fails_immediately() {
 }
 
 #[test]
-fn a_reply_from_an_unrequested_node_is_ignored() {
+fn a_reply_from_a_node_that_is_not_a_candidate_is_ignored() {
     let mut needs_two = collection("2 of members", &["br"]);
     needs_two.unanswered_by(8);
     assert_eq!(needs_two.next_step(), Step::Request(vec![1]));
