@@ -41,7 +41,19 @@ export function State({ copy: { state = "current", withdrawn } }: { copy: Copy }
 }
 
 /** The status badges of a partner's copy of one of this member's records. */
-export function HolderState({ holder: { destroyed_ms, verified, replaced } }: HolderProps): ReactElement {
+export function HolderState({ holder }: HolderProps): ReactElement {
+  const t = useText("records");
+  const format = useFormat();
+  const nodes = holder.possible_copies?.map(String) ?? [];
+  return (
+    <>
+      <HolderStatus holder={holder} />
+      {nodes.length > 0 && <small className={css.line}>{t("possibleCopies", { nodes: format.list(nodes) })}</small>}
+    </>
+  );
+}
+
+function HolderStatus({ holder: { destroyed_ms, verified, replaced } }: HolderProps): ReactElement {
   const t = useText("records");
   const format = useFormat();
   if (destroyed_ms) return <Status tone="neutral">{t("erasedOn", { day: format.day(destroyed_ms) })}</Status>;

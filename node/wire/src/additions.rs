@@ -184,6 +184,8 @@ pub struct WatchList {
 pub struct RecordPage {
     /// Whether the firm has an unpublished identifier that the node does not know.
     pub unknown_identifiers: bool,
+    /// The owners of records that this node lacks and that another node of the member may hold.
+    pub incomplete: Vec<String>,
 }
 
 /// One version of a record.

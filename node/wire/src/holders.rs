@@ -33,6 +33,11 @@ pub struct HolderAnswer {
     /// Reads of the record at the receiving node, newest first. They come from the access reports
     /// that the node notarized and delivered.
     pub readers: Vec<ReadByAnswer>,
+    /// The member's other nodes that may have copied the record from this holder, and that have
+    /// reported neither a copy nor an erasure. Retired nodes are included.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[schema(required = false)]
+    pub possible_copies: Vec<u64>,
 }
 
 /// The owner's order to erase a record's replaced versions, at one holder. Times are Unix time in

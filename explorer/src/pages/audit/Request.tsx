@@ -9,6 +9,7 @@ import { Link } from "wouter";
 import { ApiError, queries } from "../../api/client";
 import { useSession } from "../../api/session";
 import { EraseCopy, EraseReplaced } from "../../records/Erase";
+import { Incomplete } from "../../records/Incomplete";
 import { textAt } from "../../records/json";
 import { recordPath } from "../../records/paths";
 import { documentOf } from "../../records/record";
@@ -212,8 +213,8 @@ function Result(props: ResultProps & { onErased: () => void; children: ReactNode
   const format = useFormat();
   const { hasAnyRole } = useSession();
   const [rowLimit, setRowLimit] = useState(ROWS_PER_PAGE);
-  const { mentions, damaged, recovering } = result;
-  const isComplete = damaged === 0 && !recovering;
+  const { mentions, damaged, recovering, incomplete, nodesWithDrafts } = result;
+  const isComplete = damaged === 0 && !recovering && incomplete.length === 0 && nodesWithDrafts.length === 0;
   const counts = { count: mentions.length, records: new Set(mentions.map(recordKeyOf)).size };
   const searchTerms = [person.text, person.identifier].flatMap((it) => it ?? []);
   return (
@@ -238,6 +239,10 @@ function Result(props: ResultProps & { onErased: () => void; children: ReactNode
       )}
       {damaged > 0 && <Note tone="ended">{t("damaged", { count: damaged })}</Note>}
       {recovering && <Note tone="suspended">{t("recovering")}</Note>}
+      <Incomplete owners={incomplete} />
+      {nodesWithDrafts.length > 0 && (
+        <Note tone="suspended">{t("draftsElsewhere", { nodes: format.list(nodesWithDrafts.map(String)) })}</Note>
+      )}
       {mentions.length > 0 && (
         <div className={css.mentions}>
           <Table

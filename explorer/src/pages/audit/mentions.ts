@@ -23,6 +23,10 @@ export interface SearchResult extends CachedResult {
   columns: string[];
   /** The number of documents that the node could not examine. */
   damaged: number;
+  /** The owners of records that the node lacks and that another node of the member may hold. */
+  incomplete: string[];
+  /** The member's other nodes that may hold drafts. */
+  nodesWithDrafts: number[];
   /** Whether the node was still fetching its own records from other nodes. */
   recovering: boolean;
 }
@@ -50,6 +54,8 @@ export async function findMentions(
     ledger: [],
     columns: [],
     damaged: 0,
+    incomplete: [],
+    nodesWithDrafts: [],
     recovering: await isRecovering(),
   };
   async function load(cursor: string | undefined): Promise<{ rows: Mention[]; next?: string | null }> {
@@ -59,6 +65,8 @@ export async function findMentions(
     result.ledger.push(...(page.ledger ?? []));
     result.columns = page.columns ?? [];
     result.damaged += page.damaged;
+    result.incomplete = [...new Set([...result.incomplete, ...(page.incomplete ?? [])])];
+    result.nodesWithDrafts = [...new Set([...result.nodesWithDrafts, ...(page.nodes_with_drafts ?? [])])];
     result.added = page.added ?? [];
     result.cutOffSince ??= cutOffSince;
     return { rows: page.mentions, next: page.next };

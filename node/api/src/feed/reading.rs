@@ -226,9 +226,11 @@ impl StateFeed {
                     continue;
                 }
                 if !awaited.is_empty() {
-                    return Err(
-                        ApiError::new(codes::NOT_CAUGHT_UP, describe_wait(&awaited)).retryable()
-                    );
+                    let hint = "Keep the cursor and try again. If the error persists, start the \
+                                member's other nodes, or retire those that are lost.";
+                    return Err(ApiError::new(codes::NOT_CAUGHT_UP, describe_wait(&awaited))
+                        .with_hint(hint)
+                        .retryable());
                 }
             }
             if !page.has_more && !std::mem::replace(&mut page.cursor.is_synced, true) {

@@ -154,6 +154,9 @@ pub struct Holder {
     pub replaced_erasure: Option<ReplacedErasure>,
     /// The reads in the node's notarized and delivered access reports, newest first.
     pub readers: Vec<ReportedReads>,
+    /// The member's other nodes that may have copied the record from this holder, and that have
+    /// reported neither a copy nor an erasure. Retired nodes are included.
+    pub possible_copies: Vec<NodeId>,
 }
 
 /// Reads of a record at another member's node.

@@ -10,7 +10,7 @@ use std::{
 
 use precinto_protocol::{
     agreements::Agreement,
-    commitment::Disclosure,
+    commitment::{Disclosure, RecordType},
     records::{Month, RecordId},
 };
 use precinto_protocol::{
@@ -66,6 +66,11 @@ pub trait SearchPort: Send + Sync + 'static {
 
     /// Returns the owners of the awaited records; `None` while the node cannot determine them yet.
     fn awaited_owners(&self, query: AwaitedQuery) -> PortFuture<'_, Option<BTreeSet<MemberId>>>;
+
+    /// Returns the owners of the records that this node lacks and that another node of the member
+    /// may hold. `owner` limits the result to one member. Call this before reading the records,
+    /// because a missing one may arrive during the read.
+    fn incomplete_owners(&self, types: &[RecordType], owner: Option<&str>) -> Vec<MemberId>;
 
     /// Finds up to `limit` operators whose name matches `text`, and up to `limit` whose name is
     /// similar.

@@ -101,6 +101,7 @@ impl From<Holder> for HolderAnswer {
             destroyed_ms,
             replaced_erasure,
             readers,
+            possible_copies,
         } = holder;
         let to_answer = |read_by: ReportedReads| {
             let ReportedReads { reads, until_ms, transaction } = read_by;
@@ -119,6 +120,7 @@ impl From<Holder> for HolderAnswer {
             verified,
             destroyed_ms,
             replaced: replaced_erasure,
+            possible_copies,
             readers,
         }
     }

@@ -395,6 +395,7 @@ impl RecordsPort for FakeRecords {
 
     fn holders(&self, _: RecordType, _: RecordId) -> PortFuture<'_, Vec<Holder>> {
         let holder = Holder {
+            possible_copies: Vec::new(),
             member: "br-rfb".into(),
             node: 2,
             agreement: "pool".into(),
@@ -528,6 +529,10 @@ impl SearchPort for FakeRecords {
 
     fn partners_without_alerts(&self) -> PortFuture<'_, Vec<String>> {
         Box::pin(async { Ok(Vec::new()) })
+    }
+
+    fn incomplete_owners(&self, _: &[RecordType], _: Option<&str>) -> Vec<String> {
+        Vec::new()
     }
 
     fn awaited_owners(

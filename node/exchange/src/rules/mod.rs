@@ -36,6 +36,8 @@ pub struct ExchangeRules<'a, L, S> {
     pub store: &'a S,
     /// The node's time, as Unix time in milliseconds.
     pub now_ms: u64,
+    /// Whether the member has never had another node, so that this node made all its deliveries.
+    pub is_sole_node: bool,
 }
 
 impl<'a, L: Ledger, S: Store> ExchangeRules<'a, L, S> {

@@ -145,6 +145,10 @@ impl<'a, L: Ledger, S: Store> ExchangeRules<'a, L, S> {
         let mut log_entries = Vec::new();
         for DeliveryAck { record, error_code } in acks {
             let entry = match self.grant_for(member, &record)? {
+                Ok(grant) if self.is_sole_node => self
+                    .entry_for_copy_from_sibling(record, (member, node))?
+                    .or_else(|| Some(self.delivery_entry(record, (member, node), grant))),
+                // Another node of the owner may have delivered just now, after an erasure.
                 Ok(grant) => Some(self.delivery_entry(record, (member, node), grant)),
                 Err(_) => self.entry_for_copy_from_sibling(record, (member, node))?,
             };
@@ -171,7 +175,8 @@ impl<'a, L: Ledger, S: Store> ExchangeRules<'a, L, S> {
             return Ok(None);
         }
         // Prefer a delivery of exactly this version, and otherwise use one of another version.
-        let original = deliveries.into_iter().max_by_key(|it| it.record == record);
+        let original =
+            deliveries.into_iter().max_by_key(|it| (it.record == record, it.delivered_ms));
         Ok(original.map(|it| DeliveryEntry { record, node, ..it }))
     }
 

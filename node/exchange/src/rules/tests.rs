@@ -136,7 +136,7 @@ fn rules<'a>(
     ledger: &'a TestLedger,
     store: &'a MemoryStore,
 ) -> ExchangeRules<'a, TestLedger, MemoryStore> {
-    ExchangeRules { member, ledger, store, now_ms: 5 }
+    ExchangeRules { member, ledger, store, now_ms: 5, is_sole_node: false }
 }
 
 /// Builds a request from `br`, with its pending acknowledgements.

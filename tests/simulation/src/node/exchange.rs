@@ -101,7 +101,9 @@ impl Process {
         let now_ms = self.now(env).wall_ms;
         let view = ExchangeView::new(self.view(), now_ms)?;
         let store = &self.host.store;
-        decide(&ExchangeRules { member: &member, ledger: &view, store, now_ms }).map(Some)
+        let is_sole_node = self.nodes.iter().filter(|it| it.member == member).count() == 1;
+        decide(&ExchangeRules { member: &member, ledger: &view, store, now_ms, is_sole_node })
+            .map(Some)
     }
 
     /// The member of an active node.

@@ -5,7 +5,7 @@ use std::{collections::BTreeSet, sync::Arc};
 
 use axum::{Json, extract::State};
 use precinto_protocol::{aeo::Scheme, agreements::reading::Content, hash::Hash, identity::Role};
-use precinto_records::{Terms, firm::canonical};
+use precinto_records::{NOTARIZED_TYPES, Terms, firm::canonical};
 use precinto_register::{Firm, Mention};
 use precinto_wire::mentions::{MentionAnswer, MentionParams, MentionsAnswer};
 use serde_json::{json, value::RawValue};
@@ -107,6 +107,11 @@ pub(crate) async fn find(
             .iter()
             .any(|(scheme, value)| firm.has_identifier(*scheme, value, &lookup_tag))
     };
+    let incomplete = state.search.incomplete_owners(&NOTARIZED_TYPES, None);
+    let nodes_with_drafts: BTreeSet<_> = NOTARIZED_TYPES
+        .iter()
+        .flat_map(|it| state.siblings.proposal_counts(it.name()).into_keys())
+        .collect();
     let matching_firms = firms::find_mentioned_firms(&state, &caller, &operators, &query).await?;
     let (excluded_firms, firms): (Vec<_>, Vec<_>) =
         matching_firms.into_iter().partition(is_excluded);
@@ -165,6 +170,8 @@ pub(crate) async fn find(
             .map(|it| additional_identifiers(it, &operators))
             .filter(|it| !it.is_empty())
             .collect(),
+        incomplete,
+        nodes_with_drafts: nodes_with_drafts.into_iter().collect(),
         damaged: page.damaged_count,
         next: page.next.map(|it| it.to_hex()),
     }))

@@ -73,6 +73,11 @@ pub(crate) struct FoundAnswer {
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     #[schema(required = false)]
     unknown_identifiers: bool,
+    /// The owners of records that this node lacks and that another node of the member may hold.
+    /// The result omits those records. Absent if there are none.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    #[schema(required = false)]
+    incomplete: Vec<String>,
     /// With `total=true`: the number of matching records on all pages.
     total: Option<RecordTotal>,
 }
@@ -129,6 +134,7 @@ pub(crate) async fn find(
         params.reference = normalized.or(params.reference);
     }
     check_member(&*node, "member", params.member.as_deref()).await?;
+    let incomplete = state.search.incomplete_owners(&[record_type], params.member.as_deref());
     let mut terms = params.coded_terms()?;
     let mut audit_params =
         json!({ "type": record_type.name(), "terms": terms.clone().into_sorted() });
@@ -247,7 +253,15 @@ pub(crate) async fn find(
     let records = page.records.into_iter().map(answer).collect::<Result<_, _>>()?;
     let excluded = params.purpose.map(|_| page.excluded_count);
     let resume = page.resume.map(|it| format!("{}.{}", it.time_ms, it.arrival.unwrap_or(0)));
-    Ok(Json(FoundAnswer { records, next: page.next, excluded, resume, total, unknown_identifiers }))
+    Ok(Json(FoundAnswer {
+        records,
+        next: page.next,
+        excluded,
+        resume,
+        total,
+        unknown_identifiers,
+        incomplete,
+    }))
 }
 
 /// Whether a model's card describes an external model, which the member runs outside the node.

@@ -116,6 +116,9 @@ fn delivery_items((holder, is_certain): &(Holder, bool)) -> Vec<(String, String)
         false => ("possibly delivered earlier to", format!("{member}, node {node}")),
     };
     let mut items = vec![(item.into(), value + &erased.unwrap_or_default())];
+    for sibling in &holder.possible_copies {
+        items.push(("possibly copied to".into(), format!("{member}, node {sibling}")));
+    }
     for reader in readers {
         let reads = &reader.reads;
         let until = format_time(reader.until_ms);

@@ -41,6 +41,11 @@ pub(crate) struct SummaryParams {
 pub(crate) struct SummaryAnswer {
     #[serde(flatten)]
     content: ControlSummary,
+    /// The owners of records that this node lacks and that another node of the member may hold.
+    /// The result omits those records. Absent if there are none.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    #[schema(required = false)]
+    incomplete: Vec<String>,
     /// The progress of the indexes that the node is loading, while `indexing` is true.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     #[schema(required = false)]
@@ -68,6 +73,8 @@ pub(crate) async fn summary(
     let last_month =
         params.until.as_deref().map_or(Ok(Month(u32::MAX)), |it| parse_parameter("until", it))?;
     check_range(("from", first_month.0.into()), ("until", last_month.0.into()))?;
+    let incomplete =
+        state.search.incomplete_owners(&[RecordType::ControlResult], params.member.as_deref());
     let scope = SummaryScope { member: params.member.clone(), months: first_month..=last_month };
     let audit_params = json!({ "member": params.member });
     let (mut hit_rates, are_hit_rates_complete) = match params.hit_rates {
@@ -83,5 +90,9 @@ pub(crate) async fn summary(
         ..summary
     };
     audit.record(audit_params, None, None)?;
-    Ok(Json(SummaryAnswer { loading: progress(&state, summary.indexing), content: summary }))
+    Ok(Json(SummaryAnswer {
+        loading: progress(&state, summary.indexing),
+        content: summary,
+        incomplete,
+    }))
 }

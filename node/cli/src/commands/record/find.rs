@@ -1,6 +1,9 @@
 //! `record find`, and the display of a record. `record delays` shares the options in `Filter`.
 
-use std::{collections::BTreeMap, path::PathBuf};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    path::PathBuf,
+};
 
 use clap::Args;
 use futures::{StreamExt, TryStreamExt, stream};
@@ -236,6 +239,7 @@ impl Find {
             }))
         };
         let mut has_warned = false;
+        let mut incomplete_owners = BTreeSet::new();
         let mut pending_request = Some(request_page(None, limit));
         while let Some(response) = pending_request.take() {
             let page = response.await??;
@@ -246,6 +250,7 @@ impl Find {
                      that name only that identifier, search for it too. [unknown-identifiers]"
                 ));
             }
+            incomplete_owners.extend(extra_fields.incomplete);
             excluded_count += page.excluded;
             resume_point = resume_point.or(page.resume.clone());
             count += page.records.len();
@@ -266,6 +271,7 @@ impl Find {
                 output::line(format_args!("{}", rows.join("\n")));
             }
         }
+        warn_if_incomplete(&incomplete_owners);
         if let Some(export_table) = export_table {
             count = export_table.finish(json)?;
         }
@@ -280,9 +286,12 @@ impl Find {
                 output::notice(format_args!("For later changes: --changed-since {point}"));
             }
         } else if json {
-            output::json(
-                &serde_json::json!({ "records": records, "complete": has_reached_last_page }),
-            );
+            let mut result =
+                serde_json::json!({ "records": records, "complete": has_reached_last_page });
+            if !incomplete_owners.is_empty() {
+                result["incomplete"] = serde_json::json!(incomplete_owners);
+            }
+            output::json(&result);
         } else {
             let extra_fields: Vec<additions::Record> = records.decode()?;
             output::table(&table(
@@ -297,6 +306,17 @@ impl Find {
             cut_off::print_warning();
         }
         Ok(())
+    }
+}
+
+/// Warns that a result may lack records of these owners, if there are any.
+pub(super) fn warn_if_incomplete(owners: &BTreeSet<String>) {
+    if !owners.is_empty() {
+        let names = Vec::from_iter(owners.iter().map(String::as_str)).join(", ");
+        output::notice(format_args!(
+            "warning: The result may lack records of {names} that another node of your member \
+             holds. Try again later, or use that node. [records-missing]"
+        ));
     }
 }
 

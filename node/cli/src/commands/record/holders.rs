@@ -1,5 +1,7 @@
 //! Prints the nodes that hold a record, and their access reports.
 
+use std::collections::BTreeSet;
+
 use precinto_wire::holders::{HolderAnswer, ReadsAnswer, ReplacedErasure, ToldAnswer};
 
 use crate::output::{self, Table};
@@ -56,6 +58,15 @@ pub(super) fn print(holders: &[HolderAnswer]) {
         }
     }
     output::table(&holder_table);
+    let possible_holders: BTreeSet<_> = holders
+        .iter()
+        .flat_map(|holder| holder.possible_copies.iter().map(move |node| (&holder.member, node)))
+        .collect();
+    for (member, node) in possible_holders {
+        output::line(format_args!(
+            "Node {node} of {member} may have a copy that it has not reported."
+        ));
+    }
     if !reader_table.is_empty() {
         output::line(format_args!(""));
         output::table(&reader_table);

@@ -16,6 +16,7 @@ use precinto_wire::mentions::{
 };
 use serde_json::{Value, json};
 
+use super::find::warn_if_incomplete;
 use crate::{
     commands::exchange::RECOVERING,
     exit::Failure,
@@ -85,6 +86,8 @@ impl Mentions {
         let mut columns = Vec::<String>::new();
         let mut ledger_mentions = Vec::<Received<LedgerMention>>::new();
         let mut damaged_count = 0;
+        let mut incomplete_owners = BTreeSet::new();
+        let mut nodes_with_drafts = BTreeSet::new();
         let mut cursor = None;
         let mut progress = Progress::new("Searching", None, !json);
         loop {
@@ -117,12 +120,21 @@ impl Mentions {
                 Failure::failed("too-many-items", message, "add further words of the name")
             );
             damaged_count += page.damaged;
+            incomplete_owners.extend(page.incomplete);
+            nodes_with_drafts.extend(page.nodes_with_drafts);
             cursor = page.next;
             if cursor.is_none() {
                 break;
             }
         }
         drop(progress);
+        warn_if_incomplete(&incomplete_owners);
+        for node in &nodes_with_drafts {
+            output::notice(format_args!(
+                "warning: Node {node} may hold drafts that this search cannot find. Repeat the \
+                 search there. [drafts-elsewhere]"
+            ));
+        }
         mentions.sort_by_cached_key(|mention| {
             (
                 mention.record_type.clone(),
@@ -154,10 +166,17 @@ impl Mentions {
                     mention.version,
                 )
             });
-            output::json(&json!({
+            let mut result = json!({
                 "mentions": json_mentions, "ledger": ledger_mentions, "added": added_identifiers,
                 "mappings": mappings, "damaged": damaged_count,
-            }));
+            });
+            if !incomplete_owners.is_empty() {
+                result["incomplete"] = json!(incomplete_owners);
+            }
+            if !nodes_with_drafts.is_empty() {
+                result["nodes_with_drafts"] = json!(nodes_with_drafts);
+            }
+            output::json(&result);
         } else {
             print(&mentions, &rows);
             print_ledger(ledger_mentions.into_iter().map(|it| it.value).collect());

@@ -71,6 +71,25 @@ fn a_copy_of_an_ended_agreement_keeps_its_terms_and_becomes_known_to_the_owner()
 }
 
 #[test]
+fn an_ack_keeps_the_original_delivery_unless_another_node_may_have_delivered() {
+    for (is_sole_node, expected) in [(true, ("a0", 5)), (false, ("a1", 99))] {
+        let mut fixture = Fixture::new();
+        fixture.receive(fixture.supply());
+        fixture.ledger.agreements[0].parties[0].left_ms = Some(9);
+        fixture.ledger.add_agreement(&[]);
+        let owner = "uy".into();
+        let later = ExchangeRules {
+            now_ms: 99,
+            is_sole_node,
+            ..rules(&owner, &fixture.ledger, &fixture.owner)
+        };
+        later.deliver((&"br".into(), 3), request(Vec::new(), &fixture.late), true).unwrap();
+        let entry = fixture.owner.holders(TYPE, &fixture.record.id).remove(1);
+        assert_eq!((entry.agreement.as_str(), entry.delivered_ms), expected);
+    }
+}
+
+#[test]
 fn an_erased_copy_is_neither_supplied_nor_accepted() {
     let mut fixture = Fixture::new();
     let in_transit = fixture.supply();

@@ -67,6 +67,8 @@ pub(in crate::node) struct GapFiller {
     finder: Live<GapFinder>,
     /// The siblings to which the recorded denials refer.
     asked_siblings: Mutex<Vec<NodeId>>,
+    /// The siblings at the time of the finder's last complete pass.
+    reviewed_siblings: Mutex<Vec<NodeId>>,
     sweep_needed: Notify,
 }
 
@@ -77,6 +79,7 @@ impl GapFiller {
             finder: Live::new(exchange.clone()),
             exchange,
             asked_siblings: Mutex::default(),
+            reviewed_siblings: Mutex::default(),
             sweep_needed: Notify::new(),
         });
         owner::spawn_task("siblings' copies", filler.clone().sweep_forever());
@@ -114,6 +117,26 @@ impl GapFiller {
         Ok(Some(owners))
     }
 
+    /// Returns the owners of the records that this node lacks and a sibling may hold. Until the
+    /// node has found its gaps, that may be any member.
+    pub(in crate::node) fn incomplete_owners(&self, types: &[RecordType]) -> BTreeSet<MemberId> {
+        let siblings = self.exchange.supplying_siblings();
+        if siblings.is_empty() || !types.iter().any(|it| GapFinder::TYPES.contains(it)) {
+            return BTreeSet::new();
+        }
+        if *self.reviewed_siblings.lock() != siblings {
+            self.sweep_needed.notify_one();
+            return self.exchange.nodes.borrow().iter().map(|it| it.member.clone()).collect();
+        }
+        let gaps = self.exchange.gaps.lock();
+        gaps.iter()
+            .filter(|((_, record_type), group)| {
+                types.contains(record_type) && group.is_incomplete()
+            })
+            .map(|((owner, _), _)| owner.clone())
+            .collect()
+    }
+
     async fn sweep_forever(self: Arc<Self>) {
         self.exchange.wait_until_caught_up().await;
         loop {
@@ -136,6 +159,7 @@ impl GapFiller {
         let siblings = self.exchange.supplying_siblings();
         let has_same_siblings = *self.asked_siblings.lock() == siblings;
         if !has_same_siblings {
+            self.reviewed_siblings.lock().clear();
             let exchange = self.exchange.clone();
             let forget_denials = move |_: &mut GapFinder| {
                 exchange.gaps.lock().clear();
@@ -153,13 +177,18 @@ impl GapFiller {
             return Ok(Duration::ZERO);
         }
         drop(self.finder.current().await?);
+        self.reviewed_siblings.lock().clone_from(&siblings);
         let known_at = Instant::now();
         sleep(OWNER_HEAD_START).await;
         let keys: Vec<_> = self.exchange.gaps.lock().keys().cloned().collect();
         let mut denial_time = Duration::ZERO;
         for key in keys {
-            if self.sweep_group(&key, &siblings, known_at, &mut denial_time).await? {
-                self.exchange.gaps.lock().entry(key).or_default().swept = Some(began);
+            let is_finished = self.sweep_group(&key, &siblings, known_at, &mut denial_time).await?;
+            let mut gaps = self.exchange.gaps.lock();
+            let group = gaps.entry(key).or_default();
+            group.has_unfinished_sweep = !is_finished;
+            if is_finished {
+                group.swept = Some(began);
             }
         }
         Ok(denial_time)

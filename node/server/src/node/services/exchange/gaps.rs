@@ -46,6 +46,10 @@ struct Gap {
 #[derive(Default)]
 pub(in crate::node) struct GapGroup {
     open: BTreeMap<RecordId, Gap>,
+    /// The open gaps that not all siblings have denied.
+    undenied: BTreeSet<RecordId>,
+    /// Whether the last sweep left a gap neither filled nor denied.
+    pub(super) has_unfinished_sweep: bool,
     /// The open replacements that not all siblings have denied.
     awaited_replacements: BTreeSet<RecordId>,
     /// For each record with a final denial, the version number that was denied.
@@ -64,8 +68,9 @@ impl GapGroup {
         if known.is_some_and(|it| it.version > gap.version) {
             return;
         }
-        if gap.is_replacement && known.is_none_or(|it| it.version < gap.version) {
-            self.awaited_replacements.insert(id);
+        if known.is_none_or(|it| it.version < gap.version) {
+            self.undenied.insert(id);
+            self.awaited_replacements.extend(gap.is_replacement.then_some(id));
         }
         self.finally_denied.remove(id);
         self.open.insert(id, Gap { noticed: known.unwrap_or(gap).noticed, ..gap });
@@ -76,6 +81,7 @@ impl GapGroup {
         let closes_gap = self.open.get(&id).is_some_and(|it| it.version <= version);
         if closes_gap {
             self.open.remove(&id);
+            self.undenied.remove(&id);
             self.awaited_replacements.remove(&id);
         }
         closes_gap
@@ -89,11 +95,17 @@ impl GapGroup {
             self.open.remove(&id);
             self.finally_denied.insert(id, version);
         }
+        self.undenied.remove(&id);
         self.awaited_replacements.remove(&id)
     }
 
     fn has_open_gaps(&self) -> bool {
         !self.open.is_empty()
+    }
+
+    /// Whether a sibling may hold a version that this node lacks.
+    pub(super) fn is_incomplete(&self) -> bool {
+        !self.undenied.is_empty() || (self.has_unfinished_sweep && self.has_open_gaps())
     }
 
     /// Returns the next page of the gaps that were known at `known_at`.
@@ -232,10 +244,14 @@ mod tests {
             let mut group = GapGroup::default();
             group.add(ID, gap(1, is_deliverable));
             assert!(group.is_awaited(Some(began)) && !group.is_awaited(None));
+            assert!(group.is_incomplete());
             group.deny(ID, 1);
             group.swept = Some(began);
             group.add(ID, gap(1, is_deliverable));
             assert!(!group.is_awaited(Some(began)));
+            assert!(!group.is_incomplete());
+            group.has_unfinished_sweep = true;
+            assert_eq!(group.is_incomplete(), is_deliverable);
             assert_eq!(group.is_awaited(Some(later)), is_deliverable);
             group.add(ID, gap(1, true));
             assert!(group.is_awaited(Some(later)), "a new agreement reopens the gap");
@@ -254,5 +270,6 @@ mod tests {
         group.add(ID, gap(4, true));
         assert!(group.is_awaited(None));
         assert!(group.close(ID, 4) && !group.is_awaited(Some(Instant::now())));
+        assert!(!group.is_incomplete());
     }
 }

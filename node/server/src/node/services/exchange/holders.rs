@@ -5,7 +5,9 @@ use precinto_exchange::{DeliveryEntry, ReceivedAck, VersionRef};
 use precinto_protocol::{
     agreements::{Destruction, EraseReplaced, RecordRef},
     hash::Hash,
+    identity::NodeId,
     records::{RecordId, WithdrawalReason},
+    registry::Node,
 };
 use precinto_records::RecordType;
 
@@ -33,6 +35,34 @@ fn declared_ms(
 /// than the delivery never counts.
 pub(super) fn erased_ms(destructions: &[Destruction], delivery: &DeliveryEntry) -> Option<u64> {
     declared_ms(destructions, delivery, u64::MAX)
+}
+
+/// Returns the delivery from which an erased copy stems, if the node that erased it has no delivery
+/// of its own. That node had the copy from a backup or from another node of its member.
+fn original_delivery<'a>(
+    deliveries: &'a [DeliveryEntry],
+    declaration: &Destruction,
+) -> Option<&'a DeliveryEntry> {
+    deliveries
+        .iter()
+        .filter(|it| it.member == declaration.holder && it.delivered_ms <= declaration.declared_ms)
+        .max_by_key(|it| it.delivered_ms)
+}
+
+/// Returns the nodes of `member` that have no delivery, and were not retired before `filed_ms`.
+/// Each may have copied the record from another node of the member without reaching the owner.
+fn possible_copies(
+    nodes: &[Node],
+    deliveries: &[DeliveryEntry],
+    member: &str,
+    filed_ms: u64,
+) -> Vec<NodeId> {
+    nodes
+        .iter()
+        .filter(|node| node.member == member && node.retired_ms.is_none_or(|it| it >= filed_ms))
+        .map(|node| node.id)
+        .filter(|id| deliveries.iter().all(|it| it.node != *id))
+        .collect()
 }
 
 /// The declared erasures of one of this member's records.
@@ -119,7 +149,7 @@ impl Exchange {
             let precinto_exchange::ReportedReads { reads, until_ms, transaction } = it;
             ReportedReads { reads, until_ms, transaction }
         };
-        let holder = |delivery: DeliveryEntry| {
+        let holder = |delivery: DeliveryEntry, possible_copies: Vec<NodeId>| {
             let readers =
                 self.vault.reported_reads(record_type, &id, (&delivery.member, delivery.node));
             Ok(Holder {
@@ -131,9 +161,11 @@ impl Exchange {
                 node: delivery.node,
                 agreement: delivery.agreement,
                 delivered_ms: delivery.delivered_ms,
+                possible_copies,
             })
         };
         let mut deliveries = self.vault.deliveries_of(record_type, &id).map_err(vault_error)?;
+        let logged_count = deliveries.len();
         // Reconstruct deliveries from the erasure declarations: a restored vault lacks the
         // deliveries of copies that were erased before the restore.
         for declaration in
@@ -143,12 +175,13 @@ impl Exchange {
                 agreement_view.last_signed_with(&declaration.holder, record_type)
                 && deliveries.iter().all(|delivery| delivery.node != declaration.node)
             {
+                let original = original_delivery(&deliveries[..logged_count], declaration).cloned();
                 deliveries.push(DeliveryEntry {
                     record: VersionRef { record_type, id, commitment: Hash::ZERO },
                     member: declaration.holder.clone(),
                     node: declaration.node,
-                    agreement: agreement.id.clone(),
-                    delivered_ms: declaration.declared_ms,
+                    agreement: original.as_ref().map_or(&agreement.id, |it| &it.agreement).clone(),
+                    delivered_ms: original.map_or(declaration.declared_ms, |it| it.delivered_ms),
                     ack: Some(ReceivedAck {
                         error_code: None,
                         received_ms: declaration.declared_ms,
@@ -157,6 +190,67 @@ impl Exchange {
             }
         }
         deliveries.sort_by(|a, b| (&a.member, a.node).cmp(&(&b.member, b.node)));
-        deliveries.into_iter().map(holder).collect()
+        // The newest version has the time of the first filing only if it is the first version.
+        let first_version = agreement_view.version(&record)?.filter(|it| it.number == 1);
+        let filed_ms = first_version.map_or(0, |it| it.recorded_ms);
+        let partner_nodes: Vec<Node> =
+            self.nodes.borrow().iter().filter(|it| it.member != self.member).cloned().collect();
+        let copies_at =
+            |member: &str| possible_copies(&partner_nodes, &deliveries, member, filed_ms);
+        deliveries.iter().map(|it| holder(it.clone(), copies_at(&it.member))).collect()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use precinto_protocol::registry::NodeRole;
+
+    use super::*;
+
+    const TYPE: RecordType = RecordType::ControlResult;
+    const ID: RecordId = RecordId([1; 16]);
+
+    fn delivery(member: &str, node: NodeId, delivered_ms: u64) -> DeliveryEntry {
+        let record = VersionRef { record_type: TYPE, id: ID, commitment: Hash::ZERO };
+        DeliveryEntry {
+            record,
+            member: member.into(),
+            node,
+            agreement: "pool".into(),
+            delivered_ms,
+            ack: None,
+        }
+    }
+
+    #[test]
+    fn an_erased_copy_stems_from_an_earlier_delivery_to_the_same_member() {
+        let deliveries = [delivery("uy", 1, 10), delivery("br", 2, 20), delivery("uy", 4, 40)];
+        let record = RecordRef { owner: "pe".into(), record_type: TYPE, id: ID };
+        let declaration = Destruction { record, holder: "uy".into(), declared_ms: 30, node: 5 };
+        assert_eq!(original_delivery(&deliveries, &declaration), Some(&deliveries[0]));
+        assert_eq!(original_delivery(&deliveries[1..], &declaration), None);
+    }
+
+    #[test]
+    fn a_node_that_was_retired_after_the_filing_may_have_a_copy() {
+        let node = |id, member: &str, retired_ms| Node {
+            id,
+            member: member.into(),
+            role: NodeRole::Voter,
+            identity_key: [0; 32],
+            network_key: [0; 32],
+            attestation_key: [0; 32],
+            addresses: Vec::new(),
+            storage_id: [0; 16],
+            retired_ms,
+        };
+        let nodes = [
+            node(1, "uy", None),
+            node(2, "br", None),
+            node(3, "uy", Some(5)),
+            node(4, "uy", Some(20)),
+            node(5, "uy", None),
+        ];
+        assert_eq!(possible_copies(&nodes, &[delivery("uy", 1, 30)], "uy", 10), [4, 5]);
     }
 }

@@ -204,11 +204,14 @@ impl Exchange {
         &'a self,
         agreement_view: &'a AgreementView,
     ) -> ExchangeRules<'a, AgreementView, Vault> {
+        let is_sole_node =
+            self.nodes.borrow().iter().all(|it| it.member != self.member || it.id == self.node);
         ExchangeRules {
             member: &self.member,
             ledger: agreement_view,
             store: &self.vault,
             now_ms: wall_clock_ms(),
+            is_sole_node,
         }
     }
 

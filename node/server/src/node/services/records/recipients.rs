@@ -153,6 +153,7 @@ mod tests {
                 destroyed_ms: None,
                 replaced_erasure,
                 readers: vec![],
+                possible_copies: vec![],
             };
             let fields =
                 Fields { record: &record, version, current_period_ms, pointers: &[pointer.into()] };

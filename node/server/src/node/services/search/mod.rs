@@ -218,6 +218,11 @@ impl SearchPort for Indexes {
         Box::pin(self.read(|exchange, agreements| Ok(exchange.partners_without_alerts(agreements))))
     }
 
+    fn incomplete_owners(&self, types: &[RecordType], owner: Option<&str>) -> Vec<MemberId> {
+        let owners = self.gap_filler.incomplete_owners(types).into_iter();
+        owners.filter(|it| owner.is_none_or(|selected| selected == it.as_str())).collect()
+    }
+
     fn awaited_owners(&self, query: AwaitedQuery) -> PortFuture<'_, Option<BTreeSet<MemberId>>> {
         Box::pin(self.gap_filler.awaited_owners(query))
     }
