@@ -143,6 +143,7 @@ class Decisions:
         admin = self.network.initial_account(node, "admin")
         check = api.call("/v1/aeo/check?findings=true", CHECK)
         feed = read_feed(api)
+        records = [it["record"] for it in feed.values() if it["kind"] == "record"]
         notices = api.call("/v1/aeo/changes").get("results", [])
         watch_list = api.call("/v1/aeo/watch")
         mappings = api.call(MAPPINGS)["mappings"]
@@ -156,7 +157,7 @@ class Decisions:
             "eligible": [it.get("eligible") for it in check["rows"]],
             **{key: it for key, it in feed.items() if is_idle or not key.startswith(f"authorization/{MEMBER}/")},
             "findings in the feed": sum(it["kind"] == "finding" for it in feed.values()),
-            "owners in the feed": sorted({it["member"] for it in feed.values() if it["kind"] == "record"}),
+            "owners in the feed": sorted({it["member"] for it in records}),
             "undismissed findings": sum(it["member"] == "uy-dna" for it in notices),
             "watch list": watch_list,
             "watched firms": len(watch_list.get("firms", [])),

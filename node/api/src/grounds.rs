@@ -163,8 +163,8 @@ impl Grounds {
         })
     }
 
-    /// Erases the grounds of all decisions on an operator. `unavailable` has the placeholders on the
-    /// ledger whose grounds this node lacks, and which a sibling may hold.
+    /// Erases the grounds of all decisions on an operator. `unavailable` has the placeholders on
+    /// the ledger whose grounds this node lacks, and which a sibling may hold.
     pub(crate) fn erase(&self, operator: Hash, unavailable: &[&str]) -> Result<(), ApiError> {
         self.store.delete_permanently(SECTION, unavailable)?;
         let operator = operator.to_hex();

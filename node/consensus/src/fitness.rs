@@ -19,8 +19,8 @@ pub enum Fitness {
     Serve,
     /// The clock is wrong. The node follows and votes, but does not lead.
     Follow,
-    /// Execution has halted, but the clock is correct. The node follows and votes, but does not
-    /// lead.
+    /// Execution has halted. The node follows and votes, but does not lead. This level ranks above
+    /// `Follow` only because the node's clock can be trusted.
     Halted,
     /// The node can do all work, including leading.
     #[default]

@@ -1,8 +1,8 @@
 //! Root calls: changes that a member signs with its root key.
 //!
 //! A call is valid in only one channel, so a change has one file per channel: `FILE` for the first
-//! channel, and `FILE.NAME` for each other channel. A member can therefore give a partner the file
-//! for `main` without revealing the other channels.
+//! channel, and `FILE.CHANNEL` for each other channel. A member can therefore give a partner the
+//! file for `main` without revealing the other channels.
 
 use std::{
     collections::BTreeMap,

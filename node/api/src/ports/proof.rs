@@ -35,9 +35,9 @@ pub(crate) const MEDIA_TYPE: &str = "application/vnd.precinto.proof";
 
 /// Direct state reads, with which a proof request finds its keys without a contract call.
 pub trait ProofPort {
-    /// Returns the plain value under a key of `contract` in the node's newest state. Returns `None`
-    /// if there is none or it cannot be read; the caller then runs the contract's query, which
-    /// reports why.
+    /// Returns the plain value (not a record log) under a key of `contract` in the node's newest
+    /// state. Returns `None` if there is none or it cannot be read; the caller then runs the
+    /// contract's query, which reports why.
     fn state_value(&self, contract: &str, components: &[&[u8]]) -> Option<StateValue>;
 
     /// Returns the plain values under a prefix of `contract` in the node's newest state, 4,096 at

@@ -155,7 +155,7 @@ pub(crate) async fn holders(
 // `ToldAnswer` is the API's name for an access report, in which a partner's node lists its reads.
 impl From<AccessReport> for ToldAnswer {
     fn from(report: AccessReport) -> ToldAnswer {
-        let AccessReport { member, reading, list, reads } = report;
+        let AccessReport { member, reading: notarized, list, reads } = report;
         let to_answer = |record_reads: Reads| ToldReadsAnswer {
             record_type: record_reads.record_type.to_string(),
             id: record_reads.id.to_string(),
@@ -163,10 +163,10 @@ impl From<AccessReport> for ToldAnswer {
         };
         ToldAnswer {
             member,
-            node: reading.node,
-            until_ms: reading.until_ms,
+            node: notarized.node,
+            until_ms: notarized.until_ms,
             reads: reads.into_iter().map(to_answer).collect(),
-            root: reading.root.to_hex(),
+            root: notarized.root.to_hex(),
             list: hex::encode(&list.list),
             proof: hex::encode(cbor::encode(&list.proof)),
         }

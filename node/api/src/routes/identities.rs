@@ -60,7 +60,8 @@ pub(crate) async fn trust(
 #[derive(Serialize, ToSchema)]
 pub(crate) struct PseudonymsAnswer {
     /// The accounts that the caller may resolve, including disabled ones, sorted by name. An
-    /// account that has replaced another node's account appears again with that account's pseudonym.
+    /// account that has replaced another node's account appears again with that account's
+    /// pseudonym.
     accounts: Vec<PseudonymAnswer>,
 }
 

@@ -99,7 +99,8 @@ pub(crate) fn restart_with(api: Api, sso: Option<Sso>) -> Api {
     restart_as(1, api, sso)
 }
 
-/// Returns node 2 of the member whose node 1 is `first`. Only [`synchronize`] carries their updates.
+/// Returns node 2 of the member whose node 1 is `first`. Only [`synchronize`] carries their
+/// updates.
 pub(crate) fn sibling_of(first: &Api) -> Api {
     let second = restart_as(2, unaudited_api(false), None);
     for (api, other) in [(first, 2), (&second, 1)] {

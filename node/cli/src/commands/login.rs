@@ -109,7 +109,8 @@ pub fn read_password(prompt: &str, from_stdin: bool) -> anyhow::Result<Zeroizing
     Ok(Zeroizing::new(password.strip_suffix('\r').unwrap_or(password).to_owned()))
 }
 
-/// Reads a new password like [`read_password`]. On a terminal, prompts twice to catch typing errors.
+/// Reads a new password like [`read_password`]. On a terminal, prompts twice to catch typing
+/// errors.
 pub fn read_new_password(prompt: &str, from_stdin: bool) -> anyhow::Result<Zeroizing<String>> {
     let first = read_password(prompt, from_stdin)?;
     if !from_stdin && *read_password("Repeat the password", false)? != *first {

@@ -42,8 +42,8 @@ pub(super) struct HttpServer {
 }
 
 impl HttpServer {
-    /// Listens on `address` and serves `router` until [`HttpServer::stop`] is called. That call sets
-    /// `stop` to true, so that its receivers can end requests that are waiting.
+    /// Listens on `address` and serves `router` until [`HttpServer::stop`] is called. That call
+    /// sets `stop` to true, so that its receivers can end requests that are waiting.
     pub(super) async fn serve(
         address: SocketAddr,
         tls: Option<Tls>,

@@ -110,8 +110,8 @@ impl ChannelFiles {
         cbor::decode(&crate::files::read_small(&file)?).with_context(damage_message)
     }
 
-    /// Returns the member that runs the node; `None` if neither the genesis nor the contacts list
-    /// the node.
+    /// Returns the member that runs the node, or `None` if the node is in neither the genesis nor
+    /// the contacts.
     pub fn member(&self) -> Option<&MemberId> {
         let node = self.config.node;
         let genesis_node = self.genesis.nodes.iter().find(|it| it.id == node);

@@ -1,8 +1,8 @@
 //! The ledger of one channel: all results of execution, written as one atomic batch per block.
 //!
 //! Batches are not synced individually. Blocks lost in a power failure are replayed from the Raft
-//! log, which is therefore compacted only below [`Ledger::last_synced`]. Readers use a [`LedgerView`],
-//! which stays at one height while new blocks are committed.
+//! log, which is therefore compacted only below [`Ledger::last_synced`]. Readers use a
+//! [`LedgerView`], which stays at one height while new blocks are committed.
 
 mod checkpoints;
 mod commit;

@@ -168,7 +168,7 @@ impl RaftLog {
         self.shared.store.metrics()
     }
 
-    /// Id of this installation's storage.
+    /// Returns the id of this node's storage.
     pub fn storage_id(&self) -> StorageId {
         self.shared.identity.storage_id
     }

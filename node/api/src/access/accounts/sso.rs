@@ -17,8 +17,8 @@ pub(crate) struct SsoIdentity {
 
 impl Accounts {
     /// Begins a single sign-on attempt, and returns its start time. Fails if the address `source`
-    /// is throttled. The attempt counts as failed until [`Accounts::record_sso_success`] is called with
-    /// the returned time.
+    /// is throttled. The attempt counts as failed until [`Accounts::record_sso_success`] is called
+    /// with the returned time.
     pub(crate) fn begin_sso_attempt(&self, source: IpAddr) -> Result<Instant, AccountError> {
         let mut throttle = self.0.throttle.lock();
         let now = Instant::now();

@@ -324,7 +324,7 @@ fn write_call(args: &CallArgs, change: RootChange, json: bool) -> anyhow::Result
         let key = args.next.new_key.iter().map(|it| member_key::display_name(it));
         output::line(format_args!(
             "\nCreated {}. The key takes effect when an admin runs `precinto root submit {}`\n\
-             Each channel needs its own call. Keep the old key until `precinto status` names no channel at any of your nodes",
+             Each channel needs its own call. Keep the old key until `precinto status` reports no `channel-differs` at any of your nodes",
             key.chain(files).collect::<Vec<_>>().join(", "),
             args.to.display()
         ));

@@ -39,7 +39,8 @@ _DISCONNECT_SECONDS = 30
 _DIGEST_SUFFIX = " squares"
 """A suffix of the plan's digest in the first message.
 
-Release 0.4 would send sums of products for the same plan. The suffix makes that release refuse the run.
+This release sends sums of squares, but release 0.4 would send sums of products for the same plan. The
+suffix makes that release refuse the run.
 """
 
 

@@ -1,4 +1,4 @@
-"""The command `import`, for Parquet files: the node validates the rows, and stores the valid records."""
+"""The `import` command, which sends the rows of a Parquet file to the node for validation and storage."""
 
 from __future__ import annotations
 
@@ -149,7 +149,7 @@ def _mapping(args: Namespace) -> dict[str, Any]:
             raise TableError(f"{args.mapping}: put dates and times in quotes") from None
         except ValueError as error:
             raise TableError(f"{args.mapping}: is not a valid mapping file: {error}") from None
-    # These two options apply to one input file only, so they are ignored in a mapping file.
+    # The typed columns depend on the input file, so a mapping file cannot set them.
     mapping = {name: it for name, it in mapping.items() if name not in ("typed_dates", "typed_numbers")}
     mapping |= {name: value for name in READING if (value := getattr(args, name)) is not None}
     for key, extra_values in (
