@@ -45,17 +45,20 @@ impl Vault {
         now_ms: u64,
     ) -> Result<(), VaultError> {
         let _guard = self.reads_lock.lock();
-        let mut batch = WriteBatch::default();
+        let mut counts: BTreeMap<_, UnreportedReads> = BTreeMap::new();
         for (owner, reads) in new_reads {
             let key = unreported_key(owner, reads);
-            let stored: Option<UnreportedReads> = self.read(READS, &key)?;
-            let (since_ms, count) = stored.map_or((now_ms, 0), |it| (it.since_ms, it.reads.count));
+            let earlier = match counts.remove(&key) {
+                Some(counted) => Some(counted),
+                None => self.read(READS, &key)?,
+            };
+            let (since_ms, count) = earlier.map_or((now_ms, 0), |it| (it.since_ms, it.reads.count));
             let reads = Reads { count: count.saturating_add(reads.count), ..reads.clone() };
-            batch.put_cf(
-                self.table(READS),
-                key,
-                cbor::encode(&UnreportedReads { since_ms, reads }),
-            );
+            counts.insert(key, UnreportedReads { since_ms, reads });
+        }
+        let mut batch = WriteBatch::default();
+        for (key, unreported) in counts {
+            batch.put_cf(self.table(READS), key, cbor::encode(&unreported));
         }
         Ok(self.db.write(batch)?)
     }

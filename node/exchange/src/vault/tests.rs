@@ -416,9 +416,9 @@ fn reads_are_reported_once_and_reports_persist_for_a_month() {
     };
     let read = (owner.clone(), reads(1, 1));
     vault.record_reads(&[read.clone(), (owner.clone(), reads(2, 1))], 5).unwrap();
-    vault.record_reads(std::slice::from_ref(&read), 6).unwrap();
+    vault.record_reads(&[read.clone(), read.clone()], 6).unwrap();
     let first_root = vault.build_reports(1_000, &owners).unwrap();
-    assert_eq!(reported_reads(&vault, 1_000, first_root, &owner), [reads(1, 2), reads(2, 1)]);
+    assert_eq!(reported_reads(&vault, 1_000, first_root, &owner), [reads(1, 3), reads(2, 1)]);
     assert_eq!(reported_reads(&vault, 1_000, first_root, &other), []);
 
     vault.record_reads(&[read], 7).unwrap();
