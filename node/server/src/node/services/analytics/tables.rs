@@ -227,8 +227,12 @@ fn versions(ledger: &LedgerState, tables: &[Table]) -> Result<Vec<SelectedVersio
             }
             // Continue to older versions only for exchange rates. A correlation table needs only
             // its newest version.
-            editions.is_none() && months.len() < MONTHLY_VERSIONS
+            editions.is_none() && months.len() <= MONTHLY_VERSIONS
         })?;
+        // A month is complete only once a version of an earlier month has been seen.
+        if months.len() > MONTHLY_VERSIONS {
+            months.pop_first();
+        }
         selected.extend(months.into_values());
     }
     Ok(selected)
