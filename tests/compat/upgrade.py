@@ -106,7 +106,10 @@ def repair(network: Network) -> None:
     cancel = f"{ADMIN} proposal new --reason test --cancel 1"
     refused(network, cancel, "contract-outdated")
     network.do(f"{ADMIN} root repair --install contracts/governance.wasm --to repair.root")
-    network.do(f"{UY} root replace-key --new-key root.new --to key.root")
+    public_key = network.do("key create root.new")["public_key"]
+    (network.folder / "root.pub").write_text(f"ed25519-public:{public_key}\n")
+    network.do(f"{UY} root replace-key --key root.pub --to key.root")
+    network.do("root sign key.root --root-key root.new")
     for file, signers in (("repair.root", MEMBERS[1:]), ("key.root", MEMBERS[1:3])):
         for member in signers:
             refused(network, f"{ADMIN} root submit {file}", "too few members signed")

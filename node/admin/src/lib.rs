@@ -6,7 +6,7 @@
 //! admin keys. The tools return reports, which the CLI prints.
 //!
 //! This crate must never depend on the CLI.
-#![forbid(unsafe_code)]
+#![deny(unsafe_code)]
 
 pub mod audit;
 pub mod export;

@@ -393,7 +393,7 @@ const CONTRACTS: &[CodeInfo] = &[
     info("not-annotated", 409, "Not annotated", "Wait until the record's owner has added annotations."),
     info("already-revoked", 409, "Already revoked", "No action is needed."),
     info("node-identity", 403, "Node identity", "A node's keys cannot be changed separately. Replace the node (`precinto node replace`)."),
-    info("no-possession", 422, "No proof of possession", "Sign the message that docs/assurance/FORMATS.md specifies with the new key. `precinto node prepare` does this for a node."),
+    info("no-possession", 422, "No proof of possession", "Sign the message that docs/assurance/FORMATS.md specifies with the new key. `precinto root sign` does this for a root call, `precinto identity prove` for an identity, and `precinto node prepare` for a node."),
     info("unknown-node", 404, "Unknown node", "Specify an active node of the signing admin's member; /v1/nodes lists the nodes."),
     info("already-registered", 409, "Already registered", "A node's id, storage and keys cannot be reused. Prepare the node again with a higher id."),
     info("change-pending", 409, "Change pending", "The previous membership change is not in force yet. Try again shortly; if `precinto status` shows a stuck seal, complete that first."),

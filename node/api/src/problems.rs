@@ -134,6 +134,9 @@ codes! {
     ChannelWeaker, "channel-weaker", Warning,
         "An additional channel has weaker settings than its node",
         "Remove those settings from the channel's `node.toml`, and restart the node";
+    PlaintextMemberKey, "plaintext-member-key", Warning,
+        "A root or admin key is in a plaintext file in or beside the directory of a production node",
+        "Move the listed files to an offline machine. If others could read or copy a file, replace its key";
     PlaintextKey, "plaintext-key", Warning,
         "A secret in the node's directory is not encrypted, although `key_source` is set",
         "Run `precinto node protect-keys`; the node may keep running. Remove the keys that it does not use";

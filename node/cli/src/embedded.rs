@@ -1,6 +1,7 @@
 //! The network templates and the contracts that the binary contains.
 
 use std::{
+    collections::BTreeMap,
     fs,
     path::{Path, PathBuf},
 };
@@ -8,7 +9,7 @@ use std::{
 use anyhow::{Context, ensure};
 use precinto_admin::root::{check_absent, write_new};
 use precinto_protocol::hash::sha256;
-use precinto_server::temporary::Temporary;
+use precinto_server::{manifest::Manifest, temporary::Temporary};
 use serde_json::json;
 
 use super::output::{self, Table};
@@ -141,6 +142,15 @@ impl Sources {
         let dev = dir.path().join("dev.toml");
         create(config.unwrap_or(&dev), contracts.unwrap_or(&dir.path().join("contracts")))
     }
+}
+
+/// Returns the default policy of each method of a built-in contract. Other contracts have none.
+pub(crate) fn default_policies(contract: &str) -> BTreeMap<String, String> {
+    let file = CONTRACTS.iter().find(|(name, _)| name.strip_suffix(".toml") == Some(contract));
+    let manifest =
+        file.and_then(|(_, text)| Manifest::from_text(&String::from_utf8_lossy(text)).ok());
+    let policies = manifest.into_iter().flat_map(|it| it.policies);
+    policies.map(|(method, policy)| (method, policy.to_string())).collect()
 }
 
 /// Writes `dev.toml` and `contracts/` to a new temporary directory.

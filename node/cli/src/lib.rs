@@ -101,7 +101,7 @@ enum Command {
     /// Manage the members' keys
     #[command(subcommand)]
     Identity(identity::IdentityCommand),
-    /// Create a root or admin key in a file or a hardware token; needs no node
+    /// Create a key in a file or a hardware token; needs no node
     #[command(subcommand)]
     Key(commands::key::KeyCommand),
     /// Look up and manage Authorized Economic Operators (AEOs)
@@ -215,7 +215,7 @@ impl Cli {
             Command::Verify(verify) => verify.run(&target, json),
             Command::Trust(args) => args.run(&target, json).await,
             Command::Evidence(args) => evidence::run(args, &resolve(&target)?, json).await,
-            Command::Identity(command) => identity::run(command, &resolve(&target)?, json).await,
+            Command::Identity(command) => identity::run(command, &target, json).await,
             Command::Proposal(command) => proposal::run(command, &resolve(&target)?, json).await,
             Command::Aeo(command) => aeo::run(command, &resolve(&target)?, json).await,
             Command::Sample(args) => args.run(json),

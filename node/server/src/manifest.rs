@@ -47,17 +47,18 @@ impl Manifest {
                  directory with --contracts"
             )]
         })?;
+        Manifest::from_text(&text)
+            .map_err(|problems| problems.iter().map(|it| format!("{path}: {it}")).collect())
+    }
+
+    /// Parses the content of a manifest.
+    ///
+    /// # Errors
+    /// All validation errors of the manifest.
+    pub fn from_text(text: &str) -> Result<Manifest, Vec<String>> {
+        let table = text.parse::<Table>().map_err(|error| vec![error.to_string()])?;
         let mut problems = Vec::new();
-        let manifest = match text.parse() {
-            Ok(table) => Manifest::parse(table, &mut problems),
-            Err(error) => {
-                let error: toml::de::Error = error;
-                problems.push(error.to_string());
-                None
-            }
-        };
-        let problems = problems.into_iter().map(|problem| format!("{path}: {problem}")).collect();
-        manifest.ok_or(problems)
+        Manifest::parse(table, &mut problems).ok_or(problems)
     }
 
     /// Returns `None` if the manifest is invalid.

@@ -20,7 +20,7 @@ use crate::{key_source::KeySource, keyfile, temporary::Temporary};
 const MAX_KEY_BYTES: u64 = 16 * 1024;
 
 /// The search for plaintext keys stops after this many directory entries.
-const MAX_DIRECTORY_ENTRIES: usize = 500;
+pub(crate) const MAX_DIRECTORY_ENTRIES: usize = 500;
 
 /// Directories that the search for plaintext keys skips, because only the node writes to them. Each
 /// channel's directory is searched separately.
@@ -136,21 +136,7 @@ impl Secrets {
         if !self.encrypts() {
             return Vec::new();
         }
-        let mut paths = vec![dir.to_owned()];
-        for index in 0..MAX_DIRECTORY_ENTRIES {
-            let Some(path) = paths.get(index) else { break };
-            let should_search = index == 0
-                || !(path.is_symlink()
-                    || SKIPPED_DIRECTORIES.iter().any(|it| *path == dir.join(it)));
-            let entries =
-                should_search.then(|| path.read_dir().ok()).flatten().into_iter().flatten();
-            paths.extend(
-                entries
-                    .flatten()
-                    .map(|it| it.path())
-                    .take(MAX_DIRECTORY_ENTRIES.saturating_sub(paths.len())),
-            );
-        }
+        let paths = searched_paths(dir);
         let is_exposed = |file: &PathBuf| {
             let is_known_secret = known_secrets.contains(file);
             let should_read = file
@@ -166,6 +152,24 @@ impl Secrets {
         let paths = BTreeSet::from_iter(paths.into_iter().chain(known_secrets.iter().cloned()));
         paths.into_iter().filter(is_exposed).collect()
     }
+}
+
+/// Returns the paths below `dir` that a search for plaintext keys examines.
+pub(crate) fn searched_paths(dir: &Path) -> Vec<PathBuf> {
+    let mut paths = vec![dir.to_owned()];
+    for index in 0..MAX_DIRECTORY_ENTRIES {
+        let Some(path) = paths.get(index) else { break };
+        let should_search = index == 0
+            || !(path.is_symlink() || SKIPPED_DIRECTORIES.iter().any(|it| *path == dir.join(it)));
+        let entries = should_search.then(|| path.read_dir().ok()).flatten().into_iter().flatten();
+        paths.extend(
+            entries
+                .flatten()
+                .map(|it| it.path())
+                .take(MAX_DIRECTORY_ENTRIES.saturating_sub(paths.len())),
+        );
+    }
+    paths
 }
 
 /// Reads enough of a file to recognize a key, or the prefix of an encrypted file.

@@ -4,6 +4,7 @@
 //! key file is either plaintext, or encrypted with a passphrase in the `age` format. If the secret
 //! key is on another machine, the file contains only the public key.
 
+mod raw_sign;
 mod token;
 
 use std::path::Path;
@@ -181,6 +182,14 @@ impl KeyArgument {
             "{file} has no valid public key"
         );
         Ok(KeyArgument::Public(key))
+    }
+
+    /// Returns the secret key, if it is on this machine.
+    pub fn secret(&self) -> Option<&MemberKey> {
+        match self {
+            KeyArgument::Secret(key) => Some(key),
+            KeyArgument::Public(_) => None,
+        }
     }
 
     /// Returns the public key.

@@ -2,7 +2,7 @@
 
 use std::{
     collections::{BTreeMap, btree_map::Entry},
-    path::Path,
+    path::{Path, PathBuf},
 };
 
 use anyhow::{Context, anyhow, bail, ensure};
@@ -24,6 +24,8 @@ use precinto_protocol::keys::{PublicKey, Signature};
 use precinto_server::{files, keyfile};
 use zeroize::Zeroizing;
 
+use super::raw_sign::finish_signature;
+
 /// Environment variable that supplies the path of the PKCS#11 module, if the URI has no
 /// `module-path`.
 const MODULE_VARIABLE: &str = "PRECINTO_PKCS11_MODULE";
@@ -36,7 +38,18 @@ const PATH_ATTRIBUTES: [&str; 7] =
 const QUERY_ATTRIBUTES: [&str; 3] = ["module-path", "pin-source", "pin-value"];
 
 /// The DER encoding of the object identifier of Ed25519 (RFC 8410).
-const ED25519: [u8; 5] = [0x06, 0x03, 0x2b, 0x65, 0x70];
+const CURVE_IDENTIFIER: &[u8] = &[0x06, 0x03, 0x2b, 0x65, 0x70];
+
+/// The DER encoding of the curve's name. PKCS#11 allows both forms, but a token may know only one.
+const CURVE_NAME: &[u8] = b"\x13\x0cedwards25519";
+
+/// The errors with which a token may refuse one form of the curve.
+const CURVE_REFUSALS: [RvError; 4] = [
+    RvError::CurveNotSupported,
+    RvError::DomainParamsInvalid,
+    RvError::AttributeValueInvalid,
+    RvError::TemplateInconsistent,
+];
 
 /// The loaded PKCS#11 modules (the tokens' driver libraries), by path. A process may initialize a
 /// module only once.
@@ -47,17 +60,49 @@ pub(super) struct TokenKey {
     pub(super) public: [u8; 32],
     session: Session,
     private: ObjectHandle,
+    uri: Uri,
 }
 
 impl TokenKey {
     pub(super) fn sign(&self, message: &[u8]) -> anyhow::Result<Signature> {
         let mechanism = Mechanism::Eddsa(EddsaParams::new(EddsaSignatureScheme::Pure));
-        let signature = self.session.sign(&mechanism, self.private, message)?;
+        let signature = if self.needs_pin_for_each_signature() {
+            let token =
+                self.uri.module()?.get_token_info(self.session.get_session_info()?.slot_id())?;
+            let pin = self.uri.pin(&token)?;
+            self.session.sign_init(&mechanism, self.private)?;
+            authenticate(&self.session, UserType::ContextSpecific, pin.as_ref())?;
+            finish_signature(&self.uri.module_path()?, &self.session, message)?
+        } else {
+            self.session.sign(&mechanism, self.private, message)?
+        };
         signature.try_into().map_err(|_| anyhow!("the result is not an Ed25519 signature"))
+    }
+
+    fn needs_pin_for_each_signature(&self) -> bool {
+        self.session
+            .get_attributes(self.private, &[AttributeType::AlwaysAuthenticate])
+            .is_ok_and(|it| it.contains(&Attribute::AlwaysAuthenticate(true)))
     }
 }
 
+fn authenticate(session: &Session, user: UserType, pin: Option<&AuthPin>) -> anyhow::Result<()> {
+    match session.login(user, pin) {
+        Err(Error::Pkcs11(RvError::PinIncorrect | RvError::PinLenRange, _)) => {
+            bail!("the PIN is wrong; a token locks itself after a few wrong PINs")
+        }
+        result => result.context("the token refused the login"),
+    }
+}
+
+/// Whether the token reports that `object` is not a key on an Edwards curve.
+fn has_other_key_type(session: &Session, object: ObjectHandle) -> bool {
+    let reported = session.get_attributes(object, &[AttributeType::KeyType]).unwrap_or_default();
+    reported.iter().any(|it| *it != Attribute::KeyType(KeyType::EC_EDWARDS))
+}
+
 /// The attributes of a URI, decoded.
+#[derive(Clone)]
 pub(super) struct Uri {
     attributes: BTreeMap<&'static str, Vec<u8>>,
 }
@@ -113,24 +158,31 @@ impl Uri {
         }
         // `Token(true)` makes the key persistent. Otherwise it would end with the session.
         common_attributes.push(Attribute::Token(true));
-        let public = [
-            Attribute::Private(false),
-            Attribute::Verify(true),
-            Attribute::EcParams(ED25519.into()),
-        ];
         let private = [
             Attribute::Private(true),
             Attribute::Sign(true),
             Attribute::Sensitive(true),
             Attribute::Extractable(false),
         ];
-        session
-            .generate_key_pair(
+        let generate_on = |curve: &[u8]| {
+            let public = [
+                Attribute::Private(false),
+                Attribute::Verify(true),
+                Attribute::EcParams(curve.to_vec()),
+            ];
+            session.generate_key_pair(
                 &Mechanism::EccEdwardsKeyPairGen,
                 &[&common_attributes[..], &public].concat(),
                 &[&common_attributes[..], &private].concat(),
             )
-            .context("the token did not generate an Ed25519 key")?;
+        };
+        let generated = match generate_on(CURVE_IDENTIFIER) {
+            Err(Error::Pkcs11(error, _)) if CURVE_REFUSALS.contains(&error) => {
+                generate_on(CURVE_NAME)
+            }
+            result => result,
+        };
+        generated.context("the token did not generate an Ed25519 key")?;
         self.find_key(session)
     }
 
@@ -146,8 +198,12 @@ impl Uri {
 
     fn find_key(&self, session: Session) -> anyhow::Result<TokenKey> {
         let find = |class, class_name: &str| {
-            let kind = [Attribute::Class(class), Attribute::KeyType(KeyType::EC_EDWARDS)];
-            match session.find_objects(&[&self.key_selectors()[..], &kind].concat())?[..] {
+            // A YubiHSM 2 refuses a search by key type, so the type is checked afterwards.
+            let mut template = self.key_selectors();
+            template.push(Attribute::Class(class));
+            let mut objects = session.find_objects(&template)?;
+            objects.retain(|it| !has_other_key_type(&session, *it));
+            match objects[..] {
                 [object] => Ok(object),
                 [] => bail!("the token has no {class_name} Ed25519 key of this name"),
                 _ => bail!(
@@ -165,7 +221,12 @@ impl Uri {
         let raw_key =
             point.strip_prefix(&[0x04, 0x20]).filter(|_| point.len() == 34).unwrap_or(point);
         let public = raw_key.try_into().ok().filter(|it| PublicKey::from_bytes(it).is_ok());
-        Ok(TokenKey { public: public.context("the key is not an Ed25519 key")?, session, private })
+        Ok(TokenKey {
+            public: public.context("the key is not an Ed25519 key")?,
+            session,
+            private,
+            uri: self.clone(),
+        })
     }
 
     fn log_in(&self, read_write: bool) -> anyhow::Result<Session> {
@@ -183,32 +244,27 @@ impl Uri {
         ) {
             return Ok(session);
         }
-        // A token with a keypad reads the PIN itself.
-        let pin = (!token.protected_authentication_path())
-            .then(|| self.pin(token.label()))
-            .transpose()?;
-        match session.login(UserType::User, pin.map(|it| AuthPin::from(it.as_str())).as_ref()) {
-            Err(Error::Pkcs11(RvError::PinIncorrect | RvError::PinLenRange, _)) => {
-                bail!("the PIN is wrong; a token locks itself after a few wrong PINs")
-            }
-            result => result.map(|()| session).context("the token refused the login"),
-        }
+        authenticate(&session, UserType::User, self.pin(&token)?.as_ref())?;
+        Ok(session)
     }
 
-    fn module(&self) -> anyhow::Result<Pkcs11> {
+    fn module_path(&self) -> anyhow::Result<PathBuf> {
         let path = self.text("module-path").or_else(|| std::env::var(MODULE_VARIABLE).ok());
         let path = path.with_context(|| {
             format!("set {MODULE_VARIABLE} to the token's library, or add ?module-path=FILE")
         })?;
-        let canonical_path = Path::new(&path)
-            .canonicalize()
-            .with_context(|| format!("cannot find the module {path}"))?;
+        Path::new(&path).canonicalize().with_context(|| format!("cannot find the module {path}"))
+    }
+
+    fn module(&self) -> anyhow::Result<Pkcs11> {
+        let file = self.module_path()?;
+        let path = file.display();
         let mut modules = MODULES.lock();
-        let module = match modules.entry(canonical_path.display().to_string()) {
+        let module = match modules.entry(path.to_string()) {
             Entry::Occupied(loaded) => loaded.into_mut(),
             Entry::Vacant(entry) => {
-                let module = Pkcs11::new(canonical_path)
-                    .with_context(|| format!("cannot load the module {path}"))?;
+                let module =
+                    Pkcs11::new(&file).with_context(|| format!("cannot load the module {path}"))?;
                 let arguments = CInitializeArgs::new(CInitializeFlags::OS_LOCKING_OK);
                 module
                     .initialize(arguments)
@@ -243,18 +299,41 @@ impl Uri {
         tokens.pop().with_context(|| format!("no token matches; the tokens are {labels:?}"))
     }
 
-    fn pin(&self, label: &str) -> anyhow::Result<Zeroizing<String>> {
+    /// Returns the PIN for one login, or `None` if the token reads it from its own keypad.
+    fn pin(&self, token: &TokenInfo) -> anyhow::Result<Option<AuthPin>> {
+        if token.protected_authentication_path() {
+            return Ok(None);
+        }
+        let prompt = format!("PIN of the token {}", token.label());
+        let pin = match self.stored_pin()? {
+            // A script that repeats an outdated PIN must not lock the token.
+            stored if token.user_pin_final_try() => {
+                let refusal = format!(
+                    "the token has one PIN attempt left, so a person must type the PIN: run the command on a \
+                     terminal, without {PIN_VARIABLE}, pin-source and pin-value"
+                );
+                ensure!(stored.is_none(), "{refusal}");
+                let typed = rpassword::prompt_password(format!("{prompt} (FINAL ATTEMPT): "));
+                let typed = Zeroizing::new(typed.context(refusal)?);
+                ensure!(!typed.is_empty(), "the PIN is empty, and was not tried");
+                typed
+            }
+            Some(stored) => stored,
+            None => super::read_secret(&prompt, PIN_VARIABLE)?,
+        };
+        Ok(Some(AuthPin::from(pin.as_str())))
+    }
+
+    /// Returns the PIN that a file, the URI or the environment supplies.
+    fn stored_pin(&self) -> anyhow::Result<Option<Zeroizing<String>>> {
         let Some(source) = self.text("pin-source") else {
-            let inline_pin = self.text("pin-value").map(Zeroizing::new);
-            return inline_pin.map_or_else(
-                || super::read_secret(&format!("PIN of the token {label}"), PIN_VARIABLE),
-                Ok,
-            );
+            let pin = self.text("pin-value").or_else(|| std::env::var(PIN_VARIABLE).ok());
+            return Ok(pin.map(Zeroizing::new));
         };
         let file = source.strip_prefix("file:").unwrap_or(&source);
         let text = files::read_small_text(file.as_ref())
             .with_context(|| format!("cannot read the PIN in {file}"))?;
-        Ok(Zeroizing::new(Zeroizing::new(text).trim_end_matches(['\r', '\n']).to_owned()))
+        Ok(Some(Zeroizing::new(Zeroizing::new(text).trim_end_matches(['\r', '\n']).to_owned())))
     }
 }
 

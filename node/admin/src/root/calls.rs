@@ -3,6 +3,9 @@
 //! A call is valid in only one channel, so a change has one file per channel: `FILE` for the first
 //! channel, and `FILE.CHANNEL` for each other channel. A member can therefore give a partner the
 //! file for `main` without revealing the other channels.
+//!
+//! The new key signs each call too. If that key is on another machine, its signature is all zeros
+//! until [`sign_calls`] runs there.
 
 use std::{
     collections::BTreeMap,
@@ -17,6 +20,8 @@ use precinto_protocol::{
     genesis::{Genesis, is_member_id},
     governance::{RootCall, RootChange, RootRequest},
     hash::Hash,
+    identity::KeyId,
+    keys::verify_signature,
 };
 use precinto_server::{
     genesis::{GENESIS_FILE, read_genesis},
@@ -25,40 +30,46 @@ use precinto_server::{
 };
 
 use super::{
-    document::{Document, check_absent, write_new},
+    document::{Document, check_absent, invalid_statement, write_atomically, write_new},
     draft::now_ms,
 };
-use crate::member_key::MemberKey;
+use crate::member_key::{KeyArgument, MemberKey};
 
 /// Time in which a root call must be submitted.
 const CALL_VALID_MS: u64 = 7 * DAY_MS;
 
 /// The key that a root call or a statement registers.
-#[derive(Debug, clap::Args)]
-#[group(required = true, multiple = false)]
-pub struct NextKey {
-    /// Key file or PKCS#11 URI to create; a file gets a passphrase only if the command also opens a
-    /// protected root key
-    #[arg(long, value_name = "KEY")]
-    pub new_key: Option<PathBuf>,
-    /// Existing key to register instead, such as a key from `precinto key create`, or the current
-    /// key if a channel missed the change
-    #[arg(long, value_name = "KEY")]
-    pub key: Option<PathBuf>,
+#[derive(Clone, Copy, Debug)]
+pub enum NextKey<'a> {
+    /// A public file, a key file or a PKCS#11 URI.
+    Existing(&'a Path),
+    /// A key file or a PKCS#11 URI to create.
+    Generated(&'a Path),
 }
 
-impl NextKey {
-    /// Opens the existing key, or generates a new one. Call [`NextKey::store`] afterwards to save a
-    /// new key.
-    pub(super) fn open_or_generate(&self) -> anyhow::Result<MemberKey> {
-        match &self.new_key {
-            Some(name) => MemberKey::generate(name),
-            None => MemberKey::open(self.key.as_deref().context("--new-key or --key is required")?),
+impl<'a> NextKey<'a> {
+    /// Returns the name of the key to create, if any.
+    fn generated_name(self) -> Option<&'a Path> {
+        match self {
+            NextKey::Existing(_) => None,
+            NextKey::Generated(name) => Some(name),
         }
     }
 
-    pub(super) fn store(&self, key: &MemberKey, with_passphrase: bool) -> anyhow::Result<()> {
-        self.new_key.iter().try_for_each(|file| key.store(file, with_passphrase))
+    /// Opens the existing key, or generates a new one. Call [`NextKey::store`] afterwards to save a
+    /// new key.
+    pub(super) fn open_or_generate(self) -> anyhow::Result<KeyArgument> {
+        match self {
+            NextKey::Existing(name) => KeyArgument::open(name),
+            NextKey::Generated(name) => MemberKey::generate(name).map(KeyArgument::Secret),
+        }
+    }
+
+    pub(super) fn store(self, key: &KeyArgument, with_passphrase: bool) -> anyhow::Result<()> {
+        match self.generated_name().zip(key.secret()) {
+            Some((file, key)) => key.store(file, with_passphrase),
+            None => Ok(()),
+        }
     }
 }
 
@@ -116,9 +127,7 @@ pub fn call_files(
             is_channel_name(&name),
             "{name:?} is no additional channel: name its genesis first"
         );
-        let mut file = to.as_os_str().to_owned();
-        file.push(format!(".{name}"));
-        files.push((hash, file.into()));
+        files.push((hash, to.with_added_extension(name)));
     }
     Ok(files)
 }
@@ -130,7 +139,7 @@ pub fn write_calls(
     member: &str,
     change: RootChange,
     root_key: &MemberKey,
-    next_key: &NextKey,
+    next_key: NextKey<'_>,
 ) -> anyhow::Result<Vec<RootCall>> {
     ensure!(is_member_id(member), "{member:?} is not a valid member id");
     files.iter().try_for_each(|(_, file)| check_absent(file))?;
@@ -147,19 +156,52 @@ pub fn write_calls(
         let write = || {
             let digest = request.digest();
             let signature = root_key.sign(digest.as_bytes())?;
-            let call =
-                RootCall { request, signature, possession: new_key.sign(digest.as_bytes())? };
+            let possession = match new_key.secret() {
+                Some(secret) => secret.sign(digest.as_bytes())?,
+                None => [0; 64],
+            };
+            let call = RootCall { request, signature, possession };
             write_new(file, &cbor::encode(&call)).map(|()| call)
         };
         match write() {
             Ok(call) => calls.push(call),
             Err(error) => {
-                let written_files =
-                    files[..=calls.len()].iter().map(|(_, path)| path).chain(&next_key.new_key);
+                let written_files = files[..=calls.len()]
+                    .iter()
+                    .map(|(_, path)| path.as_path())
+                    .chain(next_key.generated_name());
                 written_files.filter(|it| it.exists()).try_for_each(fs::remove_file)?;
                 return Err(error);
             }
         }
+    }
+    Ok(calls)
+}
+
+/// Whether the key that a call registers has signed the call.
+pub fn is_signed_by_new_key(call: &RootCall) -> bool {
+    verify_signature(&call.request.key, call.request.digest().as_bytes(), &call.possession)
+}
+
+/// Adds the new key's signature to `call`, which was read from `file`, and to the calls for other
+/// channels beside it. Returns the signed calls with their files, `file` first.
+pub fn sign_calls(
+    file: &Path,
+    call: RootCall,
+    new_key: &MemberKey,
+) -> anyhow::Result<Vec<(PathBuf, RootCall)>> {
+    if new_key.public() != call.request.key {
+        return Err(invalid_statement(format!(
+            "the root key has already signed this root call; only the new key {} can add a signature",
+            KeyId::of(&call.request.key)
+        )));
+    }
+    let siblings = find_sibling_calls(file, &call.request)?;
+    let mut calls = vec![(file.to_owned(), call)];
+    calls.extend(siblings.into_iter().map(|(name, call)| (file.with_added_extension(name), call)));
+    for (file, call) in &mut calls {
+        call.possession = new_key.sign(call.request.digest().as_bytes())?;
+        write_atomically(file, &cbor::encode(&*call))?;
     }
     Ok(calls)
 }
@@ -182,4 +224,34 @@ pub fn find_sibling_calls(
         }
     }
     Ok(other_channel_calls)
+}
+
+#[cfg(test)]
+mod tests {
+    use precinto_protocol::keys::SigningKey;
+
+    use super::*;
+    use crate::member_key::public_text;
+
+    #[test]
+    fn only_the_new_key_completes_the_calls_of_all_channels() {
+        let dir = tempfile::tempdir().unwrap();
+        let [old, new] = [1, 2].map(|it| MemberKey::from(SigningKey::from_seed(&[it; 32])));
+        let public_file = dir.path().join("new.pub");
+        fs::write(&public_file, public_text(&new.public())).unwrap();
+        let files = [(1, "root.call"), (2, "root.call.drugs")]
+            .map(|(channel, name)| (Hash([channel; 32]), dir.path().join(name)));
+        let completed = || {
+            files.each_ref().map(|(_, file)| {
+                matches!(Document::read(file).unwrap(), Document::Call(it) if is_signed_by_new_key(&it))
+            })
+        };
+        let next = NextKey::Existing(&public_file);
+        let call = write_calls(&files, "uy", RootChange::RotateRoot, &old, next).unwrap().remove(0);
+        let refusal = sign_calls(&files[0].1, call.clone(), &old).unwrap_err();
+        assert!(refusal.to_string().contains("only the new key"), "{refusal}");
+        assert_eq!(completed(), [false; 2]);
+        sign_calls(&files[0].1, call, &new).unwrap();
+        assert_eq!(completed(), [true; 2]);
+    }
 }

@@ -50,7 +50,7 @@ pub(super) fn read_statement(file: &Path) -> anyhow::Result<StatementFile> {
             file.display()
         ))),
         Document::Call(_) => Err(invalid_statement(format!(
-            "{} is a root call, which is already signed: run `precinto root submit`",
+            "{} is a root call: run `precinto root submit`",
             file.display()
         ))),
     }
@@ -99,8 +99,8 @@ mod tests {
             ["new.key", "call.cbor", "other"].map(|it| dir.path().join(it));
         let root = SigningKey::from_seed(&[1; 32]).into();
         let write_call = |key: &Path, to: &Path| {
-            let next = NextKey { new_key: Some(key.into()), key: None };
-            write_calls(&[(Hash::ZERO, to.into())], "uy", RootChange::RotateRoot, &root, &next)
+            let next = NextKey::Generated(key);
+            write_calls(&[(Hash::ZERO, to.into())], "uy", RootChange::RotateRoot, &root, next)
         };
         let written_call = write_call(&key, &file).unwrap().remove(0);
         assert!(matches!(Document::read(&file).unwrap(), Document::Call(it) if it == written_call));

@@ -68,12 +68,13 @@ pub fn draft_repair(
     unsigned_file(configuration, RootStatement { checkpoint, action })
 }
 
-/// Drafts the statement that makes `next_key` the root key of `member`, signed with that key.
+/// Drafts the statement that makes `next_key` the root key of `member`. The new key signs
+/// immediately if it is on this machine.
 pub fn draft_root_replacement(
     configuration: Configuration,
     checkpoint: Checkpoint,
     member: MemberId,
-    next_key: &NextKey,
+    next_key: NextKey<'_>,
 ) -> anyhow::Result<StatementFile> {
     let new_key = next_key.open_or_generate()?;
     let lost_key = configuration
@@ -84,7 +85,9 @@ pub fn draft_root_replacement(
     let expires_ms = now_ms()? + STATEMENT_VALID_MS;
     let action = RootAction::ReplaceRoot { member, lost: lost_key, key, expires_ms };
     let mut file = unsigned_file(configuration, RootStatement { checkpoint, action })?;
-    file.sign(&new_key)?;
+    if let Some(secret) = new_key.secret() {
+        file.sign(secret)?;
+    }
     let with_passphrase = false;
     next_key.store(&new_key, with_passphrase)?;
     Ok(file)

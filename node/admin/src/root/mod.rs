@@ -15,7 +15,10 @@ mod storage;
 
 pub use apply::{Outcome, RecoveryReport, apply};
 pub use archive::newer_backup_warning;
-pub use calls::{NextKey, additional_channel_geneses, call_files, find_sibling_calls, write_calls};
+pub use calls::{
+    NextKey, additional_channel_geneses, call_files, find_sibling_calls, is_signed_by_new_key,
+    sign_calls, write_calls,
+};
 pub use decision::{Decision, NodeSummary};
 pub(crate) use document::write_atomically;
 pub use document::{Document, check_absent, write_new};

@@ -83,6 +83,12 @@ pub fn token_file(network: &Path, node: NodeId, account: &str) -> PathBuf {
     node_dir(network, node).join("tokens").join(account)
 }
 
+/// Returns the plaintext root and admin key files that a network directory has for `member`.
+pub fn plaintext_member_keys(network: &Path, member: &str) -> Vec<PathBuf> {
+    let files = ["root", "admin"].map(|it| directory::member_key_file(network, member, it));
+    files.into_iter().filter(|it| keyfile::read(it).is_ok()).collect()
+}
+
 /// Creates the network that `config_file` describes, in the new directory `dir`. The directory
 /// `contracts` supplies the modules (`<contract>.wasm`) and manifests (`<contract>.toml`).
 ///

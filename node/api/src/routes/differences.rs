@@ -174,7 +174,7 @@ fn compare(main: &Keys, channel_keys: &Keys, name: &str, member: &str) -> Vec<Ch
     if root != main_root {
         let message = format!(
             "{member} has another root key than in main. Keep key {}: a recovery of the channel needs it. If it is lost, \
-             start with `{precinto} root replace-key --key ROOT_KEY --output {name}-key.root` instead",
+             start with `{precinto} root replace-key --key ROOT_PUBLIC_FILE --output {name}-key.root` instead",
             KeyId::of(&root)
         );
         let commands =

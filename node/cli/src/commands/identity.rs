@@ -6,7 +6,7 @@ mod rotate;
 use std::path::PathBuf;
 
 use clap::{Args, Subcommand};
-use precinto_admin::member_key::MemberKey;
+use precinto_admin::member_key::{KeyArgument, MemberKey};
 use precinto_client::{
     Client, Consistency,
     types::{NodeStatus, TransactionAnswer},
@@ -15,18 +15,20 @@ use precinto_protocol::{
     aeo::DAY_MS,
     cbor,
     governance::{self, Enrol, IdentitiesQuery, IdentityPage},
+    hash::Hash,
     identity::{KeyId, Role},
     registry::{Identity, IdentityStatus, NO_END_MS},
 };
+use precinto_server::genesis::read_genesis;
 use serde::Serialize;
 
-use super::{channel::reach, network::print_as_of, tx};
+use super::{channel::reach, key::report_location, network::print_as_of, tx};
 use crate::{
     exit::Failure,
     named::EnumParser,
     output::{self, Table, received::Received},
     statement,
-    target::Target,
+    target::{Target, TargetArgs},
 };
 
 /// Number of identities per query; the contract's maximum.
@@ -69,6 +71,12 @@ pub enum IdentityCommand {
     Prove {
         /// Key file or PKCS#11 URI
         key: PathBuf,
+        /// The channel's genesis.cbor, to sign offline; default: the target node's channel
+        #[arg(long, value_name = "FILE", requires = "member")]
+        genesis: Option<PathBuf>,
+        /// Your member's id, to sign offline
+        #[arg(long, value_name = "ID", requires = "genesis")]
+        member: Option<String>,
     },
     /// Replace a key with a new key that has the same roles. Applies to each of the node's channels
     /// that accepts the old key; both keys are valid during an overlap period
@@ -113,19 +121,21 @@ const ASSIGNABLE_ROLES: [Role; 7] = [
 /// Options that specify the key to enrol.
 #[derive(Debug, Args)]
 pub struct NewKey {
-    /// Generate the new key in this file or under this PKCS#11 URI; a new admin key file is
-    /// encrypted with a passphrase if --admin-key is itself protected
+    /// Deprecated: use `key create` and --key. Key file or PKCS#11 URI to create; an admin key's
+    /// file gets a passphrase if --admin-key is itself protected
     #[arg(long, value_name = "FILE", conflicts_with_all = ["public_key", "proof"])]
+    #[arg(hide = crate::help::hides_deprecated())]
     new_key: Option<PathBuf>,
-    /// Use this existing key file or PKCS#11 URI, such as a key that another channel already has
-    #[arg(long, value_name = "FILE", conflicts_with_all = ["new_key", "public_key", "proof"])]
+    /// New key from `precinto key create`: its file or PKCS#11 URI, or its public file with --proof
+    #[arg(long, value_name = "FILE", conflicts_with_all = ["new_key", "public_key"])]
+    #[arg(required_unless_present_any = ["new_key", "public_key"])]
     key: Option<PathBuf>,
     /// Public key of a new key that was created elsewhere: 64 hexadecimal characters
-    #[arg(long, value_name = "HEX", required_unless_present_any = ["new_key", "key"], requires = "proof")]
+    #[arg(long, value_name = "HEX", requires = "proof")]
     public_key: Option<String>,
     /// Proof of possession that `precinto identity prove` printed on the machine with the key: 128
     /// hexadecimal characters
-    #[arg(long, value_name = "HEX", requires = "public_key")]
+    #[arg(long, value_name = "HEX")]
     proof: Option<String>,
 }
 
@@ -154,7 +164,13 @@ struct IdentityView {
 }
 
 /// Runs an `identity` subcommand.
-pub async fn run(command: IdentityCommand, target: &Target, json: bool) -> anyhow::Result<()> {
+pub async fn run(command: IdentityCommand, target: &TargetArgs, json: bool) -> anyhow::Result<()> {
+    if let IdentityCommand::Prove { key, genesis: Some(genesis), member: Some(member) } = &command {
+        let channel = read_genesis(genesis)?.hash();
+        print_proof(&ProvenKey::prove(&MemberKey::open(key)?, &channel, member)?, json);
+        return Ok(());
+    }
+    let target = Target::from_args(target)?;
     let client = target.client()?;
     match command {
         IdentityCommand::List { member } => {
@@ -167,13 +183,14 @@ pub async fn run(command: IdentityCommand, target: &Target, json: bool) -> anyho
             show(&identity, client.status().await?.as_of.time_ms, json);
             Ok(())
         }
-        IdentityCommand::Prove { key } => {
+        IdentityCommand::Prove { key, .. } => {
             let status = client.status().await?;
-            let proven = ProvenKey::prove(&MemberKey::open(&key)?, &status)?;
+            let proven =
+                ProvenKey::prove(&MemberKey::open(&key)?, &status.channel, &status.member)?;
             print_proof(&proven, json);
             Ok(())
         }
-        change => submit_change(&client, change, target, json).await,
+        change => submit_change(&client, change, &target, json).await,
     }
 }
 
@@ -252,10 +269,10 @@ struct ProvenKey {
 }
 
 impl ProvenKey {
-    /// Signs the proof of possession of `key`, for the channel and the member in `status`.
-    fn prove(key: &MemberKey, status: &NodeStatus) -> anyhow::Result<ProvenKey> {
+    /// Signs the proof of possession of `key`, which is valid for one channel and one member.
+    fn prove(key: &MemberKey, channel: &Hash, member: &str) -> anyhow::Result<ProvenKey> {
         let public_key = key.public();
-        let challenge = governance::key_possession(&status.channel, &status.member, &public_key);
+        let challenge = governance::key_possession(channel, member, &public_key);
         Ok(ProvenKey { public_key, possession: key.sign(challenge.as_bytes())? })
     }
 }
@@ -270,7 +287,7 @@ enum NewKeySource {
 impl NewKeySource {
     fn proven_key(&self, status: &NodeStatus) -> anyhow::Result<ProvenKey> {
         match self {
-            NewKeySource::Local(key) => ProvenKey::prove(key, status),
+            NewKeySource::Local(key) => ProvenKey::prove(key, &status.channel, &status.member),
             NewKeySource::Remote(proven) => Ok(*proven),
         }
     }
@@ -282,13 +299,22 @@ impl NewKey {
     fn open_or_generate(&self, with_passphrase: bool) -> anyhow::Result<NewKeySource> {
         if let Some(name) = &self.new_key {
             let key = MemberKey::generate(name)?;
-            return key.store(name, with_passphrase).map(|()| NewKeySource::Local(key));
+            key.store(name, with_passphrase)?;
+            report_location(name, with_passphrase);
+            return Ok(NewKeySource::Local(key));
         }
-        if let Some(name) = &self.key {
-            return MemberKey::open(name).map(NewKeySource::Local);
-        }
+        let public_key = match self.key.as_deref().map(KeyArgument::open).transpose()? {
+            None => parse_hex(self.public_key.as_deref(), "public key")?,
+            Some(key) if self.proof.is_some() => key.public(),
+            Some(KeyArgument::Secret(key)) => return Ok(NewKeySource::Local(key)),
+            Some(KeyArgument::Public(_)) => {
+                let message = "--key is a public file, so --proof is required";
+                let hint = "on the machine with the key, run `precinto identity prove KEY --genesis FILE --member ID`";
+                return Err(Failure::usage("invalid-key", message, hint).into());
+            }
+        };
         Ok(NewKeySource::Remote(ProvenKey {
-            public_key: parse_hex(self.public_key.as_deref(), "public key")?,
+            public_key,
             possession: parse_hex(self.proof.as_deref(), "proof")?,
         }))
     }

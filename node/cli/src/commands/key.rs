@@ -1,6 +1,6 @@
-//! `precinto key`: creates and shows root and admin keys. It runs on the machine that holds them.
+//! `precinto key`: creates and shows a member's keys. It runs on the machine that holds them.
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 use anyhow::ensure;
 use clap::Subcommand;
@@ -16,8 +16,8 @@ use crate::output;
 /// The subcommands of `precinto key`.
 #[derive(Debug, Subcommand)]
 pub enum KeyCommand {
-    /// Create a root or admin key in a file or in a hardware token, and print the content of its
-    /// public key file
+    /// Create a root, admin or staff key in a file or in a hardware token, and print the content of
+    /// its public key file
     Create {
         /// Key file to create, or a PKCS#11 URI such as 'pkcs11:token=customs;object=root'
         key: PathBuf,
@@ -35,6 +35,16 @@ pub enum KeyCommand {
     },
 }
 
+/// Reports where a new key is stored, and whether it is protected.
+pub(super) fn report_location(name: &Path, has_passphrase: bool) {
+    let location = match (member_key::is_in_token(name), has_passphrase) {
+        (true, _) => "in the token",
+        (_, true) => "in a file with a passphrase",
+        _ => "in a PLAINTEXT file",
+    };
+    output::notice(format_args!("The key is {location}: {}", member_key::display_name(name)));
+}
+
 /// Runs the command.
 pub fn run(command: KeyCommand, json: bool) -> anyhow::Result<()> {
     let public = match command {
@@ -48,15 +58,7 @@ pub fn run(command: KeyCommand, json: bool) -> anyhow::Result<()> {
                 None => MemberKey::generate(&name)?,
             };
             key.store(&name, passphrase)?;
-            let location = match (key.is_protected() && from.is_none(), passphrase) {
-                (true, _) => "in the token",
-                (_, true) => "in a file with a passphrase",
-                _ => "in a PLAINTEXT file",
-            };
-            output::notice(format_args!(
-                "The key is {location}: {}",
-                member_key::display_name(&name)
-            ));
+            report_location(&name, passphrase);
             if let Some(from) = from {
                 output::notice(format_args!("Delete {}, which is unchanged", from.display()));
             }

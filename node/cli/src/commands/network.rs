@@ -114,10 +114,7 @@ pub async fn run(command: NetworkCommand, target: &TargetArgs, json: bool) -> an
                 &created,
                 format_args!("Created network {name} in {dir}: {channel}"),
             );
-            output::notice(format_args!(
-                "note: this machine now holds every member's keys. For production, use `precinto network draft`, so \
-                 that each member creates its own"
-            ));
+            report_development_keys();
             Ok(())
         }
         NetworkCommand::Template { name } => embedded::print_template(name.as_deref(), json),
@@ -145,6 +142,14 @@ pub async fn run(command: NetworkCommand, target: &TargetArgs, json: bool) -> an
             Ok(())
         }
     }
+}
+
+/// Reports the keys of a network that was created whole on this machine.
+fn report_development_keys() {
+    output::notice(format_args!(
+        "note: this machine now holds every member's root and admin keys in PLAINTEXT files. For production, use \
+         `precinto network draft`, so that each member creates its own"
+    ));
 }
 
 /// Prints the height and the time of the state from which a response was read.

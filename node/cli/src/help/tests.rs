@@ -123,6 +123,8 @@ fn deprecated_options_work_but_are_not_in_the_help() {
         ("precinto record find", "control-result --changed-since 2026-01-01"),
         ("precinto events follow", "--received"),
         ("precinto webhook add", "https://risk.example --received"),
+        ("precinto root replace-key", "--new-key root.new --output key.root"),
+        ("precinto identity enrol", "--new-key ana.key --role auditor"),
     ] {
         parse(&format!("{name} {options}"));
         let flag = options.split(' ').find(|it| it.starts_with("--")).unwrap();

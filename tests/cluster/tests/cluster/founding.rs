@@ -113,7 +113,7 @@ impl Shell<'_> {
     }
 }
 
-fn printed(output: &Output) -> String {
+pub(crate) fn printed(output: &Output) -> String {
     String::from_utf8_lossy(&[&output.stdout[..], &output.stderr[..]].concat()).into_owned()
 }
 
@@ -218,7 +218,12 @@ fn ceremony(shell: Shell<'_>, api: Ipv4Addr, installed: &[&str], is_protected: b
     shell.ok(UY, "network draft --config network.toml --contracts contracts --to network.draft");
     let join =
         |member| shell.json(member, &format!("network join network.draft --member {member}"));
-    assert_eq!(join(UY)["awaiting"], serde_json::json!([BR, PE]));
+    let first = shell.run(UY, &format!("network join network.draft --member {UY}"));
+    let text = printed(&first);
+    assert_eq!(text.matches("in a PLAINTEXT file").count(), 2, "{text}");
+    assert!(text.contains("contract governance") && !text.contains("owner.admin"), "{text}");
+    let first: Value = serde_json::from_slice(&first.stdout).unwrap();
+    assert_eq!(first["awaiting"], serde_json::json!([BR, PE]));
 
     a_tampered_draft_is_refused(shell);
     if is_protected {

@@ -40,6 +40,7 @@ mod liars;
 mod library;
 mod losses;
 mod measuring;
+mod member_keys;
 mod models;
 mod networks;
 mod news;

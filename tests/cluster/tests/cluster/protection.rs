@@ -7,8 +7,8 @@ use precinto_cluster_tests::skip;
 
 use crate::founding::{BR, Shell, UY, files};
 
-const MODULE: &str = "/usr/lib/softhsm/libsofthsm2.so";
-const PIN: &str = "471108";
+pub(crate) const MODULE: &str = "/usr/lib/softhsm/libsofthsm2.so";
+pub(crate) const PIN: &str = "471108";
 
 pub(crate) fn environment(root: &Path) -> [(&'static str, String); 4] {
     [
@@ -19,7 +19,7 @@ pub(crate) fn environment(root: &Path) -> [(&'static str, String); 4] {
     ]
 }
 
-fn has_softhsm() -> bool {
+pub(crate) fn has_softhsm() -> bool {
     Path::new(MODULE).exists()
 }
 

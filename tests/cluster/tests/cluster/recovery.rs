@@ -184,6 +184,9 @@ async fn a_network_is_recovered_from_one_of_three_voters() {
         "the transaction beyond the cut is not on the ledger"
     );
     a_lost_admin_key_is_replaced(&network);
+    crate::member_keys::plaintext_keys_are_reported(&network).await;
+    crate::member_keys::new_admin_keys_sign_offline(&network);
+    crate::member_keys::a_strict_token_signs_and_keeps_its_final_attempt(&network);
     a_node_joins_the_new_epoch(&mut network).await;
 
     // The successors started from a snapshot, and fetch the blocks of the old epoch.

@@ -54,7 +54,7 @@ pub struct LedgerArgs {
         required_unless_present = "check"
     )]
     to: Option<PathBuf>,
-    /// Auditor's key file, from `precinto identity enrol --new-key`. With a key, the audit writes a
+    /// Auditor's key file, enrolled with `precinto identity enrol`. With a key, the audit writes a
     /// signed summary.note to its directory; without one, it writes summary.json
     #[arg(long, value_name = "FILE")]
     key: Option<PathBuf>,

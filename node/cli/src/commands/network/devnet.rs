@@ -56,6 +56,7 @@ pub async fn run(args: &RunArgs, dir: &Path) -> anyhow::Result<()> {
         let file = args.sources.config().map(|it| it.display().to_string());
         let source = file.unwrap_or_else(|| "the template dev".to_owned());
         output::line(format_args!("Created the network from {source} in {}", dir.display()));
+        super::report_development_keys();
     }
     let genesis = read_genesis(&dir.join(GENESIS_FILE))?;
     let nodes = local_nodes(dir)?;

@@ -4,22 +4,28 @@
 //! The founders pass a *draft* of the genesis from member to member, and each adds its keys. A node
 //! that joins later sends a *request*, and receives a *welcome*: the data that it needs to start.
 
-use std::path::Path;
+use std::{collections::BTreeMap, path::Path};
 
 use anyhow::ensure;
 use precinto_admin::member_key::MemberKey;
 use precinto_admin::setup::{
     founding::{Draft, JoinOptions, JoinStatus, ReadyNodes},
-    init::{channel_dir, node_dir},
+    init::{channel_dir, node_dir, plaintext_member_keys},
     request::{Request, RequestOptions},
     welcome::{self, Registry},
 };
-use precinto_protocol::{genesis::Genesis, governance::Action, hash::sha256, identity::KeyId};
+use precinto_protocol::{
+    genesis::Genesis,
+    governance::Action,
+    hash::sha256,
+    identity::KeyId,
+    registry::{ContractEntry, MethodPolicy},
+};
 use serde_json::json;
 
 use crate::{
-    commands::node,
-    output,
+    commands::{key::report_location, node},
+    embedded, output,
     target::{Target, TargetArgs},
 };
 
@@ -60,6 +66,9 @@ pub fn join(file: &Path, options: &JoinOptions, dir: &Path, json: bool) -> anyho
     let terms = describe_terms(draft.outline());
     let file = file.display();
     print_terms(&terms, json);
+    if let Some(member) = &options.member {
+        report_plaintext_keys(dir, member);
+    }
     match join_status {
         JoinStatus::Unsigned => output::result(
             json,
@@ -87,17 +96,24 @@ pub fn join(file: &Path, options: &JoinOptions, dir: &Path, json: bool) -> anyho
                 output::line(format_args!(
                     "Members that joined earlier must run `precinto network join` again with this version of {file}."
                 ));
-                let members = dir.join("members");
-                if members.exists() {
-                    output::line(format_args!(
-                        "Move your root.key from {} to offline storage.",
-                        members.display()
-                    ));
-                }
             }
         }
     }
     Ok(())
+}
+
+/// Reports the root and admin keys that a member without `--root-key` gets in `dir`.
+fn report_plaintext_keys(dir: &Path, member: &str) {
+    let files = plaintext_member_keys(dir, member);
+    let has_passphrase = false;
+    for file in &files {
+        report_location(file, has_passphrase);
+    }
+    if !files.is_empty() {
+        output::notice(format_args!(
+            "Once `network join` prints the genesis hash, move each such file to offline storage"
+        ));
+    }
 }
 
 /// Signs a draft or a request with the root key and the admin key.
@@ -166,8 +182,20 @@ fn describe_request(request: &Request) -> String {
     text
 }
 
-/// Describes everything that a member's signature on a draft covers.
+/// Describes the terms that a member signs in a draft, without the default policies. The digest
+/// covers those too, so it is the same with binaries that have other defaults.
 fn describe_terms(outline: &Genesis) -> String {
+    let whole = list_terms(outline, |_| BTreeMap::new());
+    format!(
+        "{}Other methods have this release's default policies (see the manifests of `precinto contract export`).\n\
+         Digest of these terms: {}\n",
+        list_terms(outline, embedded::default_policies),
+        sha256(&[whole.as_bytes()])
+    )
+}
+
+/// Lists the terms, except for the policies that `defaults_of` returns for a contract's name.
+fn list_terms(outline: &Genesis, defaults_of: fn(&str) -> BTreeMap<String, String>) -> String {
     let mut text = format!(
         "Your root key signs these terms of network {} (protocol version {}):\n",
         outline.name, outline.version
@@ -181,15 +209,26 @@ fn describe_terms(outline: &Genesis) -> String {
     }
     for contract in &outline.contracts {
         text += &format!("  contract {}: module {}\n", contract.name, contract.code_hash);
-        for entry in &contract.policies {
-            text +=
-                &format!("    {}: {}\n", entry.method.escape_debug(), entry.policy.escape_debug());
-        }
+        text += &list_departures(contract, &defaults_of(&contract.name));
     }
     for parameter in &outline.parameters {
         text += &format!("  parameter {} = {}\n", parameter.name, parameter.value);
     }
-    format!("{text}Digest of these terms: {}\n", sha256(&[text.as_bytes()]))
+    text
+}
+
+/// Lists the methods whose policies differ from `defaults`, including those that a contract omits.
+fn list_departures(contract: &ContractEntry, defaults: &BTreeMap<String, String>) -> String {
+    let mut text = String::new();
+    for MethodPolicy { method, policy } in &contract.policies {
+        if defaults.get(method) != Some(policy) {
+            text += &format!("    {}: {}\n", method.escape_debug(), policy.escape_debug());
+        }
+    }
+    for method in defaults.keys().filter(|it| contract.policy(it).is_none()) {
+        text += &format!("    {method}: omitted, so it cannot be called\n");
+    }
+    text
 }
 
 fn print_ready(ready: &ReadyNodes, compare_with: &str, dir: &Path, json: bool) {
@@ -215,6 +254,7 @@ fn print_ready(ready: &ReadyNodes, compare_with: &str, dir: &Path, json: bool) {
 /// Creates a request to join.
 pub fn request(options: &RequestOptions, dir: &Path, to: &Path, json: bool) -> anyhow::Result<()> {
     let request = Request::create(options, dir, to)?;
+    report_plaintext_keys(dir, &options.member);
     let channel = request.channel();
     let action = request.action();
     // Select the key that signs the whole request. Members need to confirm only this key's id
@@ -280,4 +320,27 @@ pub async fn welcome(file: &Path, to: &Path, args: &TargetArgs, json: bool) -> a
         ),
     );
     Ok(())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_changed_added_and_omitted_policies_are_listed() {
+        let defaults = ["changed", "gone", "same"].map(|it| (it.to_owned(), "owner".to_owned()));
+        let policies = [("added", "owner"), ("changed", "anyone"), ("same", "owner")]
+            .map(|(method, policy)| MethodPolicy { method: method.into(), policy: policy.into() });
+        let contract = ContractEntry {
+            id: 40,
+            name: "quota".into(),
+            version: 1,
+            code_hash: sha256(&[b"code"]),
+            policies: policies.into(),
+        };
+        assert_eq!(
+            list_departures(&contract, &defaults.into()),
+            "    added: owner\n    changed: anyone\n    gone: omitted, so it cannot be called\n"
+        );
+    }
 }

@@ -5,9 +5,10 @@ mod submit;
 
 use std::path::{Path, PathBuf};
 
+use anyhow::{Context, ensure};
 use clap::{Args, Subcommand};
 use precinto_admin::{
-    member_key::{self, MemberKey},
+    member_key::MemberKey,
     root::{self, Decision, Document, NextKey, Outcome, SealFile, StatementFile},
     setup::installation,
 };
@@ -20,6 +21,7 @@ use precinto_protocol::{
 use precinto_server::node_config::{CHANNELS_DIRECTORY, MAIN_CHANNEL};
 use precinto_storage::StorageError;
 
+use super::key::report_location;
 use crate::{
     exit::Failure,
     output,
@@ -50,12 +52,11 @@ pub enum RootCommand {
         #[arg(long = "output", short = 'o', alias = "to", value_name = "FILE")]
         to: PathBuf,
     },
-    /// Create a new root key for the target node's member, and draft the statement that puts it in
-    /// place of the lost one
+    /// Draft the statement that replaces the lost root key of the target node's member
     ReplaceKey {
         #[command(flatten)]
         #[allow(missing_docs, reason = "a doc comment here would become the command's help")]
-        next: NextKey,
+        next: NextKeyArgs,
         /// Statement file to create
         #[arg(long = "output", short = 'o', alias = "to", value_name = "FILE")]
         to: PathBuf,
@@ -93,12 +94,14 @@ pub enum RootCommand {
         /// The statement or root call
         file: PathBuf,
     },
-    /// Add your member's signature to a statement or a seal, offline
+    /// Add your member's signature to a statement or a seal, or the new key's signature to a root
+    /// call, offline
     Sign {
-        /// The statement; the signature is added in place
+        /// The statement, seal or root call; the signature is added in place. Calls for additional
+        /// channels (FILE.CHANNEL, in the same directory) are signed too
         file: PathBuf,
-        /// Your member's root key: a file or a PKCS#11 URI
-        #[arg(long, value_name = "KEY")]
+        /// Your member's root key, or the new key that the file registers: a file or a PKCS#11 URI
+        #[arg(long, visible_alias = "key", value_name = "KEY")]
         root_key: PathBuf,
         /// Verify a recovery or a seal against this directory before signing: either an audit's
         /// working directory (its --output) or a stopped node's directory
@@ -127,11 +130,10 @@ pub enum RootCommand {
         #[arg(long, value_name = "DIR")]
         archive: Option<PathBuf>,
     },
-    /// Create a new root key for your member and the root call that activates it, offline; submit
-    /// the call within 7 days
-    Rotate(CallArgs),
-    /// Create a new admin key and the root call that enrols it, offline; submit the call within 7
+    /// Create the root call that replaces your member's root key, offline; submit the call within 7
     /// days
+    Rotate(CallArgs),
+    /// Create the root call that enrols an admin key, offline; submit the call within 7 days
     EnrolAdmin {
         #[command(flatten)]
         #[allow(missing_docs, reason = "a doc comment here would become the command's help")]
@@ -140,6 +142,28 @@ pub enum RootCommand {
         #[arg(long)]
         revoke_others: bool,
     },
+}
+
+/// The options that specify the key to register.
+#[derive(Debug, Args)]
+pub struct NextKeyArgs {
+    /// New key from `precinto key create` (required): its public file, or the key itself. With a
+    /// public file, the key signs afterwards with `precinto root sign`
+    #[arg(long, value_name = "KEY", required_unless_present = "new_key")]
+    key: Option<PathBuf>,
+    /// Deprecated: use `key create` and --key. Key file or PKCS#11 URI to create; a file gets a
+    /// passphrase only if the command also opens a protected root key
+    #[arg(long, value_name = "KEY", conflicts_with = "key", hide = crate::help::hides_deprecated())]
+    new_key: Option<PathBuf>,
+}
+
+impl NextKeyArgs {
+    fn selected(&self) -> anyhow::Result<NextKey<'_>> {
+        match &self.new_key {
+            Some(name) => Ok(NextKey::Generated(name)),
+            None => self.key.as_deref().map(NextKey::Existing).context("--key is required"),
+        }
+    }
 }
 
 /// The arguments of a root call.
@@ -156,7 +180,7 @@ pub struct CallArgs {
     #[arg(long, value_name = "KEY")]
     root_key: PathBuf,
     #[command(flatten)]
-    next: NextKey,
+    next: NextKeyArgs,
     /// Root call file to create; the call for an additional channel is written to FILE.CHANNEL
     #[arg(long = "output", short = 'o', alias = "to", value_name = "FILE")]
     to: PathBuf,
@@ -190,11 +214,17 @@ async fn dispatch(command: RootCommand, target: &TargetArgs, json: bool) -> anyh
             let client = Target::from_args(target)?.client()?;
             let (configuration, checkpoint) = client.configuration().await?;
             let member = client.status().await?.member;
-            write_statement(
-                &root::draft_root_replacement(configuration, checkpoint, member, &next)?,
-                &to,
-                json,
-            )
+            let statement =
+                root::draft_root_replacement(configuration, checkpoint, member, next.selected()?)?;
+            if let Some(name) = &next.new_key {
+                let has_passphrase = false;
+                report_location(name, has_passphrase);
+            }
+            write_statement(&statement, &to, json)?;
+            if statement.signed.signatures.is_empty() && !json {
+                print::new_key_must_sign(&to);
+            }
+            Ok(())
         }
         RootCommand::Seal { to } => {
             root::check_absent(&to)?;
@@ -235,14 +265,26 @@ async fn dispatch(command: RootCommand, target: &TargetArgs, json: bool) -> anyh
                     print::decision(&Decision::from_statement(&statement)?, json)
                 }
                 Document::Seal(seal) => print::decision(&Decision::from_seal(&seal)?, json),
-                Document::Call(call) => {
-                    print::call(&call.request, &[file.display().to_string()], json)
-                }
+                Document::Call(call) => print::call(&call, &[file.display().to_string()], json),
             }
             Ok(())
         }
         RootCommand::Sign { file, root_key, against, unverified } => {
             let key = MemberKey::open(&root_key)?;
+            if let Document::Call(call) = Document::read(&file)? {
+                ensure!(against.is_none(), "--against verifies recoveries and seals only");
+                let calls = root::sign_calls(&file, call, &key)?;
+                let files =
+                    Vec::from_iter(calls.iter().map(|(path, _)| path.display().to_string()));
+                print::call(&calls[0].1, &files, json);
+                if !json {
+                    output::line(format_args!(
+                        "\nAdded the new key's signature to {}",
+                        files.join(", ")
+                    ));
+                }
+                return Ok(());
+            }
             let (member, decision) = root::sign(&file, &key, against.as_deref(), unverified)?;
             print::decision(&decision, json);
             if !json {
@@ -317,15 +359,20 @@ fn write_draft(decision: &Decision, bytes: &[u8], path: &Path, json: bool) -> an
 fn write_call(args: &CallArgs, change: RootChange, json: bool) -> anyhow::Result<()> {
     let files = root::call_files(&args.genesis, &args.member, &args.to)?;
     let key = MemberKey::open(&args.root_key)?;
-    let calls = root::write_calls(&files, &args.member, change, &key, &args.next)?;
+    let calls = root::write_calls(&files, &args.member, change, &key, args.next.selected()?)?;
+    if let Some(name) = &args.next.new_key {
+        report_location(name, key.is_protected());
+    }
     let files: Vec<String> = files.iter().map(|(_, path)| path.display().to_string()).collect();
-    print::call(&calls[0].request, &files, json);
+    print::call(&calls[0], &files, json);
     if !json {
-        let key = args.next.new_key.iter().map(|it| member_key::display_name(it));
+        output::line(format_args!("\nCreated {}", files.join(", ")));
+        if !root::is_signed_by_new_key(&calls[0]) {
+            print::new_key_must_sign(&args.to);
+        }
         output::line(format_args!(
-            "\nCreated {}. The key takes effect when an admin runs `precinto root submit {}`\n\
+            "The key takes effect when an admin runs `precinto root submit {}`\n\
              Each channel needs its own call. Keep the old key until `precinto status` reports no `channel-differs` at any of your nodes",
-            key.chain(files).collect::<Vec<_>>().join(", "),
             args.to.display()
         ));
     }

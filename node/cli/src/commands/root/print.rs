@@ -1,8 +1,10 @@
 //! The output of the `root` commands.
 
-use precinto_admin::root::{Decision, Outcome, RecoveryReport};
+use std::path::Path;
+
+use precinto_admin::root::{Decision, Outcome, RecoveryReport, is_signed_by_new_key};
 use precinto_protocol::{
-    governance::{RootChange, RootRequest},
+    governance::{RootCall, RootChange},
     identity::KeyId,
 };
 use serde_json::json;
@@ -94,7 +96,9 @@ pub(super) fn decision(decision: &Decision, json: bool) {
 }
 
 /// Prints a request with which a member replaces its root key or enrols an admin key.
-pub(super) fn call(request: &RootRequest, files: &[String], json: bool) {
+pub(super) fn call(call: &RootCall, files: &[String], json: bool) {
+    let request = &call.request;
+    let is_complete = is_signed_by_new_key(call);
     let (action, revoke_others, text) = match request.change {
         RootChange::RotateRoot => ("rotate-root", false, "Replace the root key"),
         RootChange::EnrolAdmin { revoke_others: false } => {
@@ -117,12 +121,24 @@ pub(super) fn call(request: &RootRequest, files: &[String], json: bool) {
             "revoke_others": revoke_others,
             "files": files,
             "expires_ms": request.expires_ms,
+            "complete": is_complete,
         }));
     }
     let expires = output::time(request.expires_ms);
     line(&format!("{text} of {member} on channel {channel}"));
     line(&format!("New key: {key_id}"));
     line(&format!("The call expires at {expires} UTC"));
+    if !is_complete {
+        line("Incomplete: the new key has not signed");
+    }
+}
+
+/// Prints the next step for a file that was drafted with only the new key's public file.
+pub(super) fn new_key_must_sign(file: &Path) {
+    line(&format!(
+        "The new key must sign too. On its machine, run `precinto root sign {} --key NEW_KEY`",
+        file.display()
+    ));
 }
 
 pub(super) fn recovery_report(recovery: &RecoveryReport, json: bool) {

@@ -18,7 +18,10 @@ use precinto_protocol::{
 use precinto_storage::{RaftLog, StorageError};
 use tokio::time::interval;
 
-use super::{clock::wall_clock_ms, disk::Disk, halt::Halt, link::describe_nodes, metrics::Metrics};
+use super::{
+    clock::wall_clock_ms, disk::Disk, halt::Halt, link::describe_nodes, member_keys,
+    metrics::Metrics,
+};
 use crate::{
     last_backup,
     node::{
@@ -41,6 +44,9 @@ const METRICS_INTERVAL: Duration = Duration::from_secs(1);
 
 /// Interval between expiry checks of the member's keys, whose lifetimes are measured in days.
 const KEY_CHECK_INTERVAL: Duration = Duration::from_secs(60);
+
+/// Interval between searches for plaintext root and admin keys.
+const KEY_SEARCH_INTERVAL: Duration = Duration::from_secs(5);
 
 /// Number of identities read per page.
 const IDENTITIES_PAGE: usize = 256;
@@ -125,6 +131,7 @@ impl Housekeeping {
     pub(in crate::node) fn start(self) {
         owner::spawn_task("sync", self.clone().sync());
         owner::spawn_task("disk", self.clone().watch_disk());
+        owner::spawn_task("member-keys", self.clone().watch_member_keys());
         owner::spawn_task("identities", self.clone().watch_identities());
         owner::spawn_task("metrics", self.observe());
     }
@@ -190,6 +197,23 @@ impl Housekeeping {
             );
         } else {
             tracing::info!(free, "there is room on the disk again: writes go on");
+        }
+    }
+
+    async fn watch_member_keys(self) {
+        let mut timer = interval(KEY_SEARCH_INTERVAL);
+        loop {
+            timer.tick().await;
+            let ledger = self.ledger.clone();
+            let config = self.config.clone();
+            let search = move || {
+                let state = StatePort(ledger.view());
+                member_keys::describe_exposed(&config, &Registry::new(&state))
+            };
+            match owner::blocking(search).await {
+                Ok(detail) => self.metrics.problems.set(Code::PlaintextMemberKey, detail),
+                Err(error) => tracing::error!(%error, "failed to search for plaintext keys"),
+            }
         }
     }
 

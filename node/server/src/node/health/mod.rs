@@ -6,5 +6,6 @@ pub(super) mod disk;
 pub(super) mod halt;
 pub(super) mod housekeeping;
 pub(super) mod link;
+mod member_keys;
 pub(super) mod metrics;
 pub(super) mod problems;
