@@ -86,12 +86,29 @@ for contract in "${CONTRACTS[@]}"; do
   cargo rustc "${options[@]}" --crate-type cdylib --target-dir "$build_dir" --package "precinto-$contract"
 done
 
+# Prints the custom section that states a contract's revision, if contracts/revisions.txt lists the contract. The
+# section has the id 0, its size, the length of its name, the name, and the revision as text.
+revision_section() {
+  local name=precinto-revision
+  local revision
+  revision="$(sed -n "s/^$1 //p" contracts/revisions.txt)"
+  [ -n "$revision" ] || return 0
+  if [[ ! "$revision" =~ ^([1-9][0-9]{0,8}|own)$ ]]; then
+    echo "build-contracts: contracts/revisions.txt must have one positive number or 'own' for $1" >&2
+    exit 1
+  fi
+  printf '%b%s' "$(printf '\\x%02x' 0 $((1 + ${#name} + ${#revision})) ${#name})" "$name$revision"
+}
+
 mkdir -p "$out_dir"
 for contract in "${CONTRACTS[@]}"; do
+  built="$build_dir/$contract.$$.wasm"
   # Cargo names files after the library, which has no hyphens.
-  built="$build_dir/$TARGET/release/${contract//-/_}.wasm"
+  cp "$build_dir/$TARGET/release/${contract//-/_}.wasm" "$built"
+  revision_section "$contract" >>"$built"
   # Unchanged files keep their time, so that the binary that embeds them is not rebuilt.
   cmp --silent "$built" "$out_dir/$contract.wasm" || cp "$built" "$out_dir/$contract.wasm"
+  rm "$built"
   # The test contract is not part of any network, and has no manifest.
   if [ -e "contracts/$contract/manifest.toml" ]; then
     cmp --silent "contracts/$contract/manifest.toml" "$out_dir/$contract.toml" ||

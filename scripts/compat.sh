@@ -25,8 +25,11 @@ for plan in tests/compat/*/expected.json; do
 done
 echo "compat: commands, routes and Python names of all releases"
 "$venv/bin/python" tests/compat/check.py --surface tests/compat/surface "$binary" . || status=1
+# The two scenarios mostly wait, and their kits have different ports, so they run concurrently.
 echo "compat: enabling governance on the first release's network"
-"$venv/bin/python" tests/compat/govern.py tests/compat/8103445 "$binary" "$CARGO_TARGET_DIR/contracts" || status=1
+"$venv/bin/python" tests/compat/govern.py tests/compat/8103445 "$binary" "$CARGO_TARGET_DIR/contracts" &
+governing=$!
 echo "compat: upgrading the contracts of the second release's network"
 "$venv/bin/python" tests/compat/upgrade.py tests/compat/f60a54c1 "$binary" "$CARGO_TARGET_DIR/contracts" || status=1
+wait "$governing" || status=1
 exit $status

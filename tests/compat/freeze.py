@@ -12,11 +12,12 @@ import subprocess
 import sys
 from pathlib import Path
 
+import revisions
 import surface
 
 
 def freeze(recorded: Path, binary: Path, rust_api: Path, checkout: Path) -> None:
-    """Writes the four files of the surface."""
+    """Writes the files of the surface."""
     before = surface.released(recorded)
     rust = subprocess.check_output([rust_api, checkout], text=True)
     parts = {
@@ -36,6 +37,7 @@ def freeze(recorded: Path, binary: Path, rust_api: Path, checkout: Path) -> None
     (recorded / "surface.json").write_text(json.dumps(plain, indent=0, sort_keys=True) + "\n")
     (recorded / "openapi.json").write_bytes((checkout / surface.OPENAPI).read_bytes())
     (recorded / "rust.txt").write_text(rust)
+    (recorded / revisions.FILE).write_text(json.dumps(revisions.current(checkout), indent=2) + "\n")
 
 
 def main() -> int:

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Enables governance on the stored network of the first release, replaces keys, and installs a contract.
+"""Enables governance on the stored network of the first release, replaces keys, and upgrades its rules.
 
     govern.py KIT_DIR PRECINTO_BINARY CONTRACTS
 
@@ -13,9 +13,8 @@ import sys
 from pathlib import Path
 from typing import Any
 
-from check import Network, unpacked, until
+from check import MEMBERS, Network, unpacked, until, upgrade_channels
 
-MEMBERS = ("uy-dna", "br-rfb", "pe-sunat", "cl-sna")
 UY = "--at uy-dna"
 ADMIN = f"{UY} --account admin"
 SUBMIT = f"{ADMIN} root submit enable.root"
@@ -134,17 +133,11 @@ def replace_keys(network: Network) -> None:
     refused(network, "verify operator.precinto --trust pinned.json", "known history")
 
 
-def install_models(network: Network) -> None:
-    """Activates protocol version 3 and installs the contract `models` by one proposal, and registers a
-    model.
-    """
-    changes = "--protocol 3 --install contracts/models.wasm"
-    proposal = network.do(f"{ADMIN} proposal new --reason risk-models {changes}")["id"]
-    expect(network, f"/v1/proposals/{proposal}", {"proposal": {"status": "open"}})
-    for member in MEMBERS[:3]:
-        network.do(f"--at {member} --account admin proposal vote {proposal} yes")
-    expect(network, f"/v1/proposals/{proposal}", {"proposal": {"status": "enacted"}})
+def upgrade(network: Network) -> None:
+    """Upgrades both channels, adds the contract `models` by the same proposal, and registers a model."""
+    upgrade_channels(network, "--install contracts/models.wasm")
     expect(network, "/v1/governance", {"protocol_version": 3})
+    refused(network, f"{ADMIN} proposal new --upgrade", "nothing is left to propose")
 
     sizes = "--control-results 600 --images 0 --from 2025-01-01 --until 2026-01-01"
     network.do(f"sample training --member br-rfb {sizes}")
@@ -165,7 +158,7 @@ def main() -> int:
         enable(network, given.contracts)
         enable_channel(network)
         replace_keys(network)
-        install_models(network)
+        upgrade(network)
         audit(network, "out/audit")
         audit(network, "audit-then")
     print("governance enabled, keys replaced, model registered, audits clean")

@@ -18,7 +18,7 @@ from contextlib import contextmanager
 from pathlib import Path
 
 import govern
-from check import Network, unpacked, until
+from check import MEMBERS, Network, unpacked, until
 
 TERMS = "--types AEOC --roles exporter --from 2026-01-01"
 COMMITS_PER_STEP = 40
@@ -105,7 +105,7 @@ def main() -> int:
             for node in ("4", "1", "2"):
                 restart(network, load, node)
             govern.draft(network, given.contracts)
-            govern.sign(network, govern.MEMBERS)
+            govern.sign(network, MEMBERS)
             govern.refused(network, govern.SUBMIT, "nodes-not-ready")
             print("enabling governance is refused while node 3 runs the old binary", flush=True)
             restart(network, load, "3")

@@ -12,10 +12,9 @@ import sys
 from datetime import UTC, datetime, timedelta
 from pathlib import Path
 
-from check import Network, unpacked
-from govern import ADMIN, MEMBERS, UY, audit, expect, refused
+from check import MEMBERS, Network, unpacked, upgrade_channels
+from govern import ADMIN, UY, audit, expect, refused
 
-UPGRADED = ("aeo", "documents")
 CARNET = "c1" * 32
 REPLACEMENT = "c2" * 32
 TERMS = "--kind ata-carnet --from 2026-01-01 --until 2026-06-30"
@@ -88,21 +87,11 @@ def documents_after(network: Network) -> None:
     network.await_answer(f"{DOCUMENT} verify carnet.txt", {"goods": [{"pieces": [0, 0]}, {"pieces": [3, 1]}]})
 
 
-def upgrade(network: Network, contracts: Path) -> None:
-    """Installs the current modules by one proposal."""
-    (network.folder / "contracts").symlink_to(contracts)
-    modules = " ".join(f"--install contracts/{name}.wasm" for name in UPGRADED)
-    proposal = network.do(f"{ADMIN} proposal new --reason upgrade {modules}")["id"]
-    expect(network, f"/v1/proposals/{proposal}", {"proposal": {"status": "open"}})
-    for member in MEMBERS[:3]:
-        network.do(f"--at {member} --account admin proposal vote {proposal} yes")
-    expect(network, f"/v1/proposals/{proposal}", {"proposal": {"status": "enacted"}})
-
-
-def repair(network: Network) -> None:
+def repair(network: Network, contracts: Path) -> None:
     """Root keys replace the governance module, which activates protocol version 3, and then a lost root
     key.
     """
+    (network.folder / "contracts").symlink_to(contracts)
     cancel = f"{ADMIN} proposal new --reason test --cancel 1"
     refused(network, cancel, "contract-outdated")
     network.do(f"{ADMIN} root repair --install contracts/governance.wasm --to repair.root")
@@ -150,10 +139,10 @@ def main() -> int:
         new_model(network)
         aeo_before(network)
         documents_before(network)
-        upgrade(network, given.contracts)
+        repair(network, given.contracts)
+        upgrade_channels(network)
         aeo_after(network)
         documents_after(network)
-        repair(network)
         audit(network, "out/audit")
     print("contracts upgraded, audit clean")
     return 0

@@ -97,7 +97,8 @@ pub use ports::{
     },
     feed::{AwaitedQuery, ChangesQuery, RecordChanges, ShownRecord},
     governance::{
-        AppliedStatement, GovernancePort, GovernanceState, PendingSeal, ProposalPage, ProposalQuery,
+        AppliedStatement, ContractUpgrades, GovernancePort, GovernanceState, PendingSeal,
+        ProposalPage, ProposalQuery,
     },
     keyed,
     library::LibraryPort,

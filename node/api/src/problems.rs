@@ -142,7 +142,7 @@ codes! {
         "Run `precinto node protect-keys`; the node may keep running. Remove the keys that it does not use";
     UpgradeUnfinished, "upgrade-unfinished", Warning,
         "The channel lacks the governance, the protocol version or the contract rules of this release",
-        "Once every node is upgraded, follow \"Upgrading the ledger's rules\" in UPGRADING.md";
+        "Once every node is upgraded, one member runs the listed commands as an admin, and the members vote";
     BackupOverdue, "backup-overdue", Warning,
         "The last good backup is older than `backup.max_age_hours`",
         "Check `systemctl status 'precinto-backup@*'`, or run `precinto node backup` with `--ledger` and `--check`";

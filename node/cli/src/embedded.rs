@@ -15,7 +15,7 @@ use serde_json::json;
 use super::output::{self, Table};
 
 /// Name and content of each module and manifest; `build.rs` writes the list.
-static CONTRACTS: &[(&str, &[u8])] = include!(concat!(env!("OUT_DIR"), "/contracts.rs"));
+pub(crate) static CONTRACTS: &[(&str, &[u8])] = include!(concat!(env!("OUT_DIR"), "/contracts.rs"));
 
 /// If this file exists in the working directory, it is used instead of the template `dev`.
 const LOCAL_CONFIG: &str = "network-configs/dev.toml";

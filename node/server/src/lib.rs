@@ -14,6 +14,7 @@
 //! The HTTP client, the administration tools and the CLI.
 #![forbid(unsafe_code)]
 
+pub mod built_in;
 pub mod decoding;
 mod evaluating;
 pub mod fields;

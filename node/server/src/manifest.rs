@@ -3,7 +3,12 @@
 
 use std::{collections::BTreeMap, path::Path, str::FromStr};
 
-use precinto_protocol::{policy::Policy, registry::GOVERNANCE_CONTRACT};
+use precinto_protocol::{
+    governance::Installation,
+    hash::Hash,
+    policy::Policy,
+    registry::{ContractEntry, GOVERNANCE_CONTRACT, MethodPolicy},
+};
 use precinto_records::Schema;
 use toml::Table;
 
@@ -59,6 +64,22 @@ impl Manifest {
         let table = text.parse::<Table>().map_err(|error| vec![error.to_string()])?;
         let mut problems = Vec::new();
         Manifest::parse(table, &mut problems).ok_or(problems)
+    }
+
+    /// Returns the installation of a module with this manifest. A method of the `active` contract
+    /// keeps its policy, and a new method gets the default.
+    pub fn installation(
+        &self,
+        name: &str,
+        code_hash: Hash,
+        active: Option<&ContractEntry>,
+    ) -> Installation {
+        let policies = self.policies.iter().map(|(method, default)| {
+            let current_policy = active.and_then(|it| it.policy(method));
+            let policy = current_policy.map_or_else(|| default.to_string(), str::to_owned);
+            MethodPolicy { method: method.clone(), policy }
+        });
+        Installation { name: name.into(), id: self.id, code_hash, policies: policies.collect() }
     }
 
     /// Returns `None` if the manifest is invalid.

@@ -140,6 +140,19 @@ pub fn admit(wasm: &[u8]) -> Result<Admitted> {
     Ok(Admitted { code_hash: sha256(&[wasm]), metered: admission.finish()? })
 }
 
+/// Returns the content of a module's first custom section with this name. Custom sections have no
+/// effect on execution.
+pub fn custom_section<'a>(wasm: &'a [u8], name: &str) -> Option<&'a [u8]> {
+    for payload in Parser::new(0).parse_all(wasm) {
+        if let Payload::CustomSection(section) = payload.ok()?
+            && section.name() == name
+        {
+            return Some(section.data());
+        }
+    }
+    None
+}
+
 fn check_limit(what: &'static str, found: u64, limit: u64) -> Result<()> {
     if found > limit {
         return Err(AdmissionError::TooMany { what, found, limit });

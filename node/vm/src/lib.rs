@@ -41,7 +41,7 @@ mod semaphore;
 mod stack;
 mod trap;
 
-pub use admission::{AdmissionError, Admitted, admit};
+pub use admission::{AdmissionError, Admitted, admit, custom_section};
 pub use cache::{LoadError, ModuleCache};
 pub use engine::{CallResult, CompileError, Engine, EntryPoint, Fatal, Module};
 pub use failure::Failure;

@@ -20,6 +20,7 @@ pub mod authorizations;
 pub mod changes;
 pub mod checks;
 pub mod findings;
+pub mod governance;
 pub mod holders;
 pub mod ledger;
 pub mod mentions;

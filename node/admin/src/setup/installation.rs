@@ -9,7 +9,7 @@ use precinto_protocol::{
     governance::{Installation, Objection},
     hash::sha256,
     limits::MAX_MODULE_BYTES,
-    registry::{ContractEntry, MethodPolicy},
+    registry::ContractEntry,
 };
 use precinto_server::{
     files,
@@ -36,17 +36,7 @@ pub fn read(
     let manifest = Manifest::read(name, module.parent().unwrap_or(Path::new("")))
         .map_err(|problems| anyhow!("{}", problems.join("\n")))?;
     let active_contract = active_contracts.iter().find(|it| it.name == name);
-    let policies = manifest.policies.into_iter().map(|(method, manifest_policy)| {
-        let current_policy = active_contract.and_then(|it| it.policy(&method));
-        let policy = current_policy.map_or_else(|| manifest_policy.to_string(), str::to_owned);
-        MethodPolicy { method, policy }
-    });
-    let installation = Installation {
-        name: name.into(),
-        id: manifest.id,
-        code_hash: sha256(&[&bytes]),
-        policies: policies.collect(),
-    };
+    let installation = manifest.installation(name, sha256(&[&bytes]), active_contract);
     Ok((installation, bytes))
 }
 
@@ -71,6 +61,8 @@ pub fn check_methods(installation: &Installation, module: &[u8]) -> anyhow::Resu
 
 #[cfg(test)]
 mod tests {
+    use precinto_protocol::registry::MethodPolicy;
+
     use super::*;
 
     #[test]

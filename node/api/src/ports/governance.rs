@@ -4,10 +4,13 @@ use std::{collections::BTreeSet, time::Duration};
 
 use precinto_protocol::{
     checkpoint::Checkpoint,
-    governance::{Configuration, Proposal, ProposalId, ProposalStatus, SignedStatement},
+    governance::{
+        Configuration, Installation, Proposal, ProposalId, ProposalStatus, SignedStatement,
+    },
     hash::Hash,
     identity::NodeId,
     proof::Seal,
+    registry::ContractEntry,
 };
 use serde::Serialize;
 use utoipa::ToSchema;
@@ -21,6 +24,12 @@ pub trait GovernancePort: Send + Sync + 'static {
 
     /// Returns a page of proposals, with the state from which it was read.
     fn proposals(&self, query: ProposalQuery) -> PortFuture<'_, ProposalPage>;
+
+    /// Returns the open and the accepted proposals, oldest first.
+    fn pending_proposals(&self) -> PortFuture<'_, Vec<Proposal>>;
+
+    /// Compares the installed `contracts` with those of this node's release.
+    fn contract_upgrades(&self, contracts: Vec<ContractEntry>) -> PortFuture<'_, ContractUpgrades>;
 
     /// Returns the root statements that took effect, oldest first.
     fn root_statements(&self) -> PortFuture<'_, Vec<AppliedStatement>>;
@@ -55,6 +64,15 @@ pub struct GovernanceState {
     pub pending: Vec<ProposalId>,
     /// Whether the ledger awaits the signatures of a recovery.
     pub recovery_pending: bool,
+}
+
+/// The upgrades that a channel's contracts need for this node's release.
+#[derive(Clone, Default, PartialEq, Eq, Debug)]
+pub struct ContractUpgrades {
+    /// The release's module for each contract of a lower revision, with the present policies.
+    pub installations: Vec<Installation>,
+    /// Descriptions of what the upgrade leaves out, and of the policies that need a review.
+    pub notes: Vec<String>,
 }
 
 /// A selection of proposals.

@@ -4,42 +4,29 @@
 use std::collections::BTreeMap;
 
 use axum::{Json, extract::State};
-use precinto_protocol::{
-    aeo::{self, withholding::EXTENDING_REVISION},
-    governance::{self, Configuration},
-    limits::{GOVERNED_VERSION, NEWEST_VERSION},
-    records::WithdrawNewest,
-};
+use precinto_wire::governance::AwaitedVote;
 use serde::Serialize;
 use utoipa::ToSchema;
 
 use super::{
-    aeo::guarding::contract_revision, differences, governance::cautions::removal_commands,
+    differences,
+    governance::{cautions::removal_commands, proposals::awaited_votes, upgrade::Upgrade},
 };
 use crate::{
     error::ApiError,
     http::limits::MAX_READY_LAG,
-    ports::port::{Consistency, CutOff, QueryCall},
+    ports::port::CutOff,
     problems::Code,
     state::{AppState, Shared},
 };
-
-/// The contracts that notarize records. Such a contract is outdated if it lacks the query
-/// [`WithdrawNewest::QUERY`].
-const RECORD_CONTRACTS: [&str; 6] = [
-    "aeo-details",
-    "control-results",
-    "document-details",
-    "models",
-    "reference-data",
-    "table-details",
-];
 
 /// The present problems of a node.
 #[derive(Serialize, ToSchema)]
 pub(crate) struct ProblemsAnswer {
     /// The problems, the most urgent first.
     problems: Vec<NodeProblem>,
+    /// The open proposals that await the vote of this node's member. They are not problems.
+    awaited_votes: Vec<AwaitedVote>,
 }
 
 /// A condition that requires action by an operator.
@@ -94,7 +81,27 @@ impl NodeProblem {
     responses((status = 200, description = "The problems", body = ProblemsAnswer)),
 )]
 pub(crate) async fn list(State(app): State<AppState>) -> Json<ProblemsAnswer> {
-    Json(ProblemsAnswer { problems: detect_all(&app).await })
+    let mut problems = detect_all(&app).await;
+    let awaited_votes = all_awaited_votes(&app).await.unwrap_or_else(|error| {
+        if problems.iter().all(|it| it.kind != Code::NotChecked) {
+            let detail = error.problem().detail.clone();
+            problems.push(NodeProblem::new(Code::NotChecked, None, detail, Vec::new()));
+        }
+        Vec::new()
+    });
+    Json(ProblemsAnswer { problems, awaited_votes })
+}
+
+/// Returns the awaited votes of the request's channel and, in `main`, of the additional channels.
+async fn all_awaited_votes(app: &AppState) -> Result<Vec<AwaitedVote>, ApiError> {
+    let mut votes = awaited_votes(app, None).await?;
+    if app.channel_registry.main().is_some_and(|it| it.node.channel() == app.node.channel()) {
+        for (name, channel) in app.additional_channels() {
+            let Some(channel) = channel else { continue };
+            votes.extend(awaited_votes(&channel, Some(&name)).await?);
+        }
+    }
+    Ok(votes)
 }
 
 /// Returns the problems that can be detected without reading the ledger. Every problem that makes
@@ -197,8 +204,8 @@ async fn add_from_ledgers(app: &AppState, problems: &mut Vec<NodeProblem>) -> Re
     let mut add = |code, channel: Option<&str>, detail, commands| {
         problems.push(NodeProblem::new(code, channel, detail, commands))
     };
-    if let Some(detail) = unfinished_upgrade(app).await? {
-        add(Code::UpgradeUnfinished, None, detail, Vec::new());
+    if let Some((detail, commands)) = unfinished_upgrade(app, app).await? {
+        add(Code::UpgradeUnfinished, None, detail, commands);
     }
     if app.governance.state().await?.recovery_pending {
         add(
@@ -247,9 +254,9 @@ async fn add_from_ledgers(app: &AppState, problems: &mut Vec<NodeProblem>) -> Re
             let mut channel_problems = detect_without_ledger(&channel);
             // All channels share one audit trail, so `main` has already listed this problem.
             channel_problems.remove(&Code::AuditUnavailable);
-            channel_problems.extend(
-                unfinished_upgrade(&channel).await?.map(|it| (Code::UpgradeUnfinished, it)),
-            );
+            if let Some((detail, commands)) = unfinished_upgrade(app, &channel).await? {
+                add(Code::UpgradeUnfinished, channel_name, detail, commands);
+            }
             for (code, detail) in channel_problems {
                 add(
                     if code.stops_service() { Code::ChannelStopped } else { code },
@@ -275,58 +282,16 @@ async fn add_from_ledgers(app: &AppState, problems: &mut Vec<NodeProblem>) -> Re
     Ok(())
 }
 
-/// Describes the upgrade steps that a channel still needs for this release. Returns `None` if the
-/// channel is up to date.
-async fn unfinished_upgrade(channel: &Shared) -> Result<Option<String>, ApiError> {
-    let configuration = channel.governance.state().await?.configuration;
-    let mut missing_steps = Vec::new();
-    let protocol = configuration.protocol;
-    if protocol < GOVERNED_VERSION {
-        missing_steps.push("governance is not enabled".to_owned());
-    }
-    if protocol < NEWEST_VERSION {
-        missing_steps.push(format!("the protocol version is {protocol}, not {NEWEST_VERSION}"));
-    }
-    let outdated = outdated_contracts(channel, &configuration).await?;
-    if !outdated.is_empty() {
-        missing_steps.push(format!("these contracts have earlier rules: {}", outdated.join(", ")));
-    }
-    Ok((!missing_steps.is_empty()).then(|| missing_steps.join("; ")))
-}
-
-/// Finds outdated contract modules by the methods and queries that they offer. Comparing hashes
-/// would not work, because a module's hash can change while its rules stay the same.
-async fn outdated_contracts(
+/// Describes what `channel` lacks of this release, with the commands that supply it. Returns `None`
+/// if the channel is up to date.
+async fn unfinished_upgrade(
+    app: &AppState,
     channel: &Shared,
-    configuration: &Configuration,
-) -> Result<Vec<&'static str>, ApiError> {
-    let mut outdated = Vec::new();
-    if configuration.contract(aeo::CONTRACT).is_some()
-        && contract_revision(&*channel.node).await? < EXTENDING_REVISION
-    {
-        outdated.push(aeo::CONTRACT);
-    }
-    for (name, method) in
-        [("documents", "cancel-movement"), (governance::CONTRACT, governance::START_SIGNING)]
-    {
-        if configuration.contract(name).is_some_and(|it| it.policy(method).is_none()) {
-            outdated.push(name);
-        }
-    }
-    for name in RECORD_CONTRACTS.into_iter().filter(|it| configuration.contract(it).is_some()) {
-        let call = QueryCall {
-            contract: name.into(),
-            method: WithdrawNewest::QUERY.into(),
-            args: precinto_protocol::cbor::encode(&()),
-        };
-        if channel
-            .node
-            .query(call, Consistency::Local)
-            .await
-            .is_err_and(|it| it.code == "unknown-method")
-        {
-            outdated.push(name);
-        }
-    }
-    Ok(outdated)
+) -> Result<Option<(String, Vec<String>)>, ApiError> {
+    let state = channel.governance.state().await?;
+    let upgrade = Upgrade::find(channel, &state).await?;
+    let name = app.additional_channels().into_iter().find_map(|(name, additional)| {
+        (additional?.node.channel() == channel.node.channel()).then_some(name)
+    });
+    Ok(upgrade.detail().map(|detail| (detail, upgrade.commands(name.as_deref()))))
 }

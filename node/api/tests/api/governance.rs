@@ -7,8 +7,8 @@ use axum::http::StatusCode;
 use base64ct::{Base64, Encoding};
 use futures::{FutureExt, future::ready};
 use precinto_api::{
-    AppliedStatement, GovernancePort, GovernanceState, NodeError, PendingSeal, PortFuture,
-    ProposalPage, ProposalQuery, codes,
+    AppliedStatement, ContractUpgrades, GovernancePort, GovernanceState, NodeError, PendingSeal,
+    PortFuture, ProposalPage, ProposalQuery, codes,
 };
 use precinto_protocol::{
     aeo::DAY_MS,
@@ -35,7 +35,10 @@ use crate::{
 
 const MEMBERS: [&str; 3] = ["uy-dna", "uz-scc", "za-sars"];
 
-pub(crate) struct FakeGovernance(pub(crate) Mutex<ProposalPage>);
+pub(crate) struct FakeGovernance(
+    pub(crate) Mutex<ProposalPage>,
+    pub(crate) Mutex<ContractUpgrades>,
+);
 
 impl FakeGovernance {
     pub(crate) fn new() -> FakeGovernance {
@@ -72,11 +75,14 @@ impl FakeGovernance {
             pending: Vec::new(),
             recovery_pending: false,
         };
-        FakeGovernance(Mutex::new(ProposalPage { state, proposals: Vec::new(), next: None }))
+        FakeGovernance(
+            Mutex::new(ProposalPage { state, proposals: Vec::new(), next: None }),
+            Mutex::default(),
+        )
     }
 
     /// Makes `action` the only proposal, with the number 1.
-    fn open(&self, action: Action) {
+    pub(crate) fn open(&self, action: Action) {
         let mut page = self.0.lock().unwrap();
         let terms = Propose {
             actions: vec![action],
@@ -99,6 +105,14 @@ impl GovernancePort for FakeGovernance {
 
     fn proposals(&self, _: ProposalQuery) -> PortFuture<'_, ProposalPage> {
         ready(Ok(self.0.lock().unwrap().clone())).boxed()
+    }
+
+    fn pending_proposals(&self) -> PortFuture<'_, Vec<Proposal>> {
+        ready(Ok(self.0.lock().unwrap().proposals.clone())).boxed()
+    }
+
+    fn contract_upgrades(&self, _: Vec<ContractEntry>) -> PortFuture<'_, ContractUpgrades> {
+        ready(Ok(self.1.lock().unwrap().clone())).boxed()
     }
 
     fn root_statements(&self) -> PortFuture<'_, Vec<AppliedStatement>> {

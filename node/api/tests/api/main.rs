@@ -47,6 +47,7 @@ mod support;
 mod tlog;
 mod tls;
 mod transactions;
+mod upgrade;
 mod users;
 mod webhooks;
 mod withholdings;

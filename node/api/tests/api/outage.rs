@@ -12,9 +12,7 @@ use precinto_api::{
     CutOff,
     problems::{Code, Kind, Severity},
 };
-use precinto_protocol::{
-    governance::START_SIGNING, limits::NEWEST_VERSION, registry::MethodPolicy,
-};
+use precinto_protocol::{governance::Action, limits::NEWEST_VERSION};
 use serde_json::{Value, json};
 
 use crate::{
@@ -104,15 +102,10 @@ fn set(api: &Api, code: Code, is_present: bool) {
 async fn each_problem_appears_in_status_the_list_the_metrics_and_the_readiness_and_ends() {
     let mut api = api();
     let server = serve_to_cli(&mut api).await;
-    set(&api, Code::UpgradeUnfinished, true);
-    let detail = api.get("/v1/problems").await.json()["problems"][0]["detail"].clone();
-    assert_eq!(
-        detail,
-        "the protocol version is 2, not 3; these contracts have earlier rules: governance"
-    );
-    let policy = MethodPolicy { method: START_SIGNING.into(), policy: "owner.node".into() };
-    api.governance.0.lock().unwrap().state.configuration.contracts[0].policies.push(policy);
+    api.governance.open(Action::RemoveMember("za-sars".into()));
     set(&api, Code::UpgradeUnfinished, false);
+    let (exit, text) = status(&api, &server, &["--check"]);
+    assert!(exit == 0 && text.contains("Proposal 1 awaits the vote of uy-dna"), "{exit}: {text}");
     for &code in Code::ALL {
         set(&api, code, true);
         assert_eq!(listed(&api).await, (vec![code.kind().name.to_owned()], !code.stops_service()));

@@ -14,6 +14,8 @@ use precinto_client::{
         AsOf, ChannelDifference, CheckpointsAnswer, Integrity, NodeStatus, NodesAnswer, PendingSeal,
     },
 };
+use precinto_server::node_config::MAIN_CHANNEL;
+use precinto_wire::governance::AwaitedVote;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 
@@ -302,6 +304,21 @@ struct Overview {
     /// Absent if the node runs an earlier release.
     #[serde(skip_serializing_if = "Option::is_none")]
     problems: Option<Vec<NodeProblem>>,
+    /// Absent if the node runs an earlier release.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    awaited_votes: Option<Vec<AwaitedVote>>,
+}
+
+fn print_awaited_vote(vote: &AwaitedVote, member: &str, target_channel: &str) {
+    let option = match vote.channel.as_deref().unwrap_or(target_channel) {
+        MAIN_CHANNEL => String::new(),
+        name => format!(" --channel {}", output::plain(name)),
+    };
+    let id = vote.proposal;
+    output::line(format_args!(
+        "Proposal {id} awaits the vote of {member} until {} UTC: precinto{option} proposal show {id}",
+        output::time(vote.expires_ms)
+    ));
 }
 
 fn print_problems(problems: &[NodeProblem]) {
@@ -327,7 +344,7 @@ fn print_problems(problems: &[NodeProblem]) {
 /// Shows all nodes, and the target node's problems. With `check`, fails if there is a problem.
 pub async fn status(target: &Target, check: bool, json: bool) -> anyhow::Result<()> {
     let client = target.client()?;
-    let problems = match client.problems().await {
+    let response = match client.problems().keep_json().await {
         Err(error) if error.code() == Some("unknown-path") && check => {
             let message = "the node runs an earlier release, which has no list of problems";
             return Err(Failure::failed(
@@ -340,6 +357,9 @@ pub async fn status(target: &Target, check: bool, json: bool) -> anyhow::Result<
         Err(error) if error.code() == Some("unknown-path") => None,
         response => Some(response?),
     };
+    let awaited_votes = response.as_ref().and_then(|it| it.json.get("awaited_votes"));
+    let awaited_votes = awaited_votes.map(Vec::<AwaitedVote>::deserialize).transpose()?;
+    let problems = response.map(|it| it.value);
     let check_result = if check && problems.iter().flatten().next().is_some() {
         Err(ConditionNotMet.into())
     } else {
@@ -360,6 +380,7 @@ pub async fn status(target: &Target, check: bool, json: bool) -> anyhow::Result<
             history_from,
             channel_differences,
             problems,
+            awaited_votes,
         });
         return check_result;
     }
@@ -416,6 +437,9 @@ pub async fn status(target: &Target, check: bool, json: bool) -> anyhow::Result<
             state.print_warnings();
             reach::print_differences(&channel_differences);
         }
+    }
+    for vote in awaited_votes.iter().flatten() {
+        print_awaited_vote(vote, &node.member, target.channel());
     }
     print_as_of(&node.as_of);
     check_result

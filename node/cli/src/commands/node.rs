@@ -147,7 +147,9 @@ pub async fn run(
     log_format: Option<LogFormat>,
 ) -> anyhow::Result<()> {
     match command {
-        NodeCommand::Run { node_dir } => node::run(&node_dir, log_format, crate::pages::file).await,
+        NodeCommand::Run { node_dir } => {
+            node::run(&node_dir, log_format, crate::pages::file, crate::embedded::CONTRACTS).await
+        }
         NodeCommand::Config { node_dir } => {
             let file = node_dir.join(NODE_FILE);
             let annotated_config = node_config::explain(&file)?;

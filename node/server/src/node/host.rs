@@ -51,6 +51,7 @@ use super::{
     services::exchange::MainChannel,
 };
 use crate::{
+    built_in::{BuiltInContracts, ContractFiles},
     genesis::read_genesis,
     joined,
     logging::{self, LogFormat, NodeLabels},
@@ -134,6 +135,8 @@ pub(super) struct Host {
     pub(super) audit_trail: Trail,
     /// Runs contracts.
     pub(super) tools: Tools,
+    /// The contracts of this release.
+    pub(super) built_in: Arc<BuiltInContracts>,
     /// The contract engine's fingerprint, which is sent to peers.
     pub(super) engine_fingerprint: Hash,
     /// The additional channels, as clients see them.
@@ -168,6 +171,7 @@ impl Host {
     fn open(
         dir: &Path,
         config: &NodeConfig,
+        contracts: ContractFiles,
         cancelled: Arc<AtomicBool>,
         channels: watch::Receiver<ChannelStates>,
         stopping: watch::Receiver<bool>,
@@ -195,6 +199,7 @@ impl Host {
             outbound,
             audit_trail,
             tools,
+            built_in: Arc::new(BuiltInContracts::read(contracts)?),
             engine_fingerprint,
             channels,
             channel_registry,
@@ -206,7 +211,8 @@ impl Host {
 }
 
 /// Runs the node whose directory is `dir` until SIGINT or SIGTERM, or until the node is retired.
-/// `log_format` overrides the configured format. `pages` are the explorer's files.
+/// `log_format` overrides the configured format. `pages` are the explorer's files, and
+/// `contracts` are those of the built-in contracts.
 ///
 /// The future is boxed, so that the node's tasks are compiled in this crate and at its optimization
 /// level, and not in the crate that polls the future.
@@ -214,11 +220,17 @@ pub fn run(
     dir: &Path,
     log_format: Option<LogFormat>,
     pages: Pages,
+    contracts: ContractFiles,
 ) -> LocalBoxFuture<'_, anyhow::Result<()>> {
-    Box::pin(run_node(dir, log_format, pages))
+    Box::pin(run_node(dir, log_format, pages, contracts))
 }
 
-async fn run_node(dir: &Path, log_format: Option<LogFormat>, pages: Pages) -> anyhow::Result<()> {
+async fn run_node(
+    dir: &Path,
+    log_format: Option<LogFormat>,
+    pages: Pages,
+    contracts: ContractFiles,
+) -> anyhow::Result<()> {
     let files = ChannelFiles::read(dir)?;
     let config = files.config.clone();
     // Use an empty member id if the node is not registered. Startup fails later, with an error that
@@ -244,7 +256,7 @@ async fn run_node(dir: &Path, log_format: Option<LogFormat>, pages: Pages) -> an
     }
     let host = Host {
         tls: tls.clone(),
-        ..Host::open(dir, &config, cancelled.clone(), channels, stopping)?
+        ..Host::open(dir, &config, contracts, cancelled.clone(), channels, stopping)?
     };
     let mut stop_signal = pin!(async {
         tokio::select! {

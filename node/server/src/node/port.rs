@@ -27,7 +27,7 @@ use precinto_core::{
     BlockRead, LedgerCell, StatePort, pending::Pending, provable::Provable, read_block_range,
 };
 use precinto_exchange::VaultError;
-use precinto_execution::{CodeSource, Queries, Query, QueryAt, QueryError, Registry};
+use precinto_execution::{Queries, Query, QueryAt, QueryError, Registry};
 use precinto_network::NetworkHandle;
 use precinto_protocol::{
     aeo::{self, identifier::MAX_IDENTIFIER_CHARS, withholding::Withholdings},
@@ -56,9 +56,9 @@ use super::{
     ledger::{
         allow_list::RegisteredNodes,
         attest::SignatureProgress,
-        boot::CodeDirectory,
         endorse::Collector,
         history::History,
+        modules::Modules,
         raft::RaftHandle,
         reporter::{EvidenceEntry, EvidenceStore},
         signer::NodeSigner,
@@ -81,7 +81,7 @@ pub(super) struct Port {
     /// The ledger that requests read.
     pub ledger: LedgerCell,
     /// Contract modules, active or not.
-    pub code: CodeDirectory,
+    pub modules: Modules,
     /// Runs queries.
     pub queries: Queries,
     /// Admits transactions.
@@ -318,7 +318,7 @@ impl NodePort for SharedPort {
     }
 
     fn module(&self, hash: Hash) -> BoxFuture<'_, Result<Option<Vec<u8>>, NodeError>> {
-        self.read(move |port, _| port.code.code(&hash).map_err(anyhow::Error::msg))
+        self.read(move |port, _| Ok(port.modules.read(&hash)))
     }
 
     fn genesis(&self) -> Vec<u8> {

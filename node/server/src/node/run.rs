@@ -156,8 +156,12 @@ impl RunningChannel {
         let (nodes_sender, registered_nodes) = watch::channel(Arc::new(nodes));
         let (heights, height_receiver) = watch::channel(head.block.height);
         let code = Arc::new(CodeDirectory(config.code.clone()));
-        let modules =
-            Modules { code, runtime: host.tools.runtime.clone(), network: network.clone() };
+        let modules = Modules {
+            code,
+            built_in: host.built_in.clone(),
+            runtime: host.tools.runtime.clone(),
+            network: network.clone(),
+        };
         let ledger = LedgerCell::new(ledger);
         let shared = Shared {
             history: History::new(

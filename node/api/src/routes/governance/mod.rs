@@ -7,6 +7,7 @@ pub(super) mod overview;
 pub(super) mod preflight;
 pub(super) mod proposals;
 pub(super) mod seals;
+pub(super) mod upgrade;
 pub(super) mod uploads;
 
 use std::time::Duration;

@@ -7,12 +7,14 @@ use precinto_protocol::{
     governance::{Quorum, RootAction},
     limits::NEWEST_VERSION,
 };
-use serde::Serialize;
-use utoipa::ToSchema;
+use precinto_wire::governance::UpgradeDraft;
+use serde::{Deserialize, Serialize};
+use utoipa::{IntoParams, ToSchema};
 
-use super::is_enabled;
+use super::{is_enabled, upgrade::Upgrade};
 use crate::{
     error::ApiError,
+    http::extract::ApiQuery,
     model::{AsOf, AsOfExt},
     ports::governance::AppliedStatement,
     state::AppState,
@@ -162,6 +164,15 @@ pub(crate) async fn show(State(app): State<AppState>) -> Result<Json<GovernanceA
     }))
 }
 
+/// The optional parts of the configuration. Unknown parameters are ignored, as released clients
+/// may rely on that.
+#[derive(Deserialize, IntoParams)]
+#[into_params(parameter_in = Query)]
+pub(crate) struct ConfigurationParams {
+    /// Whether to draft the proposal that upgrades the channel to this node's release.
+    upgrade: Option<bool>,
+}
+
 /// The channel's configuration, for tools that draft requests and root statements.
 #[derive(Serialize, ToSchema)]
 pub(crate) struct ConfigurationAnswer {
@@ -169,6 +180,9 @@ pub(crate) struct ConfigurationAnswer {
     configuration: String,
     /// The log's size and root, at the same height as `configuration`.
     checkpoint: LogEndAnswer,
+    /// The upgrade to this node's release; present if it was requested.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    upgrade: Option<UpgradeDraft>,
     #[serde(flatten)]
     as_of: AsOf,
 }
@@ -187,12 +201,18 @@ struct LogEndAnswer {
 /// Returns the channel's encoded configuration, and the log's size and root at the same height.
 #[utoipa::path(
     get, path = "/v1/governance/configuration", operation_id = "show_configuration", tag = "governance",
+    params(ConfigurationParams),
     responses((status = 200, description = "The configuration", body = ConfigurationAnswer)),
 )]
 pub(crate) async fn configuration(
     State(app): State<AppState>,
+    ApiQuery(params): ApiQuery<ConfigurationParams>,
 ) -> Result<Json<ConfigurationAnswer>, ApiError> {
     let state = app.governance.state().await?;
+    let upgrade = match params.upgrade {
+        Some(true) => Some(Upgrade::find(&app, &state).await?.draft(&app)?),
+        _ => None,
+    };
     let log_end = &state.checkpoint;
     Ok(Json(ConfigurationAnswer {
         configuration: Base64::encode_string(&cbor::encode(&state.configuration)),
@@ -201,6 +221,7 @@ pub(crate) async fn configuration(
             size: log_end.size,
             root: log_end.root.to_hex(),
         },
+        upgrade,
         as_of: AsOf::new(&*app.node, state.height, state.time_ms),
     }))
 }

@@ -3,11 +3,15 @@
 use axum::{Json, extract::State};
 use precinto_protocol::{
     cbor,
-    governance::{CONTRACT, Proposal, ProposalId, ProposalStatus, START_SIGNING, Vote, code},
+    governance::{
+        Action, CONTRACT, Proposal, ProposalId, ProposalStatus, START_SIGNING, Vote, code,
+    },
     hash::Hash,
     identity::Role,
     keys::verify_signature,
+    limits::NEWEST_VERSION,
 };
+use precinto_wire::governance::AwaitedVote;
 use serde::{Deserialize, Serialize};
 use utoipa::{IntoParams, ToSchema};
 
@@ -30,7 +34,7 @@ use crate::{
     idempotency::{earlier_transaction, is_repetition},
     model::{AsOf, AsOfExt},
     ports::governance::{GovernanceState, ProposalQuery},
-    state::AppState,
+    state::{AppState, Shared},
 };
 
 /// A selection of proposals.
@@ -248,6 +252,7 @@ async fn draft_proposal(
     // a minute old.
     let time_ms = state.time_ms.max(now_ms());
     let mut terms = form.into_terms(time_ms)?;
+    check_protocol_versions(&terms.actions, state.configuration.protocol)?;
     for cancelled_id in terms.cancels() {
         // A contract supports cancellations if it has the method `START_SIGNING`: both were added
         // in the same version.
@@ -268,6 +273,47 @@ async fn draft_proposal(
         &verify_signature,
     )?;
     Ok((proposal, state))
+}
+
+/// Refuses a protocol version that the channel has reached, or that this binary cannot execute. The
+/// contract would accept any next version.
+fn check_protocol_versions(actions: &[Action], active: u32) -> Result<(), ApiError> {
+    for action in actions {
+        let detail = match action {
+            Action::ActivateProtocol(version) if *version <= active => {
+                format!("the channel already has protocol version {active}")
+            }
+            Action::ActivateProtocol(version) if *version > NEWEST_VERSION => {
+                format!(
+                    "this node executes protocol versions up to {NEWEST_VERSION}, not {version}"
+                )
+            }
+            _ => continue,
+        };
+        let hint = "`precinto proposal new --upgrade` proposes what this node's release needs.";
+        return Err(ApiError::new(code::INVALID_CHANGE, detail).with_hint(hint));
+    }
+    Ok(())
+}
+
+/// Returns the open proposals of a channel on which this node's member has yet to vote.
+pub(in crate::routes) async fn awaited_votes(
+    channel: &Shared,
+    channel_name: Option<&str>,
+) -> Result<Vec<AwaitedVote>, ApiError> {
+    let member = channel.node.member();
+    let mut proposals = channel.governance.pending_proposals().await?;
+    proposals.retain(|it| {
+        it.status == ProposalStatus::Open
+            && it.electorate.contains(&member)
+            && it.ballot(&member).is_none()
+    });
+    let votes = proposals.into_iter().map(|it| AwaitedVote {
+        channel: channel_name.map(str::to_owned),
+        proposal: it.id,
+        expires_ms: it.terms.expires_ms,
+    });
+    Ok(votes.collect())
 }
 
 async fn find_proposal(

@@ -2,6 +2,7 @@
 
 mod new;
 mod show;
+mod upgrade;
 
 use std::path::{Path, PathBuf};
 

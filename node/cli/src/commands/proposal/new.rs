@@ -16,7 +16,7 @@ use precinto_protocol::{
     registry::{MethodPolicy, NodeRole},
 };
 
-use super::{Author, WithCautions, print, refuse_warnings, show, submit};
+use super::{Author, WithCautions, print, refuse_warnings, show, submit, upgrade::Upgrade};
 use crate::{
     exit::Failure,
     output::{self, received::Receive},
@@ -26,9 +26,13 @@ use crate::{
 #[derive(Debug, Args)]
 #[command(group(ArgGroup::new("changes").required(true).multiple(true)))]
 pub struct NewArgs {
-    /// Reason for the proposal, which all members can read
-    #[arg(long, value_name = "TEXT")]
-    reason: String,
+    /// Reason for the proposal, which all members can read; optional with --upgrade
+    #[arg(long, value_name = "TEXT", required_unless_present = "upgrade")]
+    reason: Option<String>,
+    /// Upgrade the protocol version and the installed built-in contracts to the node's release.
+    /// Existing methods keep their policies
+    #[arg(long, group = "changes", conflicts_with = "protocol")]
+    upgrade: bool,
     /// Add the member or node described in a file created by `precinto network request`; may be
     /// repeated
     #[arg(long, value_name = "REQUEST", group = "changes")]
@@ -110,9 +114,13 @@ fn parse_start_time(text: &str) -> Result<u64, String> {
 impl NewArgs {
     /// Returns the proposal's actions, and the modules to upload. The actions are ordered so that
     /// later ones can refer to a member, node or contract that an earlier one adds.
-    async fn actions(&self, client: &Client) -> anyhow::Result<(Vec<Action>, Vec<Vec<u8>>)> {
-        let mut actions: Vec<Action> =
-            self.protocol.map(Action::ActivateProtocol).into_iter().collect();
+    async fn actions(
+        &self,
+        client: &Client,
+        upgrade: &Upgrade,
+    ) -> anyhow::Result<(Vec<Action>, Vec<Vec<u8>>)> {
+        let mut actions = upgrade.actions.clone();
+        actions.extend(self.protocol.map(Action::ActivateProtocol));
         for file in &self.add {
             actions.push(Request::read(file)?.action());
         }
@@ -127,6 +135,11 @@ impl NewArgs {
             let (configuration, _) = client.configuration().await?;
             for file in &self.install {
                 let (contract, module) = installation::read(file, &configuration.contracts)?;
+                // The specified module takes the place of the release's.
+                actions.retain(|action| {
+                    !(matches!(action, Action::InstallContract(it) if it.name == contract.name)
+                        && upgrade.actions.contains(action))
+                });
                 actions.push(Action::InstallContract(contract));
                 modules.push(module);
             }
@@ -148,19 +161,24 @@ pub(super) async fn run(
         let message = format!("node {node} is named by both --voter and --learner");
         return Err(Failure::usage("invalid-change", message, "choose one role").into());
     }
-    let (actions, modules) = args.actions(client).await?;
+    let upgrade = if args.upgrade { Upgrade::fetch(client).await? } else { Upgrade::default() };
+    let (actions, modules) = args.actions(client, &upgrade).await?;
+    if actions.is_empty() {
+        return Err(upgrade.nothing_to_propose());
+    }
     let as_of = client.status().await?.as_of;
     let default_expiry_ms = as_of.time_ms + as_of.age_ms + u64::from(args.expires_days) * DAY_MS;
     let terms = Propose {
         actions,
-        reason: args.reason,
+        reason: args.reason.unwrap_or_else(|| upgrade.reason.clone()),
         expires_ms: args.expires.unwrap_or(default_expiry_ms),
         not_before_ms: args.not_before.unwrap_or(0),
         not_before_height: args.not_before_height.unwrap_or(0),
     };
     let preview = client.preview_proposal(&terms).keep_json().await?;
     // Cautions are only displayed. Unlike warnings, they do not require `--force`.
-    let cautions = client.preview_cautions(&terms).await?;
+    let mut cautions = client.preview_cautions(&terms).await?;
+    cautions.extend(upgrade.cautions());
     if args.preview {
         if json {
             output::json(&WithCautions { subject: &preview, cautions: &cautions });

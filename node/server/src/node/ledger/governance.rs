@@ -1,12 +1,13 @@
 //! Serves the governance routes from the registry and the node's modules.
 
-use std::{fs, time::Duration};
+use std::{fs, sync::Arc, time::Duration};
 
 use anyhow::Context;
 use futures::{FutureExt, future::join_all};
+use parking_lot::Mutex;
 use precinto_api::{
-    AppliedStatement, GovernancePort, GovernanceState, NodeError, PendingSeal, PortFuture,
-    ProposalPage, ProposalQuery, codes,
+    AppliedStatement, ContractUpgrades, GovernancePort, GovernanceState, NodeError, PendingSeal,
+    PortFuture, ProposalPage, ProposalQuery, codes,
 };
 use precinto_core::{
     LedgerCell, StatePort,
@@ -18,11 +19,11 @@ use precinto_execution::{Registry, StateView, verify_root_statement};
 use precinto_protocol::{
     cbor,
     checkpoint::Checkpoint,
-    governance::{Configuration, RootAction, SignedStatement, code},
+    governance::{Configuration, Proposal, RootAction, SignedStatement, code},
     hash::{Hash, sha256},
     identity::NodeId,
     proof::Seal,
-    registry::{Node, RegistryKey},
+    registry::{ContractEntry, Node, RegistryKey},
     state::RecordLogEntry,
 };
 use tokio::{
@@ -45,6 +46,12 @@ const COMPILER_WAIT: Duration = Duration::from_secs(10);
 /// Limits the process to one compilation for clients at a time.
 static COMPILER: Semaphore = Semaphore::const_new(1);
 
+/// The installed contracts, and the result of their comparison with this release.
+pub(in crate::node) struct Comparison {
+    contracts: Vec<ContractEntry>,
+    upgrades: ContractUpgrades,
+}
+
 /// The governance of one channel, for clients.
 pub(in crate::node) struct Governance {
     /// This node.
@@ -55,6 +62,8 @@ pub(in crate::node) struct Governance {
     pub ledger: LedgerCell,
     /// Stores contract modules, and queries peers for their protocol versions.
     pub modules: Modules,
+    /// The last comparison. Every request for the metrics needs one, and it reads all modules.
+    pub last_comparison: Arc<Mutex<Option<Comparison>>>,
     /// The states that members have signed.
     pub provable: Provable,
     /// The change of the signer set that awaits its seal.
@@ -171,6 +180,25 @@ impl GovernancePort for Governance {
 
     fn proposals(&self, query: ProposalQuery) -> PortFuture<'_, ProposalPage> {
         self.read(move |state, channel| proposal_page(state, channel, query)).boxed()
+    }
+
+    fn pending_proposals(&self) -> PortFuture<'_, Vec<Proposal>> {
+        self.read(|state, _| Ok(Registry::new(state).pending_proposals()?)).boxed()
+    }
+
+    fn contract_upgrades(&self, contracts: Vec<ContractEntry>) -> PortFuture<'_, ContractUpgrades> {
+        let modules = self.modules.clone();
+        let last_comparison = self.last_comparison.clone();
+        self.read(move |_, _| {
+            let mut last = last_comparison.lock();
+            if let Some(comparison) = last.as_ref().filter(|it| it.contracts == contracts) {
+                return Ok(comparison.upgrades.clone());
+            }
+            let upgrades = modules.built_in.upgrades(&contracts, &modules)?;
+            *last = Some(Comparison { contracts, upgrades: upgrades.clone() });
+            Ok(upgrades)
+        })
+        .boxed()
     }
 
     fn root_statements(&self) -> PortFuture<'_, Vec<AppliedStatement>> {

@@ -7,6 +7,7 @@ use std::{
     time::Duration,
 };
 
+use anyhow::Context;
 use minicbor::bytes::ByteVec;
 use precinto_execution::{CodeSource, Runtime};
 use precinto_network::{NetworkHandle, RequestLane};
@@ -20,6 +21,7 @@ use tokio::runtime::Handle;
 
 use super::boot::CodeDirectory;
 use crate::{
+    built_in::{BuiltInContracts, InstalledModules},
     files, keyfile,
     node::{messages::PeerRequest, owner},
 };
@@ -52,10 +54,22 @@ pub(in crate::node) enum ModuleError {
 pub(in crate::node) struct Modules {
     /// The node's code directory.
     pub code: Arc<CodeDirectory>,
+    /// The contracts of this release, which need no upload.
+    pub built_in: Arc<BuiltInContracts>,
     /// The contract runtime, which checks modules against the rules of admission and compiles them.
     pub runtime: Arc<Runtime>,
     /// The channel's peers.
     pub network: NetworkHandle,
+}
+
+impl InstalledModules for Modules {
+    fn module(&self, hash: &Hash) -> anyhow::Result<Vec<u8>> {
+        self.read(hash).with_context(|| format!("the module {hash} is missing or damaged"))
+    }
+
+    fn missing_methods(&self, installation: &Installation) -> anyhow::Result<Vec<String>> {
+        Ok(self.runtime.missing_methods(installation)?)
+    }
 }
 
 impl Modules {
@@ -63,7 +77,7 @@ impl Modules {
     pub(in crate::node) fn store(&self, module: &[u8]) -> Result<Hash, ModuleError> {
         self.runtime.admit(module).map_err(|error| ModuleError::Inadmissible(error.to_string()))?;
         let hash = sha256(&[module]);
-        if self.read(&hash).is_none() {
+        if self.read_stored(&hash).is_none() {
             let file = self.code.file(&hash);
             // Use a random temporary name: other channels, or other nodes of a development network,
             // may write the same module here.
@@ -75,8 +89,13 @@ impl Modules {
         Ok(hash)
     }
 
-    /// Returns a stored module, unless its file is missing or damaged.
+    /// Returns a built-in or a stored module.
     pub(in crate::node) fn read(&self, hash: &Hash) -> Option<Vec<u8>> {
+        self.built_in.module(hash).or_else(|| self.read_stored(hash))
+    }
+
+    /// Returns a stored module, unless its file is missing or damaged.
+    fn read_stored(&self, hash: &Hash) -> Option<Vec<u8>> {
         self.code.code(hash).ok().flatten().filter(|module| sha256(&[module]) == *hash)
     }
 

@@ -11,7 +11,6 @@ use crate::{
     node::{
         ledger::{
             attest::SignatureProgress,
-            boot::CodeDirectory,
             endorse::{Collector, CollectorParts, Endorser},
             governance::Governance,
             reporter::EvidenceStore,
@@ -51,7 +50,7 @@ impl Shared {
             origin: self.origin,
             node: self.node.clone(),
             ledger: self.ledger.clone(),
-            code: CodeDirectory(config.code.clone()),
+            modules: self.modules.clone(),
             queries: Queries::new(self.origin.channel, self.host.tools.runtime.clone()),
             submitter,
             collector: Arc::new(Collector::new(CollectorParts {
@@ -117,6 +116,7 @@ impl Shared {
                 channel: self.origin.channel,
                 ledger: self.ledger.clone(),
                 modules: self.modules.clone(),
+                last_comparison: Default::default(),
                 provable: self.provable.clone(),
                 seal: seal_watch::start(
                     self.node.id,
