@@ -62,6 +62,16 @@ story("long lists have totals, an order and a position, and a new member has a s
     await page.unrouteAll();
   });
 
+  await step("the page and its export say that a sibling holds more records", async () => {
+    const { documents } = await (await page.request.get("/v1/documents?issuer=uy-dna")).json();
+    const headers = { "Precinto-Incomplete": "pe-sunat" };
+    await page.route("**/v1/documents?*", (route) => route.fulfill({ headers, json: { documents } }));
+    await page.goto("/documents");
+    await see(page.getByRole("alert"), "may lack records of");
+    assert.match((await exported(page))[0], /may lack records of pe-sunat/);
+    await page.unrouteAll();
+  });
+
   await step("Back restores the rows, the position and the focus, and a new visit starts again", async () => {
     await page.goto("/ledger?status=committed");
     await press(page, "Show more");

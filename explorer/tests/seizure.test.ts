@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { readFileSync } from "node:fs";
+import { readdirSync, readFileSync } from "node:fs";
 import { test } from "node:test";
 import type { Page } from "playwright-core";
 import { covers, GROUPS, NOTES, PHOTOS, withGroup } from "../src/shared/fieldGroups";
@@ -38,9 +38,11 @@ function leaves(schema: Rule, rule: Rule, at: string): string[] {
 }
 
 test("the groups of the agreement form cover every field", () => {
-  for (const [type, version] of Object.entries({ aeo: 2, "control-result": 2, "reference-data": 2, document: 1 })) {
+  for (const type of ["aeo", "control-result", "reference-data", "document"]) {
+    const version = Math.max(...readdirSync(`../schemas/records/${type}`).map((name) => parseInt(name) || 0));
     const schema = JSON.parse(readFileSync(`../schemas/records/${type}/${version}.json`, "utf8"));
-    const patterns = [PHOTOS, ...GROUPS[type].flatMap((it) => it.fields)];
+    // The node never delivers a file name, and withholds the answers together with the annotations.
+    const patterns = [PHOTOS, "/file_name", "/answers", ...GROUPS[type].flatMap((it) => it.fields)];
     const fields = leaves(schema, schema, "");
     assert(fields.length > 10, type);
     assert.deepEqual(

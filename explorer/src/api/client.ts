@@ -2,6 +2,7 @@
 import { QueryClient } from "@tanstack/react-query";
 import createClient from "openapi-fetch";
 import { fetchIdempotent } from "./idempotency";
+import { trackIncomplete } from "./incomplete";
 import type { components, paths } from "./schema";
 
 export type Schemas = components["schemas"];
@@ -46,7 +47,7 @@ export interface UnconfirmedWrite {
 }
 
 export const api = createClient<paths>({ baseUrl, fetch: (request) => fetchIdempotent(request, baseUrl) });
-api.use({
+api.use(trackIncomplete, {
   onRequest({ request }) {
     if (Date.now() - lastInputMs > IDLE_MS) request.headers.set("Precinto-Background", "1");
   },
@@ -68,6 +69,8 @@ export let cutOffSince: number | undefined;
 export interface CachedResult {
   /** The time at which the node was cut off, as Unix time in milliseconds. */
   cutOffSince?: number;
+  /** The owners of records that the result may lack. By default, those that the page may lack. */
+  incomplete?: string[];
 }
 
 export const queries = new QueryClient({

@@ -11,7 +11,6 @@ import { useText } from "../text";
 import { Note } from "../ui/feedback";
 import { Day, Member, Status, useMembers } from "../ui/marks";
 import { List } from "../ui/tables";
-import { Incomplete } from "./Incomplete";
 import { useOutlineWords } from "./outline";
 import css from "./records.module.css";
 import { factsOf, pathOf, type Result, toneOf, type } from "./results";
@@ -47,11 +46,8 @@ export function ResultList({
   // This query never fetches. It only subscribes to a flag that `load` below writes to the query cache.
   const unknownIdentifiersKey = ["check", "unknown-identifiers", query.identifier];
   const { data: hasUnknownIdentifiers } = useQuery<boolean>({ queryKey: unknownIdentifiersKey, queryFn: skipToken });
-  const incompleteKey = ["check", "incomplete-owners", query];
-  const { data: incompleteOwners } = useQuery<string[]>({ queryKey: incompleteKey, queryFn: skipToken });
   return (
     <>
-      <Incomplete owners={incompleteOwners} />
       {hasUnknownIdentifiers && <Note tone="suspended">{t("unknownIdentifiers")}</Note>}
       <List<Result>
         label={t("results")}
@@ -75,8 +71,6 @@ export function ResultList({
           const params = { path: { type }, query: { ...query, limit, cursor, outline: true, oldest_first } };
           const page = await ok(api.GET("/v1/records/{type}", { params }));
           queries.setQueryData(unknownIdentifiersKey, Boolean(page.unknown_identifiers));
-          // A later page does not clear the warning, because the earlier pages still lack their records.
-          if (!cursor || page.incomplete) queries.setQueryData(incompleteKey, page.incomplete ?? []);
           return { rows: page.records, next: page.next };
         }}
         columns={[

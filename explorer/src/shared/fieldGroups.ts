@@ -50,8 +50,9 @@ export const GROUPS: Record<string, Group[]> = {
   "reference-data": [
     group("files", pointersUnder("", "reference nature captured entered images spectra anonymization licence")),
     group("shownGoods", pointersUnder("", "hs_edition goods")),
+    // The node withholds `/answers` together with `/annotations`.
     group("annotations", pointersUnder("", "taxonomy annotations agreement consensus adjudication")),
-    ...pointersUnder("", "author identifiers place device").map(singleFieldGroup),
+    ...pointersUnder("", "author identifiers place device control_result").map(singleFieldGroup),
   ],
   document: [
     group(

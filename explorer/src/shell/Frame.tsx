@@ -15,6 +15,7 @@ import { ManualLink } from "../ui/manual";
 import { useMembers } from "../ui/marks";
 import { Outdated } from "../ui/Outdated";
 import { Account } from "./Account";
+import { Incomplete } from "./Incomplete";
 import { SectionPage } from "./SectionPage";
 import { SEARCH, type Section, SECTIONS } from "./sections";
 import css from "./shell.module.css";
@@ -129,6 +130,7 @@ export function Frame(): ReactElement {
         )}
         {hasAnyRole("admin") && path !== "/ledger/nodes" && <ProblemCount />}
         <UnconfirmedNodes />
+        <Incomplete />
         {seal?.stuck && <StuckSeal seal={seal} />}
         <ErrorBoundary key={path}>
           <Suspense fallback={<Loading />}>

@@ -1,6 +1,7 @@
 /** The buttons that download a table as XLSX or CSV. A file is written only after all its rows have been read. */
 import { type ReactElement, useEffect, useRef, useState } from "react";
 import { cutOffSince, type CachedResult } from "../api/client";
+import { incompleteOwners, onIncomplete } from "../api/incomplete";
 import { useText } from "../text";
 import { ErrorNote, Progress } from "./feedback";
 import { Button } from "./fields";
@@ -18,9 +19,16 @@ interface Props {
    * quorum, the export adds a column with the time at which the node was cut off.
    */
   cachedResult?: CachedResult;
+  /** Sentences that say what else the rows may lack. The export adds them as a column. */
+  caveats?: string[];
 }
 
-export function Export({ label, name, rows, cachedResult }: Props): ReactElement {
+/** Appends a column that has the same text in every row, unless there is no text. */
+function withColumn(rows: Cell[][], heading: string, text: string | undefined): Cell[][] {
+  return text ? rows.map((row, index) => [...row, index === 0 ? heading : text]) : rows;
+}
+
+export function Export({ label, name, rows, cachedResult, caveats = [] }: Props): ReactElement {
   const c = useText("common");
   const controller = useRef<AbortController>(null);
   // `count` is the number of rows that a running export has read so far.
@@ -31,14 +39,16 @@ export function Export({ label, name, rows, cachedResult }: Props): ReactElement
     if (count !== undefined) return;
     const { signal } = (controller.current = new AbortController());
     setState({});
+    const owners = new Set(cachedResult && (cachedResult.incomplete ?? incompleteOwners()));
+    const unsubscribe = onIncomplete((named) => named.forEach((it) => owners.add(it)));
     try {
       const cutOffAtStart = cutOffSince;
       const loadedRows = await rows(signal, (count) => signal.aborted || setState({ count }));
       const cutOffMs = cachedResult?.cutOffSince ?? cutOffAtStart ?? cutOffSince;
       const cutOffText = cutOffMs === undefined ? undefined : new Date(cutOffMs).toISOString().replace(/\.\d+/, "");
-      const cells = cutOffText
-        ? loadedRows.map((row, index) => [...row, index === 0 ? c("cutOffSince") : cutOffText])
-        : loadedRows;
+      const missing = owners.size > 0 ? [c("heldElsewhere", { members: [...owners].join(", ") })] : [];
+      const datedRows = withColumn(loadedRows, c("cutOffSince"), cutOffText);
+      const cells = withColumn(datedRows, c("resultIncomplete"), [...missing, ...caveats].join(" "));
       const xlsxModule = format === "xlsx" && (await import("./xlsx"));
       signal.throwIfAborted();
       if (xlsxModule && !xlsxModule.fits(cells)) throw new Error(c("exceedsSheet", xlsxModule.LIMITS));
@@ -47,6 +57,8 @@ export function Export({ label, name, rows, cachedResult }: Props): ReactElement
       setState({});
     } catch (error) {
       if (!signal.aborted) setState({ error: error as Error });
+    } finally {
+      unsubscribe();
     }
   }
   function cancel(): void {

@@ -6,13 +6,13 @@ use std::{
 };
 
 use parking_lot::Mutex;
-use precinto_client::{CutOff, on_cut_off};
+use precinto_client::{CutOff, on_cut_off, on_incomplete};
 use serde::Serialize;
 use serde_json::Value;
 
 use crate::{
     exit::{ConditionNotMet, Failure},
-    output,
+    incomplete, output,
 };
 
 /// The column or field that is added to an export while the node is cut off.
@@ -31,10 +31,10 @@ fn last_status() -> Option<CutOff> {
     *LAST_STATUS.lock()
 }
 
-/// Awaits client calls, and records whether their responses report that the node is cut off. A
-/// spawned task must wrap its own calls.
+/// Awaits client calls, and records whether their responses report that the node is cut off or
+/// lacks records. A spawned task must wrap its own calls.
 pub(crate) fn track_status<F: Future>(calls: F) -> impl Future<Output = F::Output> {
-    on_cut_off(|it| *LAST_STATUS.lock() = Some(it), calls)
+    on_cut_off(|it| *LAST_STATUS.lock() = Some(it), on_incomplete(incomplete::record_header, calls))
 }
 
 /// Runs a command, and warns after its output if the node was cut off.

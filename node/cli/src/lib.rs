@@ -17,6 +17,7 @@ pub mod draft;
 pub mod embedded;
 pub mod exit;
 mod help;
+mod incomplete;
 pub mod input;
 mod interrupt;
 pub mod job;
@@ -188,7 +189,9 @@ impl Cli {
                 // Warn if the member's other nodes have not stored a change yet, or if the target
                 // node is cut off.
                 let command = unconfirmed::run_and_warn(Box::pin(self.dispatch()));
-                cut_off::run_and_warn(has_max_age, command).await
+                let result = cut_off::run_and_warn(has_max_age, command).await;
+                incomplete::warn();
+                result
             }
         }
     }

@@ -22,6 +22,9 @@ use crate::{
 /// Every import ignores the column.
 pub const CUT_OFF_COLUMN: &str = "node_cut_off_since";
 
+/// The column that marks an export that may be incomplete. An import ignores it.
+pub const INCOMPLETE_COLUMN: &str = "result_incomplete";
+
 /// Maximum number of column problems in one message.
 const MAX_LISTED_PROBLEMS: usize = 20;
 
@@ -170,6 +173,7 @@ impl Mapping {
             if used_columns.contains(&index)
                 || self.ignores(&head.headings, index)
                 || heading == CUT_OFF_COLUMN
+                || heading == INCOMPLETE_COLUMN
             {
                 continue;
             }

@@ -42,7 +42,7 @@ mod template;
 
 mod zeros;
 
-pub use binding::{Binding, BoundField, CUT_OFF_COLUMN};
+pub use binding::{Binding, BoundField, CUT_OFF_COLUMN, INCOMPLETE_COLUMN};
 pub use draft::labels::{codes_named, country};
 pub use mapping::{Decision, Mapping, Rule, Source};
 pub use precinto_tabular::{Error, Remedy};

@@ -90,6 +90,10 @@ pub struct GroundsErased {
     /// Number of decisions whose grounds cannot be erased, because release 0.5 put them on the
     /// ledger.
     pub permanent: usize,
+    /// Number of decisions whose grounds this node did not hold. Any other node of the member that
+    /// still holds them erases them too. Absent if there are none.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub not_held: Option<usize>,
 }
 
 /// An authorization that a withholding concerns.

@@ -444,6 +444,7 @@ pub(crate) async fn check_status(response: Response) -> Result<Response, ClientE
     // outdated.
     if !status.is_server_error() {
         crate::condition::report_if_cut_off(response.headers());
+        crate::condition::report_if_incomplete(response.headers());
     }
     if status.is_success() {
         crate::condition::report_unconfirmed_nodes(response.headers());

@@ -10,6 +10,7 @@ use crate::{Client, ClientError};
 tokio::task_local! {
     static OBSERVER: Box<dyn Fn(CutOff) + Send>;
     static UNCONFIRMED_OBSERVER: fn(&str);
+    static INCOMPLETE_OBSERVER: fn(&str);
 }
 
 /// The marker on a response from a node that is cut off from its quorum. The response may lack
@@ -65,6 +66,20 @@ pub(crate) fn report_if_cut_off(headers: &HeaderMap) {
     let now_ms = parts.find_map(|part| part.strip_prefix("now=")?.parse().ok()).unwrap_or(0);
     let _ = OBSERVER
         .try_with(|observer| observer(CutOff { since_ms: since_ms.unwrap_or(0), now_ms, stale }));
+}
+
+/// Runs the future `calls`, and passes each header `Precinto-Incomplete` that a [`Client`] inside
+/// it receives to `observer`. Tasks that the future spawns are not observed.
+#[doc(hidden)]
+pub fn on_incomplete<F: Future>(observer: fn(&str), calls: F) -> impl Future<Output = F::Output> {
+    INCOMPLETE_OBSERVER.scope(observer, calls)
+}
+
+/// Passes the owners of missing records to the observer, if the caller is within [`on_incomplete`].
+pub(crate) fn report_if_incomplete(headers: &HeaderMap) {
+    if let Some(owners) = headers.get("precinto-incomplete").and_then(|it| it.to_str().ok()) {
+        let _ = INCOMPLETE_OBSERVER.try_with(|observer| observer(owners));
+    }
 }
 
 /// Runs the future `calls`, and passes each header `Precinto-Unconfirmed-Nodes` that a [`Client`]

@@ -282,6 +282,13 @@ def test_a_write_warns_of_each_node_that_lacks_the_change():
     ]
 
 
+def test_a_result_warns_of_records_that_only_a_sibling_holds(node):
+    headers = {"precinto-incomplete": "br-rfb, pe-sunat"}
+    client, _ = node([httpx.Response(200, json={"members": [], **AS_OF}, headers=headers)])
+    with pytest.warns(UserWarning, match="may lack records of br-rfb, pe-sunat"):
+        client.members()
+
+
 def test_the_pending_proposals_warn_of_those_at_other_nodes():
     response = httpx.Response(200, json={"pending": [], "other_nodes": [{"node": 4, "count": 2}]})
     client = Client("http://node", "t", http=httpx.MockTransport(lambda _: response))

@@ -9,7 +9,6 @@ import { Link } from "wouter";
 import { ApiError, queries } from "../../api/client";
 import { useSession } from "../../api/session";
 import { EraseCopy, EraseReplaced } from "../../records/Erase";
-import { Incomplete } from "../../records/Incomplete";
 import { textAt } from "../../records/json";
 import { recordPath } from "../../records/paths";
 import { documentOf } from "../../records/record";
@@ -214,7 +213,11 @@ function Result(props: ResultProps & { onErased: () => void; children: ReactNode
   const { hasAnyRole } = useSession();
   const [rowLimit, setRowLimit] = useState(ROWS_PER_PAGE);
   const { mentions, damaged, recovering, incomplete, nodesWithDrafts } = result;
-  const isComplete = damaged === 0 && !recovering && incomplete.length === 0 && nodesWithDrafts.length === 0;
+  const caveats: string[] = [];
+  if (recovering) caveats.push(t("recovering"));
+  if (nodesWithDrafts.length > 0)
+    caveats.push(t("draftsElsewhere", { nodes: format.list(nodesWithDrafts.map(String)) }));
+  const isComplete = damaged === 0 && incomplete.length === 0 && caveats.length === 0;
   const counts = { count: mentions.length, records: new Set(mentions.map(recordKeyOf)).size };
   const searchTerms = [person.text, person.identifier].flatMap((it) => it ?? []);
   return (
@@ -238,11 +241,11 @@ function Result(props: ResultProps & { onErased: () => void; children: ReactNode
         </Note>
       )}
       {damaged > 0 && <Note tone="ended">{t("damaged", { count: damaged })}</Note>}
-      {recovering && <Note tone="suspended">{t("recovering")}</Note>}
-      <Incomplete owners={incomplete} />
-      {nodesWithDrafts.length > 0 && (
-        <Note tone="suspended">{t("draftsElsewhere", { nodes: format.list(nodesWithDrafts.map(String)) })}</Note>
-      )}
+      {caveats.map((text) => (
+        <Note key={text} tone="suspended">
+          {text}
+        </Note>
+      ))}
       {mentions.length > 0 && (
         <div className={css.mentions}>
           <Table
@@ -277,6 +280,7 @@ function Result(props: ResultProps & { onErased: () => void; children: ReactNode
                 label={t("export")}
                 name="access-request"
                 rows={() => accessRequestRows(result)}
+                caveats={caveats}
                 cachedResult={result}
               />
             )}

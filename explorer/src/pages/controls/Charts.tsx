@@ -3,7 +3,6 @@ import * as Plot from "@observablehq/plot";
 import { useQuery } from "@tanstack/react-query";
 import type { ReactElement } from "react";
 import { api, ok, type Schemas } from "../../api/client";
-import { Incomplete } from "../../records/Incomplete";
 import { useWords } from "../../records/words";
 import { useFormat, useText } from "../../text";
 import { Chart } from "../../ui/Chart";
@@ -50,7 +49,6 @@ export default function Charts(): ReactElement {
         {(summary) => (
           <>
             {summary.indexing && <Note tone="suspended">{t("counting")}</Note>}
-            <Incomplete owners={summary.incomplete} />
             {summary.left_out?.length ? (
               <Note>
                 {t("leftOut", {

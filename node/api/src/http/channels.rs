@@ -8,15 +8,15 @@ use std::{
 
 use axum::{Router, extract::Request};
 use parking_lot::RwLock;
-use precinto_protocol::hash::Hash;
+use precinto_protocol::{hash::Hash, identity::NodeId};
 use tokio::sync::watch;
 use tower::ServiceExt;
 
 use crate::{codes, error::ApiError, state::Shared};
 
 /// A node's additional channels by name. Each has its genesis hash, or the reason why the channel
-/// cannot be served.
-pub type ChannelStates = BTreeMap<String, Result<Hash, String>>;
+/// cannot be served. A channel that is still opening has `None`.
+pub type ChannelStates = BTreeMap<String, Option<Result<Hash, String>>>;
 
 /// The API state of every channel of the node, so that one channel's handlers can read another's.
 /// The references are weak, so they do not keep a closed channel alive. The first entry is `main`.
@@ -34,6 +34,11 @@ impl ChannelRegistry {
         self.0.read().first()?.upgrade()
     }
 
+    /// Returns the siblings that the channel `main` has not reached since the node started.
+    pub fn unreached_siblings(&self) -> Vec<NodeId> {
+        self.main().map(|main| main.siblings.unreached()).unwrap_or_default()
+    }
+
     fn find(&self, genesis: &Hash) -> Option<Arc<Shared>> {
         let all = self.0.read();
         all.iter().rev().filter_map(Weak::upgrade).find(|state| state.node.channel() == *genesis)
@@ -47,7 +52,7 @@ impl Shared {
         let channels = self.channels.borrow().clone().into_iter();
         channels
             .map(|(name, status)| {
-                (name, status.ok().and_then(|genesis| self.channel_registry.find(&genesis)))
+                (name, status.and_then(|opened| self.channel_registry.find(&opened.ok()?)))
             })
             .collect()
     }
@@ -77,6 +82,14 @@ impl Channels {
         Arc::new(Channels { main, routers, states_sender })
     }
 
+    /// Lists an additional channel as opening. Its requests get a retryable error until
+    /// [`Channels::add`] is called.
+    pub fn announce(&self, name: &str) {
+        let detail = format!("channel {name} is still opening");
+        let refuse = move || async move { ApiError::new(codes::NOT_CAUGHT_UP, detail).retryable() };
+        self.publish(name, None, Router::new().fallback(refuse));
+    }
+
     /// Starts serving an additional channel. If `opened` is an error, requests for the channel get
     /// `channel-closed`.
     pub fn add(&self, name: &str, opened: Result<(Hash, Router), String>) {
@@ -84,6 +97,10 @@ impl Channels {
             Ok((genesis, router)) => (Ok(genesis), router),
             Err(reason) => (Err(reason), closed_channel_router(name)),
         };
+        self.publish(name, Some(status), router);
+    }
+
+    fn publish(&self, name: &str, status: Option<Result<Hash, String>>, router: Router) {
         self.update_routers(|additional| drop(additional.insert(name.to_owned(), router)));
         self.states_sender.send_modify(|all| drop(all.insert(name.to_owned(), status)));
     }

@@ -27,7 +27,7 @@ use crate::{
     codes,
     error::ApiError,
     http::{
-        cut_off,
+        cut_off, incomplete,
         limits::{
             DISCARD_TIMEOUT, MAX_BODY_BYTES, MAX_EXEMPT_BYTES, PREVIEW_TIMEOUT, REQUEST_TIMEOUT,
         },
@@ -89,12 +89,13 @@ pub(crate) async fn for_account(
     if cut_off::is_ledger_query(&request) {
         cut_off::check_age(request.headers(), state.node.cut_off())?;
     }
+    let incomplete_owners = incomplete::owners_for(&state, &request);
     let siblings = state.siblings_affected_by(&request);
     let mut response = with_limits(&state, idempotency::serve(&state, request, next)).await;
     if let Some(siblings) = siblings.filter(|_| response.status().is_success()) {
         confirmation::await_and_mark(&siblings, response.headers_mut()).await;
     }
-    Ok(response)
+    Ok(incomplete::mark(response, &incomplete_owners))
 }
 
 /// Serves an authenticated request that must add an entry to the audit trail.
@@ -105,7 +106,9 @@ pub(crate) async fn for_reader(
 ) -> Result<Response, ApiError> {
     require_account(&state, &mut request)?;
     cut_off::check_age(request.headers(), state.node.cut_off())?;
-    Ok(with_limits(&state, require_read_audit(request, next)).await)
+    let incomplete_owners = incomplete::owners_for(&state, &request);
+    let response = with_limits(&state, require_read_audit(request, next)).await;
+    Ok(incomplete::mark(response, &incomplete_owners))
 }
 
 /// Serves the preview of an import: a read that may take minutes.
@@ -116,8 +119,11 @@ pub(crate) async fn for_preview(
 ) -> Result<Response, ApiError> {
     require_account(&state, &mut request)?;
     cut_off::check_age(request.headers(), state.node.cut_off())?;
+    let incomplete_owners = incomplete::owners_for(&state, &request);
     let response = with_deadline(&state, PREVIEW_TIMEOUT, require_read_audit(request, next)).await;
-    response.ok_or_else(|| preview_timed_out("reading the file", PREVIEW_TIMEOUT))
+    response
+        .map(|it| incomplete::mark(it, &incomplete_owners))
+        .ok_or_else(|| preview_timed_out("reading the file", PREVIEW_TIMEOUT))
 }
 
 /// Returns the error of a preview that ran out of time. It is not retryable, because a repetition

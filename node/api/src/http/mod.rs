@@ -3,6 +3,7 @@
 pub(crate) mod channels;
 pub(crate) mod cut_off;
 pub(crate) mod extract;
+mod incomplete;
 pub mod limits;
 pub(crate) mod metrics;
 pub(crate) mod middleware;

@@ -115,6 +115,12 @@ impl Siblings {
         self.state.borrow().links.keys().copied().collect()
     }
 
+    /// Returns the active siblings whose changes this node has not received since its start.
+    pub(crate) fn unreached(&self) -> Vec<NodeId> {
+        let state = self.state.borrow();
+        state.links.iter().filter(|(_, it)| it.complete_at.is_none()).map(|(id, _)| *id).collect()
+    }
+
     pub(crate) fn is_retired(&self, node: NodeId) -> bool {
         self.state.borrow().retired.contains(&node)
     }

@@ -1,6 +1,7 @@
 //! The channels at this node.
 
 use axum::{Json, extract::State};
+use precinto_protocol::hash::Hash;
 use serde::Serialize;
 use utoipa::ToSchema;
 
@@ -19,7 +20,7 @@ pub(crate) struct ChannelsAnswer {
 pub(crate) struct ChannelAnswer {
     /// Name of the channel.
     name: String,
-    /// Genesis hash of the channel; absent if the channel failed to start.
+    /// Genesis hash of the channel; absent if the channel is still opening, or failed to start.
     channel: Option<String>,
     /// Reason why the channel failed to start.
     problem: Option<String>,
@@ -32,10 +33,10 @@ pub(crate) struct ChannelAnswer {
 )]
 pub(crate) async fn list(State(state): State<AppState>) -> Json<ChannelsAnswer> {
     let channels = state.channels.borrow();
-    let answer = |(name, start_result): (&String, &Result<_, String>)| ChannelAnswer {
+    let answer = |(name, start_result): (&String, &Option<Result<Hash, String>>)| ChannelAnswer {
         name: name.clone(),
-        channel: start_result.as_ref().ok().map(ToString::to_string),
-        problem: start_result.as_ref().err().cloned(),
+        channel: start_result.clone().and_then(Result::ok).map(|it| it.to_string()),
+        problem: start_result.clone().and_then(Result::err),
     };
     Json(ChannelsAnswer { channels: channels.iter().map(answer).collect() })
 }

@@ -219,12 +219,13 @@ async fn add_from_ledgers(app: &AppState, problems: &mut Vec<NodeProblem>) -> Re
     let is_request_for_main = main.node.channel() == app.node.channel();
     for (name, channel) in app.additional_channels() {
         let Some(channel) = channel else {
-            let cause = app.channels.borrow().get(&name).and_then(|it| it.clone().err());
-            if is_request_for_main {
+            // A channel that is still opening has no result yet, and is not a problem.
+            let start_result = app.channels.borrow().get(&name).cloned().flatten();
+            if is_request_for_main && let Some(start_result) = start_result {
                 add(
                     Code::ChannelStopped,
                     Some(&name),
-                    cause.unwrap_or_else(|| "the channel is closing".into()),
+                    start_result.err().unwrap_or_else(|| "the channel is closing".into()),
                     Vec::new(),
                 );
             }

@@ -26,6 +26,10 @@ async fn an_additional_channel_serves_the_whole_api_under_its_name() {
     let node = Api { router: channels.router(), ..main };
     node.get("/channels/drugs/v1/status").await.problem(404, "unknown-channel");
 
+    channels.announce("drugs");
+    node.get("/channels/drugs/v1/status").await.problem(503, "not-caught-up");
+    assert_eq!(node.get("/v1/channels").await.json()["channels"], json!([{ "name": "drugs" }]));
+
     channels.add("drugs", Ok((Hash([7; 32]), drugs.router.clone())));
     channels.add("stale", Err("its disk is gone".into()));
     assert_eq!(node.get("/v1/status").await.status, StatusCode::OK);

@@ -91,7 +91,7 @@ fn set(api: &Api, code: Code, is_present: bool) {
             page.state.configuration.protocol = NEWEST_VERSION - u32::from(is_present)
         }
         Code::ChannelStopped => drop(api.channels.send_replace(
-            is_present.then(|| ("drugs".into(), Err("no key".into()))).into_iter().collect(),
+            is_present.then(|| ("drugs".into(), Some(Err("no key".into())))).into_iter().collect(),
         )),
         // The node's own tests and the cluster's `outage` cover the sources of the others.
         _ => health.problems = is_present.then(|| (code, "facts".into())).into_iter().collect(),

@@ -366,10 +366,11 @@ async fn an_erasure_reaches_grounds_that_only_the_sibling_holds() {
     assert_eq!(second.get(PATH).await.json()["withholdings"][0]["reference"], "FILE-1");
     executing::advance_to(day("2026-07-02"));
     decide(&first, "/lift", json!({ "number": "BR-1", "reference": "FILE-2" })).await.json();
-    second
+    let counts = second
         .post_as(SUPERVISOR, &format!("{PATH}/erase-grounds"), json!({ "number": "BR-1" }))
         .await
         .json();
+    assert_eq!(counts, json!({ "erased": 1, "permanent": 0, "not_held": 1 }));
     synchronize(&first, &second);
     for api in [first, second] {
         let file = api.directory.path().join("saved/member/grounds.json");

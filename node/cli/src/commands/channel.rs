@@ -177,7 +177,7 @@ async fn list(target: &Target, json: bool) -> anyhow::Result<()> {
     table.row([MAIN_CHANNEL.to_owned(), main.channel.to_string()]);
     for entry in additional.value.channels {
         let problem = entry.problem.map(|problem| format!("failed to start: {problem}"));
-        table.row([entry.name, entry.channel.or(problem).unwrap_or_default()]);
+        table.row([entry.name, entry.channel.or(problem).unwrap_or_else(|| "opening".into())]);
     }
     output::table(&table);
     Ok(())

@@ -156,11 +156,16 @@ fn report_development_keys() {
 
 /// Prints the height and the time of the state from which a response was read.
 pub fn print_as_of(as_of: &AsOf) {
-    let height = as_of.height;
-    let time = output::time(as_of.time_ms);
-    let age_ms = as_of.age_ms as f64;
-    output::line(format_args!("As of height {height}, {time} UTC ({:.1} s ago)", age_ms / 1000.0));
+    let age = describe_age(as_of.time_ms, as_of.age_ms);
+    output::line(format_args!("As of height {}, {age}", as_of.height));
     crate::cut_off::print_warning();
+}
+
+fn describe_age(time_ms: u64, age_ms: u64) -> String {
+    match time_ms {
+        0 => "before the first block".into(),
+        _ => format!("{} UTC ({:.1} s ago)", output::time(time_ms), age_ms as f64 / 1000.0),
+    }
 }
 
 /// Shows the network's members and contracts.
@@ -443,4 +448,15 @@ pub async fn status(target: &Target, check: bool, json: bool) -> anyhow::Result<
     }
     print_as_of(&node.as_of);
     check_result
+}
+
+#[cfg(test)]
+mod tests {
+    use super::describe_age;
+
+    #[test]
+    fn an_empty_ledger_has_no_age() {
+        assert_eq!(describe_age(0, 1500), "before the first block");
+        assert!(describe_age(1000, 1500).ends_with("UTC (1.5 s ago)"));
+    }
 }

@@ -196,6 +196,9 @@ pub async fn run(command: UserCommand, target: &Target, json: bool) -> anyhow::R
                     output::notice(format_args!("Shared only {}", names[..index].join(", ")));
                 }
                 users.push(result?);
+                output::notice(format_args!(
+                    "note: if another node has an account {name} of its own, this version replaces it: that account's password and tokens stop working"
+                ));
                 if name.parse::<Role>().is_ok() {
                     output::notice(format_args!(
                         "warning: the file tokens/{name} of each other node stops working. Replace it with this node's file"

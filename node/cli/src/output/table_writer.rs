@@ -79,9 +79,8 @@ impl Destination {
 /// Writes a table row by row. The output is complete only after [`TableWriter::finish`].
 pub(crate) struct TableWriter<W: Write> {
     encoder: Encoder<W>,
-    /// The time since which the node has been cut off, if it is. This time is appended to every
-    /// row.
-    cut_off: Option<String>,
+    /// The cells that end every row if the node is cut off or the result may be incomplete.
+    caveats: Vec<String>,
 }
 
 enum Encoder<W: Write> {
@@ -101,29 +100,36 @@ impl<W: Write + Send> TableWriter<W> {
             .into_iter()
             .map(|(heading, is_number)| (heading.to_owned(), is_number))
             .collect();
-        let cut_off = cut_off::column_value();
-        columns.extend(cut_off.as_ref().map(|_| (cut_off::COLUMN.to_owned(), false)));
+        let mut caveats = Vec::new();
+        for (heading, value) in [
+            (cut_off::COLUMN, cut_off::column_value()),
+            (precinto_import::INCOMPLETE_COLUMN, crate::incomplete::column_value()),
+        ] {
+            if let Some(value) = value {
+                columns.push((heading.to_owned(), false));
+                caveats.push(value);
+            }
+        }
         if xlsx {
             return Ok(TableWriter {
                 encoder: Encoder::Xlsx(Box::new(Sheet::new(columns)?), out),
-                cut_off,
+                caveats,
             });
         }
         let mut encoder = Encoder::Csv(Box::new(CsvWriter::new(out)));
         encoder.row(columns.iter().map(|(heading, _)| heading))?;
-        Ok(TableWriter { encoder, cut_off })
+        Ok(TableWriter { encoder, caveats })
     }
 
     pub(crate) fn row(
         &mut self,
         cells: impl IntoIterator<Item = impl AsRef<str>>,
     ) -> anyhow::Result<()> {
-        match &self.cut_off {
-            None => self.encoder.row(cells),
-            Some(since) => self
-                .encoder
-                .row(cells.into_iter().map(|it| it.as_ref().to_owned()).chain([since.clone()])),
+        if self.caveats.is_empty() {
+            return self.encoder.row(cells);
         }
+        let cells = cells.into_iter().map(|it| it.as_ref().to_owned());
+        self.encoder.row(cells.chain(self.caveats.iter().cloned()))
     }
 
     /// Adds a sheet of names and values to a workbook. Fails for CSV, which has no sheets.

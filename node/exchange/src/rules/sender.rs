@@ -35,9 +35,12 @@ const LINKED_MEMBER: &str = "/prompted_by/member";
 /// The field of a scan that no partner receives.
 const FILE_NAME: &str = "/file_name";
 
-/// The field with the author of a scan's first annotation. An agreement that withholds this field
-/// also withholds the authors under `/answers`.
-const ANNOTATOR: &str = "/annotations/0/author";
+/// Returns the field whose withholding also withholds `pointer`. A scan's `/answers` tell who
+/// annotated it and whether that was reviewed, and older agreements cannot name them.
+fn governing_field(pointer: &str) -> Option<&'static str> {
+    let is_author = pointer.strip_prefix("/answers/")?.ends_with("/author");
+    Some(if is_author { "/annotations/0/author" } else { "/annotations" })
+}
 
 /// The last time at which this node was known to have executed all committed blocks, on a monotonic
 /// clock.
@@ -249,18 +252,27 @@ impl<'a, L: Ledger, S: Store> ExchangeRules<'a, L, S> {
         if share.withheld.is_empty() && !record.fields().iter().any(|it| is_reserved(&it.pointer)) {
             return Ok(RecordReply::Whole { text: entry.text, secret });
         }
-        let hides_annotators = share.withholds(ANNOTATOR);
-        let is_answer_author =
-            |pointer: &str| pointer.starts_with("/answers/") && pointer.ends_with("/author");
         let is_hidden = |pointer: &str| {
             share.withholds(pointer)
                 || is_reserved(pointer)
-                || (hides_annotators && is_answer_author(pointer))
+                || governing_field(pointer).is_some_and(|it| share.withholds(it))
         };
         let disclosure = record.show(&Secret::new(secret), |it| !is_hidden(&it.pointer));
         if disclosure.fields.is_empty() {
             return not_held();
         }
         Ok(RecordReply::Part { shown: disclosure, withheld: share.withheld.clone() })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::governing_field;
+
+    #[test]
+    fn answers_are_withheld_with_the_annotations() {
+        assert_eq!(governing_field("/answers/1/review"), Some("/annotations"));
+        assert_eq!(governing_field("/answers/1/author"), Some("/annotations/0/author"));
+        assert_eq!(governing_field("/author"), None);
     }
 }

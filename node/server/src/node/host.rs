@@ -279,6 +279,16 @@ async fn run_node(
     };
     let apis = Channels::new(api_router, publisher);
     let router = with_pages(apis.router(), pages);
+    let mut manager = AdditionalChannels {
+        host: Host { tls: None, main: Some(main.as_main()), ..host },
+        config: config.clone(),
+        apis,
+        known_names: BTreeSet::new(),
+        unopened_names: BTreeSet::new(),
+        running: Vec::new(),
+    };
+    // Even the first request must not find a channel of this node unknown.
+    manager.announce_new_channels();
     let serve_result = HttpServer::serve(config.api, tls, router, stop).await;
     if serve_result.is_err() {
         main.stop_replica();
@@ -286,14 +296,6 @@ async fn run_node(
     let clients = serve_result?;
     tracing::info!(api = %config.api, p2p = %config.p2p, tls = config.tls.is_some(), "listening");
     let (stop_sender, stop_receiver) = oneshot::channel();
-    let host = Host { tls: None, main: Some(main.as_main()), ..host };
-    let manager = AdditionalChannels {
-        host,
-        config,
-        apis,
-        attempted_names: BTreeSet::new(),
-        running: Vec::new(),
-    };
     let manager_task = tokio::spawn(manager.run_until(stop_receiver));
     tokio::select! {
         () = stop_signal => {}
@@ -333,8 +335,10 @@ struct AdditionalChannels {
     host: Host,
     config: NodeConfig,
     apis: Arc<Channels>,
-    /// Names of the channels that were opened or failed to open.
-    attempted_names: BTreeSet<String>,
+    /// Names of the channels that are announced, open, or failed to open.
+    known_names: BTreeSet<String>,
+    /// Names of the announced channels that the node has not tried to open yet.
+    unopened_names: BTreeSet<String>,
     running: Vec<OpenChannel>,
 }
 
@@ -351,7 +355,8 @@ impl AdditionalChannels {
             for name in self.channels_to_close() {
                 self.close(&name).await;
             }
-            for name in self.channels_to_open() {
+            self.announce_new_channels();
+            while let Some(name) = self.unopened_names.pop_first() {
                 // The span has the level `error`, so that no log filter removes the channel's name
                 // from a line.
                 let span = tracing::error_span!("in", channel = name);
@@ -362,19 +367,26 @@ impl AdditionalChannels {
                     reason
                 });
                 self.apis.add(&name, opened);
-                self.attempted_names.insert(name);
             }
         }
     }
 
-    /// Returns the channels that the node has not tried to open yet, including joined channels
+    fn announce_new_channels(&mut self) {
+        for name in self.channels_to_open() {
+            self.apis.announce(&name);
+            self.known_names.insert(name.clone());
+            self.unopened_names.insert(name);
+        }
+    }
+
+    /// Returns the channels that the node has not announced yet, including joined channels
     /// whose directory is missing. A directory that is still being created is skipped, because its
     /// temporary name is not a valid channel name.
     fn channels_to_open(&self) -> Vec<String> {
         let entries = fs::read_dir(&self.config.channels).into_iter().flatten();
         let names = entries.filter_map(|entry| entry.ok()?.file_name().into_string().ok());
         let is_new = |name: &String| {
-            is_channel_name(name) && !self.attempted_names.contains(name) && self.is_joined(name)
+            is_channel_name(name) && !self.known_names.contains(name) && self.is_joined(name)
         };
         let mut new_names: Vec<String> =
             names.chain(joined::missing_channels(&self.config)).filter(is_new).collect();
@@ -382,9 +394,9 @@ impl AdditionalChannels {
         new_names
     }
 
-    /// Returns the channels in `attempted_names` that the node has since left.
+    /// Returns the channels in `known_names` that the node has since left.
     fn channels_to_close(&self) -> Vec<String> {
-        self.attempted_names.iter().filter(|name| !self.is_joined(name)).cloned().collect()
+        self.known_names.iter().filter(|name| !self.is_joined(name)).cloned().collect()
     }
 
     fn is_joined(&self, name: &str) -> bool {
@@ -430,7 +442,8 @@ impl AdditionalChannels {
 
     async fn close(&mut self, name: &str) {
         self.apis.remove(name);
-        self.attempted_names.remove(name);
+        self.known_names.remove(name);
+        self.unopened_names.remove(name);
         if let Some(index) = self.running.iter().position(|it| it.name == name) {
             let closing = self.running.remove(index);
             closing.running.transfer_leadership().await;

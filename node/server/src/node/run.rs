@@ -137,7 +137,7 @@ impl RunningChannel {
         let node = this_node(&config, &nodes, &contacts, &raft_log)?;
         metrics.set_info(&genesis.name, node.id, &node.member);
         let known_nodes = KnownNodes { node: &node, nodes: &nodes, contacts: &contacts };
-        siblings.expect(member::expected_siblings(&known_nodes));
+        siblings.expect(member::expected_siblings(&host, &known_nodes));
         let replica_config = replica_config(&config, known_nodes, origin, &executor)?;
         let replica =
             Replica::new(replica_config, LogPort(raft_log.clone()), applied_position(&head))?;

@@ -286,6 +286,7 @@ class Transport:
                 timeout=httpx.Timeout(seconds, connect=CONNECT_SECONDS),
             )
         _warn_of_outage(response)
+        _warn_of_missing_records(response)
         if not response.is_success:
             raise _response_error(response)
         _warn_of_unconfirmed_nodes(response)
@@ -320,6 +321,12 @@ def _warn_of_outage(response: httpx.Response) -> None:
         # Record the outage even if its start cannot be parsed.
         record_outage(from_ms(int(since) if since.isdecimal() else 0))
         warnings.warn(message, CutOffWarning, stacklevel=1)
+
+
+def _warn_of_missing_records(response: httpx.Response) -> None:
+    if owners := response.headers.get("precinto-incomplete"):
+        message = f"the result may lack records of {owners} that another node of your member holds"
+        warnings.warn(message, stacklevel=1)
 
 
 def _warn_of_unconfirmed_nodes(response: httpx.Response) -> None:

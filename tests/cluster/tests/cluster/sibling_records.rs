@@ -173,6 +173,12 @@ async fn a_late_node_reports_missing_records_and_gets_them_from_its_sibling() {
     let output = run(&network, &words("--at 4 aeo check --entry UY-1 --findings"));
     let warnings = String::from_utf8_lossy(&output.stderr);
     assert!(warnings.contains("lacks control results of pe-sunat"), "{warnings}");
+    let file = network.node(LATE).directory().join("answer.csv");
+    let command = format!("--at 4 --account supervisor record mentions Ana -o {}", file.display());
+    let output = run(&network, &words(&command));
+    let warnings = String::from_utf8_lossy(&output.stderr);
+    assert!(warnings.contains("may lack records of br-rfb, pe-sunat"), "{warnings}");
+    assert!(std::fs::read_to_string(file).unwrap().contains("result_incomplete"));
 
     // Peru stays offline, and Brazil no longer delivers.
     network.boot(FIRST);
@@ -192,6 +198,11 @@ async fn a_late_node_reports_missing_records_and_gets_them_from_its_sibling() {
         }
     }
 
+    let own = filed(&network, FIRST, &seizure("OWN", 0, FIRM)).await;
+    arrived(&network.client(LATE), "OWN").await;
+    let holders = network.client(FIRST).holders(TYPE, &own).await.unwrap().holders;
+    assert!(holders.iter().all(|it| it.node != LATE), "a sibling is not a recipient");
+
     let owner = network.client(BRAZIL);
     let late_holder = async || {
         owner.holders(TYPE, &ended).await.unwrap().holders.into_iter().find(|it| it.node == LATE)
@@ -201,4 +212,8 @@ async fn a_late_node_reports_missing_records_and_gets_them_from_its_sibling() {
     erase(&network, BRAZIL, &ended).await;
     let declared_ms = async || late_holder().await?.destroyed_ms;
     eventually("the late node's declaration", PATIENCE, declared_ms).await;
+
+    let output = run(&network, &words("--at 1 --account admin user share auditor"));
+    let notes = String::from_utf8_lossy(&output.stderr);
+    assert!(notes.contains("password and tokens stop working"), "{notes}");
 }

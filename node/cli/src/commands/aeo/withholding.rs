@@ -181,7 +181,17 @@ impl EraseGrounds {
         let response: Received<GroundsErased> =
             OPERATOR_INDEX.with_progress(client, request).await?;
         let erased = output::count_with_noun(response.erased, "decision");
-        output::result(json, &response, format_args!("Erased the grounds of {erased}"));
+        let mut lines = Vec::new();
+        if response.erased > 0 || response.not_held.is_none() {
+            lines.push(format!("Erased the grounds of {erased}"));
+        }
+        if let Some(count) = response.not_held {
+            lines.push(format!(
+                "The grounds of {} are not at this node. Any of your nodes that still holds them erases them",
+                output::count_with_noun(count, "decision")
+            ));
+        }
+        output::result(json, &response, format_args!("{}", lines.join("\n")));
         if response.permanent > 0 {
             output::notice(format_args!(
                 "warning: the grounds of {} stay on the ledger, where release 0.5 recorded them",

@@ -9,7 +9,9 @@ use crate::output::{self, Table, plain};
 /// Prints the summary, then the detailed tables.
 pub(super) fn print(report: &LibraryReport, extra_fields: &additions::LibraryReport) {
     let LibraryReport { member, scans, images, .. } = report;
-    if *scans == 0 {
+    if *scans == 0 && crate::incomplete::column_value().is_some() {
+        output::line(format_args!("This node has no scans of the library of {member} yet."));
+    } else if *scans == 0 {
         output::line(format_args!("The library of {member} has no scans."));
     } else {
         let own_images: u64 = report.natures.iter().map(|it| it.own).sum();

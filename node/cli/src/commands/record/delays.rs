@@ -1,19 +1,16 @@
 //! `record delays`: reports how long after a control its record was entered, and how long the
 //! record then took to reach the ledger.
 
-use std::collections::BTreeSet;
-
 use clap::Args;
 use futures::{StreamExt, TryStreamExt, stream};
 use precinto_client::{
     Client,
     types::{Delay, KeptRecord},
 };
-use precinto_wire::additions;
 use serde::Serialize;
 
-use super::find::{Filter, MAX_CONCURRENT_REQUESTS, PAGE_SIZE, warn_if_incomplete};
-use crate::output::{self, Table, progress::Progress, received::Receive};
+use super::find::{Filter, MAX_CONCURRENT_REQUESTS, PAGE_SIZE};
+use crate::output::{self, Table, progress::Progress};
 
 /// Arguments of `record delays`. A record must match all specified filters.
 #[derive(Debug, Args)]
@@ -41,13 +38,10 @@ impl Delays {
         let query = self.filter.into_query();
         let mut delays = Vec::new();
         let mut record_count = 0;
-        let mut incomplete_owners = BTreeSet::new();
         let mut cursor = None::<String>;
         let mut progress = Progress::new("Reading", None, !json);
         loop {
-            let response = query.clone().fetch_page(client, cursor, PAGE_SIZE).keep_json().await?;
-            incomplete_owners.extend(response.decode::<additions::RecordPage>()?.incomplete);
-            let page = response.value;
+            let page = query.clone().fetch_page(client, cursor, PAGE_SIZE).await?;
             record_count += page.records.len();
             progress.add(page.records.len());
             let page_delays = page
@@ -63,7 +57,6 @@ impl Delays {
             }
         }
         drop(progress);
-        warn_if_incomplete(&incomplete_owners);
         let steps = if delays.is_empty() { Vec::new() } else { step_statistics(&delays) };
         if json {
             // In the JSON, `told` is the number of records that have delay data.

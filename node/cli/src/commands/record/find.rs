@@ -271,7 +271,6 @@ impl Find {
                 output::line(format_args!("{}", rows.join("\n")));
             }
         }
-        warn_if_incomplete(&incomplete_owners);
         if let Some(export_table) = export_table {
             count = export_table.finish(json)?;
         }
@@ -306,17 +305,6 @@ impl Find {
             cut_off::print_warning();
         }
         Ok(())
-    }
-}
-
-/// Warns that a result may lack records of these owners, if there are any.
-pub(super) fn warn_if_incomplete(owners: &BTreeSet<String>) {
-    if !owners.is_empty() {
-        let names = Vec::from_iter(owners.iter().map(String::as_str)).join(", ");
-        output::notice(format_args!(
-            "warning: The result may lack records of {names} that another node of your member \
-             holds. Try again later, or use that node. [records-missing]"
-        ));
     }
 }
 

@@ -16,10 +16,10 @@ use precinto_wire::mentions::{
 };
 use serde_json::{Value, json};
 
-use super::find::warn_if_incomplete;
 use crate::{
     commands::exchange::RECOVERING,
     exit::Failure,
+    incomplete,
     output::{
         self, Table,
         progress::Progress,
@@ -75,6 +75,7 @@ impl Mentions {
         // warning.
         if client.exchange_report().await.is_ok_and(|it| it.recovery.is_some()) {
             output::notice(format_args!("{RECOVERING}"));
+            incomplete::record_omission("own records that the node is recovering".into());
         }
         let text = Some(self.text.join(" ")).filter(|it| !it.is_empty());
         let mut mentions = Vec::<MentionAnswer>::new();
@@ -128,8 +129,8 @@ impl Mentions {
             }
         }
         drop(progress);
-        warn_if_incomplete(&incomplete_owners);
         for node in &nodes_with_drafts {
+            incomplete::record_omission(format!("drafts at node {node}"));
             output::notice(format_args!(
                 "warning: Node {node} may hold drafts that this search cannot find. Repeat the \
                  search there. [drafts-elsewhere]"

@@ -32,15 +32,18 @@ pub(super) fn open_siblings(host: &Host, config: &NodeConfig) -> anyhow::Result<
 }
 
 /// Returns the siblings for which a starting node waits. A joining node's ledger is not current
-/// yet, so that node takes them from its initial contacts.
+/// yet, so that node takes them from its initial contacts. An additional channel does not wait
+/// again for a sibling that `main` has awaited in vain.
 pub(super) fn expected_siblings(
+    host: &Host,
     KnownNodes { node, nodes, contacts }: &KnownNodes<'_>,
 ) -> Vec<NodeId> {
     let is_joining = nodes.iter().all(|it| it.id != node.id);
     let mut known =
         if is_joining { Vec::from_iter(contacts.nodes()) } else { Vec::from_iter(*nodes) };
     known.retain(|other| other.is_active() && other.member == node.member && other.id != node.id);
-    known.iter().map(|it| it.id).collect()
+    let unreached = host.channel_registry.unreached_siblings();
+    known.iter().map(|it| it.id).filter(|it| !unreached.contains(it)).collect()
 }
 
 impl Shared {

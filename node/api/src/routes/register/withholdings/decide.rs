@@ -229,6 +229,7 @@ pub(crate) async fn erase_grounds(
     Ok(Json(GroundsErased {
         erased: count(GroundsLocation::Private),
         permanent: count(GroundsLocation::Ledger),
+        not_held: Some(count(GroundsLocation::Unavailable)).filter(|it| *it > 0),
     }))
 }
 

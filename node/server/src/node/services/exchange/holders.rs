@@ -165,6 +165,8 @@ impl Exchange {
             })
         };
         let mut deliveries = self.vault.deliveries_of(record_type, &id).map_err(vault_error)?;
+        // The member's own nodes are not recipients, and each logs only what it has sent itself.
+        deliveries.retain(|it| it.member != self.member);
         let logged_count = deliveries.len();
         // Reconstruct deliveries from the erasure declarations: a restored vault lacks the
         // deliveries of copies that were erased before the restore.

@@ -1,0 +1,37 @@
+/** Tracks the response header `Precinto-Incomplete`, which names the owners of records that a result may lack. */
+import type { Middleware } from "openapi-fetch";
+
+type Listener = (owners: string[]) => void;
+
+const MAX_MARKS = 1_000;
+
+/** The marked responses. A mark outlasts the visit of its page, because the page may show cached results again. */
+let marks: { page: string; url: string; owners: string[] }[] = [];
+const requestPages = new WeakMap<Request, string>();
+const listeners = new Set<Listener>();
+
+export const trackIncomplete: Middleware = {
+  onRequest({ request }) {
+    requestPages.set(request, location.pathname);
+  },
+  onResponse({ request, response }) {
+    const page = requestPages.get(request) ?? location.pathname;
+    const owners = response.headers.get("Precinto-Incomplete")?.split(/, */) ?? [];
+    // Only a GET replaces an earlier result: two POSTs to one URL may be parts of the same result.
+    if (response.ok && request.method === "GET")
+      marks = marks.filter((it) => it.page !== page || it.url !== request.url);
+    if (owners.length > 0) marks = [...marks, { page, url: request.url, owners }].slice(-MAX_MARKS);
+    for (const listener of listeners) listener(owners);
+  },
+};
+
+/** Calls `listener` with the owners that each response names. Returns a function that ends the subscription. */
+export function onIncomplete(listener: Listener): () => void {
+  listeners.add(listener);
+  return () => void listeners.delete(listener);
+}
+
+/** Returns the owners of the records that the current page may lack. */
+export function incompleteOwners(): string[] {
+  return [...new Set(marks.filter((it) => it.page === location.pathname).flatMap((it) => it.owners))].sort();
+}

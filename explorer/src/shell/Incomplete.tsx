@@ -1,0 +1,23 @@
+/** The warning that the page may lack records that another node of the member holds. */
+import { type ReactElement, useSyncExternalStore } from "react";
+import { incompleteOwners, onIncomplete } from "../api/incomplete";
+import { useFormat, useText } from "../text";
+import { Button } from "../ui/fields";
+import { useMembers } from "../ui/marks";
+import css from "./shell.module.css";
+
+export function Incomplete(): ReactElement | null {
+  const c = useText("common");
+  const format = useFormat();
+  const members = useMembers();
+  const owners = useSyncExternalStore(onIncomplete, () => incompleteOwners().join());
+  if (!owners) return null;
+  return (
+    <p className={css.warning} role="alert">
+      {c("heldElsewhere", { members: format.list(owners.split(",").map(members.name)) })}{" "}
+      <Button kind="link" onClick={() => location.reload()}>
+        {c("refresh")}
+      </Button>
+    </p>
+  );
+}
