@@ -57,6 +57,8 @@ def create_bridge() -> None:
 class Machine:
     def __init__(self, name: str, address: str, system: Path, disk: Path, stack: ExitStack):
         self.name = name
+        # The options of systemd-run with which the operator last opened the manual's node shell.
+        self.node_shell = ""
         self.root = overlay(system, disk, stack)
         self.path("/etc/hostname").write_text(f"{name}\n")
         self.path("/etc/hosts").write_text(f"{Path('/etc/hosts').read_text()}127.0.1.1 {name}\n")
@@ -98,6 +100,8 @@ class Machine:
             capture_output=True,
             timeout=COMMAND_SECONDS,
             check=False,
+            # A command has a terminal only if the test gives it one.
+            start_new_session=True,
         )
         assert done.returncode == 0, f"{self.name}: {script}\n{done.stdout}{done.stderr}"
         return done.stdout

@@ -1,53 +1,71 @@
-"""Reads the numbered steps of docs/operating/DEPLOYMENT.md, and performs them on a machine."""
+"""Reads the steps of DEPLOYMENT.md, and those that restore a vault, and performs them on a machine."""
 
 import re
-import shlex
 from pathlib import Path
 
 from machine import Machine
 
-MANUAL = Path(__file__).parents[2] / "docs/operating/DEPLOYMENT.md"
+PAGES = Path(__file__).parents[2] / "docs/operating"
 PASSWORD = "a long password for ana"
+VAULT = "Restoring a vault"
 
 
 class Manual:
     def __init__(self):
-        steps = re.findall(r"^## (\d+)\. (.*?)(?=^## )", MANUAL.read_text(), re.M | re.S)
+        steps = re.findall(r"^## (\d+)\. (.*?)(?=^## )", (PAGES / "DEPLOYMENT.md").read_text(), re.M | re.S)
+        steps += re.findall(rf"^### ({VAULT})(.*?)(?=^## )", (PAGES / "RECOVERY.md").read_text(), re.M | re.S)
         self.blocks = {
-            (int(step), number): block
+            (step, number): block
             for step, text in steps
             for number, block in enumerate(re.findall(r"^```(\w+)\n(.*?)^```", text, re.M | re.S), 1)
         }
         self.unused = set(self.blocks)
 
-    def follow(self, step: int, number: int, machine: Machine, values: dict[str, str] | None = None) -> str:
-        """Performs a step's block, with `values` in place of the example's. Returns the last command's
-        output.
-        """
-        self.unused.discard((step, number))
-        kind, text = self.blocks[step, number]
+    def text(self, step: int | str, number: int, values: dict[str, str] | None) -> str:
+        """Returns a step's block, with `values` in place of the example's."""
+        _, text = self.blocks[str(step), number]
         for example, value in (values or {}).items():
             text = text.replace(example, value)
-        if kind == "toml":
+        return text
+
+    def commands(self, step: int | str, number: int, values: dict[str, str] | None) -> list[str]:
+        return [it.strip() for it in re.split(r"^\$ ", self.text(step, number, values), flags=re.M)[1:]]
+
+    def follow(
+        self, step: int | str, number: int, machine: Machine, values: dict[str, str] | None = None, user: str = ""
+    ) -> None:
+        """Performs a step's block. `user` is the person at a machine that is not a server."""
+        self.unused.discard((str(step), number))
+        if self.blocks[str(step), number][0] == "toml":
             (file,) = machine.path("/var/lib/precinto/network/nodes").glob("*/node.toml")
-            file.write_text(edited(file.read_text(), text))
-            return ""
-        output = ""
-        for command in re.split(r"^\$ ", text, flags=re.M)[1:]:
-            output = enter(command.strip(), machine)
-            print(f"{machine.name}$ {command}{''.join(output.splitlines(keepends=True)[-12:])[-2000:]}", flush=True)
-        return output
+            file.write_text(edited(file.read_text(), self.text(step, number, values)))
+            return
+        for command in self.commands(step, number, values):
+            if user:
+                output = machine.shell(f"exec 2>&1; export PRECINTO_KEY_PASSPHRASE='{PASSWORD}'; {command}", user)
+            else:
+                output = enter(command, machine)
+            tail = "".join(output.splitlines(keepends=True)[-12:])[-2000:]
+            print(f"{machine.name}$ {command}\n{tail}", flush=True)
 
 
 def enter(command: str, machine: Machine) -> str:
-    if command.startswith("sudo "):
+    """Runs a command on a server: with sudo, or in the node shell."""
+    if opened := re.fullmatch(r"sudo systemd-run --pty (.*) bash", command, re.S):
+        machine.node_shell = opened[1]
+        return ""
+    if command.startswith("sudo ") or not machine.node_shell:
         return machine.shell(command, typed="y\n")
-    if re.search(r" login | user add (?!.*--no-password)", command):
-        # The password prompt needs a terminal.
-        return machine.shell(
-            f"SHELL=/bin/bash script -qec {shlex.quote(command)} /dev/null", "precinto", f"{PASSWORD}\n" * 2
-        )
-    return machine.shell(f"exec 2>&1; {command}", "precinto")
+    # The command is in a file, because systemd would expand its variables. `script` supplies the terminal.
+    file = machine.path("/srv/command")
+    file.write_text(f"{command}\n")
+    file.chmod(0o644)
+    terminal = "script -qec 'bash -euo pipefail /srv/command' /dev/null"
+    asks_for_password = re.search(r" login | user add (?!.*--no-password)", command)
+    return machine.shell(
+        f"systemd-run --pipe --quiet --collect --setenv SHELL=/bin/bash {machine.node_shell} {terminal}",
+        typed=f"{PASSWORD}\n" * 2 if asks_for_password else "",
+    )
 
 
 def edited(file: str, settings: str) -> str:

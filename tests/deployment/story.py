@@ -1,6 +1,7 @@
 """Three members follow docs/operating/DEPLOYMENT.md; one restores a lost disk. run.sh starts this program.
 
-Uruguay and Peru install the package on Debian 12. Brazil installs the archive on Debian 13.
+Uruguay and Peru install the package on Debian 12. Brazil installs the archive on Debian 13. The machine
+`office` has one user for each member, and stands for their offline machines and workstations.
 """
 
 import json
@@ -12,12 +13,14 @@ from contextlib import ExitStack
 from pathlib import Path
 
 from backups import Backups
+from keys import check_changed_credential, check_protected, check_repetition, expect_problems
 from machine import BRIDGE, Machine, create_bridge, eventually, run
-from manual import Manual
+from manual import VAULT, Manual, enter
 
 EXPLORER = Path(__file__).parents[2] / "explorer"
 MEMBERS = {"uy": "uy-dna", "br": "br-rfb", "pe": "pe-sunat"}
 HOME = "/var/lib/precinto"
+LOGIN = "precinto login ana.perez"
 RECORDS = 400
 PERSON = {"sub": "u-1", "name": "luis", "password": "secret", "groups": ["customs-officers"]}
 
@@ -26,10 +29,17 @@ def number(country: str) -> int:
     return list(MEMBERS).index(country) + 1
 
 
-def values(country: str) -> dict[str, str]:
-    """Maps the example values in the manual to those of a member."""
-    node = number(country)
-    return {"uy-dna": MEMBERS[country], ".uy.": f".{country}.", "nodes/1": f"nodes/{node}", "@1": f"@{node}"}
+def values(country: str, node: int | None = None) -> dict[str, str]:
+    """Maps the example values in the manual to those of a member's node, by default its first."""
+    node = node or number(country)
+    numbered = {it.format(1): it.format(node) for it in ("nodes/{}", "@{}", "node-{}-")}
+    return {"uy-dna": MEMBERS[country], ".uy.": f".{country}.", **numbered}
+
+
+def carry(office: Machine, user: str, *files: Path) -> None:
+    for file in files:
+        shutil.copy(file, office.path(f"/home/{user}"))
+        office.shell(f"chown {user} /home/{user}/{file.name}")
 
 
 def hand(machine: Machine, *files: Path) -> None:
@@ -50,6 +60,7 @@ class World:
         hosts = [
             f"10.77.0.{number(it)} ledger.{it}.example\n10.77.0.10{number(it)} login.{it}.example" for it in MEMBERS
         ]
+        hosts.append("10.77.0.4 ledger2.pe.example")
         (work / "hosts").write_text("\n".join(["127.0.0.1 localhost", *hosts, ""]))
         run("mount", "--bind", work / "hosts", "/etc/hosts")
         create_bridge()
@@ -92,54 +103,164 @@ class World:
         self.stack.callback(provider.terminate)
         assert any("is running" in line for line in provider.stdout)
 
-    def machine(self, country: str, disk: str) -> Machine:
+    def machine(self, country: str, disk: str, host: int | None = None) -> Machine:
         system, software = ("debian-13", self.archive) if country == "br" else ("debian-12", self.package)
-        machine = Machine(
-            country, f"10.77.0.{number(country)}", self.systems / system, self.work / "disks" / disk, self.stack
-        )
+        address = f"10.77.0.{host or number(country)}"
+        name = disk if host else country
+        machine = Machine(name, address, self.systems / system, self.work / "disks" / disk, self.stack)
         for name in ("ca.pem", "certificate.pem", "key.pem", "sso-secret"):
             shutil.copy(self.work / country / name, machine.path("/root"))
         shutil.copy(software, machine.path("/root"))
         machine.path("/media/offline").mkdir()
         return machine
 
-    def browse(self, country: str) -> None:
-        """Logs in to a member's explorer through its provider, in a browser."""
+    def browse(self, country: str) -> str:
+        """Logs in to a member's explorer through its provider, in a browser. Returns the pseudonym."""
         files = self.work / country
         command = ["node", "--import", "tsx", "tests/deployed.ts", f"https://ledger.{country}.example:8701"]
         command += [PERSON["name"], PERSON["password"], files / "certificate.pem", files / "login.pem"]
         who = json.loads(subprocess.run(command, cwd=EXPLORER, check=True, stdout=subprocess.PIPE).stdout)
         assert (who["name"], who["roles"], who["sso"]) == (PERSON["name"], ["officer"], True), who
+        assert who["pseudonym"], who
+        return who["pseudonym"]
 
 
-def found(manual: Manual, machines: dict[str, Machine]) -> None:
+def found(manual: Manual, machines: dict[str, Machine], office: Machine) -> None:
+    for country, machine in machines.items():
+        office.shell(f"useradd --create-home {country}")
+        manual.follow(2, 1, office, user=country)
+        hand(machine, *office.path(f"/home/{country}").glob("*.pub"))
+        manual.follow(2, 2, machine, values(country))
+        manual.follow(2, 3, machine)
     founder = machines["uy"]
-    manual.follow(2, 1, founder)
+    check_repetition(manual, founder)
+    manual.follow(2, 4, founder)
     file = founder.path(f"{HOME}/network.toml")
     text = file.read_text()
     for placeholder, (country, member) in zip(("xa", "xb", "xc"), MEMBERS.items(), strict=True):
         text = text.replace(f"{placeholder}-customs", member).replace(f".{placeholder}.", f".{country}.")
         text = text.replace(placeholder.upper(), country.upper())
     file.write_text(text)
-    manual.follow(2, 2, founder)
-    holder = founder
-    for country in ("uy", "br", "pe", "uy", "br"):
-        if holder is not machines[country]:
-            hand(machines[country], holder.path(f"{HOME}/network.draft"))
+    manual.follow(2, 5, founder)
+    draft = founder.path(f"{HOME}/network.draft")
+    for country, machine in machines.items():
+        hand(machine, draft)
+        draft = machine.path(f"{HOME}/network.draft")
+        manual.follow(2, 6, machine, values(country))
+        carry(office, country, draft)
+        manual.follow(2, 7, office, user=country)
+        hand(machine, office.path(f"/home/{country}/network.draft"))
+        manual.follow(2, 6, machine, values(country))
+    for country in ("uy", "br"):
+        hand(machines[country], draft)
+        manual.follow(2, 6, machines[country], values(country))
+
+
+def create_channel(machines: dict[str, Machine]) -> None:
+    """Creates the channel `drugs` of all members, in which Uruguay files records that no partner holds."""
+    members = " ".join(f"--member {it}" for it in MEMBERS.values())
+    holder = machines["uy"]
+    enter(f"precinto channel draft drugs network/nodes/1 {members} --output drugs.draft", holder)
+    for turn, country in enumerate(("uy", "br", "pe", "uy", "br")):
+        hand(machines[country], holder.path(f"{HOME}/drugs.draft"))
         holder = machines[country]
-        manual.follow(2, 3, holder, values(country))
+        options = f"--p2p 10.77.0.{number(country)}:7801 --admin-key admin.pub" if turn < len(MEMBERS) else ""
+        enter(f"precinto channel join drugs.draft network/nodes/{number(country)} {options}", holder)
+    file = "head -n 2 results.jsonl >drugs.jsonl && precinto --channel drugs record file control-result drugs.jsonl"
+    eventually(lambda: machines["uy"].shell(file, "precinto"))
+
+
+def add_second_node(world: World, manual: Manual, peru: Machine, partner: Machine) -> None:
+    """Adds a node of Peru. A second node of Uruguay would supply the records that its restores must bring."""
+    world.certify("pe", "certificate.pem", "key.pem", "ledger2.pe.example")
+    second = world.machine("pe", "pe-second", 4)
+    own = {**values("pe", 4), "//ledger.": "//ledger2."}
+    shutil.copy(peru.path("/media/offline/node-3-2026.secret"), second.path("/media/offline"))
+    for block in ((1, 1), (2, 2), (2, 3)):
+        manual.follow(*block, second, own)
+    copied = ("network/genesis.cbor", "network/nodes/3/sso.key", "backup.pub")
+    hand(second, *(peru.path(f"{HOME}/{it}") for it in copied))
+    manual.follow(9, 1, second, own)
+    hand(peru, second.path(f"{HOME}/node-4.request"))
+    for machine in (peru, partner):
+        enter(LOGIN, machine)
+    manual.follow(9, 2, peru)
+    manual.follow(9, 3, peru)
+    manual.follow(9, 3, partner)
+    eventually(lambda: manual.follow(9, 4, peru))
+    hand(second, peru.path(f"{HOME}/node-4.welcome"))
+    manual.follow(9, 5, second)
+    manual.follow(9, 6, second, values("pe"))
+    for block in ((3, 1), (3, 2), (3, 3), (4, 1), (4, 2), (5, 1), (5, 2)):
+        manual.follow(*block, second, own)
+    for command in manual.commands(6, 1, own)[1:]:
+        enter(command, second)
+    manual.follow(8, 2, second, own)
+    check_protected(second)
+
+
+def change_key(manual: Manual, machine: Machine, country: str) -> None:
+    manual.follow(10, 1, machine, values(country))
+    manual.follow(10, 2, machine, values(country))
+    enter(LOGIN, machine)
+    check_protected(machine)
+    protect = manual.commands(10, 2, values(country))[1]
+    assert "the node is running" in enter(f"! {protect}", machine)
+
+
+def restore_vaults(manual: Manual, machine: Machine, backup: Path, backup_key: Path) -> None:
+    hand(machine, backup, backup_key)
+    machine.shell(f"mv {backup.name} node-1.backup", "precinto")
+    for block in range(1, 5):
+        manual.follow(VAULT, block, machine)
+    eventually(lambda: enter(LOGIN, machine))
+    check_channel_records(machine)
+    check_protected(machine)
+
+
+def restore_node(world: World, manual: Manual, office: Machine, partner: Machine, backup: Path) -> Machine:
+    """Replaces Uruguay's node from a backup, whose key lies beside it. Returns the new host."""
+    home = office.path("/home/uy")
+    manual.follow(11, 1, partner)
+    machine = world.machine("uy", "uy-new")
+    shutil.copy(backup.with_name("node-1-2026.secret"), machine.path("/media/offline"))
+    manual.follow(1, 1, machine)
+    manual.follow(3, 2, machine)
+    manual.follow(2, 2, machine, {"node-1-2026": "node-5-2027"})
+    hand(machine, backup, home / "backup.key", home / "backup.pub")
+    manual.follow(11, 2, machine)
+    partner_ca = Path(shutil.copy(world.work / "br/ca.pem", world.work / "partner-ca.pem"))
+    carry(office, "uy", partner_ca, partner.path(f"{HOME}/partner.token"))
+
+    def register(directory: str, options: dict[str, str]) -> None:
+        carry(office, "uy", machine.path(f"{directory}/replace-node.cbor"))
+        manual.follow(11, 3, office, options, "uy")
+        shutil.copy(home / "nodes.cbor", machine.path("/root"))
+
+    register(f"{HOME}/network/nodes/5", {})
+    manual.follow(11, 4, machine)
+    manual.follow(11, 5, office, user="uy")
+    channel = f"{HOME}/network/nodes/5/channels/drugs"
+    in_channel = {"--url": "--channel drugs --url"}
+    register(channel, in_channel)
+    machine.shell(f"install -o precinto -m 600 nodes.cbor {channel}/ && systemctl restart precinto@5")
+    eventually(lambda: enter(LOGIN, machine))
+    manual.follow(11, 5, office, in_channel, "uy")
+    check_channel_records(machine)
+    check_protected(machine)
+    return machine
+
+
+def check_channel_records(machine: Machine) -> None:
+    def held() -> None:
+        assert len(exported(machine, "control-result --channel drugs")) == 2
+
+    eventually(held)
 
 
 def exported(machine: Machine, record_type: str) -> list:
     lines = machine.shell(f"precinto record find {record_type} --member uy-dna --export", "precinto").splitlines()
     return sorted((json.loads(line) for line in lines), key=lambda it: it["id"])
-
-
-def seed(machine: Machine, node: int) -> str:
-    file = machine.path(f"{HOME}/network/nodes/{node}/saved/member/accounts.json")
-    values = dict(it["content"] for it in json.loads(file.read_text())["entries"] if it["content"])
-    (key,) = (it for it in values if it.startswith("account/") and values[it]["name"] == PERSON["name"])
-    return key.removeprefix("account/")
 
 
 def check_demo(machine: Machine) -> None:
@@ -152,11 +273,13 @@ def check_demo(machine: Machine) -> None:
     )
 
 
-def check_renewal(world: World, machine: Machine) -> None:
+def check_renewal(world: World, manual: Manual, machine: Machine) -> None:
     world.certify("uy", "certificate.pem", "key.pem", "ledger.uy.example")
     for name in ("certificate.pem", "key.pem"):
         shutil.copy(world.work / "uy" / name, machine.path("/root"))
-    machine.shell(f"install -o precinto -m 600 certificate.pem key.pem {HOME}/network/nodes/1/tls/")
+    manual.follow(3, 1, machine)
+    expect_problems(machine, "plaintext-key")
+    enter("precinto node protect-keys network/nodes/1", machine)
     served = "openssl s_client -connect ledger.uy.example:8701 </dev/null | openssl x509 | cmp - certificate.pem"
     eventually(lambda: machine.shell(served), 20)
 
@@ -192,10 +315,14 @@ def story(world: World) -> None:
     manual.follow(1, 2, brazil)
     manual.follow(1, 1, peru)
     check_demo(peru)
-    found(manual, machines)
-    everywhere((2, 4), (3, 1), (3, 2), (3, 3), (4, 1), (4, 2), (5, 1))
+    office = world.machine("uy", "office", 9)
+    manual.follow(1, 1, office)
+    found(manual, machines, office)
+    everywhere((3, 1), (3, 2), (3, 3), (4, 1), (4, 2), (5, 1))
     everywhere((5, 2), (6, 1))
-    check_renewal(world, uruguay)
+    check_renewal(world, manual, uruguay)
+    for machine in machines.values():
+        check_protected(machine)
     world.browse("br")
     world.browse("pe")
 
@@ -215,15 +342,16 @@ def story(world: World) -> None:
     check_training(uruguay)
     check_training(brazil)
 
-    # Peru's host stands in for the other machine with the backup key.
-    manual.follow(8, 1, peru)
+    create_channel(machines)
+    manual.follow(8, 1, office, user="uy")
+    backup_key = office.path("/home/uy/backup.key")
     backups = Backups(uruguay, 1)
     backups.check_missing_recipients()
     upgrade = "dpkg --install precinto_*.deb"
     reminder = "no backup timer is enabled"
     assert reminder in peru.shell(upgrade)
     for country, machine in machines.items():
-        hand(machine, peru.path(f"{HOME}/backup.pub"))
+        hand(machine, backup_key.with_suffix(".pub"))
         manual.follow(8, 2, machine, values(country))
         Backups(machine, number(country)).check_first()
     assert reminder not in peru.shell(f"{upgrade} && systemctl is-active precinto-backup@3.timer")
@@ -232,44 +360,42 @@ def story(world: World) -> None:
     backups.check_retention()
     Backups(brazil, 2).check_overrides()
     Backups(peru, 3).check_stopped_node()
+    check_changed_credential(uruguay, 1)
+    check_changed_credential(brazil, 2)
+    add_second_node(world, manual, peru, brazil)
     kept = world.work / "kept"
-    shutil.copytree(uruguay.path("/media/offline/uy-dna"), kept)
+    shutil.copytree(uruguay.path("/media/offline"), kept)
     backup = Path(shutil.copy(backups.files()[-1], kept))
     images = {it.read_bytes() for it in uruguay.path(f"{HOME}/sample/images").iterdir()}
-    listed = run("sh", "-c", 'age -d -i "$0" "$1" | tar -t', peru.path(f"{HOME}/backup.key"), backup)
+    listed = run("sh", "-c", 'age -d -i "$0" "$1" | tar -t', backup_key, backup)
     assert "node/users.json" in listed.split() and "identity.key" not in listed
     assert "node/data/archive/ledger.current" in listed.split()
 
+    change_key(manual, uruguay, "uy")
+    change_key(manual, brazil, "br")
+    restore_vaults(manual, uruguay, backup, backup_key)
+    assert {it: exported(uruguay, it) for it in own} == own
+
     # After the backup, a person logs in for the first time, and a record is withdrawn for erasure.
-    world.browse("uy")
-    seed_before = seed(uruguay, 1)
+    pseudonym = world.browse("uy")
     erased = own["control-result"].pop()
     uruguay.shell(f"precinto record withdraw control-result {erased['id']} --reason rights", "precinto")
     uruguay.destroy()
 
-    manual.follow(9, 1, brazil)
-    uruguay = world.machine("uy", "uy-new")
-    manual.follow(1, 1, uruguay)
-    manual.follow(3, 2, uruguay)
-    partner_ca = Path(shutil.copy(world.work / "br/ca.pem", kept / "partner-ca.pem"))
-    secrets = [peru.path(f"{HOME}/backup.key"), kept / "admin.key", brazil.path(f"{HOME}/partner.token")]
-    hand(uruguay, backup, partner_ca, peru.path(f"{HOME}/backup.pub"), *secrets)
-    manual.follow(9, 2, uruguay)
-    manual.follow(9, 3, uruguay)
-    Backups(uruguay, 4).check_first()
+    uruguay = restore_node(world, manual, office, brazil, backup)
+    Backups(uruguay, 5).check_first()
 
     assert {it: exported(uruguay, it) for it in own} == own
     for scan in own["reference-data"]:
         uruguay.shell(f"precinto record fetch reference-data {scan['id']} --to images", "precinto")
     assert {it.read_bytes() for it in uruguay.path(f"{HOME}/images").iterdir()} == images
     uruguay.shell(f"! precinto record show control-result {erased['id']} --document", "precinto")
-    world.browse("uy")
-    assert seed(uruguay, 4) == seed_before
+    assert world.browse("uy") == pseudonym
 
     # Without Peru, a write commits only if the restored node votes.
     def votes() -> None:
         nodes = json.loads(uruguay.shell("precinto status --json", "precinto"))["nodes"]["nodes"]
-        assert [it["id"] for it in nodes if it["votes"]] == [2, 3, 4], nodes
+        assert [it["id"] for it in nodes if it["votes"]] == [2, 3, 5], nodes
 
     eventually(votes)
     peru.shell("apt-get --yes purge precinto && ! systemctl is-active precinto@3 precinto-backup@3.timer")

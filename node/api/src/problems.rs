@@ -110,6 +110,9 @@ codes! {
     Vault, "vault", Critical,
         "Own records are missing, a record or file is damaged, or erased keys cannot be wiped",
         "Keep the earlier backups, and check that the vault's disk is mounted. Run `precinto exchange status`. Then stop the node, and run `precinto fsck`";
+    KeySource, "key-source", Critical,
+        "`key_source` no longer opens the node's keys, for the node or for a command such as the daily backup. The node may not start again",
+        "Keep the node running. Repair the source, and repeat the command that failed, if any. If the key was changed, follow \"A source that fails\" in KEYS.md";
     Webhook, "webhook", Critical,
         "A webhook is disabled, no available node can deliver it, or its receiver has failed for three minutes, so that system misses changes",
         "Repair the receiver, or start the webhook's node. `precinto webhook list` has the details";

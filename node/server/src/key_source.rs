@@ -2,20 +2,29 @@
 
 use std::{
     fmt,
-    io::Read,
-    process::{Command, Stdio},
+    fs::File,
+    io::{ErrorKind, Read},
+    os::unix::process::CommandExt,
+    process::{Child, Command, Stdio},
     str::FromStr,
     thread::sleep,
     time::{Duration, Instant},
 };
 
-use anyhow::{Context, bail, ensure};
+use anyhow::{Context, ensure};
+use rustix::process::{Pid, Signal, kill_process_group};
 use zeroize::Zeroizing;
 
 use crate::keyfile;
 
 /// Timeout for a program to print its key.
 const PROGRAM_TIMEOUT: Duration = Duration::from_secs(30);
+
+/// Size limit in bytes for a program's output.
+const MAX_OUTPUT_BYTES: usize = 4096;
+
+/// Length of a key in hexadecimal characters.
+const KEY_CHARACTERS: usize = 64;
 
 /// The source of a key.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -65,7 +74,7 @@ impl KeySource {
         let text = match self {
             KeySource::File => return Ok(None),
             KeySource::Variable(name) => std::env::var(name).map_err(Into::into),
-            KeySource::Program(words) => run_program(words),
+            KeySource::Program(words) => run_program(words, PROGRAM_TIMEOUT),
         };
         let key = text.and_then(|text| keyfile::parse(&Zeroizing::new(text)));
         key.map(Some).with_context(|| format!("cannot get the key from {self}"))
@@ -81,25 +90,84 @@ impl KeySource {
     }
 }
 
+/// Whether this process has a controlling terminal, as a person's command does.
+pub(crate) fn has_terminal() -> bool {
+    File::open("/dev/tty").is_ok()
+}
+
 /// Runs a program, and returns its standard output.
-fn run_program(command_line: &[String]) -> anyhow::Result<String> {
+fn run_program(command_line: &[String], timeout: Duration) -> anyhow::Result<String> {
     let mut program = Command::new(&command_line[0]);
     program.args(&command_line[1..]).stdin(Stdio::null()).stdout(Stdio::piped());
+    // A node runs the program repeatedly, so the children of a script that hangs must end with it.
+    // On a terminal, the program stays in this process's group, where it can ask for a PIN.
+    let has_own_group = !has_terminal();
+    if has_own_group {
+        program.process_group(0);
+    }
     let mut child = program.spawn()?;
-    let deadline = Instant::now() + PROGRAM_TIMEOUT;
-    let status = loop {
-        if let Some(status) = child.try_wait()? {
-            break status;
+    let output = read_output(&mut child, timeout);
+    if child.try_wait()?.is_none() {
+        if has_own_group {
+            let _ = kill_process_group(Pid::from_child(&child), Signal::KILL);
         }
-        if Instant::now() > deadline {
-            child.kill()?;
-            child.wait()?;
-            bail!("the program did not finish within {} seconds", PROGRAM_TIMEOUT.as_secs());
+        child.kill()?;
+        child.wait()?;
+    }
+    output
+}
+
+/// Reads a program's output until the program ends. An agent that the program started may keep the
+/// pipe open, so a whole key suffices.
+fn read_output(child: &mut Child, timeout: Duration) -> anyhow::Result<String> {
+    let pipe = child.stdout.take().context("cannot read the program's output")?;
+    rustix::io::ioctl_fionbio(&pipe, true)?;
+    let mut pipe = pipe.take(MAX_OUTPUT_BYTES as u64);
+    let mut output = Zeroizing::new(Vec::with_capacity(MAX_OUTPUT_BYTES));
+    let deadline = Instant::now() + timeout;
+    loop {
+        let status = child.try_wait()?;
+        let is_complete = match pipe.read_to_end(&mut output) {
+            Ok(_) => true,
+            Err(error) if error.kind() == ErrorKind::WouldBlock => output.len() >= KEY_CHARACTERS,
+            Err(error) => return Err(error.into()),
+        };
+        ensure!(output.len() < MAX_OUTPUT_BYTES, "the program printed more than a key");
+        if let Some(status) = status {
+            ensure!(status.success(), "the program failed with {status}");
+            if is_complete {
+                return Ok(String::from_utf8_lossy(&output).into_owned());
+            }
         }
+        let seconds = timeout.as_secs();
+        ensure!(Instant::now() < deadline, "the program did not finish within {seconds} seconds");
         sleep(Duration::from_millis(10));
-    };
-    ensure!(status.success(), "the program failed with {status}");
-    let mut text = String::new();
-    child.stdout.take().context("cannot read the program's output")?.read_to_string(&mut text)?;
-    Ok(text)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn run_script(script: &str, timeout: Duration) -> anyhow::Result<String> {
+        run_program(&["sh", "-c", script].map(String::from), timeout)
+    }
+
+    #[test]
+    fn the_time_and_the_output_of_a_program_are_bounded() {
+        for (script, timeout, cause) in [
+            ("exec sleep 600", Duration::from_millis(50), "did not finish"),
+            ("exec yes", PROGRAM_TIMEOUT, "more than a key"),
+        ] {
+            let error = run_script(script, timeout).unwrap_err();
+            assert!(error.to_string().contains(cause), "{error:#}");
+        }
+    }
+
+    #[test]
+    fn an_agent_that_keeps_the_output_open_does_not_delay_the_key() {
+        let key = "ab".repeat(32);
+        let script = format!("echo {key}; while sleep 1 && echo; do :; done 2>/dev/null &");
+        assert_eq!(run_script(&script, PROGRAM_TIMEOUT).unwrap().trim(), key);
+    }
 }

@@ -21,6 +21,7 @@ pub mod fields;
 pub mod files;
 pub mod genesis;
 pub mod joined;
+mod key_check;
 pub mod key_source;
 pub mod keyfile;
 pub mod last_backup;

@@ -3,6 +3,7 @@
 mod access;
 mod channel;
 mod member;
+mod vault;
 
 use std::{
     collections::BTreeSet,
@@ -20,7 +21,7 @@ use zeroize::Zeroizing;
 
 use crate::{
     fields::{Fields, Problems},
-    key_source::KeySource,
+    key_check::KeyCheck,
     logging::{LogFormat, LogLevel},
     node::{Quota, WitnessAddress, endorse::Rules},
     secrets::Secrets,
@@ -299,7 +300,7 @@ impl NodeConfig {
         let timing = timing(Fields::new(raft, "raft", &mut problems));
         let [sessions, endorsement, records, vault, exchange, log, disk, metrics, tlog] = sections;
         let sessions = session_limits(Fields::new(sessions, "sessions", &mut problems));
-        let vault_key = vault_key(Fields::new(vault, "vault", &mut problems));
+        let vault_key = vault::vault_key(Fields::new(vault, "vault", &mut problems));
         let quota = quota(Fields::new(exchange, "exchange", &mut problems));
         let mut fields = Fields::new(log, "log", &mut problems);
         let log_format = fields.parsed("format");
@@ -324,17 +325,15 @@ impl NodeConfig {
         let endorsement = Rules::read(endorsement, &mut problems);
         let approval = approval(Fields::new(records, "records", &mut problems));
         let config = (|| {
+            let check = KeyCheck { keys: keys.clone()?, data: data.clone()? };
+            let secrets = secrets?.with_key_check(check);
             Some(NodeConfig {
                 node: node?,
                 genesis: genesis?,
                 data: data?,
                 code: code?,
-                vault_key: VaultKey {
-                    keys: keys.clone()?,
-                    secrets: secrets.clone()?,
-                    ..vault_key?
-                },
-                secrets: secrets?,
+                vault_key: VaultKey { keys: keys.clone()?, secrets: secrets.clone(), ..vault_key? },
+                secrets,
                 keys: keys?,
                 quota: quota?,
                 contacts: base.join(CONTACTS_FILE),
@@ -414,29 +413,6 @@ fn approval(mut fields: Fields<'_>) -> BTreeSet<RecordType> {
     }
     fields.finish();
     types.into_iter().collect()
-}
-
-/// Reads the table `vault`. The caller fills in `keys` and `secrets`.
-fn vault_key(mut fields: Fields<'_>) -> Option<VaultKey> {
-    let source = fields.parsed("key");
-    // An empty string means that there is no previous key.
-    let previous_source = match fields.text("key_before").as_deref() {
-        None | Some("") => None,
-        Some(text) => match text.parse::<KeySource>() {
-            Ok(previous) => Some(previous),
-            Err(error) => {
-                fields.add_problem("key_before", format_args!("{text:?}: {error}"));
-                None
-            }
-        },
-    };
-    fields.finish();
-    Some(VaultKey {
-        source: source?,
-        previous_source,
-        keys: PathBuf::new(),
-        secrets: Secrets::default(),
-    })
 }
 
 fn quota(mut fields: Fields<'_>) -> Option<Quota> {

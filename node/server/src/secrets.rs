@@ -14,7 +14,12 @@ use anyhow::{Context, bail, ensure};
 use precinto_api::FileKey;
 use zeroize::Zeroizing;
 
-use crate::{key_source::KeySource, keyfile, temporary::Temporary};
+use crate::{
+    key_check::{Caller, KeyCheck},
+    key_source::KeySource,
+    keyfile,
+    temporary::Temporary,
+};
 
 /// When searching for plaintext keys, skip unknown files that are larger than this many bytes.
 const MAX_KEY_BYTES: u64 = 16 * 1024;
@@ -33,6 +38,7 @@ const SKIPPED_DIRECTORIES: [&str; 7] =
 pub struct Secrets {
     source: KeySource,
     key: Arc<OnceLock<Option<FileKey>>>,
+    check: Option<Arc<KeyCheck>>,
 }
 
 impl Default for Secrets {
@@ -51,7 +57,17 @@ impl Secrets {
     /// Creates a `Secrets` whose encryption key comes from `source`. With [`KeySource::File`],
     /// nothing is encrypted.
     pub fn new(source: KeySource) -> Secrets {
-        Secrets { source, key: Arc::default() }
+        Secrets { source, key: Arc::default(), check: None }
+    }
+
+    /// Makes the first use of the key check it against a node's keys, and record the result.
+    pub(crate) fn with_key_check(self, check: KeyCheck) -> Secrets {
+        Secrets { check: Some(Arc::new(check)), ..self }
+    }
+
+    /// Returns the check of the node's keys, if these are the secrets of a node.
+    pub(crate) fn key_check(&self) -> Option<&KeyCheck> {
+        self.check.as_deref()
     }
 
     /// Like [`Secrets::new`], but validates the source before any file is encrypted with it. The
@@ -63,8 +79,8 @@ impl Secrets {
             key == source.fetch()?,
             "{source} supplies another key each time, so the node could never read its keys again"
         );
-        if let (KeySource::Program(words), Some(key)) = (source, key) {
-            let key_hex = Zeroizing::new(hex::encode(key));
+        if let (KeySource::Program(words), Some(key)) = (source, &key) {
+            let key_hex = Zeroizing::new(hex::encode(key.as_slice()));
             ensure!(
                 !words.concat().to_lowercase().contains(&*key_hex),
                 "the key is an argument of {source}, so node.toml and every backup would contain it"
@@ -74,7 +90,9 @@ impl Secrets {
                 bail!("the path {path} depends on the working directory: specify an absolute path");
             }
         }
-        Ok(Secrets::new(source.clone()))
+        // Keep the validated key, because a further call could supply another one.
+        let key = OnceLock::from(key.map(|it| FileKey::new(&it)));
+        Ok(Secrets { source: source.clone(), key: Arc::new(key), check: None })
     }
 
     /// Returns the source of the encryption key.
@@ -92,8 +110,22 @@ impl Secrets {
         if let Some(key) = self.key.get() {
             return Ok(key.as_ref());
         }
+        let key = match &self.check {
+            Some(check) => check.accept(self.fetch(), Caller::current())?,
+            None => self.fetch()?,
+        };
+        Ok(self.key.get_or_init(|| key).as_ref())
+    }
+
+    /// Fetches the key again, and fails unless it opens every key that the node needs to start.
+    pub fn verify_source(&self) -> anyhow::Result<()> {
+        let key = self.fetch()?;
+        self.key_check().map_or(Ok(()), |check| check.verify(key.as_ref()))
+    }
+
+    fn fetch(&self) -> anyhow::Result<Option<FileKey>> {
         let secret = self.source.fetch().context("the key of key_source is not available")?;
-        Ok(self.key.get_or_init(|| secret.map(|it| FileKey::new(&it))).as_ref())
+        Ok(secret.map(|it| FileKey::new(&it)))
     }
 
     /// Encrypts `text` for storage, or returns it unchanged if encryption is off.

@@ -20,6 +20,13 @@ pub struct Setting {
     pub about: &'static str,
 }
 
+impl Setting {
+    /// Whether the setting still works, but is left out of new files and of the manual.
+    fn is_deprecated(&self) -> bool {
+        self.about.starts_with("Deprecated:")
+    }
+}
+
 const fn required(name: &'static str, about: &'static str) -> Setting {
     Setting { name, default: None, about }
 }
@@ -59,8 +66,8 @@ pub const SETTINGS: &[Setting] = &[
     with_default("sessions.minutes", "720", "Maximum lifetime of a login session, in minutes."),
     with_default("endorsement.refuse", "[]", "Calls that this member refuses to endorse for other members: \"contract.method\" or\n\"contract.method of member\", where * matches anything. All nodes of the member apply these rules."),
     with_default("records.approval", "[]", "Record types (such as \"control-result\") that need four-eyes approval: one person files or withdraws\na record, and a different person, a supervisor, approves before anything is written to the ledger.\nAll nodes of the member apply this setting."),
-    with_default("vault.key", "\"file\"", "Source of the key that encrypts private records: \"file\" (vault.key in `keys`, created by the node),\n\"variable NAME\", or \"program PATH ARGUMENT...\", which prints 64 hexadecimal characters."),
-    with_default("vault.key_before", "\"\"", "Source of the previous key, in the same format as vault.key; empty for none.\nNeeded if the vault is still encrypted with that key when the node starts."),
+    with_default("vault.key", "\"file\"", "Deprecated: key_source protects the vault key. To leave a variable or a program, set key_source,\nrename this setting to key_before, and restart the node."),
+    with_default("vault.key_before", "\"\"", "Deprecated: source of the vault's previous key. Remove it once the node has started with it."),
     with_default("exchange.member_records_per_hour", "1000000", "Maximum number of records that the nodes of one other member may fetch per hour.\nFurther requests wait, and the node raises an alarm."),
     with_default("exchange.member_mib_per_hour", "32768", "Maximum MiB of records, including files, that the nodes of one other member may fetch per hour."),
     with_default("log.format", "\"text\"", "Log format: readable lines (\"text\") or one JSON object per line (\"json\").\nThe option --log-format overrides this setting."),
@@ -186,6 +193,9 @@ pub fn template(values: &BTreeMap<&str, String>) -> String {
         if let Some(value) = values.get(setting.name) {
             return Some(format!("{key} = {value}\n"));
         }
+        if setting.is_deprecated() {
+            return None;
+        }
         Some(setting.default.map_or_else(String::new, |default| format!("# {key} = {default}\n")))
     })
 }
@@ -218,10 +228,10 @@ pub fn reference() -> String {
          have their defaults. The node reports all errors together, and suggests the closest name for an unknown\n\
          setting. `precinto node config <dir>` prints each effective value and its origin.\n\n\
          An additional channel has its node's settings, except `tlog`. The channel's own `node.toml` can override `tlog`, `raft`,\n\
-         `endorsement`, `records`, `vault`, `exchange`, `cut_off` and `disk`.\n\n\
+         `endorsement`, `records`, `exchange`, `cut_off` and `disk`.\n\n\
          | Setting | Default | Meaning |\n|---|---|---|\n",
     );
-    for Setting { name, default, about } in SETTINGS {
+    for Setting { name, default, about } in SETTINGS.iter().filter(|it| !it.is_deprecated()) {
         let default = default.map_or("required".to_owned(), |default| format!("`{default}`"));
         let _ = writeln!(text, "| `{name}` | {default} | {} |", about.replace('\n', " "));
     }
@@ -311,8 +321,7 @@ mod tests {
                 "sessions",
                 "sso",
                 "tlog",
-                "tls",
-                "vault"
+                "tls"
             ]
         );
         assert_eq!(table["log"].as_table().map(Table::len), Some(0), "{text}");

@@ -44,6 +44,11 @@ impl VaultKey {
     /// # Errors
     /// If there is no key, or the key belongs to another vault.
     pub fn open(&self, directory: &Path) -> anyhow::Result<Vault> {
+        if self.source != KeySource::File {
+            tracing::warn!(
+                "vault.key is deprecated; `precinto node config` says how to replace it"
+            );
+        }
         let key = self.current_key(directory)?;
         let vault = match Vault::open(directory, &key) {
             Err(VaultError::WrongKey) => {
@@ -160,7 +165,7 @@ impl VaultKey {
     }
 
     /// Returns the key that the vault should use. If the source is a file, generates the key for a
-    /// new vault.
+    /// new vault, or for a vault that still has the external key of `key_before`.
     fn current_key(&self, vault: &Path) -> anyhow::Result<Zeroizing<[u8; 32]>> {
         let [file, previous_file] = [FILE, PREVIOUS_KEY_FILE].map(|name| self.keys.join(name));
         if self.source == KeySource::File && !file.exists() {
@@ -170,12 +175,13 @@ impl VaultKey {
             } else {
                 let is_empty = fs::read_dir(vault).map_or(true, |mut it| it.next().is_none());
                 ensure!(
-                    is_empty,
+                    is_empty || self.find_previous_key(vault)?.is_some(),
                     "the vault key is missing: restore {}, or move {} elsewhere to start with an empty vault",
                     file.display(),
                     vault.display()
                 );
                 self.secrets.create(&file, &keyfile::random())?;
+                self.sync()?;
             }
         }
         self.read(&self.source, FILE)
@@ -312,6 +318,11 @@ mod tests {
         let old = node.path().join("old");
         fs::write(&old, "02".repeat(32)).unwrap();
         key.previous_source = Some(format!("program cat {}", old.display()).parse().unwrap());
+        drop(key.open(&directory).unwrap());
+        key.previous_source = None;
+        drop(key.open(&directory).unwrap());
+        // The same setting moves the vault from the deprecated external key to a key file.
+        key.previous_source = Some(std::mem::replace(&mut key.source, KeySource::File));
         drop(key.open(&directory).unwrap());
         key.previous_source = None;
         drop(key.open(&directory).unwrap());

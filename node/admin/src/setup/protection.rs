@@ -3,7 +3,7 @@
 
 use std::{
     fs,
-    os::unix::fs::{MetadataExt, chown},
+    os::unix::fs::{MetadataExt, lchown},
     path::{Path, PathBuf},
 };
 
@@ -15,20 +15,26 @@ use precinto_server::{
     key_source::KeySource,
     node_config::{NODE_FILE, NodeConfig, parent_node_dir},
     secrets::Secrets,
+    temporary::Temporary,
 };
 use precinto_storage::ChannelDirectory;
 use zeroize::Zeroizing;
 
-use super::{backup::contents::list_directory, handover};
+use super::backup::{contents::list_directory, create_private};
 
 /// Encrypts every secret of the node in `dir` with the key from `source`. The default source is the
-/// node's `key_source` setting. Returns the files that changed. The setting is updated last, so an
-/// interrupted run can be repeated.
+/// node's `key_source` setting. `old_source` supplies the key of files that neither source opens.
+/// Returns the files that changed. The setting is updated last, so an interrupted run can be
+/// repeated.
 ///
 /// # Errors
-/// If a file cannot be decrypted, or the key source would change while the node is running. Nothing
-/// is changed in either case.
-pub fn protect(dir: &Path, source: Option<&KeySource>) -> anyhow::Result<Vec<PathBuf>> {
+/// If a file cannot be decrypted, or the key would change while the node is running. Nothing is
+/// changed in either case.
+pub fn protect(
+    dir: &Path,
+    source: Option<&KeySource>,
+    old_source: Option<&KeySource>,
+) -> anyhow::Result<Vec<PathBuf>> {
     ensure!(
         parent_node_dir(dir).is_none(),
         "{} is an additional channel: specify its node's directory",
@@ -43,19 +49,29 @@ pub fn protect(dir: &Path, source: Option<&KeySource>) -> anyhow::Result<Vec<Pat
     {
         channels.push(NodeConfig::read(&channel_dir.join(NODE_FILE))?);
     }
-    let old_secrets = &channels[0].secrets;
+    let configured = &channels[0].secrets;
     ensure!(
-        source.is_some() || old_secrets.encrypts(),
+        source.is_some() || configured.encrypts(),
         "the node has no key_source yet: specify --key-source"
     );
-    let new_secrets = Secrets::new_validated(source.unwrap_or(old_secrets.source()))?;
-    let is_new_source = new_secrets.source() != old_secrets.source();
-    let _lock = is_new_source.then(|| lock_raft_log(&channels[0])).transpose()?;
+    // This reports a failure to the running node. Another source may still open the files.
+    if let Err(error) = configured.key()
+        && source.is_none()
+        && old_source.is_none()
+    {
+        return Err(error);
+    }
+    let new_secrets = Secrets::new_validated(source.unwrap_or(configured.source()))?;
+    let old_secrets = old_secrets_from(old_source, configured.source())?;
+    let is_new_source = new_secrets.source() != configured.source();
+    // A running node would continue to write files with the key from its start.
+    let changes_key = is_new_source || old_source.is_some();
+    let _lock = changes_key.then(|| lock_raft_log(&channels[0])).transpose()?;
     let settings = is_new_source
         .then(|| replace_key_source(&files::read_small_text(&file)?, new_secrets.source()))
         .transpose()?;
     let changed =
-        reencrypt(channels.iter().flat_map(NodeConfig::secret_files), old_secrets, &new_secrets)?;
+        reencrypt(channels.iter().flat_map(NodeConfig::secret_files), &old_secrets, &new_secrets)?;
     if let Some(settings) = settings {
         replace_keeping_owner(&file, &settings)?;
     }
@@ -71,18 +87,42 @@ fn lock_raft_log(node: &NodeConfig) -> anyhow::Result<Option<fs::File>> {
     // `Vault::lock` locks the `LOCK` file of any database directory, not only a vault's.
     Vault::lock(&database)?
         .context(
-            "the node is running, or another command uses it: stop it to change its key_source",
+            "the node is running, or another command uses it: stop it to change its key_source or its key",
         )
         .map(Some)
 }
 
-/// Decrypts files with `old_secrets`, stores them again with `new_secrets`, and returns their
+/// Returns the keys that may have encrypted a node's files: that of `--old-key-source`, and that of
+/// the node's setting.
+pub(super) fn old_secrets_from(
+    old_source: Option<&KeySource>,
+    configured: &KeySource,
+) -> anyhow::Result<Vec<Secrets>> {
+    let named = old_source.cloned().map(Secrets::new);
+    if let Some(named) = &named {
+        named.key().context("--old-key-source supplies no key")?;
+    }
+    Ok(named.into_iter().chain([Secrets::new(configured.clone())]).collect())
+}
+
+/// Decrypts a file's content with the first key that fits, in the order of [`old_secrets_from`].
+fn decode_with_any(old_secrets: &[Secrets], stored: &str) -> anyhow::Result<Zeroizing<String>> {
+    match old_secrets {
+        [configured] => configured.decode(stored),
+        _ => old_secrets.iter().find_map(|it| it.decode(stored).ok()).context(
+            "the file is damaged, or has another key than --old-key-source and key_source supply",
+        ),
+    }
+}
+
+/// Decrypts files with one of `old_secrets`, stores them again with `new_secrets`, and returns their
 /// paths. Skips files that are already converted. Writes nothing if any file is unreadable.
 pub(super) fn reencrypt(
     files: impl IntoIterator<Item = PathBuf>,
-    old_secrets: &Secrets,
+    old_secrets: &[Secrets],
     new_secrets: &Secrets,
 ) -> anyhow::Result<Vec<PathBuf>> {
+    new_secrets.key()?;
     let mut changes = Vec::new();
     for file in files {
         let error_context = || format!("cannot read {}", file.display());
@@ -90,7 +130,7 @@ pub(super) fn reencrypt(
         if FileKey::is_encrypted(&stored) != new_secrets.encrypts()
             || new_secrets.decode(&stored).is_err()
         {
-            let text = old_secrets.decode(&stored).with_context(error_context)?;
+            let text = decode_with_any(old_secrets, &stored).with_context(error_context)?;
             changes.push((file, new_secrets.encode(&text)?));
         }
     }
@@ -105,9 +145,12 @@ pub(super) fn reencrypt(
 fn replace_keeping_owner(file: &Path, text: &str) -> anyhow::Result<()> {
     let canonical_path = file.canonicalize()?;
     let owner = fs::metadata(&canonical_path)?.uid();
-    handover::replace_file(&canonical_path, text.as_bytes())?;
-    chown(&canonical_path, Some(owner), None)
-        .with_context(|| format!("cannot return {} to its owner", file.display()))
+    let unfinished = Temporary::at(canonical_path.with_added_extension("unfinished"))?;
+    create_private(unfinished.path(), text.as_bytes())?;
+    // The owner changes first, so that an interruption never leaves root's file in place.
+    lchown(unfinished.path(), Some(owner), None)
+        .with_context(|| format!("cannot return {} to its owner", file.display()))?;
+    unfinished.publish(&canonical_path).with_context(|| format!("cannot write {}", file.display()))
 }
 
 /// Replaces `key_source` in the text of a `node.toml`, and preserves the comments.

@@ -46,7 +46,7 @@ use super::{
         create_private_directory,
     },
     keys::{NodeKeys, check_addresses},
-    protection::reencrypt,
+    protection::{old_secrets_from, reencrypt},
 };
 
 /// The registration of a new node, in its directory: CBOR of
@@ -104,13 +104,14 @@ impl Successor {
 }
 
 /// Creates a node from a backup, in the new directory `dir`. Disables the accounts listed in
-/// `disable`.
+/// `disable`. `old_source` supplies the key of the backup's time, if the key has changed since.
 ///
 /// # Errors
 /// If the backup or an argument is unusable. A failure leaves no files behind.
 pub fn restore(
     file: &Path,
     identity: Option<&Path>,
+    old_source: Option<&KeySource>,
     disable: &[String],
     new: &NewNode,
     dir: &Path,
@@ -125,9 +126,10 @@ pub fn restore(
             _ => new.address.clone(),
         };
         let settings = read_layered_settings(&staging_dir.join(NODE_FILE))?;
-        let source =
+        let source: KeySource =
             settings.text("key_source").unwrap_or_default().parse().map_err(anyhow::Error::msg)?;
-        let old = OldNode { node: description.node, secrets: Secrets::new(source) };
+        let old =
+            OldNode { node: description.node, secrets: old_secrets_from(old_source, &source)? };
         let config = create_successor(
             staging_dir,
             &old,
@@ -203,14 +205,13 @@ pub fn prepare(from: &Path, new: &NewNode, dir: &Path) -> anyhow::Result<Success
     let channels = contents.additional_channels(&old.config)?;
     let mut successor = create_dir_atomically(dir, |staging_dir| {
         contents.copy_to(staging_dir)?;
-        let old_node = OldNode { node: old.config.node, secrets: old.config.secrets.clone() };
+        let secrets = &old.config.secrets;
+        let old_node = OldNode { node: old.config.node, secrets: vec![secrets.clone()] };
         // Pass these settings explicitly. An additional channel normally inherits them from its
         // node's `node.toml`, which may not exist yet in the new location.
         let api = new.api.or(Some(old.config.api));
-        let key_source = new
-            .key_source
-            .clone()
-            .or(old_node.secrets.encrypts().then(|| old_node.secrets.source().clone()));
+        let key_source =
+            new.key_source.clone().or(secrets.encrypts().then(|| secrets.source().clone()));
         create_successor(
             staging_dir,
             &old_node,
@@ -280,7 +281,7 @@ pub(crate) fn create_dir_atomically<T>(
 /// The node that is replaced.
 struct OldNode {
     node: NodeId,
-    secrets: Secrets,
+    secrets: Vec<Secrets>,
 }
 
 /// Turns the old node's files in `staging_dir` into the new node: configuration, keys, empty
@@ -313,8 +314,12 @@ fn create_successor(
     }
     fs::write(&file, table.to_string())?;
     let config = NodeConfig::read(&file)?;
-    reencrypt(config.secret_files(), &old.secrets, &config.secrets)
-        .context("the new node needs the key that encrypted the old node's keys: --key-source can name another source of it")?;
+    // `config.secrets` refuses its key until that key opens the files.
+    let new_secrets = Secrets::new(config.secrets.source().clone());
+    reencrypt(config.secret_files(), &old.secrets, &new_secrets).context(
+        "the new node needs its own key (--key-source), and the key that encrypted the old node's keys \
+         (`node restore --old-key-source`)",
+    )?;
     let store = config.open_member_store()?;
     store.migrate_webhooks(&config.webhooks, old.node)?;
     transfer_webhooks(&store, old.node, new.node)?;

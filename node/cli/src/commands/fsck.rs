@@ -69,7 +69,7 @@ pub fn run(args: &FsckArgs, json: bool) -> anyhow::Result<()> {
 
 fn ensure_vault_checked(report: &Report) -> anyhow::Result<()> {
     let Some(reason) = &report.vault_skip_reason else { return Ok(()) };
-    let hint = "run fsck with the vault key that the node uses (`vault.key` in node.toml)";
+    let hint = "run fsck with the variable or the credential from which the node gets its key";
     Err(Failure::usage("not-checked", format!("failed to check the vault: {reason}"), hint).into())
 }
 

@@ -57,8 +57,8 @@ pub enum NodeCommand {
         /// Node directory (contains node.toml)
         node_dir: PathBuf,
     },
-    /// Check the configuration and the TLS files, and print every setting, its meaning and the
-    /// source of its value
+    /// Check the configuration, the key source and the TLS files, and print every setting, its
+    /// meaning and the source of its value
     Config {
         /// Node directory (contains node.toml)
         node_dir: PathBuf,
@@ -77,6 +77,10 @@ pub enum NodeCommand {
         /// while the node runs
         #[arg(long, value_name = "SOURCE")]
         key_source: Option<KeySource>,
+        /// Source of the previous encryption key, for a stopped node whose key_source now supplies a
+        /// new key, or whose vault was restored from an older backup
+        #[arg(long, value_name = "SOURCE")]
+        old_key_source: Option<KeySource>,
     },
     /// Write a readable copy of a channel's lookup key, for `precinto verify --lookup-key`
     LookupKey {
@@ -90,7 +94,7 @@ pub enum NodeCommand {
     /// files, audit trail and additional channels. The backup contains secrets
     Backup(BackupArgs),
     /// Read a whole backup, verify its digests, and decrypt every private record and file. Exits
-    /// with 2 if a vault key is held outside the backup and was not supplied
+    /// with 2 if the backup's keys are encrypted, and their key was not supplied
     CheckBackup(CheckArgs),
     /// Export the member's own records and files from a stopped or retired node, or from a backup,
     /// for another network
@@ -155,6 +159,7 @@ pub async fn run(
             let annotated_config = node_config::explain(&file)?;
             let config = node_config::NodeConfig::read(&file)?;
             let key = config.secrets.key()?;
+            config.secrets.verify_source()?;
             let problems =
                 config.tls.iter().flat_map(|it| it.problems(config.public_url.as_deref(), key));
             let tls_check = Problems::check(file, problems.map(|it| it.to_string()).collect());
@@ -178,8 +183,9 @@ pub async fn run(
             reach::print_other_channel_commands(&Target::from_args(target)?, "node rotate-key")
                 .await
         }
-        NodeCommand::ProtectKeys { node_dir, key_source } => {
-            let changed_files = protection::protect(&node_dir, key_source.as_ref())?;
+        NodeCommand::ProtectKeys { node_dir, key_source, old_key_source } => {
+            let changed_files =
+                protection::protect(&node_dir, key_source.as_ref(), old_key_source.as_ref())?;
             let files: String =
                 changed_files.iter().map(|it| format!("\n  {}", it.display())).collect();
             let verb = if key_source == Some(KeySource::File) { "decrypted" } else { "encrypted" };

@@ -122,6 +122,7 @@ fn deprecated_options_work_but_are_not_in_the_help() {
     for (name, options) in [
         ("precinto record find", "control-result --changed-since 2026-01-01"),
         ("precinto events follow", "--received"),
+        ("precinto node check-backup", "node.backup --vault-key vault.key"),
         ("precinto webhook add", "https://risk.example --received"),
         ("precinto root replace-key", "--new-key root.new --output key.root"),
         ("precinto identity enrol", "--new-key ana.key --role auditor"),

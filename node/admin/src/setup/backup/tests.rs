@@ -45,7 +45,7 @@ impl Fixture {
 
     fn restore(&self, identity: Option<&Path>, disable: &[&str]) -> anyhow::Result<Successor> {
         let disable: Vec<String> = disable.iter().map(|it| (*it).to_owned()).collect();
-        successor::restore(&self.file, identity, &disable, &new_node(5), &self.new_dir())
+        successor::restore(&self.file, identity, None, &disable, &new_node(5), &self.new_dir())
     }
 
     fn check(&self, identity: Option<&Path>, keys: &VaultKeys) -> (Description, Vec<VaultCheck>) {
@@ -97,7 +97,7 @@ fn a_restored_node_is_a_new_node_with_the_vault_accounts_and_files() {
     assert_eq!(fs::metadata(&fixture.file).unwrap().permissions().mode() & 0o777, 0o600);
     assert!(create(old, &fixture.file, &[], false).is_err(), "a backup is never overwritten");
     fixture.assert_restore_fails(None, &["nobody"], "does not exist");
-    let too_low = successor::restore(&fixture.file, None, &[], &new_node(1), &new);
+    let too_low = successor::restore(&fixture.file, None, None, &[], &new_node(1), &new);
     assert!(format!("{:#}", too_low.unwrap_err()).contains("must be greater"));
 
     let enabled = fixture.restore(None, &["analyst"]).unwrap().enabled_accounts.unwrap();
@@ -195,7 +195,7 @@ fn a_check_passes_only_if_it_has_read_the_vault() {
     {
         fs::write(
             fixture.old_dir.join(NODE_FILE),
-            settings.replace("\n[vault]", &format!("\n[vault]\nkey = {source:?}")),
+            format!("{settings}\n[vault]\nkey = {source:?}"),
         )
         .unwrap();
         assert!(
@@ -248,7 +248,7 @@ fn a_backup_of_the_first_release_restores_with_a_warning() {
     assert!(Kind::detect(&file).unwrap() == Kind::Format1);
     let error = crate::export::export(&file, &new_dir, &Default::default()).unwrap_err();
     assert!(error.to_string().contains("holds no private records"), "{error}");
-    let restored = successor::restore(&file, None, &[], &new_node(9), &new_dir).unwrap();
+    let restored = successor::restore(&file, None, None, &[], &new_node(9), &new_dir).unwrap();
     assert!(restored.warnings[0].contains("no private records"));
     let digest = token_digest(&read_trimmed(new_dir.join("tokens/officer"))).to_hex();
     assert!(read_trimmed(new_dir.join("users.json")).contains(&digest));
@@ -369,18 +369,18 @@ fn protected_keys_are_in_no_file_or_backup_and_a_restore_needs_their_source() {
 
     let random = "program openssl rand -hex 32".parse().unwrap();
     assert!(
-        protect(&fixture.old_dir, Some(&random))
+        protect(&fixture.old_dir, Some(&random), None)
             .unwrap_err()
             .to_string()
             .contains("another key each time")
     );
     let first = write_key_source(&fixture, "first", "01");
-    assert_eq!(protect(&fixture.old_dir, Some(&first)).unwrap(), files);
-    assert!(protect(&fixture.old_dir, None).unwrap().is_empty());
+    assert_eq!(protect(&fixture.old_dir, Some(&first), None).unwrap(), files);
+    assert!(protect(&fixture.old_dir, None, None).unwrap().is_empty());
     // A certificate renewal leaves a plaintext key, which the backup encrypts.
     fs::write(fixture.old_dir.join("b.pem"), "the key of TLS").unwrap();
     create(&fixture.old_dir, &fixture.file, &[], false).unwrap();
-    assert_eq!(protect(&fixture.old_dir, None).unwrap(), files[5..]);
+    assert_eq!(protect(&fixture.old_dir, None, None).unwrap(), files[5..]);
     for file in files.iter().chain([&fixture.file]) {
         let stored = String::from_utf8_lossy(&fs::read(file).unwrap()).into_owned();
         assert!(plain.iter().all(|it| !stored.contains(it)), "{file:?}");
@@ -389,8 +389,8 @@ fn protected_keys_are_in_no_file_or_backup_and_a_restore_needs_their_source() {
     assert!(matches!(fixture.check(None, &[[2; 32].into()]).1[0], VaultCheck::Unreadable { .. }));
     assert!(matches!(fixture.check(None, &[[1; 32].into()]).1[0], VaultCheck::Readable { .. }));
 
-    protect(&fixture.old_dir, Some(&write_key_source(&fixture, "second", "02"))).unwrap();
-    protect(&fixture.old_dir, Some(&KeySource::File)).unwrap();
+    protect(&fixture.old_dir, Some(&write_key_source(&fixture, "second", "02")), None).unwrap();
+    protect(&fixture.old_dir, Some(&KeySource::File), None).unwrap();
     assert_eq!(Vec::from_iter(files.iter().cloned().map(read_trimmed)), plain);
 
     write_key_source(&fixture, "first", "03");
@@ -398,7 +398,7 @@ fn protected_keys_are_in_no_file_or_backup_and_a_restore_needs_their_source() {
     fs::remove_file(fixture.root.path().join("first")).unwrap();
     let new =
         NewNode { key_source: Some(write_key_source(&fixture, "moved", "01")), ..new_node(5) };
-    successor::restore(&fixture.file, None, &[], &new, &fixture.new_dir()).unwrap();
+    successor::restore(&fixture.file, None, None, &[], &new, &fixture.new_dir()).unwrap();
     let restored = config(&fixture.new_dir());
     assert!(
         restored
@@ -408,6 +408,42 @@ fn protected_keys_are_in_no_file_or_backup_and_a_restore_needs_their_source() {
     );
     let vault = restored.vault_key.open(&restored.vault).unwrap();
     assert_eq!(vault.chunk(&sha256(&[IMAGE]), 0).unwrap().unwrap(), IMAGE);
+}
+
+#[test]
+fn the_old_key_changes_the_key_of_a_source_and_opens_an_earlier_backup() {
+    let fixture = Fixture::new();
+    let dir = &fixture.old_dir;
+    let assert_vault_opens = |dir: &Path| {
+        let config = NodeConfig::read(&dir.join(NODE_FILE)).unwrap();
+        config.secrets.verify_source().unwrap();
+        let vault = config.vault_key.open(&config.vault).unwrap();
+        assert_eq!(vault.chunk(&sha256(&[IMAGE]), 0).unwrap().unwrap(), IMAGE);
+    };
+    let files = protect(dir, Some(&write_key_source(&fixture, "credential", "01")), None).unwrap();
+    create(dir, &fixture.file, &[], false).unwrap();
+    let vault_key = dir.join("keys/vault.key");
+    let earlier_vault_key = fs::read(&vault_key).unwrap();
+
+    write_key_source(&fixture, "credential", "02");
+    let wrong = write_key_source(&fixture, "wrong", "03");
+    for old_source in [None, Some(&wrong)] {
+        let error = format!("{:#}", protect(dir, None, old_source).unwrap_err());
+        assert!(error.contains("--old-key-source"), "{error}");
+    }
+    let old = write_key_source(&fixture, "old", "01");
+    assert_eq!(protect(dir, None, Some(&old)).unwrap(), files);
+    assert_vault_opens(dir);
+
+    // An interrupted change and a restored vault both leave some files with the old key.
+    fs::write(&vault_key, earlier_vault_key).unwrap();
+    assert_eq!(protect(dir, None, Some(&old)).unwrap(), [vault_key]);
+    assert_vault_opens(dir);
+
+    fixture.assert_restore_fails(None, &[], "node restore --old-key-source");
+    successor::restore(&fixture.file, None, Some(&old), &[], &new_node(5), &fixture.new_dir())
+        .unwrap();
+    assert_vault_opens(&fixture.new_dir());
 }
 
 #[test]

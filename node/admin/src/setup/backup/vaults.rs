@@ -28,7 +28,7 @@ const MAX_DESCRIBED_DEFECTS: usize = 5;
 /// The vault's key is held outside the backup, and was not supplied.
 #[derive(Debug, thiserror::Error)]
 #[error(
-    "its key comes from {0}: pass the key that was in use when the backup was made with --key-source SOURCE or --vault-key FILE"
+    "its key comes from {0}: pass the key that was in use when the backup was made with --key-source SOURCE"
 )]
 struct ExternalKeyMissing(KeySource);
 
@@ -200,7 +200,7 @@ pub(crate) fn open_extracted(
     if let Some(vault) = open_with_any_key(&directory, &candidates)? {
         return Ok(Some(vault));
     }
-    ensure!(keys.is_empty(), "no key of --vault-key or --key-source opens the vault");
+    ensure!(keys.is_empty(), "none of the specified keys opens the vault");
     ensure!(external_keys.is_empty(), "the key from {source} does not open the vault");
     ensure!(
         source != KeySource::File,

@@ -74,11 +74,12 @@ pub struct CheckArgs {
 
 #[derive(Debug, Args)]
 pub(crate) struct VaultKeyArgs {
-    /// File with a vault key that the node got from a variable or a program; may be repeated
-    #[arg(long, value_name = "FILE")]
+    /// Deprecated: use --key-source. File with a vault key that the node got from a variable or a
+    /// program; may be repeated
+    #[arg(long, value_name = "FILE", hide = crate::help::hides_deprecated())]
     vault_key: Vec<PathBuf>,
-    /// Source of the key that encrypts the node's keys, or of a vault key: "variable NAME" or
-    /// "program PATH ARGUMENT..."; may be repeated
+    /// Source of the key that encrypted the node's keys: "variable NAME" or "program PATH
+    /// ARGUMENT..."; may be repeated
     #[arg(long, value_name = "SOURCE")]
     key_source: Vec<KeySource>,
 }
@@ -110,6 +111,10 @@ pub struct RestoreArgs {
     /// Disable this account before the node starts; may be repeated
     #[arg(long, value_name = "NAME")]
     disable: Vec<String>,
+    /// Source of the key that encrypted the old node's keys when the backup was made, if the new
+    /// node has another key: "variable NAME" or "program PATH ARGUMENT..."
+    #[arg(long, value_name = "SOURCE")]
+    old_key_source: Option<KeySource>,
     #[command(flatten)]
     new: NewNode,
 }
@@ -204,14 +209,14 @@ pub fn check(args: &CheckArgs, json: bool) -> anyhow::Result<()> {
         summary += &format!("\n{}", output::plain(&line));
     }
     let failure = if vaults.iter().any(|it| matches!(it, VaultCheck::Unreadable { .. })) {
-        let hint = "supply the key_source and the vault key that were in use when the backup was made, or run `precinto fsck` on the node and create a new backup";
+        let hint = "pass --key-source with the key that was in use when the backup was made, or run `precinto fsck` on the node and create a new backup";
         Some(Failure::failed(
             "vault-unreadable",
             format!("private records in {file} cannot be read"),
             hint,
         ))
     } else if vaults.iter().any(|it| matches!(it, VaultCheck::NotChecked { .. })) {
-        let hint = "pass the key with --key-source SOURCE or --vault-key FILE";
+        let hint = "pass the key with --key-source SOURCE";
         Some(Failure::usage(
             "vault-not-checked",
             format!("private records in {file} were not checked"),
@@ -304,8 +309,14 @@ fn summary(description: &Description) -> String {
 /// Creates a node from a backup.
 pub fn restore(args: &RestoreArgs, json: bool) -> anyhow::Result<()> {
     let FileArgs { file, identity } = &args.backup;
-    let mut created =
-        successor::restore(file, identity.as_deref(), &args.disable, &args.new, &args.to)?;
+    let mut created = successor::restore(
+        file,
+        identity.as_deref(),
+        args.old_key_source.as_ref(),
+        &args.disable,
+        &args.new,
+        &args.to,
+    )?;
     let time = created.backup_ms.map_or_else(|| "the time of the backup".into(), output::time);
     if let Some(enabled_accounts) = &created.enabled_accounts {
         created.warnings.push(format!(

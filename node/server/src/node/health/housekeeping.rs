@@ -19,8 +19,8 @@ use precinto_storage::{RaftLog, StorageError};
 use tokio::time::interval;
 
 use super::{
-    clock::wall_clock_ms, disk::Disk, halt::Halt, link::describe_nodes, member_keys,
-    metrics::Metrics,
+    clock::wall_clock_ms, disk::Disk, halt::Halt, keys::KeyMonitor, link::describe_nodes,
+    member_keys, metrics::Metrics,
 };
 use crate::{
     last_backup,
@@ -120,6 +120,8 @@ pub(in crate::node) struct Housekeeping {
     pub history: Arc<History>,
     /// The check for overdue backups.
     pub backups: BackupMonitor,
+    /// The check of `key_source`. Set only for the channel `main`.
+    pub keys: Option<KeyMonitor>,
     /// The API's TLS certificate. Set only for the channel `main`.
     pub tls: Option<Tls>,
     /// The channel's settings.
@@ -259,6 +261,7 @@ impl Housekeeping {
             .then(|| "this node lacks earlier blocks, and no source supplies them".into());
         problems.set_with_grace(Code::HistoryIncomplete, detail, OUTAGE_GRACE);
         problems.set(Code::Certificate, self.tls.as_ref().and_then(Tls::problem));
+        problems.set(Code::KeySource, self.keys.as_ref().and_then(KeyMonitor::problem));
         self.backups.observe(&self.metrics);
         let describe_list = |label: &str, items: &[&str]| {
             (!items.is_empty()).then(|| format!("{label}: {}", items.join(", ")))

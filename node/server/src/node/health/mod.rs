@@ -5,6 +5,7 @@ pub(super) mod clock;
 pub(super) mod disk;
 pub(super) mod halt;
 pub(super) mod housekeeping;
+pub(super) mod keys;
 pub(super) mod link;
 mod member_keys;
 pub(super) mod metrics;

@@ -11,6 +11,7 @@ use crate::{
         clock::ClockMonitor,
         disk::Disk,
         housekeeping::{BackupMonitor, Housekeeping},
+        keys::KeyMonitor,
         link::LinkMonitor,
     },
     node_config::NodeConfig,
@@ -63,6 +64,7 @@ impl Shared {
             nodes: self.registered_nodes.clone(),
             history: self.history.clone(),
             backups: BackupMonitor::from_config(config),
+            keys: self.host.main.is_none().then_some(&config.secrets).and_then(KeyMonitor::start),
             tls: self.host.tls.clone(),
             config: Arc::new(config.clone()),
         }
