@@ -178,7 +178,7 @@ async fn a_late_node_reports_missing_records_and_gets_them_from_its_sibling() {
     let output = run(&network, &words(&command));
     let warnings = String::from_utf8_lossy(&output.stderr);
     assert!(warnings.contains("may lack records of br-rfb, pe-sunat"), "{warnings}");
-    assert!(std::fs::read_to_string(file).unwrap().contains("result_incomplete"));
+    assert!(fs::read_to_string(file).unwrap().contains("result_incomplete"));
 
     // Peru stays offline, and Brazil no longer delivers.
     network.boot(FIRST);
