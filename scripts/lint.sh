@@ -24,7 +24,7 @@ lint_the_rest() {
 
   # The golden vectors against the programs that wrote them from docs/assurance/FORMATS.md.
   venv="$(scripts/python.sh --venv | tail -n 1)"
-  for generator in generate_log_state generate_core; do
+  for generator in generate_log_state generate_core generate_notation; do
     "$venv/bin/python" -B "schemas/vectors/$generator.py" --check
   done
   "$venv/bin/python" -B scripts/labels.py --check

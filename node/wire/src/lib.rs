@@ -4,6 +4,7 @@
 //! `precinto-api` serves these types, and derives their OpenAPI schemas. The CLI sends and reads
 //! them, because the Rust client's types are frozen and lack the newer routes and fields. For a
 //! response of which the CLI needs only a few newer fields, [`additions`] has a partial view.
+//! [`notation`] converts the CBOR of a member's own contract to JSON and back.
 //!
 //! # Invariants
 //! * The crate is internal: later releases must keep the JSON, but may change the Rust names.
@@ -24,6 +25,7 @@ pub mod governance;
 pub mod holders;
 pub mod ledger;
 pub mod mentions;
+pub mod notation;
 pub mod results;
 pub mod spellings;
 pub mod withholdings;

@@ -243,7 +243,7 @@ export function encode(value: Encodable): Uint8Array {
   return concat([encodeHeader(TEXT, bytes.length), bytes]);
 }
 
-function encodeHeader(major: number, argument: bigint | number): Uint8Array {
+export function encodeHeader(major: number, argument: bigint | number): Uint8Array {
   // 0 if the argument fits into the initial byte; 1 to 4 if it needs 1, 2, 4 or 8 further bytes.
   const widthRank = SMALLEST_BY_WIDTH.filter((smallest) => argument >= smallest).length;
   if (widthRank === 0) return Uint8Array.of((major << 5) | Number(argument));

@@ -33,6 +33,7 @@ export {
   type RecordType,
   verifyDisclosure,
 } from "./commitment.js";
+export { type ContractState, contractStates } from "./contracts.js";
 export { describe } from "./describe/index.js";
 export type { Asked, Cell, Description, Fact, Section, Table, Tone } from "./describe/model.js";
 export { fieldPath } from "./describe/records.js";
@@ -62,6 +63,7 @@ export type { Role } from "./leaves.js";
 export { isListProof, type ListOptions, MAX_LIST_BYTES, type ProvenList, verifyList } from "./list.js";
 export { describeKey, type LogEntry, type ProvenListing, type StateRecord } from "./listing.js";
 export type { Facts, RecordVersion } from "./notarized.js";
+export { cborToJson, jsonToCbor } from "./notation.js";
 export { fromQrText, toQrText, toQrTexts, unscanned } from "./qr.js";
 export { type Answer, answerOf, type Question, type Subject } from "./question.js";
 export { BrokenScan, NeedsSeals, type Reason, Refused } from "./refused.js";

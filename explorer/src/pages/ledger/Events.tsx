@@ -1,6 +1,6 @@
 /** A transaction's events, with links to what they concern. */
 import { hexToBytes } from "@noble/hashes/utils";
-import { eventSubject } from "precinto";
+import { cborToJson, eventSubject } from "precinto";
 import type { ReactElement, ReactNode } from "react";
 import { Link } from "wouter";
 import type { Schemas } from "../../api/client";
@@ -12,6 +12,7 @@ import { useText } from "../../text";
 import { Section } from "../../ui/layout";
 import { Hash } from "../../ui/marks";
 import { Table } from "../../ui/tables";
+import css from "./ledger.module.css";
 
 type Event = Schemas["EventData"];
 
@@ -69,7 +70,14 @@ function Subject({ event }: { event: Event }): ReactNode {
       </>
     );
   }
-  return subjectLinkFromPayload(event) ?? t.code("contract", event.contract);
+  return (
+    subjectLinkFromPayload(event) ?? (
+      <>
+        {t.code("contract", event.contract)}{" "}
+        <code className={css.payload}>{cborToJson(hexToBytes(event.payload))}</code>
+      </>
+    )
+  );
 }
 
 /**
@@ -82,7 +90,9 @@ function WithheldOperator({ operator }: { operator: string }): ReactElement {
 }
 
 /** Links to the subject of an event that the API does not decode. */
-function subjectLinkFromPayload({ topic, payload }: Event): ReactNode {
+function subjectLinkFromPayload({ contract, topic, payload }: Event): ReactNode {
+  // A member's own contract may use the topic of a built-in contract, with another payload.
+  if (!topic.startsWith(`${contract}.`)) return undefined;
   const subject = eventSubject(topic, hexToBytes(payload));
   if (!subject) return undefined;
   if (subject.kind === "document") return <Hash value={subject.digest} href={`/documents/${subject.digest}`} />;

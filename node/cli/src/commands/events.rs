@@ -3,6 +3,7 @@
 use clap::Subcommand;
 use futures::StreamExt;
 use precinto_client::{Client, CutOff, EventFilter, on_cut_off, types::Event};
+use precinto_wire::notation;
 
 use crate::{
     exit::Failure,
@@ -77,7 +78,7 @@ async fn ensure_contract_exists(client: &Client, contract: &str) -> anyhow::Resu
 fn describe(event: &Event) -> String {
     let position = format!("{}-{}", event.height, event.index);
     let time = output::time(event.time_ms);
-    let topic = &event.topic;
+    let topic = output::plain(&event.topic);
     let member = &event.member;
     format!("{time} {position:>10}  {topic:<20} {member} {}", describe_subject(event))
         .trim_end()
@@ -85,7 +86,7 @@ fn describe(event: &Event) -> String {
 }
 
 /// Describes the subject of an event about an authorization, an arrangement or a private record.
-/// Returns an empty text for other events.
+/// Returns the payload of any other event, in the JSON notation.
 fn describe_subject(event: &Event) -> String {
     if let Some(record) = &event.record {
         return format!("{} {}", record.record_type, record.id);
@@ -105,5 +106,23 @@ fn describe_subject(event: &Event) -> String {
     if let Some(alias) = &event.alias {
         return format!("operator {} {}", short(&alias.operator), alias.mode);
     }
-    event.mra.as_ref().map(|mra| mra.proposal.id.clone()).unwrap_or_default()
+    if let Some(mra) = &event.mra {
+        return mra.proposal.id.clone();
+    }
+    notation::to_line(&notation::to_json(&event.payload))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_event_of_an_unknown_contract_shows_its_payload() {
+        let json = serde_json::json!({
+            "height": 7, "index": 0, "time_ms": 0, "transaction": "00".repeat(32),
+            "member": "uy-dna", "contract": "seals", "topic": "seals.broken", "payload": "821141ff",
+        });
+        let line = describe(&serde_json::from_str(&json.to_string()).unwrap());
+        assert!(line.ends_with(r#"uy-dna [17,{"$bytes":"ff"}]"#), "{line}");
+    }
 }

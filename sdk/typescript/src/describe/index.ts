@@ -3,6 +3,7 @@ import { decidingWithholding } from "../aeo.js";
 import { type BenefitReason, benefits, withholdingLogsForBenefit, indexByLookupTag } from "../benefit.js";
 import type { Proven } from "../bundle.js";
 import { toHex } from "../bytes.js";
+import { registryEntry, statesByListing } from "../contracts.js";
 import { AlteredRecord, type Exported } from "../exported.js";
 import { type Checked, MAX_MEGABYTES } from "../file.js";
 import type { DocumentStanding } from "../issued.js";
@@ -10,6 +11,7 @@ import type { ProvenHead, ProvenList } from "../list.js";
 import { describeKey } from "../listing.js";
 import { type Answer, answerOf, authorizationsOf, type Question, type Subject } from "../question.js";
 import type { Trust } from "../trust.js";
+import { contractState } from "./contracts.js";
 import { checkedList } from "./list.js";
 import {
   type Asked,
@@ -332,6 +334,8 @@ export function sectionsOf(
   // If the proof stores a query, show no sections for its records. They are included only to prove the holders'
   // details.
   const shownRecords = proven.question ? [] : records.recordsOf(proven, exported, trust);
+  const states = statesByListing(proven);
+  const shownContracts = new Set([...states.values()].map((it) => it.contract));
   const claims = proven.claims.flatMap((claim): Section | Section[] => {
     if (claim.kind === "transaction") return records.transaction(words, claim);
     if (claim.formerMember || claim.versions?.length) return [];
@@ -350,6 +354,10 @@ export function sectionsOf(
     if (claim.documents) return records.documents(words, claim, asked, proven.timeMs);
     if (claim.movements) return records.movements(words, claim.movements, asked.knownMs);
     if (claim.table) return records.table(words, claim.table, asked);
+    const state = states.get(claim);
+    if (state) return contractState(words, state, claim.records);
+    // A contract's entry in the registry is shown as a part of its state.
+    if (shownContracts.has(registryEntry(claim)?.contract ?? "")) return [];
     const { contract, parts } = describeKey(claim.prefix, trust);
     const key = code(joined([contract, ...parts], " / "));
     return {

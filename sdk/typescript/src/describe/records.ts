@@ -9,6 +9,7 @@ import { documentAt, type DocumentStanding, documentStanding } from "../issued.j
 import type { ProvenListing } from "../listing.js";
 import type { Movements } from "../movements.js";
 import type { RecordVersion } from "../notarized.js";
+import { cborToJson } from "../notation.js";
 import { unlessRefused } from "../refused.js";
 import { type TableHistory, type TableVersion, versionInForce } from "../tables.js";
 import type { ProvenTransaction } from "../transaction.js";
@@ -52,6 +53,7 @@ export function transaction(words: Words, proven: ProvenTransaction): Section {
       [words.t("block"), words.count(proven.height)],
       [words.t("signer"), proven.onBehalf ? words.t("onBehalf", { role: roles }) : roles],
       [words.t("transaction"), code(proven.transaction)],
+      [words.t("arguments"), proven.rejected === null ? cborToJson(proven.args) : null],
     ),
   };
 }

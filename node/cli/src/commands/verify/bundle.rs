@@ -13,7 +13,7 @@ use precinto_protocol::{
 use super::{
     Verify, VerifyContext,
     benefit::BenefitArgs,
-    claims,
+    claims, contract_state,
     description::Description,
     exported, listed,
     newest::{Query, QueryKind, VerifiedPart, operator_state_key},
@@ -216,7 +216,12 @@ impl Verify {
         let stored_answer = file.question.as_ref().map(|it| verified.answer(it)).transpose()?;
         let subject_check = subject.map_or(Ok(()), |subject| subject.check(&shown, has_files));
         let mut warnings = Vec::new();
-        if let Some(id) = trust::first_unlisted_contract(trusted, bundle) {
+        // A name that the bundle proves suffices to show the state, but not to answer a query.
+        let has_query = subject.is_some() || stored_answer.is_some();
+        let proven_contracts = contract_state::proven_contracts(bundle);
+        let unknown_contract = trust::unlisted_contracts(trusted, bundle)
+            .find(|id| has_query || !proven_contracts.contains_key(id));
+        if let Some(id) = unknown_contract {
             // Fail instead of answering "no": the real answer may be in the state entries that
             // cannot be interpreted.
             let is_undecided = stored_answer
@@ -327,7 +332,11 @@ impl Verify {
         report.stored = stored_answer.as_ref();
         report.asked = user_answer.as_ref();
         description.json = serde_json::to_value(report)?;
-        description.not_proven_text = "later changes; that the data recorded by members is true";
+        description.not_proven_text = if proven_contracts.is_empty() {
+            "later changes; that the data recorded by members is true"
+        } else {
+            "other keys; earlier values; later changes; that the data recorded by members is true"
+        };
         description.passes_check = passes_check;
         description.altered_record_error = integrity_check.err().map(Into::into);
 

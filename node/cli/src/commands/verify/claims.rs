@@ -99,6 +99,9 @@ pub(super) fn summarize(
                     format!("in force: {}", table.answer().1),
                 ));
             }
+            ShownClaim::ContractState(state) => {
+                summaries.push(summary("contract state", state.subject(), state.answer()));
+            }
             _ => {}
         }
     }

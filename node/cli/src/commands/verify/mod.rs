@@ -6,6 +6,7 @@ mod benefit;
 mod bundle;
 mod call;
 mod claims;
+mod contract_state;
 pub mod current;
 mod description;
 mod documents;

@@ -2,6 +2,7 @@
 //! COSE receipts.
 
 use precinto_protocol::{proof::Verifier, receipt::SealedStatement, statement::Statement};
+use precinto_wire::notation;
 use serde_json::{Value, json};
 
 use super::{
@@ -29,6 +30,7 @@ pub(super) fn describe_committed(statement: &Statement) -> (Conclusion, Value) {
     let id = statement.id().to_string();
     let call = statement.call();
     let mut value = json!({ "kind": "transaction", "id": id, "contract": call.contract, "method": call.method, "status": "committed" });
+    value["arguments"] = notation::to_json(&call.args);
     let mut subject = format!("transaction {id}");
     if let Some(call_subject) = CallSubject::from_call(call) {
         subject = format!("{call_subject}, in {subject}");

@@ -106,7 +106,7 @@ pub(super) fn versions(listing: &Listing, contract: &str) -> Option<Vec<ShownVer
 }
 
 /// Returns the values of an entry of the ledger's state. `Record` is not a private record here.
-fn encoded_values(record: &Record) -> Vec<&[u8]> {
+pub(super) fn encoded_values(record: &Record) -> Vec<&[u8]> {
     match &record.value {
         RecordValue::Plain(value) => vec![value],
         RecordValue::Log(entries) => entries.iter().map(|it| it.payload.as_slice()).collect(),

@@ -17,13 +17,14 @@ use precinto_protocol::{
     statement::Statement,
     tables,
 };
-use precinto_wire::withholdings::WithholdingAnswer;
+use precinto_wire::{notation, withholdings::WithholdingAnswer};
 use serde::Serialize;
 
 use super::{
     aliases::{self, ShownAliases},
     benefit::{self, ShownArrangement},
     call::CallSubject,
+    contract_state::{ShownState, proven_contracts, registry_entry},
     documents::{ShownDocument, ShownMovements},
     exported::ShownRecord,
     listed::ShownFile,
@@ -66,6 +67,8 @@ pub(super) enum ShownClaim {
     Movements(ShownMovements),
     /// A reference table.
     Table(ShownTable),
+    /// Keys and values of a contract whose name the bundle proves.
+    ContractState(ShownState),
     /// A member that was removed from the network.
     FormerMember { member: String, removed_ms: u64 },
     /// An issuer or a party whose membership the proof neither confirms nor denies.
@@ -87,6 +90,8 @@ pub(super) struct ShownTransaction {
     status: &'static str,
     /// The error code, if the transaction was rejected.
     pub(super) code: Option<String>,
+    /// The arguments in the JSON notation, if the transaction was committed.
+    arguments: Option<serde_json::Value>,
     height: u64,
     time_ms: u64,
 }
@@ -201,12 +206,23 @@ impl ShownClaim {
                 name => Some(ShownClaim::Versions { versions: record::versions(listing, name)? }),
             }
         };
+        let proven_contracts = proven_contracts(bundle);
+        let show_state = |listing: &Listing| match proven_contracts.get(&listing.prefix.contract())
+        {
+            Some(contract) => ShownClaim::ContractState(ShownState::new(listing, contract)),
+            None => uninterpreted_records(listing),
+        };
+        // A contract's entry in the registry is shown as a part of its state.
+        let names_contract = |claim: &Claim| {
+            let Claim::Listing(listing) = claim else { return false };
+            registry_entry(listing).is_some_and(|it| proven_contracts.contains_key(&it.id))
+        };
         let interpret_claim = |claim: &Claim| match claim {
             Claim::Transaction(claim) => {
                 ShownClaim::Transaction(interpret_transaction(claim, bundle))
             }
             Claim::Listing(listing) => {
-                interpret_listing(listing).unwrap_or_else(|| uninterpreted_records(listing))
+                interpret_listing(listing).unwrap_or_else(|| show_state(listing))
             }
         };
         let fields = record::disclosed_fields(bundle).map(ShownClaim::Fields);
@@ -223,7 +239,7 @@ impl ShownClaim {
         bundle
             .claims
             .iter()
-            .filter(|it| !is_removal(it))
+            .filter(|it| !is_removal(it) && !names_contract(it))
             .map(interpret_claim)
             .chain(fields)
             .chain(members)
@@ -288,6 +304,7 @@ fn interpret_transaction(claim: &TransactionClaim, bundle: &ProofBundle) -> Show
         about: CallSubject::from_call(statement.call()),
         roles: claim.outcome.roles.iter().map(ToString::to_string).collect(),
         status,
+        arguments: code.is_none().then(|| notation::to_json(&statement.call().args)),
         code,
         height: claim.outcome.height,
         time_ms: claim.block(&bundle.head).time_ms,
@@ -405,7 +422,11 @@ pub(super) fn print(shown: &ShownClaim, names: &Names) {
                 transaction.id
             ));
             transaction.about.iter().for_each(|it| output::line(format_args!("  About: {it}")));
+            if let Some(arguments) = &transaction.arguments {
+                output::line(format_args!("  Arguments: {}", notation::to_line(arguments)));
+            }
         }
+        ShownClaim::ContractState(state) => state.print(),
         ShownClaim::Authorizations(claim) => {
             print_authorizations(claim, &names.name_for_tag(&claim.operator))
         }

@@ -11,12 +11,17 @@ use precinto_server::keyfile;
 use serde_json::Value;
 
 use super::{
-    Verify, current, description::Conclusion, signers::chain_failure, trust, trust::TrustFile,
+    Verify, current,
+    description::{Conclusion, Description},
+    signers::chain_failure,
+    trust,
+    trust::TrustFile,
 };
 use crate::{exit::ConditionNotMet, target::TargetArgs};
 
 const GOVERNANCE: &str = include_str!("../../../../../schemas/vectors/governance.json");
 const CHAIN: &str = include_str!("../../../../../schemas/vectors/chain.json");
+const CONTRACT_STATES: &str = include_str!("../../../../../schemas/vectors/contract-state.json");
 const LISTS: &str = include_str!("../../../../../schemas/vectors/list.json");
 const QUESTIONS: &str = include_str!("../../../../../schemas/vectors/question.json");
 const REPORTS: &str = include_str!("../../../../../schemas/vectors/report.json");
@@ -369,4 +374,47 @@ fn a_replaced_key_changes_the_fingerprint_and_contradicts_the_genesis() {
     assert!(
         report_on(&directory, &trust).unwrap_err().to_string().contains("contradicts the genesis")
     );
+}
+
+fn describe_vector(bundle: &Value, trust_file: &Value) -> Description {
+    let trusted: TrustFile = serde_json::from_value(trust_file.clone()).unwrap();
+    let Command { verify, target } = Command::parse_from(["verify", "-"]);
+    let ctx = verify.build_context(&trusted, "".as_ref(), &target).unwrap();
+    verify.verify_file(&decode_base64(bundle), &ctx).unwrap()
+}
+
+#[test]
+fn the_state_of_a_contract_is_shown_only_if_complete_and_under_a_proven_name() {
+    let vectors: Value = serde_json::from_str(CONTRACT_STATES).unwrap();
+    for vector in vectors["accepted"].as_array().unwrap() {
+        let description = describe_vector(&vector["bundle"], &vectors["trust"]);
+        let mut states = description.json["proves"].as_array().unwrap().clone();
+        states.retain_mut(|it| {
+            it.as_object_mut().unwrap().remove("kind").unwrap() == "contract-state"
+        });
+        assert_eq!(&states, vector["states"].as_array().unwrap(), "{}", vector["name"]);
+        let has_warning = description.warnings.iter().any(|it| it.contains("not interpreted"));
+        assert_eq!(has_warning, states.is_empty(), "{}", vector["name"]);
+        assert!(!description.passes_check);
+        if let Some(answer) = vector["answer"].as_str() {
+            assert_eq!(description.conclusion.answer, answer);
+        }
+    }
+    let trusted: TrustFile = serde_json::from_value(vectors["trust"].clone()).unwrap();
+    for vector in vectors["refused"].as_array().unwrap() {
+        let error = verify(&decode_base64(&vector["bundle"]), &trusted, &[]).unwrap_err();
+        assert!(error.to_string().contains("the state does not contain"), "{error}");
+    }
+}
+
+#[test]
+fn only_a_committed_call_shows_its_arguments() {
+    let vectors: Value = serde_json::from_str(PROOFS).unwrap();
+    let accepted = vectors["accepted"].as_array().unwrap();
+    let vector = accepted.iter().find(|it| it["name"] == "two transactions").unwrap();
+    let description = describe_vector(&vector["bundle"], &vector["trust"]);
+    let claims = &description.json["proves"];
+    assert!(claims[0].get("arguments").is_some());
+    assert_eq!(claims[1]["status"], "rejected");
+    assert!(claims[1].get("arguments").is_none());
 }

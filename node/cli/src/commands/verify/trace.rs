@@ -111,7 +111,7 @@ fn data_kind(trace: &Trace, trusted: &TrustFile) -> Result<DataKind, Failure> {
         let contracts = kinds.into_iter().map(|it| it.contract);
         let unlisted_contracts: Vec<&str> =
             contracts.filter(|it| !trusted.contracts.contains_key(*it)).collect();
-        match trust::first_unlisted_contract(trusted, &trace.record) {
+        match trust::unlisted_contracts(trusted, &trace.record).next() {
             Some(_) if !unlisted_contracts.is_empty() => {
                 trust::unknown_contract(&unlisted_contracts.join(" or "))
             }

@@ -28,11 +28,15 @@ pub(super) fn contract_id(contracts: &BTreeMap<String, u32>, name: &str) -> Resu
     contracts.get(name).copied().ok_or_else(|| unknown_contract(name))
 }
 
-/// Returns the id of the first contract whose state the bundle lists, but which the trust file does
-/// not name.
-pub(super) fn first_unlisted_contract(trusted: &TrustFile, bundle: &ProofBundle) -> Option<u32> {
-    let mut contract_ids = bundle.listings().map(|it| it.prefix.contract());
-    contract_ids.find(|id| *id != SYSTEM_CONTRACT && trusted.contracts.values().all(|it| it != id))
+/// Returns the ids of the contracts whose state the bundle lists, but which the trust file does not
+/// name.
+pub(super) fn unlisted_contracts(
+    trusted: &TrustFile,
+    bundle: &ProofBundle,
+) -> impl Iterator<Item = u32> {
+    let contract_ids = bundle.listings().map(|it| it.prefix.contract());
+    contract_ids
+        .filter(move |id| *id != SYSTEM_CONTRACT && trusted.contracts.values().all(|it| it != id))
 }
 
 /// Returns the error for a question that depends on a contract which the trust file does not list.

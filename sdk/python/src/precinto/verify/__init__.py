@@ -9,6 +9,7 @@ This package is written from docs/assurance/FORMATS.md alone and shares no code 
 each finds the other's mistakes. For the command line, see `python -m precinto.verify --help`.
 """
 
+from precinto.verify._contract_states import ContractState, contract_states
 from precinto.verify._withholdings import Withholding
 from precinto.verify.answers import answer
 from precinto.verify.authorizations import ProvenAuthorization
@@ -36,6 +37,7 @@ __all__ = [
     "Answer",
     "BenefitQuestion",
     "Checkpoint",
+    "ContractState",
     "Disclosed",
     "Disclosure",
     "Eligibility",
@@ -67,6 +69,7 @@ __all__ = [
     "answer",
     "benefits",
     "commitment_of",
+    "contract_states",
     "verify",
     "verify_disclosure",
     "verify_list",

@@ -13,8 +13,15 @@ from datetime import UTC, datetime
 from typing import Any
 
 from precinto.aeo_types import HistoryEntry, Mra
-from precinto.decode import write
+from precinto.decode import from_ms, write
+from precinto.notation import to_json
 from precinto.types import Status
+from precinto.verify._contract_states import (
+    ContractState,
+    contract_states,
+    registry_prefix,
+    states_by_prefix,
+)
 from precinto.verify._withholdings import Withholding
 from precinto.verify.answers import answer, benefit_question
 from precinto.verify.arrangements import read_alias
@@ -171,7 +178,9 @@ class Report:
             "verified": True,
             **write(self.proof),
             **times,
+            "transactions": [_transaction_json(it) for it in self.proof.transactions],
             "listings": listings,
+            "contract_states": write(contract_states(self.proof)),
             **benefit_fields,
             **question_fields,
         }
@@ -195,11 +204,14 @@ class Report:
         yield "Proven:"
         for transaction in proof.transactions:
             yield from _transaction_lines(transaction)
-        for listing in proof.listings:
+        states = states_by_prefix(proof)
+        # A contract's entry in the registry is shown as a part of its state.
+        registry_prefixes = set(map(registry_prefix, states.values()))
+        for listing in (it for it in proof.listings if it.prefix not in registry_prefixes):
             if subject(listing, _ALIASES):
                 yield from self._alias_lines(listing)
             elif subject(listing, _ARRANGEMENTS) is None:
-                yield from self._listing_lines(listing)
+                yield from self._listing_lines(listing, states.get(listing.prefix))
         for name, mra in arrangements(proof, self.known).items():
             yield from _arrangement_lines(mra) if mra else [f"  arrangement {name} does not exist"]
         if proof.disclosed:
@@ -241,6 +253,8 @@ class Report:
         yield "Not proven:"
         yield f"  what happened after {_time(proof.time)}; request a newer bundle for later changes"
         yield "  that the recorded data is true (only that members recorded it)"
+        if contract_states(proof):
+            yield "  the contract's other keys, and the earlier values of these keys"
         if proof.disclosed:
             yield "  that the record is valid under its schema, and what its other fields contain"
         if (question := self.question) and question.identifier and not (self.answer and self.answer.tie):
@@ -264,7 +278,7 @@ class Report:
                     f" from {_time(period.start)}{until}"
                 )
 
-    def _listing_lines(self, listing: Listing) -> Iterator[str]:
+    def _listing_lines(self, listing: Listing, state: ContractState | None) -> Iterator[str]:
         if (member := listing.former_member) is not None:
             removals = [f"left the network at {_time(removal_time(it))}" for it in listing.records]
             yield f"  {member} {removals[0] if removals else 'was not removed from the network'}"
@@ -273,6 +287,9 @@ class Report:
         versions = listing.versions
         if versions:
             yield from (line for it in versions for line in _version_lines(it))
+            return
+        if authorizations is None and state:
+            yield from _state_lines(state)
             return
         if authorizations is None:
             key_text = ", ".join(_component(it) for it in listing.components) or "any key"
@@ -459,6 +476,32 @@ def _transaction_lines(transaction: ProvenTransaction) -> Iterator[str]:
     yield f"  transaction {transaction.id}"
     yield f"    {transaction.contract} {transaction.method}, signed by {author}"
     yield f"    {outcome} in block {transaction.height} at {_time(transaction.time)}"
+    if transaction.status is Status.COMMITTED:
+        yield f"    arguments: {_json_line(to_json(transaction.args))}"
+
+
+def _transaction_json(transaction: ProvenTransaction) -> dict[str, Any]:
+    fields: dict[str, Any] = write(transaction)
+    if transaction.status is Status.COMMITTED:
+        fields["arguments"] = to_json(transaction.args)
+    return fields
+
+
+def _state_lines(state: ContractState) -> Iterator[str]:
+    count = len(state.entries) or "none"
+    yield f"  all keys of contract {state.contract} that begin with {_json_line(state.prefix)}: {count}"
+    for entry in state.entries:
+        content = "is a record log:" if "log" in entry else f"= {_json_line(entry['value'])}"
+        yield f"    {_json_line(entry['key'])} {content}"
+        for it in entry.get("log", ()):
+            yield f"      {_time(from_ms(it['time_ms']))}, {it['member']}: {_json_line(it['value'])}"
+    yield f"  {state.contract} has version {state.contract_version} and the module {state.code_hash}"
+
+
+def _json_line(value: object) -> str:
+    """Formats a value as JSON, and escapes control and invisible characters."""
+    text = json.dumps(value, ensure_ascii=False, separators=(",", ":"))
+    return "".join(it if it.isprintable() else json.dumps(it)[1:-1] for it in text)
 
 
 def _version_lines(version: RecordVersion) -> Iterator[str]:
