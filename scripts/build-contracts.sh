@@ -3,18 +3,14 @@
 # <name>.toml. Arguments name the contracts to build; the default is all of them.
 #
 # The same sources and compiler give the same bytes in any directory (scripts/check-reproducible.sh).
-#
-# The target is wasm32v1-none: WASM 1.0, which is exactly what the engine admits. The standard library of
-# wasm32-unknown-unknown uses later features. The script uses rustup's target if it is installed, and otherwise Debian's
-# compiler with the sources of the standard library.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 # shellcheck source=scripts/env.sh
 . scripts/env.sh
 
-readonly TARGET=wasm32v1-none
-# Every directory with a manifest, and the contract that only tests use.
-CONTRACTS=(probe)
+readonly EXAMPLE=example-quota
+# Every directory with a manifest, the contract that only tests use, and examples/contract.
+CONTRACTS=(probe "$EXAMPLE")
 for manifest in contracts/*/manifest.toml; do
   CONTRACTS+=("$(basename "$(dirname "$manifest")")")
 done
@@ -27,64 +23,15 @@ done
 if [ $# -gt 0 ]; then
   CONTRACTS=("$@")
 fi
-# The size of a contract's stack, in bytes. It is many times what a contract uses, but only a small part of the memory
-# that an instance must clear between calls.
-readonly STACK_BYTES=131072
 
-build_dir="$CARGO_TARGET_DIR/wasm"
-out_dir="$CARGO_TARGET_DIR/contracts"
+build_dir="$(realpath "$CARGO_TARGET_DIR")/wasm"
+out_dir="$(realpath "$CARGO_TARGET_DIR")/contracts"
 
-has_rustup_target() {
-  command -v rustup >/dev/null && rustup target list --installed 2>/dev/null | grep -qx "$TARGET"
-}
-
-# Debian: rustc-web, rust-web-src, lld.
-debian_rustc=/usr/bin/rustc
-debian_src() { printf '%s/lib/rustlib/src/rust/library' "$("$debian_rustc" --print sysroot)"; }
-has_debian_recipe() {
-  [ -x "$debian_rustc" ] && [ -e "$(debian_src)/core/Cargo.toml" ] && command -v wasm-ld >/dev/null
-}
-
-export RUSTC_WRAPPER="$PWD/scripts/reproducible-rustc.sh"
-flags=(
-  -Ctarget-cpu=mvp
-  "-Clink-arg=-zstack-size=$STACK_BYTES"
-  # Cargo rebuilds when a flag changes, but not when the wrapper does.
-  "--cfg=wrapper_$(sha256sum <"$RUSTC_WRAPPER" | cut -c1-16)"
-)
-options=(--release --locked --lib --target "$TARGET" --manifest-path contracts/Cargo.toml)
-if has_rustup_target; then
-  compiler="rustup's $(rustc --version | cut -d' ' -f1,2)"
-  # If rust-src is installed, the compiler embeds its path in place of the standard library's usual one.
-  commit="$(rustc --version --verbose | sed -n 's/^commit-hash: //p')"
-  flags+=("--remap-path-prefix=$(rustc --print sysroot)/lib/rustlib/src/rust=/rustc/$commit")
-elif has_debian_recipe; then
-  compiler="Debian's $("$debian_rustc" --version | cut -d' ' -f1,2)"
-  export RUSTC="$debian_rustc" RUSTC_BOOTSTRAP=1
-  # Debian's compiler lacks the linker that rustup bundles, so name wasm-ld explicitly.
-  flags+=(-Clinker=wasm-ld "--remap-path-prefix=$(debian_src)=library")
-  options+=(-Zbuild-std=core,alloc)
-else
-  cat >&2 <<EOF
-build-contracts: no WASM compiler found. Install one of:
-  rustup target add $TARGET
-  apt-get install rustc-web rust-web-src lld   (Debian)
-EOF
-  exit 1
-fi
-
+# shellcheck source=sdk/contract/toolchain.sh
+. sdk/contract/toolchain.sh
 echo "build-contracts: compiling with $compiler"
 mkdir -p "$build_dir"
 echo "$compiler" >"$build_dir/compiler"
-CARGO_ENCODED_RUSTFLAGS="$(IFS=$'\x1f'; echo "${flags[*]}")"
-export CARGO_ENCODED_RUSTFLAGS
-# Incremental builds produce different bytes, and members compare modules by their hashes.
-export CARGO_INCREMENTAL=0
-# The crate type cdylib is set here, not in the manifests. Otherwise a contract's library would have the same file name
-# in both workspaces, and their builds would overwrite each other.
-for contract in "${CONTRACTS[@]}"; do
-  cargo rustc "${options[@]}" --crate-type cdylib --target-dir "$build_dir" --package "precinto-$contract"
-done
 
 # Prints the custom section that states a contract's revision, if contracts/revisions.txt lists the contract. The
 # section has the id 0, its size, the length of its name, the name, and the revision as text.
@@ -102,6 +49,12 @@ revision_section() {
 
 mkdir -p "$out_dir"
 for contract in "${CONTRACTS[@]}"; do
+  if [ "$contract" = "$EXAMPLE" ]; then
+    # The example shares the compiled dependencies of the other contracts.
+    (cd examples/contract && CARGO_TARGET_DIR="$build_dir" ../../sdk/contract/build-module.sh "$out_dir")
+    continue
+  fi
+  cargo rustc "${options[@]}" --manifest-path contracts/Cargo.toml --target-dir "$build_dir" --package "precinto-$contract"
   built="$build_dir/$contract.$$.wasm"
   # Cargo names files after the library, which has no hyphens.
   cp "$build_dir/$TARGET/release/${contract//-/_}.wasm" "$built"

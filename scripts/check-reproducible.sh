@@ -14,7 +14,7 @@ trap 'rm -rf "$copy"' EXIT
 mkdir "$copy/sources"
 # The Rust sources, the contracts' revisions, and the manifests that Cargo reads to load both workspaces.
 find . \( -name node_modules -o -name target -o -name '.?*' \) -prune -o \
-  \( -name '*.rs' -o -name '*.toml' -o -name Cargo.lock -o -name revisions.txt -o -path './scripts/*' \) -type f -print0 |
+  \( -name '*.rs' -o -name '*.toml' -o -name Cargo.lock -o -name revisions.txt -o -name '*.sh' \) -type f -print0 |
   xargs -0 cp --parents --target-directory "$copy/sources"
 ln -s "${CARGO_HOME:-$HOME/.cargo}" "$copy/cargo-home"
 CARGO_HOME="$copy/cargo-home" CARGO_TARGET_DIR="$copy/target" "$copy/sources/scripts/build-contracts.sh" "$contract"

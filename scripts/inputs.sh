@@ -8,7 +8,7 @@ readonly OPTIONAL_INPUTS="$DOCS|$WEB|$PYTHON|$OTHER_PYTHON"
 
 # The optional inputs of each stage, as regular expressions for whole paths.
 declare -rA STAGE_INPUTS=(
-  [cluster]='docs/operating/METRICS.md|examples/(korean-declarations/mapping.toml|webhook-receiver/.*)'
+  [cluster]='docs/operating/METRICS.md|examples/(contract/.*|korean-declarations/mapping.toml|webhook-receiver/.*)'
   [compatibility]='tests/compat/.*|sdk/python/(src/.*|requirements-dev.txt)'
   [explorer]="$WEB|docs/guides/.*|docs/integrating/ERRORS.md|docs/using/IMPORT.md"
   [generated_requests]='tests/security/.*|docs/assurance/ROLES.md'
@@ -17,7 +17,7 @@ declare -rA STAGE_INPUTS=(
   [manual]="$PYTHON|README.md|docs/TOUR.md|docs/using/AEO.md|docs/internals/CONTRACTS.md"
   [python]="$PYTHON|docs/integrating/FEED.md|tests/compat/75f83027/.*|sdk/typescript/src/.*|explorer/package-lock.json"
   [python_without_network]="$PYTHON"
-  [rust]='tests/compat/.*/network.tar.xz|README.md|docs/assurance/BENCHMARKS.md|docs/integrating/ERRORS.md|docs/operating/(CONFIGURATION|OPERATIONS).md|docs/using/(CLI|IMPORT|RECORDS).md'
+  [rust]='examples/contract/.*|tests/compat/.*/network.tar.xz|README.md|docs/assurance/BENCHMARKS.md|docs/integrating/ERRORS.md|docs/operating/(CONFIGURATION|OPERATIONS).md|docs/using/(CLI|IMPORT|RECORDS).md'
   [training]='sdk/python/.*'
   [typescript]='sdk/typescript/.*'
 )

@@ -77,7 +77,7 @@ collect_common() {
   # The manual keeps its directories, so that its links work, except those to the source code.
   mkdir -p "$share/doc/precinto"
   find README.md CHANGELOG.md ARCHITECTURE.md LICENSE docs examples schemas sdk/{python,typescript}/README.md "${templates[@]}" \
-    \( -name tests -o -name __pycache__ -o -name '.*' \) -prune -o -type f -exec cp --parents -t "$share/doc/precinto" {} +
+    \( -name tests -o -name target -o -name __pycache__ -o -name '.*' \) -prune -o -type f -exec cp --parents -t "$share/doc/precinto" {} +
   chmod -R go+rX "$share/doc"
   for directory in "${templates[@]}"; do
     install -D -m 644 -t "$share/precinto/${directory#ops/}" "$directory"/*.*

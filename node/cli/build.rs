@@ -105,13 +105,13 @@ fn run() -> Result<()> {
     Ok(fs::write(out.join("contracts.rs"), format!("&[\n{entries}]\n"))?)
 }
 
-/// Returns the contracts to embed: those with a manifest, except the examples.
+/// Returns the contracts to embed: those with a manifest.
 fn contract_names(root: &Path) -> Result<Vec<String>> {
     let mut names = Vec::new();
     for entry in fs::read_dir(root.join("contracts"))? {
         let entry = entry?;
         let name = entry.file_name().to_string_lossy().into_owned();
-        if entry.path().join("manifest.toml").exists() && !name.starts_with("example-") {
+        if entry.path().join("manifest.toml").exists() {
             names.push(name);
         }
     }

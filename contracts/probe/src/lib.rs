@@ -11,9 +11,7 @@ use alloc::{format, string::String, vec, vec::Vec};
 use core::hint::black_box;
 
 use minicbor::bytes::ByteVec;
-use precinto_contract::{
-    Contract, Host, Key, Migrate, Rejection, Result, decode_args, encode_result,
-};
+use precinto_contract::{Contract, Host, Key, Rejection, Result, decode_args, encode_result};
 
 /// The contract.
 pub struct Probe;
@@ -109,6 +107,11 @@ impl Contract for Probe {
                 let (data,): (ByteVec,) = decode_args(args)?;
                 encode_result(&host.sha256(&data))
             }
+            // (stock, taken) -> their difference
+            "subtract" => {
+                let (stock, taken): (u32, u32) = decode_args(args)?;
+                encode_result(&(stock - taken))
+            }
             // (data) -> data
             "echo" => {
                 let (data,): (ByteVec,) = decode_args(args)?;
@@ -119,7 +122,8 @@ impl Contract for Probe {
     }
 }
 
-impl Migrate for Probe {
+#[allow(deprecated, reason = "a deprecated feature keeps its test")]
+impl precinto_contract::Migrate for Probe {
     fn migrate(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
         host.set(&Key::new("migrated"), args);
         encode_result(&())

@@ -150,6 +150,7 @@ impl Built {
         self.fuel(ledger.host().next_call(context, read_only), precinto_vm::EntryPoint::Call, input)
     }
 
+    #[allow(clippy::print_stdout, reason = "`--nocapture` lists the fuel, to compare two builds")]
     fn fuel(
         &self,
         mut host: MockHost,
@@ -158,6 +159,7 @@ impl Built {
     ) -> u64 {
         let result = self.runner().call(&mut host, entry, input);
         result.output.expect("the call whose fuel is measured must succeed");
+        println!("fuel: {}.{} {}", self.0, input.method, result.fuel_used);
         result.fuel_used
     }
 }

@@ -73,6 +73,14 @@ impl BuiltInContracts {
         self.0.iter().find(|it| it.code_hash == *hash).map(|it| it.module.to_vec())
     }
 
+    /// Whether `installation` has a built-in module, and only methods of that module's manifest.
+    pub(crate) fn implements(&self, installation: &Installation) -> bool {
+        let built_in = self.0.iter().find(|it| it.code_hash == installation.code_hash);
+        built_in.is_some_and(|BuiltIn { manifest, .. }| {
+            installation.policies.iter().all(|it| manifest.policies.contains_key(&it.method))
+        })
+    }
+
     /// Returns the upgrades of the installed `contracts` whose revision is lower than this
     /// release's.
     pub(crate) fn upgrades(
@@ -120,7 +128,7 @@ impl BuiltIn {
         let name = self.name;
         let mut installation = self.manifest.installation(name, self.code_hash, Some(installed));
         let defaults = self.manifest.installation(name, installed.code_hash, None);
-        let has_own_policies = installation.policies != defaults.policies;
+        let own_policies = self.manifest.policy_differences(name, |it| installed.policy(it));
         let new_methods = modules.missing_methods(&defaults)?;
         for default in defaults.policies.iter().filter(|it| installed.policy(&it.method).is_none())
         {
@@ -129,13 +137,16 @@ impl BuiltIn {
                 // The installed module has this method, so the members chose to leave it out.
                 installation.policies.retain(|it| it.method != *method);
                 upgrades.notes.push(format!("the method {name}.{method} stays disabled"));
-            } else if has_own_policies {
+            } else if !own_policies.is_empty() {
                 upgrades.notes.push(format!(
                     "the channel has its own policies for {name}, but the new method {method} gets \
                      the default {:?} unless the proposal sets another",
                     default.policy
                 ));
             }
+        }
+        for difference in own_policies {
+            upgrades.notes.push(format!("unless the proposal sets another, {difference}"));
         }
         upgrades.installations.push(installation);
         Ok(())
@@ -230,5 +241,6 @@ mod tests {
         assert_eq!(installations[0].policies, policies(&[stricter, NEW_METHOD]));
         assert!(notes[0].contains("aeo.amend stays disabled"), "{notes:?}");
         assert!(notes[1].contains("new method extend"), "{notes:?}");
+        assert!(notes[2].ends_with("--policy 'aeo.certify=owner.officer'"), "{notes:?}");
     }
 }

@@ -1,7 +1,7 @@
 //! A contract's manifest: its id, its methods with their default policies, and the schemas of its
 //! records, if any. The network file can override the policies.
 
-use std::{collections::BTreeMap, path::Path, str::FromStr};
+use std::{collections::BTreeMap, fmt, path::Path, str::FromStr};
 
 use precinto_protocol::{
     governance::Installation,
@@ -10,6 +10,7 @@ use precinto_protocol::{
     registry::{ContractEntry, GOVERNANCE_CONTRACT, MethodPolicy},
 };
 use precinto_records::Schema;
+use serde::Serialize;
 use toml::Table;
 
 use crate::fields::Fields;
@@ -38,6 +39,28 @@ pub struct Manifest {
     pub policies: BTreeMap<String, Policy>,
 }
 
+/// A method whose policy on the ledger will not be that of its manifest.
+#[derive(Debug, Serialize)]
+pub struct PolicyDifference {
+    /// The method, as `CONTRACT.METHOD`.
+    pub method: String,
+    /// The policy that will be in force.
+    pub policy: String,
+    /// The policy in the manifest.
+    pub manifest: String,
+}
+
+impl fmt::Display for PolicyDifference {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let PolicyDifference { method, policy, manifest } = self;
+        write!(
+            f,
+            "{method} will have the policy {policy:?}, not that of its manifest; to apply the \
+             manifest's, propose --policy '{method}={manifest}'"
+        )
+    }
+}
+
 impl Manifest {
     /// Reads the manifest `<contract>.toml` from the directory `modules`.
     ///
@@ -48,8 +71,9 @@ impl Manifest {
         let path = file.display();
         let text = std::fs::read_to_string(&file).map_err(|error| {
             vec![format!(
-                "{path}: {error}; check the contract's name, or build it with `make contracts` and pass its \
-                 directory with --contracts"
+                "{path}: {error}; check the contract's name, or build it with `make contracts` or \
+                 sdk/contract/build-module.sh, which write the manifest beside the module. To found a \
+                 network, pass that directory with --contracts"
             )]
         })?;
         Manifest::from_text(&text)
@@ -80,6 +104,24 @@ impl Manifest {
             MethodPolicy { method: method.clone(), policy }
         });
         Installation { name: name.into(), id: self.id, code_hash, policies: policies.collect() }
+    }
+
+    /// Returns the methods whose policy in force differs from this manifest's by more than white
+    /// space. `policy_in_force` returns `None` for a method that cannot be called.
+    pub fn policy_differences<'a>(
+        &self,
+        contract: &str,
+        policy_in_force: impl Fn(&str) -> Option<&'a str>,
+    ) -> Vec<PolicyDifference> {
+        let compact = |policy: &str| policy.split_whitespace().collect::<String>();
+        let differences = self.policies.iter().filter_map(|(method, default)| {
+            let policy = policy_in_force(method)?.to_owned();
+            let manifest = default.to_string();
+            let method = format!("{contract}.{method}");
+            let differs = compact(&policy) != compact(&manifest);
+            differs.then_some(PolicyDifference { method, policy, manifest })
+        });
+        differences.collect()
     }
 
     /// Returns `None` if the manifest is invalid.

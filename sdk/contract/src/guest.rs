@@ -16,8 +16,10 @@ use precinto_protocol::{
     state::RecordLogEntry,
 };
 
+#[allow(deprecated, reason = "the export `migrate` keeps working")]
+use crate::Migrate;
 pub use crate::arena::Arena;
-use crate::{Contract, Host, Key, Migrate, Result, rejection::output};
+use crate::{Contract, Host, Key, Result, rejection::output};
 
 #[link(wasm_import_module = "precinto")]
 unsafe extern "C" {
@@ -180,6 +182,7 @@ pub unsafe fn query<C: Contract>(input: *mut u8, len: usize) -> u64 {
 ///
 /// # Safety
 /// See [`call`].
+#[allow(deprecated, reason = "the export `migrate` keeps working")]
 pub unsafe fn migrate<C: Migrate>(input: *mut u8, len: usize) -> u64 {
     // SAFETY: the caller guarantees that the buffer is valid.
     unsafe { run(input, len, |input| C::migrate(&mut ImportedHost::default(), &input.args)) }

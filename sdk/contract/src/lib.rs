@@ -70,6 +70,7 @@ pub trait Contract {
 /// A contract with the export `migrate`. Protocol versions 1 and 2 do not call it: a new version of
 /// a contract must read the state of the old one, and may convert entries when its methods touch
 /// them.
+#[deprecated(since = "0.6.0", note = "no node calls `migrate`: read the old state in `call`")]
 pub trait Migrate: Contract {
     /// Converts the contract's state, within one call's fuel.
     ///
@@ -96,8 +97,11 @@ pub fn encode_result<T: minicbor::Encode<()>>(value: &T) -> Result<Vec<u8>> {
     Ok(precinto_protocol::cbor::encode(value))
 }
 
-/// Generates the exports of a WASM module for a [`Contract`]: `export_contract!(Aeo)`, or
-/// `export_contract!(Aeo, migrate)` for a contract that implements [`Migrate`].
+/// Generates the exports of a WASM module for a [`Contract`]: `export_contract!(Aeo)`. The form
+/// `export_contract!(Aeo, migrate)` is deprecated with [`Migrate`].
+///
+/// A release build needs `overflow-checks = true` in its profile, or its arithmetic wraps.
+/// `build-module.sh` turns the checks on, whatever the profile says.
 ///
 /// On native targets, the macro expands to nothing.
 #[macro_export]

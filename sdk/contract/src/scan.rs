@@ -52,7 +52,8 @@ fn first_entries(host: &dyn Host, prefix: &Key, mut after: Option<Key>, max: usi
 /// [`crate::Rejection::BAD_ARGUMENTS`] if `after` is not a valid cursor for this prefix.
 pub fn page(host: &dyn Host, prefix: &Key, after: &[u8], max: usize) -> Result<(Found, Vec<u8>)> {
     // Read one extra entry to find out whether there is a next page.
-    let mut entries = first_entries(host, prefix, decode_cursor(prefix, after)?, max + 1);
+    let mut entries =
+        first_entries(host, prefix, decode_cursor(prefix, after)?, max.saturating_add(1));
     let has_more = entries.len() > max;
     entries.truncate(max);
     let next = entries.last().filter(|_| has_more).map(|(key, _)| key.as_bytes().to_vec());

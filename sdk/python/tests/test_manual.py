@@ -16,6 +16,7 @@ from transcript import Terminal, commands, match
 ADDRESS = new_address()
 # What `make run` does after it has built everything.
 RUN = re.search(r"^exec (.*)", (ROOT / "scripts/run.sh").read_text(), re.DOTALL | re.MULTILINE)[1].strip()
+OWN_ADDRESS = f"sed 's/127[.]0[.]0[.]1/{ADDRESS}/'"
 RUNNING = "... The network is running. ..."
 
 pytestmark = [pytest.mark.network, pytest.mark.manual]
@@ -100,13 +101,46 @@ def test_the_first_run_leaves_a_private_login_for_each_member_and_role(first_run
     assert len({it["password"] for it in logins}) == len(logins)
 
 
+def run_contract_commands(terminal, text, version):
+    """Runs a part of the contract guide. A copy of the module from `make build` replaces each build."""
+    dist = terminal.directory / "dist"
+    dist.mkdir(exist_ok=True)
+    module = (TARGET / "contracts/example-quota.wasm").read_bytes()
+    for command, shown in commands(text):
+        if command.endswith("/build-module.sh"):
+            # An empty custom section, named after the version, stands for the changed code.
+            (dist / "example-quota.wasm").write_bytes(module + b"\0\2\1" + version)
+            shutil.copy(terminal.directory / "manifest.toml", dist / "example-quota.toml")
+        else:
+            terminal.run(command.replace("template dev |", f"template dev | {OWN_ADDRESS} |"), shown)
+
+
 def test_the_contract_guide(tmp_path):
     page = (ROOT / "docs/internals/CONTRACTS.md").read_text()
     program, printed = re.findall(r"^```(?:python|text)\n(.*?)^```", page, re.DOTALL | re.MULTILINE)
+    installation, upgrade = page.split(program)
+    shutil.copytree(ROOT / "examples/contract/src", tmp_path / "src")
+    shutil.copy(ROOT / "examples/contract/manifest.toml", tmp_path)
     with terminal_in(tmp_path) as terminal:
-        for command, shown in commands(page):
-            terminal.run(command, shown)
+        run_contract_commands(terminal, installation, b"1")
         terminal.run(f"python -c {shlex.quote(program)}", printed)
+        run_contract_commands(terminal, upgrade, b"2")
+        # The comparison with a page ignores numbers.
+        terminal.run("precinto verify beef.precinto | grep ' = 75$'", None)
+
+        terminal.run(
+            "precinto contract dry-run 2 --audit last --blocks 1", "error: ... [nothing-compared] ..."
+        )
+        manifest = tmp_path / "dist/example-quota.toml"
+        manifest.write_text(manifest.read_text().replace("owner.officer", "owner.admin"))
+        terminal.run(
+            "precinto contract check 2 --contracts dist # fails",
+            "example-quota: only policies differ; ... --policy 'example-quota.draw=owner.admin'",
+        )
+        manifest.write_text(manifest.read_text().replace("methods.draw", "methods.absent"))
+        propose = "precinto --account admin proposal new --reason test --install dist/example-quota.wasm"
+        for option in ("--force", "--dry-run"):
+            terminal.run(f"{propose} {option}", "error: ... absent [module-refused] ...")
 
 
 def test_only_numbers_ids_and_omissions_may_differ():

@@ -111,7 +111,9 @@ impl Author {
         self.administer(network, "revoke", cbor::encode(&revoke)).await;
     }
 
-    async fn administer(&self, network: &Network, method: &str, args: Vec<u8>) {
+    /// Calls a governance method with the member's admin key, and waits until every running node
+    /// has executed the call.
+    pub async fn administer(&self, network: &Network, method: &str, args: Vec<u8>) {
         let admin = network.directory().join("members").join(&self.member).join("admin.key");
         let channel = network.status(self.node).await.channel;
         let admin = Signer::new(SigningKey::from_seed(&secret(&admin)), channel);

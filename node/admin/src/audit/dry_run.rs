@@ -28,6 +28,8 @@ pub struct DryRun {
     pub to: u64,
     /// Number of transactions that called a replaced contract.
     pub compared: u64,
+    /// The contracts that those transactions called.
+    pub compared_contracts: BTreeSet<String>,
     /// Fuel that those transactions used.
     pub fuel_before: u64,
     /// Fuel that they use with the proposed modules.
@@ -62,13 +64,13 @@ pub struct Difference {
 pub(super) struct Calls {
     /// The `contract.method` of each transaction.
     methods: BTreeMap<TransactionId, String>,
-    /// The transactions that call a contract for which a new module is proposed.
-    pub(super) replaced: BTreeSet<TransactionId>,
+    /// The transactions that call a contract for which a new module is proposed, with its name.
+    pub(super) replaced: BTreeMap<TransactionId, String>,
 }
 
 impl Calls {
     pub(super) fn from_block(block: &Block, is_replaced: impl Fn(&str) -> bool) -> Calls {
-        let mut calls = Calls { methods: BTreeMap::new(), replaced: BTreeSet::new() };
+        let mut calls = Calls { methods: BTreeMap::new(), replaced: BTreeMap::new() };
         for transaction in
             block.content().items.iter().filter_map(|it| Transaction::decode(it).ok())
         {
@@ -78,7 +80,7 @@ impl Calls {
             // The node executes root statements natively, so they never run the governance module.
             let is_native = call.contract == CONTRACT && call.method == ROOT_STATEMENT;
             if is_replaced(&call.contract) && !is_native {
-                calls.replaced.insert(id);
+                calls.replaced.insert(id, call.contract.clone());
             }
         }
         calls
@@ -108,11 +110,12 @@ impl DryRun {
         let real_transactions = executed_transactions(real);
         let dry_transactions = executed_transactions(dry);
         let mut compared_ids = Vec::new();
-        let mut outcome_differs = false;
         for id in calls.methods.keys() {
             let before = real_transactions.get(id);
             let after = dry_transactions.get(id);
-            if calls.replaced.contains(id) && (before.is_some() || after.is_some()) {
+            let ran_a_module = before.into_iter().chain(after).any(|it| it.record.fuel > 0);
+            if ran_a_module && let Some(contract) = calls.replaced.get(id) {
+                self.compared_contracts.insert(contract.clone());
                 compared_ids.push(id);
                 self.fuel_before += before.map_or(0, |it| it.record.fuel);
                 self.fuel_after += after.map_or(0, |it| it.record.fuel);
@@ -121,7 +124,6 @@ impl DryRun {
                 describe_outcome(transaction.map(|executed| &executed.record.outcome))
             });
             if outcomes[0] != outcomes[1] {
-                outcome_differs = true;
                 self.add(difference(Some(id), "outcome", outcomes));
             } else if let (Some(before), Some(after)) = (before, after) {
                 if before.record.result != after.record.result {
@@ -142,11 +144,6 @@ impl DryRun {
         }
         self.compared += compared_ids.len() as u64;
         let sole_transaction = compared_ids.first().copied().filter(|_| compared_ids.len() == 1);
-        // If only one transaction was compared and an outcome differs, the differing writes add no
-        // information.
-        if sole_transaction.is_some() && outcome_differs {
-            return;
-        }
         let writes_by_run = [real, dry].map(describe_writes);
         let keys: BTreeSet<&StateKey> =
             writes_by_run.iter().flat_map(|run| run.keys().copied()).collect();
@@ -240,4 +237,67 @@ fn format_bytes(bytes: &[u8]) -> String {
     let start = hex::encode(&bytes[..SHOWN_BYTES]);
     let hash = sha256(&[bytes]).to_hex();
     format!("{start}... ({} bytes, SHA-256 {hash})", bytes.len())
+}
+
+#[cfg(test)]
+mod tests {
+    use precinto_execution::StateWrites;
+    use precinto_protocol::{hash::Hash, identity::KeyId};
+
+    use super::*;
+
+    const ID: TransactionId = TransactionId(Hash::ZERO);
+
+    /// Returns the effects of a block whose only transaction may write a balance.
+    fn effects(outcome: Outcome, balance: Option<u8>) -> BlockEffects {
+        let mut writes = StateWrites::default();
+        let key = StateKey::new(1000).component(b"balance").unwrap();
+        writes.plain.extend(balance.map(|it| (key, Some(vec![it]))));
+        let record = OutcomeRecord {
+            outcome,
+            height: 1,
+            index: 0,
+            time_ms: 0,
+            author: KeyId(Hash::ZERO),
+            member: "uy-dna".into(),
+            result: Vec::new(),
+            message: String::new(),
+            leaf: 0,
+            fuel: 1,
+        };
+        BlockEffects {
+            height: 1,
+            time_ms: 0,
+            content: Hash::ZERO,
+            writes,
+            state_root: Hash::ZERO,
+            first_leaf: 0,
+            leaves: Vec::new(),
+            log_nodes: Vec::new(),
+            log: Default::default(),
+            log_root: Hash::ZERO,
+            outcomes: vec![(ID, record)],
+            item_results: Vec::new(),
+            events: Vec::new(),
+        }
+    }
+
+    #[test]
+    fn a_differing_write_is_listed_whether_or_not_the_outcome_differs() {
+        let calls = Calls {
+            methods: BTreeMap::from([(ID, "quota.draw".into())]),
+            replaced: BTreeMap::from([(ID, "quota".into())]),
+        };
+        let rejected = Outcome::Rejected { code: "quota-exceeded".into() };
+        for (real, expected) in [
+            (effects(Outcome::Committed, Some(4)), vec![]),
+            (effects(Outcome::Committed, Some(5)), vec!["state"]),
+            (effects(rejected, None), vec!["outcome", "state"]),
+        ] {
+            let mut run = DryRun::default();
+            run.add_differences(&calls, &real, &effects(Outcome::Committed, Some(4)));
+            assert_eq!(run.differences.iter().map(|it| it.kind).collect::<Vec<_>>(), expected);
+            assert!(run.compared_contracts.contains("quota"));
+        }
+    }
 }

@@ -18,16 +18,23 @@ use precinto_server::{
     temporary::Temporary,
 };
 
-/// Reads `NAME.wasm` and the manifest `NAME.toml` beside it, and returns the installation and the
-/// module's bytes. A method that exists in `active_contracts` keeps its current policy,
-/// and a new method gets the policy from the manifest.
+/// A module and its manifest.
+#[derive(Debug)]
+pub struct BuiltContract {
+    /// The content of the action that installs the module.
+    pub installation: Installation,
+    /// The module's bytes.
+    pub module: Vec<u8>,
+    /// The manifest, whose policies may differ from those of `installation`.
+    pub manifest: Manifest,
+}
+
+/// Reads `NAME.wasm` and the manifest `NAME.toml` beside it. A method that exists in
+/// `active_contracts` keeps its current policy, and a new method gets the policy from the manifest.
 ///
 /// # Errors
 /// If the module is unreadable or too large, or the manifest is missing or invalid.
-pub fn read(
-    module: &Path,
-    active_contracts: &[ContractEntry],
-) -> anyhow::Result<(Installation, Vec<u8>)> {
+pub fn read(module: &Path, active_contracts: &[ContractEntry]) -> anyhow::Result<BuiltContract> {
     let path = module.display();
     let name = module.file_name().and_then(|it| it.to_str()?.strip_suffix(".wasm"));
     let name = name.with_context(|| format!("{path}: expected a module named CONTRACT.wasm"))?;
@@ -37,7 +44,7 @@ pub fn read(
         .map_err(|problems| anyhow!("{}", problems.join("\n")))?;
     let active_contract = active_contracts.iter().find(|it| it.name == name);
     let installation = manifest.installation(name, sha256(&[&bytes]), active_contract);
-    Ok((installation, bytes))
+    Ok(BuiltContract { installation, module: bytes, manifest })
 }
 
 /// Checks that the module implements every method in its manifest. The nodes run the same check, so
@@ -51,6 +58,8 @@ pub fn check_methods(installation: &Installation, module: &[u8]) -> anyhow::Resu
     fs::write(code.file(&installation.code_hash), module)?;
     let (tools, _) =
         boot::create_execution_tools(Runtime::on_demand, Box::new(code), scratch.path())?;
+    let admitted = tools.runtime.admit(module);
+    admitted.map_err(|error| Objection { code: MODULE_REFUSED, message: error.to_string() })?;
     let missing = tools.runtime.missing_methods(installation)?;
     if missing.is_empty() {
         return Ok(());
@@ -87,7 +96,8 @@ mod tests {
             code_hash: sha256(&[b"older"]),
             policies: vec![policy("gone", "anyone"), policy("old", "owner.admin")],
         };
-        let (installation, bytes) = read(&module, &[active_contract]).unwrap();
+        let BuiltContract { installation, module: bytes, .. } =
+            read(&module, &[active_contract]).unwrap();
         assert_eq!((installation.id, installation.code_hash), (40, sha256(&[b"code"])));
         assert_eq!(bytes, b"code");
         let expected = [policy("new", "owner.officer"), policy("old", "owner.admin")];

@@ -37,6 +37,9 @@ pub trait GovernancePort: Send + Sync + 'static {
     /// Validates, compiles and stores a contract module, and returns its code hash.
     fn store_module(&self, module: Vec<u8>) -> PortFuture<'_, Hash>;
 
+    /// Checks that the node's copy of a module implements every method of `installation`.
+    fn check_methods(&self, installation: Installation) -> PortFuture<'_, ()>;
+
     /// Returns the change of the signer set that awaits its seal. The result can be up to a second
     /// old.
     fn pending_seal(&self) -> Option<PendingSeal>;

@@ -123,6 +123,14 @@ impl GovernancePort for FakeGovernance {
         ready(Ok(sha256(&[&module]))).boxed()
     }
 
+    fn check_methods(&self, installation: Installation) -> PortFuture<'_, ()> {
+        let result = match installation.policies.iter().any(|it| it.method == "absent") {
+            true => Err(NodeError::new(codes::MODULE_REFUSED, "the module lacks a method")),
+            false => Ok(()),
+        };
+        ready(result).boxed()
+    }
+
     fn pending_seal(&self) -> Option<PendingSeal> {
         None
     }
@@ -185,6 +193,12 @@ async fn a_proposal_is_checked_before_the_node_signs_it() {
         "policies": [{ "method": "set", "policy": "owner.officer" }],
     }));
     propose(install).await.problem(404, "unknown-module");
+    let mut incomplete = form(json!({
+        "kind": "install-contract", "name": "quota", "id": 40, "code_hash": MODULE.to_hex(),
+        "policies": [{ "method": "absent", "policy": "owner.officer" }],
+    }));
+    incomplete["force"] = json!(true);
+    propose(incomplete).await.problem(422, "module-refused");
     assert!(api.node.seen().calls.is_empty());
 
     api.governance.open(Action::SetParameter(quorum(100)));

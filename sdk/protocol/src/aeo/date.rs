@@ -36,21 +36,22 @@ impl Date {
             return None;
         }
         let days_before_month: u32 = (1..month).map(|m| days_in_month(year, m)).sum();
-        Some(Date(days_before_year(year) + days_before_month + day - 1))
+        Some(Date(u32::try_from(days_before_year(year)).ok()? + days_before_month + day - 1))
     }
 
     /// Returns the year, the month (1 to 12) and the day (1 to 31).
     pub fn civil(self) -> (u32, u32, u32) {
+        let days = u64::from(self.0);
         // Estimate the year from the average length of a Gregorian year. The loops correct the
         // estimate.
-        let mut year = 1970 + (u64::from(self.0) * 400 / 146_097) as u32;
-        while days_before_year(year + 1) <= self.0 {
+        let mut year = 1970 + (days * 400 / 146_097) as u32;
+        while days_before_year(year + 1) <= days {
             year += 1;
         }
-        while days_before_year(year) > self.0 {
+        while days_before_year(year) > days {
             year -= 1;
         }
-        let mut day = self.0 - days_before_year(year);
+        let mut day = (days - days_before_year(year)) as u32;
         let mut month = 1;
         while day >= days_in_month(year, month) {
             day -= days_in_month(year, month);
@@ -80,10 +81,11 @@ fn days_in_month(year: u32, month: u32) -> u32 {
     }
 }
 
-/// Days from 1970-01-01 to 1 January of `year`.
-fn days_before_year(year: u32) -> u32 {
+/// Days from 1970-01-01 to 1 January of `year`. The year after the highest date needs 33 bits.
+fn days_before_year(year: u32) -> u64 {
+    let year = u64::from(year);
     let previous_year = year - 1;
-    let leap_years_through = |y: u32| y / 4 - y / 100 + y / 400;
+    let leap_years_through = |y: u64| y / 4 - y / 100 + y / 400;
     (year - 1970) * 365 + leap_years_through(previous_year) - leap_years_through(1969)
 }
 
@@ -127,6 +129,11 @@ mod tests {
         ] {
             assert_eq!(Date::parse(bad), None, "{bad}");
         }
+    }
+
+    #[test]
+    fn the_highest_date_does_not_overflow() {
+        assert_eq!(Date::of_ms(u64::MAX).civil(), (11_761_191, 1, 20));
     }
 
     #[test]

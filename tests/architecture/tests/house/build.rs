@@ -40,3 +40,14 @@ fn the_native_tests_of_every_contract_check_for_overflow() {
         }
     }
 }
+
+/// With the same profile, the example also shares the contracts' compiled dependencies.
+#[test]
+fn the_contracts_and_the_example_have_one_profile_with_overflow_checks() {
+    let [contracts, example] = ["contracts", "examples/contract"].map(|directory| {
+        let manifest = fs::read_to_string(root().join(directory).join("Cargo.toml")).unwrap();
+        manifest.parse::<toml::Table>().unwrap()["profile"]["release"].clone()
+    });
+    assert_eq!(contracts["overflow-checks"].as_bool(), Some(true));
+    assert_eq!(example, contracts);
+}

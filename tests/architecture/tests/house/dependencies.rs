@@ -129,7 +129,6 @@ const CONTRACTS: &[(&str, Option<&[&str]>)] = &[
     ("precinto-agreements", Some(&[CONTRACT, PROTOCOL])),
     ("precinto-control-results", Some(&[CONTRACT, PROTOCOL, NOTARY])),
     ("precinto-documents", Some(&[CONTRACT, PROTOCOL])),
-    ("precinto-example-quota", Some(&[CONTRACT, PROTOCOL])),
     ("precinto-governance", Some(&[CONTRACT, PROTOCOL])),
     ("precinto-models", Some(&[CONTRACT, PROTOCOL, NOTARY])),
     (NOTARY, Some(&[CONTRACT, PROTOCOL])),

@@ -54,7 +54,6 @@ const RULES: &[(&str, &[&[&str]])] = &[
     ("contracts/table-details", &[CLOCKS, HASHED, FLOATS, THREADS, OUTSIDE, DICE]),
     ("contracts/agreements", &[CLOCKS, HASHED, FLOATS, THREADS, OUTSIDE, DICE]),
     ("contracts/control-results", &[CLOCKS, HASHED, FLOATS, THREADS, OUTSIDE, DICE]),
-    ("contracts/example-quota", &[CLOCKS, HASHED, FLOATS, THREADS, OUTSIDE, DICE]),
     ("contracts/governance", &[CLOCKS, HASHED, FLOATS, THREADS, OUTSIDE, DICE]),
     ("contracts/models", &[CLOCKS, HASHED, FLOATS, THREADS, OUTSIDE, DICE]),
     ("contracts/notary", &[CLOCKS, HASHED, FLOATS, THREADS, OUTSIDE, DICE]),

@@ -2,7 +2,12 @@
 
 use std::fs;
 
-use precinto_cluster_tests::Network;
+use precinto_cluster_tests::{Author, Network, now_ms};
+use precinto_protocol::{
+    aeo::DAY_MS,
+    cbor,
+    governance::{Action, Installation, Propose},
+};
 use serde_json::json;
 
 use crate::{
@@ -27,13 +32,36 @@ fn prepare(network: &mut Network, member: &str, old: u64, new: u64) -> String {
     format!("{to}/replace-node.cbor")
 }
 
+/// Proposes the module of `aeo` for `governance`, as a client that signs without any check.
+async fn propose_the_wrong_module(network: &Network) -> u64 {
+    let (configuration, _) = network.client(1).configuration().await.unwrap();
+    let governance = configuration.contract("governance").unwrap().clone();
+    let installation = Installation {
+        name: governance.name,
+        id: governance.id,
+        code_hash: configuration.contract("aeo").unwrap().code_hash,
+        policies: governance.policies,
+    };
+    let terms = Propose {
+        actions: vec![Action::InstallContract(installation)],
+        reason: "test".into(),
+        expires_ms: now_ms() + DAY_MS,
+        not_before_ms: 0,
+        not_before_height: 0,
+    };
+    Author::of_node(network, 1).administer(network, "propose", cbor::encode(&terms)).await;
+    shell(network).json(UY, "proposal list")["proposals"][0]["id"].as_u64().unwrap()
+}
+
 async fn a_wrong_module_is_not_installed_and_its_proposal_is_cancelled(network: &Network) {
     let shell = shell(network);
     let wrong = network.root().join("wrong");
     shell.ok(UY, "contract export --to wrong");
     fs::copy(wrong.join("aeo.wasm"), wrong.join("governance.wasm")).unwrap();
     shell.refused(UY, "contract export --to wrong", "governance.wasm already exists");
-    let proposal = propose(network, "--install wrong/governance.wasm");
+    let install = "--account admin proposal new --reason test --install wrong/governance.wasm";
+    shell.refused(UY, install, "its manifest, such as advance");
+    let proposal = propose_the_wrong_module(network).await;
     for member in [UY, BR] {
         shell.ok(
             UY,

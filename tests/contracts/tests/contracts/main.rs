@@ -9,7 +9,8 @@ mod agreements;
 mod control_results;
 mod document_details;
 mod documents;
-mod example_quota;
+#[path = "../../../../examples/contract/tests/rules.rs"]
+mod example;
 mod governance;
 mod models;
 mod probe;

@@ -248,6 +248,8 @@ fn what_only_an_engine_can_end_has_its_code() {
     let panicked = ledger.call(&officer(), "panic", &()).expect_err("panics");
     assert_eq!(panicked.code, "panic");
     assert!(panicked.message.contains("on purpose"), "{}", panicked.message);
+    assert_eq!(ledger.call(&officer(), "subtract", &(60, 40)), Ok(cbor::encode(&20)));
+    assert_eq!(code(ledger.call(&officer(), "subtract", &(40, 60))), "panic");
     assert_eq!(code(ledger.call(&officer(), "spin", &())), "out-of-fuel");
     assert_eq!(code(ledger.call(&officer(), "recurse", &(1_000_000_u32,))), "call-depth-exceeded");
     let depth = ledger.call(&officer(), "recurse", &(500_u32,)).expect("not too deep");

@@ -6,7 +6,6 @@ use precinto_protocol::{
     governance::{
         Action, CONTRACT, Proposal, ProposalId, ProposalStatus, START_SIGNING, Vote, code,
     },
-    hash::Hash,
     identity::Role,
     keys::verify_signature,
     limits::NEWEST_VERSION,
@@ -141,7 +140,8 @@ pub(crate) async fn preview(
 /// Opens a proposal, and waits for the commit.
 ///
 /// Proposing does not count as a vote. Without `force`, the node refuses a proposal that has a
-/// warning, or whose module is missing at this node. Requires the role `admin`.
+/// warning, or whose module is missing at this node. The node always refuses a method that the
+/// module lacks. Requires the role `admin`.
 #[utoipa::path(
     post, path = "/v1/proposals", operation_id = "create_proposal", tag = "governance",
     request_body = GovernanceProposalForm,
@@ -179,15 +179,18 @@ async fn check_and_encode_terms(
 ) -> Result<Vec<u8>, ApiError> {
     let force = form.force;
     let (proposal, state) = draft_proposal(app, form).await?;
-    if !force {
-        let modules: Vec<Hash> = proposal.modules().copied().collect();
-        for hash in modules {
-            if app.node.module(hash).await?.is_none() {
-                let detail = format!("this node has no module {hash}");
-                let hint = "Upload the module first (POST /v1/governance/modules).";
-                return Err(ApiError::new(codes::UNKNOWN_MODULE, detail).with_hint(hint));
-            }
+    for action in &proposal.terms.actions {
+        let Action::InstallContract(installation) = action else { continue };
+        let hash = installation.code_hash;
+        if app.node.module(hash).await?.is_some() {
+            app.governance.check_methods(installation.clone()).await?;
+        } else if !force {
+            let detail = format!("this node has no module {hash}");
+            let hint = "Upload the module first (POST /v1/governance/modules).";
+            return Err(ApiError::new(codes::UNKNOWN_MODULE, detail).with_hint(hint));
         }
+    }
+    if !force {
         preflight::check(app, &proposal, &state).await?;
     }
     Ok(cbor::encode(&proposal.terms))

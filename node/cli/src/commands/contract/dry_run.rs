@@ -11,6 +11,7 @@ use tokio::{runtime::Handle, task::spawn_blocking};
 
 use crate::{
     commands::audit::ledger::explain_error,
+    exit::Failure,
     output::{self, Table, progress::Progress},
     target::Target,
 };
@@ -25,6 +26,20 @@ struct Report {
     new_contracts: Vec<String>,
     #[serde(flatten)]
     run: DryRun,
+}
+
+impl Report {
+    /// Returns `None` if a call of `contract` was compared.
+    fn why_not_compared(&self, contract: &str) -> Option<String> {
+        let DryRun { from, to, compared_contracts, .. } = &self.run;
+        if self.new_contracts.iter().any(|it| it == contract) {
+            Some(format!("{contract} is a new contract"))
+        } else if compared_contracts.contains(contract) {
+            None
+        } else {
+            Some(format!("no transaction in blocks {from} to {to} calls {contract}"))
+        }
+    }
 }
 
 pub(super) async fn run(
@@ -60,26 +75,32 @@ pub(super) async fn run(
         };
         report.run = spawn_blocking(replay).await?.map_err(explain_error)?;
     }
+    let uncompared = proposed.iter().filter_map(|it| report.why_not_compared(&it.contract));
+    let uncompared: Vec<String> = uncompared.collect();
     if json {
         output::json(&report);
-        return Ok(());
     }
-    for contract in &report.new_contracts {
-        output::line(format_args!("{contract} is a new contract, so there is nothing to compare"));
+    if report.run.compared == 0 {
+        let message = format!("nothing was compared: {}", uncompared.join("; "));
+        let hint = match has_upgrades {
+            true => "replay more blocks with --blocks, in a new --audit directory",
+            false => "try a new contract on a development network",
+        };
+        return Err(Failure::failed("nothing-compared", message, hint).into());
     }
-    if has_upgrades {
+    if !json {
         print(&report.run);
+        for cause in uncompared {
+            output::line(format_args!("Not compared: {cause}"));
+        }
     }
     Ok(())
 }
 
 fn print(run: &DryRun) {
-    let DryRun { from, to, compared, fuel_before, fuel_after, difference_count, differences } = run;
-    if *compared == 0 {
-        return output::line(format_args!(
-            "No transaction in blocks {from} to {to} calls the upgraded contracts, so nothing was compared"
-        ));
-    }
+    let DryRun {
+        from, to, compared, fuel_before, fuel_after, difference_count, differences, ..
+    } = run;
     if !differences.is_empty() {
         let truncate = |text: &str| match text.char_indices().nth(MAX_CELL_CHARS) {
             Some((end, _)) => format!("{}...", &text[..end]),

@@ -7,7 +7,7 @@ mod dry_run;
 use std::path::PathBuf;
 
 use clap::{Subcommand, value_parser};
-use precinto_client::types::ProposalModule;
+use precinto_client::types::Proposal;
 
 use crate::{
     commands::login::session_file,
@@ -20,8 +20,8 @@ use crate::{
 #[derive(Debug, Subcommand)]
 pub enum ContractCommand {
     /// Replay the last blocks with a proposal's modules, and show what would have differed; the
-    /// exit code is 0 even if there are differences. Needs the role auditor; the default account is
-    /// auditor
+    /// exit code is 0 even if there are differences, and 1 if nothing was compared. Needs the role
+    /// auditor; the default account is auditor
     DryRun {
         /// Number of the proposal
         proposal: u64,
@@ -33,8 +33,8 @@ pub enum ContractCommand {
         #[arg(long, default_value_t = 1000, value_parser = value_parser!(u64).range(1..=10_000))]
         blocks: u64,
     },
-    /// Compare built modules with a proposal: hash, contract id and methods. The exit code is 1 if
-    /// they differ
+    /// Compare built modules with a proposal: hash, contract id, methods and policies. The exit
+    /// code is 1 if they differ
     Check {
         /// Number of the proposal
         proposal: u64,
@@ -62,23 +62,25 @@ pub async fn run(command: ContractCommand, mut args: TargetArgs, json: bool) -> 
                 args.account = Some("auditor".into());
                 target = Target::from_args(&args)?;
             }
-            let modules = proposed_modules(&target, proposal).await?;
+            let modules = proposal_with_modules(&target, proposal).await?.modules;
             dry_run::run(proposal, &modules, audit, blocks, &target, json).await
         }
         ContractCommand::Check { proposal, contracts } => {
-            let modules = proposed_modules(&Target::from_args(&args)?, proposal).await?;
-            check::run(proposal, &modules, &contracts, json)
+            let target = Target::from_args(&args)?;
+            let proposal = proposal_with_modules(&target, proposal).await?;
+            let (configuration, _) = target.client()?.configuration().await?;
+            check::run(&proposal, &configuration.contracts, &contracts, json)
         }
         ContractCommand::Export { to } => embedded::export_contracts(&to, json),
     }
 }
 
-async fn proposed_modules(target: &Target, proposal: u64) -> anyhow::Result<Vec<ProposalModule>> {
-    let modules = target.client()?.proposal(proposal).await?.proposal.modules;
-    if modules.is_empty() {
+async fn proposal_with_modules(target: &Target, proposal: u64) -> anyhow::Result<Proposal> {
+    let found = target.client()?.proposal(proposal).await?.proposal;
+    if found.modules.is_empty() {
         let message = format!("proposal {proposal} installs no contract");
         let hint = format!("run `precinto proposal show {proposal}` to see its changes");
         return Err(Failure::failed("no-modules", message, hint).into());
     }
-    Ok(modules)
+    Ok(found)
 }

@@ -1,6 +1,7 @@
 //! `precinto proposal`: proposes changes to a channel, and votes on them.
 
 mod new;
+pub(super) mod policies;
 mod show;
 mod upgrade;
 

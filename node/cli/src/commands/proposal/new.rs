@@ -4,9 +4,12 @@ use std::path::PathBuf;
 
 use anyhow::Context;
 use clap::{ArgGroup, Args};
-use precinto_admin::setup::{installation, request::Request};
+use precinto_admin::setup::{
+    installation::{self, BuiltContract},
+    request::Request,
+};
 use precinto_api::read_time;
-use precinto_client::Client;
+use precinto_client::{Client, types::ProposalWarning};
 use precinto_protocol::{
     aeo::{DAY_MS, Date},
     cbor,
@@ -16,8 +19,12 @@ use precinto_protocol::{
     registry::{MethodPolicy, NodeRole},
 };
 
-use super::{Author, WithCautions, print, refuse_warnings, show, submit, upgrade::Upgrade};
+use super::{
+    Author, WithCautions, policies::ResultingPolicies, print, refuse_warnings, show, submit,
+    upgrade::Upgrade,
+};
 use crate::{
+    commands::root::explain_error,
     exit::Failure,
     output::{self, received::Receive},
 };
@@ -56,7 +63,8 @@ pub struct NewArgs {
     #[arg(long, value_name = "CONTRACT.METHOD=POLICY", group = "changes", value_parser = parse_policy)]
     policy: Vec<Action>,
     /// Install or upgrade a contract, with the manifest (.toml) beside its module; may be repeated.
-    /// Existing methods keep their policies. The upload needs an account with the role admin
+    /// Existing methods keep their policies unless --policy changes them; a warning names each
+    /// policy that differs from the manifest. The upload needs an account with the role admin
     #[arg(long, value_name = "MODULE.wasm", group = "changes")]
     install: Vec<PathBuf>,
     /// Activate the next protocol version
@@ -112,13 +120,13 @@ fn parse_start_time(text: &str) -> Result<u64, String> {
 }
 
 impl NewArgs {
-    /// Returns the proposal's actions, and the modules to upload. The actions are ordered so that
-    /// later ones can refer to a member, node or contract that an earlier one adds.
-    async fn actions(
+    /// Returns the proposal's actions. They are ordered so that later ones can refer to a member,
+    /// node or contract that an earlier one adds.
+    fn actions(
         &self,
-        client: &Client,
         upgrade: &Upgrade,
-    ) -> anyhow::Result<(Vec<Action>, Vec<Vec<u8>>)> {
+        contracts: &[BuiltContract],
+    ) -> anyhow::Result<Vec<Action>> {
         let mut actions = upgrade.actions.clone();
         actions.extend(self.protocol.map(Action::ActivateProtocol));
         for file in &self.add {
@@ -130,24 +138,18 @@ impl NewArgs {
         actions.extend(self.retire_node.iter().copied().map(Action::RetireNode));
         actions.extend(self.remove_member.clone().map(Action::RemoveMember));
         actions.extend(self.set.iter().cloned());
-        let mut modules = Vec::new();
-        if !self.install.is_empty() {
-            let (configuration, _) = client.configuration().await?;
-            for file in &self.install {
-                let (contract, module) = installation::read(file, &configuration.contracts)?;
-                // The specified module takes the place of the release's.
-                actions.retain(|action| {
-                    !(matches!(action, Action::InstallContract(it) if it.name == contract.name)
-                        && upgrade.actions.contains(action))
-                });
-                actions.push(Action::InstallContract(contract));
-                modules.push(module);
-            }
+        for BuiltContract { installation, .. } in contracts {
+            // The specified module takes the place of the release's.
+            actions.retain(|action| {
+                !(matches!(action, Action::InstallContract(it) if it.name == installation.name)
+                    && upgrade.actions.contains(action))
+            });
+            actions.push(Action::InstallContract(installation.clone()));
         }
         actions.extend(self.policy.iter().cloned());
         let cancel = |id: &u64| Action::CancelProposal { proposal: *id, quorums: Vec::new() };
         actions.extend(self.cancel.iter().map(cancel));
-        Ok((actions, modules))
+        Ok(actions)
     }
 }
 
@@ -162,7 +164,16 @@ pub(super) async fn run(
         return Err(Failure::usage("invalid-change", message, "choose one role").into());
     }
     let upgrade = if args.upgrade { Upgrade::fetch(client).await? } else { Upgrade::default() };
-    let (actions, modules) = args.actions(client, &upgrade).await?;
+    let installed = match args.install.is_empty() {
+        true => Vec::new(),
+        false => client.configuration().await?.0.contracts,
+    };
+    let contracts = args
+        .install
+        .iter()
+        .map(|file| installation::read(file, &installed))
+        .collect::<anyhow::Result<Vec<_>>>()?;
+    let actions = args.actions(&upgrade, &contracts)?;
     if actions.is_empty() {
         return Err(upgrade.nothing_to_propose());
     }
@@ -179,6 +190,18 @@ pub(super) async fn run(
     // Cautions are only displayed. Unlike warnings, they do not require `--force`.
     let mut cautions = client.preview_cautions(&terms).await?;
     cautions.extend(upgrade.cautions());
+    let policies = ResultingPolicies { installed: &installed, changes: &preview.changes };
+    for contract in &contracts {
+        for difference in policies.differences(&contract.installation.name, &contract.manifest) {
+            let message = difference.to_string();
+            cautions.push(ProposalWarning { code: "policy-differs".into(), message });
+        }
+        // The node runs this check only for a proposal that it signs.
+        if args.preview || args.author.admin_key.is_some() {
+            installation::check_methods(&contract.installation, &contract.module)
+                .map_err(explain_error)?;
+        }
+    }
     if args.preview {
         if json {
             output::json(&WithCautions { subject: &preview, cautions: &cautions });
@@ -190,8 +213,8 @@ pub(super) async fn run(
     if !args.force {
         refuse_warnings(&preview.warnings)?;
     }
-    for module in modules {
-        client.upload_module(module).await?;
+    for contract in contracts {
+        client.upload_module(contract.module).await?;
     }
     let proposal = match &args.author.admin_key {
         None => client.propose(&terms, args.force).keep_json().await?,

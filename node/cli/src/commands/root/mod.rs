@@ -10,7 +10,7 @@ use clap::{Args, Subcommand};
 use precinto_admin::{
     member_key::MemberKey,
     root::{self, Decision, Document, NextKey, Outcome, SealFile, StatementFile},
-    setup::installation,
+    setup::installation::{self, BuiltContract},
 };
 use precinto_protocol::{
     cbor,
@@ -198,7 +198,11 @@ async fn dispatch(command: RootCommand, target: &TargetArgs, json: bool) -> anyh
             root::check_absent(to)?;
             let client = Target::from_args(target)?.client()?;
             let (configuration, checkpoint) = client.configuration().await?;
-            let (installation, module) = installation::read(install, &configuration.contracts)?;
+            let BuiltContract { installation, module, manifest } =
+                installation::read(install, &configuration.contracts)?;
+            let differences = manifest.policy_differences(&installation.name, |method| {
+                configuration.contract(&installation.name)?.policy(method)
+            });
             let draft_statement = if let RootCommand::Enable { .. } = command {
                 root::draft_enable
             } else {
@@ -207,6 +211,9 @@ async fn dispatch(command: RootCommand, target: &TargetArgs, json: bool) -> anyh
             let statement = draft_statement(configuration, checkpoint, installation.clone())?;
             client.upload_module(module.clone()).await?;
             installation::check_methods(&installation, &module)?;
+            for difference in differences {
+                output::notice(format_args!("warning: {difference}"));
+            }
             write_statement(&statement, to, json)
         }
         RootCommand::ReplaceKey { next, to } => {
@@ -381,7 +388,7 @@ fn write_call(args: &CallArgs, change: RootChange, json: bool) -> anyhow::Result
 
 /// Adds an error code if a statement was refused or the node is still running. Returns other errors
 /// unchanged.
-fn explain_error(error: anyhow::Error) -> anyhow::Error {
+pub(super) fn explain_error(error: anyhow::Error) -> anyhow::Error {
     let message = format!("{error:#}");
     if let Some(objection) = error.downcast_ref::<Objection>() {
         return Failure::failed(objection.code, message, "").into();

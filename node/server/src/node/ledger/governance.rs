@@ -3,7 +3,10 @@
 use std::{fs, sync::Arc, time::Duration};
 
 use anyhow::Context;
-use futures::{FutureExt, future::join_all};
+use futures::{
+    FutureExt,
+    future::{join_all, ready},
+};
 use parking_lot::Mutex;
 use precinto_api::{
     AppliedStatement, ContractUpgrades, GovernancePort, GovernanceState, NodeError, PendingSeal,
@@ -19,7 +22,7 @@ use precinto_execution::{Registry, StateView, verify_root_statement};
 use precinto_protocol::{
     cbor,
     checkpoint::Checkpoint,
-    governance::{Configuration, Proposal, RootAction, SignedStatement, code},
+    governance::{Configuration, Installation, Proposal, RootAction, SignedStatement, code},
     hash::{Hash, sha256},
     identity::NodeId,
     proof::Seal,
@@ -105,6 +108,22 @@ impl Governance {
         .await
     }
 
+    /// Checks that the node has a module, and that the module implements the listed methods.
+    async fn check_installation(&self, installation: Installation) -> Result<(), NodeError> {
+        let hash = installation.code_hash;
+        let name = installation.name.clone();
+        let modules = self.modules.clone();
+        let Some(module) = owner::blocking(move || modules.read(&hash)).await else {
+            let hint = "Submit the statement to the node at which it was drafted.".into();
+            let missing =
+                NodeError::new(codes::UNKNOWN_MODULE, format!("this node has no module {hash}"));
+            return Err(NodeError { hint: Some(hint), ..missing });
+        };
+        self.store(module).await?;
+        let checked = self.modules.check_methods(installation).await;
+        checked.map_err(|error| NodeError::new(codes::MODULE_REFUSED, format!("{name}: {error}")))
+    }
+
     /// Checks a root statement before it is submitted: the statement is valid, its module (if any)
     /// is usable, and the other nodes support its protocol version.
     async fn validate_statement(&self, signed: SignedStatement) -> Result<(), NodeError> {
@@ -121,21 +140,7 @@ impl Governance {
             .read(move |state, channel| verify_statement(state, (channel, node), &signed))
             .await??;
         if let Some(installation) = action.module() {
-            let hash = installation.code_hash;
-            let modules = self.modules.clone();
-            let Some(module) = owner::blocking(move || modules.read(&hash)).await else {
-                let hint = "Submit the statement to the node at which it was drafted.".into();
-                let missing = NodeError::new(
-                    codes::UNKNOWN_MODULE,
-                    format!("this node has no module {hash}"),
-                );
-                return Err(NodeError { hint: Some(hint), ..missing });
-            };
-            self.store(module).await?;
-            let checked = self.modules.check_methods(installation.clone());
-            checked
-                .await
-                .map_err(|error| NodeError::new(codes::MODULE_REFUSED, error.to_string()))?;
+            self.check_installation(installation.clone()).await?;
         }
         if configuration.protocol >= action.protocol() {
             return Ok(());
@@ -207,6 +212,14 @@ impl GovernancePort for Governance {
 
     fn store_module(&self, module: Vec<u8>) -> PortFuture<'_, Hash> {
         self.store(module).boxed()
+    }
+
+    fn check_methods(&self, installation: Installation) -> PortFuture<'_, ()> {
+        // Compiling all modules of a release would take longer than a client waits.
+        if self.modules.built_in.implements(&installation) {
+            return ready(Ok(())).boxed();
+        }
+        self.check_installation(installation).boxed()
     }
 
     fn pending_seal(&self) -> Option<PendingSeal> {

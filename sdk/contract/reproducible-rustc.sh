@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# The RUSTC_WRAPPER of scripts/build-contracts.sh. It makes a module independent of the directories in which it is built.
+# The RUSTC_WRAPPER of toolchain.sh. It makes a module independent of the directories in which it is built.
 #
 # Cargo hashes the absolute path of a dependency outside the workspace into `-C metadata`, which decides symbol names
 # and thereby the order of functions. Panic locations also contain the path of each package.

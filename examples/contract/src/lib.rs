@@ -1,21 +1,31 @@
 //! The example of docs/internals/CONTRACTS.md: tariff quotas from which all members draw, first
 //! come, first served.
 //!
-//! The methods `open` and `draw` take `[name, kilograms]`, and the query `balance` takes a name.
-//! All three return the balance in kilograms.
+//! The methods `open`, `draw` and `raise` take `[name, kilograms]`, and the query `balance` takes a
+//! name. All four return the balance in kilograms.
 #![deny(clippy::float_arithmetic)]
 #![cfg_attr(target_arch = "wasm32", no_std)]
 
 extern crate alloc;
 
-use alloc::{format, vec::Vec};
+use alloc::{format, string::String, vec::Vec};
 
+use minicbor::{Decode, Encode};
 use precinto_contract::{
     Contract, Host, Key, Rejection, Result, author, check_name, decode_args, encode_result,
 };
 
 /// Longest name of a quota, in bytes.
 const MAX_NAME_BYTES: usize = 32;
+
+/// The arguments of `raise`. A struct is encoded as the array of its fields, like a tuple.
+#[derive(Encode, Decode)]
+struct Increase {
+    #[n(0)]
+    name: String,
+    #[n(1)]
+    kilograms: u64,
+}
 
 /// The contract.
 pub struct Quotas;
@@ -25,6 +35,7 @@ impl Contract for Quotas {
         let balance = match method {
             "open" => open(host, decode_args(args)?),
             "draw" => draw(host, decode_args(args)?),
+            "raise" => raise(host, decode_args(args)?),
             other => Err(Rejection::unknown_method(other)),
         };
         encode_result(&balance?)
@@ -59,6 +70,13 @@ fn draw(host: &mut dyn Host, (name, kilograms): (&str, u64)) -> Result<u64> {
     // the arguments.
     let member = author(&host.context())?.member.clone();
     host.publish("quota.drawn", &(name, member, kilograms));
+    Ok(after)
+}
+
+fn raise(host: &mut dyn Host, Increase { name, kilograms }: Increase) -> Result<u64> {
+    // An overflow panics, and a panic rejects the call.
+    let after = balance(host, &name)? + kilograms;
+    host.write(&key(&name)?, &after);
     Ok(after)
 }
 
