@@ -90,6 +90,8 @@ pub const NOT_ATTESTED: &str = "not-attested";
 pub const HISTORY_NOT_HELD: &str = "history-not-held";
 /// The proof would exceed the size limit of a proof bundle.
 pub const PROOF_TOO_LARGE: &str = "proof-too-large";
+/// A request for one of the members' own contracts names a built-in contract.
+pub const BUILT_IN_CONTRACT: &str = "built-in-contract";
 /// The node does not have the contract module.
 pub const UNKNOWN_MODULE: &str = "unknown-module";
 /// The node has no evidence entry with this number.
@@ -256,7 +258,8 @@ const HTTP_API: &[CodeInfo] = &[
     info(UNKNOWN_BLOCK, 404, "Unknown block", "Heights start at 1 and end at the height in /v1/status; a node that joined by snapshot lacks older blocks until it has fetched them."),
     info(NOT_ATTESTED, 503, "Not attested yet", "Try again. A proof needs the signatures of more than half of the members, which can be more than `wait=attested` waits for. `precinto status` shows who does not sign, and whether a seal is stuck."),
     info(HISTORY_NOT_HELD, 404, "History not held", "This node started from a snapshot and has not fetched the earlier history yet. Retry later, or query another node that has it: see `precinto status`."),
-    info(PROOF_TOO_LARGE, 422, "Proof too large", "Request a smaller proof: one authorization instead of an operator, or fewer fields."),
+    info(PROOF_TOO_LARGE, 422, "Proof too large", "Request a smaller proof: one authorization instead of an operator, fewer fields, or a longer prefix of a contract's keys."),
+    info(BUILT_IN_CONTRACT, 422, "Built-in contract", "Use that contract's own commands or routes, which validate the request and apply approvals."),
     info(UNKNOWN_MODULE, 404, "Unknown module", "/v1/contracts lists the code hashes of the active contracts; older modules may be at another member's node."),
     info(UNKNOWN_EVIDENCE, 404, "Unknown evidence", "/v1/evidence lists this node's evidence. Each node numbers its evidence separately."),
     info(NO_CHECKPOINT, 404, "No checkpoint yet", "The node signs a checkpoint a moment after a block; try again."),
@@ -303,7 +306,7 @@ const EXECUTION: &[CodeInfo] = &[
     info("identity-revoked", 403, "Identity revoked", "Sign with a key that is in force. A revoked key cannot be restored."),
     info("identity-expired", 403, "Identity not in force", "At ledger time, the key is not valid yet or has expired. An admin of your administration can enrol a new key."),
     info("not-a-node", 403, "Not a node", "Only a node's identity may act on behalf of an officer; leave `on_behalf` out."),
-    info("endorsements-do-not-meet-policy", 403, "Endorsements do not meet the policy", "Collect exactly the endorsements that the method's policy requires; /v1/contracts shows the policy."),
+    info("endorsements-do-not-meet-policy", 403, "Endorsements do not meet the policy", "Compare the signers' roles with the method's policy in /v1/contracts. The node collects the endorsements of nodes, but not those of persons."),
     info("duplicate", 409, "Submitted already", "No action is needed. Check the transaction's status by its id."),
     info("state-unavailable", 503, "State unavailable", "Try again, or use another node."),
     info("expired", 422, "Expired", "Build and sign the transaction again with a later `expires_ms`."),

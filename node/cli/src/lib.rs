@@ -80,7 +80,7 @@ enum Command {
     /// Run, inspect, back up, move or replace a node
     #[command(subcommand)]
     Node(node::NodeCommand),
-    /// Write out this binary's contract modules, or examine those of a proposal before voting
+    /// Call and query your own contracts, examine a proposal's modules, or export the built-in ones
     #[command(subcommand)]
     Contract(contract::ContractCommand),
     /// Use the members' root keys: enable or repair governance, complete a seal, recover a channel,

@@ -93,8 +93,10 @@ impl ProofArgs {
         answered_ms: u64,
         question: Option<ProofOptions>,
     ) -> anyhow::Result<()> {
-        let Some(file) = &self.proof else { return Ok(()) };
-        let mut proof = match question.as_ref().filter(|_| !self.bare) {
+        if self.proof.is_none() {
+            return Ok(());
+        }
+        let proof = match question.as_ref().filter(|_| !self.bare) {
             None => fetch(client, subject).await?.into(),
             Some(options) => match fetch_with(client, subject, options).await {
                 // Retry without the options: a node before release 0.4 cannot store the query in a
@@ -109,6 +111,20 @@ impl ProofArgs {
             },
         };
         check_unchanged(&proof.clone().without_details().bundle, answered_ms)?;
+        let lacks_question = question.is_some() && proof.question.is_none();
+        self.save(proof)?;
+        if lacks_question {
+            output::notice(format_args!(
+                "warning: the file does not store your question. Its verifier must repeat the question with options, \
+                 or else gets the result for the time of the proof, and for any role and type"
+            ));
+        }
+        Ok(())
+    }
+
+    /// Writes a fetched proof to the requested files.
+    pub fn save(&self, mut proof: ProofFile) -> anyhow::Result<()> {
+        let Some(file) = &self.proof else { return Ok(()) };
         let trust_option =
             if self.short && !proof.bundle.seals.is_empty() { " --trust FILE" } else { "" };
         if self.short {
@@ -121,12 +137,6 @@ impl ProofArgs {
             "Wrote {name} ({} bytes). To check it, run: precinto verify {name}{trust_option}",
             bytes.len()
         ));
-        if question.is_some() && proof.question.is_none() {
-            output::notice(format_args!(
-                "warning: the file does not store your question. Its verifier must repeat the question with options, \
-                 or else gets the result for the time of the proof, and for any role and type"
-            ));
-        }
         warn_of_grounds([&proof.bundle]);
         self.qr.as_ref().map_or(Ok(()), |image| qr::write_proof(proof, image))
     }
@@ -163,11 +173,19 @@ async fn fetch_with(
     subject: ProofOf<'_>,
     options: &ProofOptions,
 ) -> anyhow::Result<ProofFile> {
+    fetch_present(client, || client.proof_with(subject, options)).await
+}
+
+/// Like [`fetch`], for any `request` that returns a proof file.
+pub async fn fetch_present<F: Future<Output = Result<Vec<u8>, ClientError>>>(
+    client: &Client,
+    request: impl Fn() -> F,
+) -> anyhow::Result<ProofFile> {
     // The result was read earlier, so a proof at the current height covers it.
     let result_height = client.status().await?.as_of.height;
     let deadline = Instant::now() + SIGNING_TIMEOUT;
     let older_proof = loop {
-        match client.proof_with(subject, options).await {
+        match request().await {
             Err(error) if error.code() == Some(NOT_ATTESTED) && Instant::now() < deadline => {}
             file => {
                 let proof = ProofFile::decode(&file?)?;

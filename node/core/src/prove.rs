@@ -55,7 +55,7 @@ pub enum ProveError {
     )]
     Outdated(u64),
     /// The result is too large for a bundle.
-    #[error("the proof would be larger than {MAX_BUNDLE_BYTES} bytes")]
+    #[error("the proof would be larger than {MAX_BUNDLE_BYTES} bytes or {MAX_RECORDS} keys")]
     TooLarge,
     /// The ledger cannot be read.
     #[error(transparent)]

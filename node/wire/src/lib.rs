@@ -18,6 +18,7 @@
 pub mod additions;
 pub mod agreements;
 pub mod authorizations;
+pub mod calls;
 pub mod changes;
 pub mod checks;
 pub mod findings;

@@ -137,8 +137,8 @@ impl Client {
         fetch_json(request.body(transaction)).await
     }
 
-    /// Like [`Client::submit`], but the node first collects endorsements from other members, as the
-    /// method's policy requires.
+    /// Like [`Client::submit`], but also makes a node before release 0.6 collect the endorsements
+    /// that the method's policy requires. Later nodes always collect them.
     ///
     /// # Errors
     /// As [`Client::submit`]. `endorsement-failed` lists the members that refused or did not reply.

@@ -90,6 +90,25 @@ def run_the_examples_of_the_help(terminal):
         terminal.run(command, None)
 
 
+def use_the_contract(terminal):
+    """Runs the page for a contract's clients, on the network that the contract guide leaves."""
+    page = (ROOT / "docs/integrating/OWN-CONTRACTS.md").read_text()
+    program, printed = re.findall(r"^```(?:python|text)\n(.*?)^```", page, re.DOTALL | re.MULTILINE)
+    for command, shown in commands(page):
+        terminal.run(command, shown)
+    terminal.run(f"python -c {shlex.quote(program)}", printed)
+    # The comparison with a page ignores numbers.
+    query = "precinto contract query example-quota"
+    for command in (
+        "precinto verify maize.precinto | grep ' = 550$'",
+        f"""{query} balance '"maize"' --json | grep '"value": 550'""",
+        f"""{query} --state '["balance", "mai"]' --proof none.precinto | grep ' 0 keys'""",
+    ):
+        terminal.run(command, None)
+    for verb in ("call", "query"):
+        terminal.run(f"precinto contract {verb} governance members", "error: ... [built-in-contract] ...")
+
+
 def test_the_first_run_leaves_a_private_login_for_each_member_and_role(first_run):
     file = first_run / "samples/logins.json"
     assert file.stat().st_mode & 0o777 == 0o600
@@ -141,6 +160,7 @@ def test_the_contract_guide(tmp_path):
         propose = "precinto --account admin proposal new --reason test --install dist/example-quota.wasm"
         for option in ("--force", "--dry-run"):
             terminal.run(f"{propose} {option}", "error: ... absent [module-refused] ...")
+        use_the_contract(terminal)
 
 
 def test_only_numbers_ids_and_omissions_may_differ():

@@ -55,6 +55,11 @@ pub(crate) fn check_query(caller: &Caller, call: &QueryCall) -> Result<(), ApiEr
     enforce_scope(caller, || call.contract == CONTRACT && call.method == "nodes")
 }
 
+/// Refuses every token that has a scope.
+pub(crate) fn check_unscoped(caller: &Caller) -> Result<(), ApiError> {
+    enforce_scope(caller, || false)
+}
+
 /// Checks that a restore token submits only the replacement or promotion of a node.
 pub(crate) fn check_transaction(caller: &Caller, encoded: &[u8]) -> Result<(), ApiError> {
     enforce_scope(caller, || {

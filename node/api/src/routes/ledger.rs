@@ -10,13 +10,15 @@ use utoipa::ToSchema;
 
 use crate::{
     access::{auth::Caller, read_audit::ReadAudit, scope},
+    codes,
     error::ApiError,
     http::{extract::ApiJson, limits::MAX_PAGE},
     model::{AsOf, AsOfExt, ConsistencyParam},
     ports::port::{NodePort, QueryCall},
+    routes::own_contracts::{find_own_contract, prove_state},
 };
 
-/// A query of a contract.
+/// A query of a contract. It has either `method` and `args`, or `prove`.
 #[derive(Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct QueryForm {
@@ -25,10 +27,16 @@ pub(crate) struct QueryForm {
     contract: String,
     /// Name of the query.
     #[schema(example = "members")]
-    method: String,
+    method: Option<String>,
     /// Arguments (CBOR in hexadecimal), defined by the query.
     #[schema(example = "80")]
-    args: String,
+    args: Option<String>,
+    /// `true`: refuse a built-in contract, whose raw results can differ from those of its routes.
+    #[serde(default)]
+    own_only: bool,
+    /// The components (hexadecimal) of a key or prefix of a contract that is not built in. The
+    /// result is a proof file of all entries under the prefix, or of their absence.
+    prove: Option<Vec<String>>,
     /// Read consistency: `local` (default) or `linearizable`.
     #[serde(default)]
     consistency: ConsistencyParam,
@@ -37,7 +45,7 @@ pub(crate) struct QueryForm {
 /// The result of a query.
 #[derive(Serialize, ToSchema)]
 pub(crate) struct QueryResult {
-    /// The result (CBOR), defined by the query.
+    /// The result (CBOR), defined by the query. With `prove`, the proof file.
     result: String,
     #[serde(flatten)]
     as_of: AsOf,
@@ -56,15 +64,53 @@ pub(crate) async fn query(
     audit: ReadAudit,
     ApiJson(form): ApiJson<QueryForm>,
 ) -> Result<Json<QueryResult>, ApiError> {
-    let args = hex::decode(&form.args).map_err(|error| ApiError::field("args", error))?;
-    let call = QueryCall { contract: form.contract, method: form.method, args };
+    let (method, args) = match (form.method, form.args, form.prove) {
+        (Some(method), Some(args), None) => (method, args),
+        (None, None, Some(prefix)) => {
+            scope::check_unscoped(&caller)?;
+            return state_proof(&*node, audit, &form.contract, &prefix, form.consistency).await;
+        }
+        _ => {
+            let detail = "expected either the fields `method` and `args`, or the field `prove`";
+            return Err(ApiError::new(codes::MALFORMED_BODY, detail));
+        }
+    };
+    let args = hex::decode(args).map_err(|error| ApiError::field("args", error))?;
+    let call = QueryCall { contract: form.contract, method, args };
     scope::check_query(&caller, &call)?;
+    if form.own_only {
+        find_own_contract(&*node, &call.contract).await?;
+    }
     let audit_params = json!({ "contract": call.contract, "method": call.method, "hashes": extract_hashes(&call.args) });
     let answer = node.query(call, form.consistency.into()).await?;
     audit.record(audit_params, answer.height, None)?;
     Ok(Json(QueryResult {
         result: hex::encode(&answer.result),
         as_of: AsOf::new(&*node, answer.height, answer.time_ms),
+    }))
+}
+
+/// Serves a query that has the field `prove`.
+async fn state_proof(
+    node: &dyn NodePort,
+    audit: ReadAudit,
+    contract: &str,
+    prefix: &[String],
+    consistency: ConsistencyParam,
+) -> Result<Json<QueryResult>, ApiError> {
+    if matches!(consistency, ConsistencyParam::Linearizable) {
+        let rule = "must be `local` with `prove`, because a proof shows the newest signed state";
+        return Err(ApiError::field("consistency", rule));
+    }
+    let prefix: Result<Vec<_>, _> = prefix.iter().map(hex::decode).collect();
+    let prefix = prefix.map_err(|error| ApiError::field("prove", error))?;
+    let bundle = prove_state(node, contract, prefix).await?;
+    let block = &bundle.head.block;
+    // The key is left out, because it may identify a person.
+    audit.record(json!({ "contract": contract, "proof": true }), block.height, None)?;
+    Ok(Json(QueryResult {
+        result: hex::encode(bundle.encode()),
+        as_of: AsOf::new(node, block.height, block.time_ms),
     }))
 }
 

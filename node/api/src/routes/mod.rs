@@ -35,6 +35,7 @@ mod ledger;
 mod library;
 pub(crate) mod mappings;
 mod network;
+mod own_contracts;
 mod problems;
 mod proof_paths;
 mod receipts;
@@ -197,6 +198,7 @@ fn import_routes() -> OpenApiRouter<AppState> {
 fn write_routes() -> OpenApiRouter<AppState> {
     OpenApiRouter::default()
         .routes(routes!(transactions::submit))
+        .routes(routes!(own_contracts::call))
         .routes(routes!(aeo::commands::certify))
         .routes(routes!(aeo::batch::run))
         .routes(routes!(aeo::commands::amend))

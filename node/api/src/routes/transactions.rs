@@ -47,9 +47,10 @@ pub(crate) struct SubmitParams {
     wait: Option<WaitFor>,
     /// Maximum time to wait, in milliseconds: up to 30000, default 10000.
     timeout_ms: Option<u64>,
-    /// `collect`: before submitting, the node collects any missing endorsements from other members'
-    /// nodes. The method's policy defines which endorsements are required.
+    /// Has no effect: the node always collects missing endorsements. Nodes before release 0.6
+    /// collect them only with `collect`.
     #[param(inline)]
+    #[allow(dead_code, reason = "released clients send this parameter")]
     endorse: Option<Endorse>,
 }
 
@@ -146,10 +147,10 @@ enum Submission {
 /// With `wait`, a transaction that was executed and refused is returned with the status `rejected`
 /// and its error code; the submission itself succeeded.
 ///
-/// With `endorse=collect`, the node refuses a transaction with `endorsement-failed` if the
-/// endorsements cannot be collected. If the contract call already fails at this stage, the node
-/// refuses the transaction with the error code of the call. In both cases the transaction is not
-/// submitted.
+/// If the method's policy requires endorsements that a transaction lacks, the node collects them
+/// from other nodes, or refuses the transaction with `endorsement-failed`. If the contract call
+/// already fails at this stage, the node refuses the transaction with the error code of the call.
+/// In both cases the transaction is not submitted.
 #[utoipa::path(
     post, path = "/v1/transactions", operation_id = "submit_transactions", tag = "transactions", params(SubmitParams),
     request_body(
@@ -267,10 +268,7 @@ async fn submit_and_wait(
     transactions.iter().try_for_each(|it| scope::check_transaction(caller, it))?;
     let wait_limit = params.wait_limit()?;
     let count = transactions.len();
-    let accepted = match params.endorse {
-        Some(Endorse::Collect) => node.endorse_and_submit(transactions).await,
-        None => node.submit(transactions).await,
-    };
+    let accepted = node.submit(transactions).await;
     let accepted = accepted.into_iter().map(|item| item.map_err(ApiError::from));
     let statuses = wait_for_each(node, accepted.collect(), wait_limit).await.into_iter();
     let answers: Answers = statuses.map(|view| view.map(TransactionAnswer::from)).collect();

@@ -176,6 +176,8 @@ async fn a_restore_token_relays_no_other_query_or_transaction() {
     for (contract, method) in [("aeo", "nodes"), ("governance", "identities")] {
         let query = json!({ "contract": contract, "method": method, "args": "80" });
         api.post_as(token, "/v1/query", query).await.problem(403, "role-required");
+        let proof = json!({ "contract": contract, "prove": [] });
+        api.post_as(token, "/v1/query", proof).await.problem(403, "role-required");
     }
     let kind = "application/octet-stream";
     let signed = transaction(1).encode();

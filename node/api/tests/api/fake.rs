@@ -27,7 +27,7 @@ use precinto_protocol::{
     outcome::{Event, Outcome, Status},
     registry::{ContractEntry, Member, MethodPolicy, Node, NodeRole},
     statement::OnBehalf,
-    transaction::{Endorsement, Transaction, TransactionId},
+    transaction::{Transaction, TransactionId},
 };
 use tokio::sync::{Semaphore, watch};
 
@@ -74,6 +74,10 @@ pub(crate) struct Seen {
     pub(crate) unseen: Option<std::ops::RangeInclusive<u64>>,
     /// An action that runs on the ledger just before the next keyed calls.
     pub(crate) before_keyed: Option<LedgerHook>,
+    /// The channel's contracts besides `aeo`.
+    pub(crate) other_contracts: Vec<ContractEntry>,
+    /// The channel's nodes besides this one.
+    pub(crate) other_nodes: Vec<NodeView>,
     events: Vec<EventView>,
 }
 
@@ -227,24 +231,6 @@ impl NodePort for FakeNode {
         let results = results.collect();
         self.seen().submitted.extend(transactions);
         ready(results)
-    }
-
-    /// Adds a dummy endorsement to every item that decodes as a transaction.
-    fn endorse_and_submit(
-        &self,
-        transactions: Vec<Vec<u8>>,
-    ) -> BoxFuture<'_, Vec<Result<TransactionId, NodeError>>> {
-        let submit = |bytes: Vec<u8>| {
-            let Ok(mut transaction) = Transaction::decode(&bytes) else {
-                let message = "br-rfb refused [refused-by-rule] this member does not endorse it";
-                return Err(NodeError::new("endorsement-failed", message));
-            };
-            let key_id = SigningKey::from_seed(&[66; 32]).key_id();
-            transaction.endorsements = vec![Endorsement { key_id, signature: [0; 64] }];
-            self.seen().submitted.push(transaction.encode());
-            Ok(self.execute(transaction, Some(Outcome::Committed)))
-        };
-        ready(transactions.into_iter().map(submit).collect())
     }
 
     fn call_as(
@@ -419,7 +405,7 @@ impl NodePort for FakeNode {
     }
 
     fn nodes(&self) -> PortFuture<'_, Vec<NodeView>> {
-        ready(Ok(vec![NodeView {
+        let local = NodeView {
             node: Node {
                 id: 1,
                 member: "uy-dna".into(),
@@ -438,11 +424,12 @@ impl NodePort for FakeNode {
             is_voter: true,
             lag: Some(0),
             refusal_reason: None,
-        }]))
+        };
+        ready(Ok([vec![local], self.seen().other_nodes.clone()].concat()))
     }
 
     fn contracts(&self) -> PortFuture<'_, Vec<ContractEntry>> {
-        ready(Ok(vec![ContractEntry {
+        let built_in = ContractEntry {
             id: 2,
             name: "aeo".into(),
             version: 1,
@@ -451,7 +438,8 @@ impl NodePort for FakeNode {
                 method: "certify".into(),
                 policy: "owner.officer".into(),
             }],
-        }]))
+        };
+        ready(Ok([vec![built_in], self.seen().other_contracts.clone()].concat()))
     }
 
     fn status(&self) -> PortFuture<'_, NodeStatus> {

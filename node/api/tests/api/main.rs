@@ -35,6 +35,7 @@ mod models;
 mod national;
 mod openapi;
 mod outage;
+mod own_contracts;
 mod problems;
 mod proofs;
 mod records;

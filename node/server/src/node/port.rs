@@ -49,7 +49,7 @@ use self::{
     gather::Batcher,
     submissions::Submissions,
     views::{block_detail, block_summary, checkpoint_view, event_view, node_status, node_view},
-    writes::{Endorsements, Write, WriteResults, presigned, with_random_nonces},
+    writes::{Write, WriteResults, presigned, with_random_nonces},
 };
 use super::{
     health::{halt::Halt, link::Link, metrics::Metrics},
@@ -191,11 +191,7 @@ impl NodePort for SharedPort {
     }
 
     fn submit(&self, transactions: Vec<Vec<u8>>) -> BoxFuture<'_, WriteResults> {
-        self.write(transactions.len(), presigned(transactions), Endorsements::Attached).boxed()
-    }
-
-    fn endorse_and_submit(&self, transactions: Vec<Vec<u8>>) -> BoxFuture<'_, WriteResults> {
-        self.write(transactions.len(), presigned(transactions), Endorsements::Collected).boxed()
+        self.write(transactions.len(), presigned(transactions)).boxed()
     }
 
     fn call_as(&self, officer: OnBehalf, calls: Vec<OfficerCall>) -> BoxFuture<'_, WriteResults> {
@@ -204,8 +200,7 @@ impl NodePort for SharedPort {
 
     fn call_as_node(&self, calls: Vec<OfficerCall>) -> BoxFuture<'_, WriteResults> {
         let count = calls.len();
-        self.write(count, self.sign(None, with_random_nonces(calls)), Endorsements::Collected)
-            .boxed()
+        self.write(count, self.sign(None, with_random_nonces(calls))).boxed()
     }
 
     fn call_keyed(
@@ -213,7 +208,7 @@ impl NodePort for SharedPort {
         officer: OnBehalf,
         calls: Vec<(Nonce, OfficerCall)>,
     ) -> BoxFuture<'_, WriteResults> {
-        self.write(calls.len(), self.sign(Some(officer), calls), Endorsements::Collected).boxed()
+        self.write(calls.len(), self.sign(Some(officer), calls)).boxed()
     }
 
     fn keyed_calls(&self, key: [u8; KEY_BYTES]) -> BoxFuture<'_, Result<KeyedCalls, NodeError>> {

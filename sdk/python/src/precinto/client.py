@@ -11,8 +11,9 @@ from typing import Any, Self
 
 import httpx
 
-from precinto import cbor, events, feed
-from precinto._routes import fetch_proof
+from precinto import cbor, events, feed, notation
+from precinto._own_contracts import json_text, send_query
+from precinto._routes import fetch_proof, needs_release
 from precinto.aeo import Aeo
 from precinto.analytics import Analytics
 from precinto.decode import read, to_ms
@@ -146,6 +147,53 @@ class Client:
         """Returns the current trust file, for `precinto.verify.Trust.from_json`."""
         return self._transport.get_bytes("v1", "trust", query={"seals": "true"})
 
+    # --- The members' own contracts -----------------------------------------------------------------
+
+    def call(
+        self,
+        contract: str,
+        method: str,
+        args: object = (),
+        *,
+        role: str | None = None,
+        wait: float | None = LONGEST_WAIT,
+    ) -> Transaction:
+        """Calls a method of a contract that is not built in. `args` is a value in `precinto.notation`.
+
+        The node signs for the account, in `role` or else in a role that meets the method's policy. A
+        rejection raises `PrecintoError`. The transaction is `pending` if `wait` seconds did not suffice.
+        `notation.to_json` decodes the `result` of a committed transaction.
+        """
+        encoded = notation.from_json(json_text(args))
+        form = {"contract": contract, "method": method, "args": encoded.hex(), "role": role}
+        with needs_release("0.6.0", "the node signs no calls of the members' own contracts"):
+            response = self._transport.write("v1", "calls", form=form, query=wait_query(wait))
+        return read(Transaction, response)
+
+    def query(
+        self, contract: str, method: str, args: object = (), *, consistency: Consistency = Consistency.LOCAL
+    ) -> Any:
+        """Runs a query of a contract that is not built in.
+
+        `args` and the result are values in `precinto.notation`.
+        """
+        form = {
+            "contract": contract,
+            "method": method,
+            "args": notation.from_json(json_text(args)).hex(),
+            "consistency": consistency,
+            "own_only": True,
+        }
+        return notation.to_json(send_query(self._transport, form))
+
+    def prove_state(self, contract: str, prefix: Sequence[object]) -> bytes:
+        """Returns a proof of all entries under a key or prefix, or of their absence: see `precinto.verify`.
+
+        `prefix` lists the key's components in `precinto.notation`. The contract must not be built in.
+        """
+        components = [it.hex() for it in notation.key_from_json(json_text(prefix))]
+        return send_query(self._transport, {"contract": contract, "prove": components})
+
     # --- Queries and transactions -------------------------------------------------------------------
 
     def evaluate(
@@ -185,6 +233,8 @@ class Client:
         """Submits a signed statement, and waits up to `wait` seconds for its final status.
 
         A rejection by the contract is returned as a status, not raised. Sending a statement again is safe.
+        If the method's policy needs other members, the node first collects their endorsements. A call that
+        fails at that stage raises `PrecintoError`, and is not submitted.
         """
         response = self._transport.request(
             "POST",

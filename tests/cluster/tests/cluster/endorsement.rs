@@ -61,13 +61,11 @@ async fn a_second_member_signs_what_its_policy_asks_for() {
     let blocks = audit::blocks(&uruguay, before + 1, after).await;
     assert!(blocks.iter().all(|block| block.transactions.is_empty()), "{blocks:?}");
 
-    // On request, the node also collects endorsements for a statement that a client signed.
+    // The node also collects endorsements for a statement that a client signed.
     let author = Author::enrol(&network, PARAGUAY).await;
     let transaction = author.certify("A2");
     let paraguay = network.client(PARAGUAY);
-    let bare = paraguay.submit(&transaction, Some(WAIT)).await.unwrap_err();
-    assert_eq!(code(&bare), "endorsements-do-not-meet-policy", "{bare}");
-    let first = paraguay.endorse_and_submit(&transaction, Some(WAIT)).await.unwrap();
+    let first = paraguay.submit(&transaction, Some(WAIT)).await.unwrap();
     assert_eq!((first.id, first.status), (transaction.id(), Status::Committed), "{first:?}");
     assert_ne!(endorser(&network, &first.call.unwrap().endorsers), "py-dnit");
     // In bulk, a call that fails has its own code too, and the others are endorsed.
@@ -79,8 +77,7 @@ async fn a_second_member_signs_what_its_policy_asks_for() {
         let expected = if n == 7 { Err("number-taken".into()) } else { Ok(Status::Committed) };
         assert_eq!(item.into_result().map(|it| it.status).map_err(|it| it.code), expected, "{n}");
     }
-    // Concurrent requests are combined. Each keeps its own answer, and one without `collect` gets
-    // no endorsement.
+    // Concurrent requests are combined. Each keeps its own answer, with or without `collect`.
     let single = async |n: usize| {
         let transaction = author.certify(&if n % 8 == 1 { "A2".into() } else { format!("ONE{n}") });
         let answer = match n % 8 {
@@ -89,7 +86,6 @@ async fn a_second_member_signs_what_its_policy_asks_for() {
         };
         let expected = match n % 8 {
             1 => Err("number-taken"),
-            2 => Err("endorsements-do-not-meet-policy"),
             _ => Ok((transaction.id(), Status::Committed)),
         };
         assert_eq!(answer.as_ref().map(|it| (it.id, it.status)).map_err(code), expected, "{n}");

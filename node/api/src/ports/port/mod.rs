@@ -50,16 +50,10 @@ pub trait NodePort: crate::ProofPort + Send + Sync + 'static {
     /// limit](precinto_protocol::registry::parameter::TIN_MAX_LENGTH), in characters.
     fn tin_max_length(&self) -> usize;
 
-    /// Admits encoded [`Transaction`]s and forwards them to the leader. Returns one result per
-    /// item, in order. A known id is accepted again, and keeps its status.
+    /// Collects the missing endorsements of encoded [`Transaction`]s, admits the transactions and
+    /// forwards them to the leader. Returns one result per item, in order. A known id is accepted
+    /// again, and keeps its status.
     fn submit(
-        &self,
-        transactions: Vec<Vec<u8>>,
-    ) -> BoxFuture<'_, Vec<Result<TransactionId, NodeError>>>;
-
-    /// Collects the other members' endorsements that each method's policy requires, then acts like
-    /// [`NodePort::submit`]. A transaction whose endorsements cannot be collected is not submitted.
-    fn endorse_and_submit(
         &self,
         transactions: Vec<Vec<u8>>,
     ) -> BoxFuture<'_, Vec<Result<TransactionId, NodeError>>>;

@@ -1,6 +1,7 @@
-//! `precinto contract`: checks the contract modules of a proposal, and exports the modules built
-//! into this binary.
+//! `precinto contract`: calls and queries the members' own contracts, checks the contract modules
+//! of a proposal, and exports the modules built into this binary.
 
+mod calling;
 mod check;
 mod dry_run;
 
@@ -49,6 +50,11 @@ pub enum ContractCommand {
         #[arg(long = "output", short = 'o', alias = "to", value_name = "DIR")]
         to: PathBuf,
     },
+    /// Call a method of a contract that is not built in, and print the result. The node signs for
+    /// your account, and collects other members' endorsements
+    Call(calling::CallArgs),
+    /// Run a query of a contract that is not built in, or write a proof of its state
+    Query(calling::QueryArgs),
 }
 
 /// Runs the command.
@@ -72,6 +78,12 @@ pub async fn run(command: ContractCommand, mut args: TargetArgs, json: bool) -> 
             check::run(&proposal, &configuration.contracts, &contracts, json)
         }
         ContractCommand::Export { to } => embedded::export_contracts(&to, json),
+        ContractCommand::Call(call) => {
+            calling::call(call, &Target::from_args(&args)?.client()?, json).await
+        }
+        ContractCommand::Query(query) => {
+            calling::query(query, &Target::from_args(&args)?.client()?, json).await
+        }
     }
 }
 

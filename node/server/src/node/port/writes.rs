@@ -22,19 +22,9 @@ const MIN_BULK_TRANSACTIONS: usize = 32;
 /// One result for each item of a request.
 pub(super) type WriteResults = Vec<Result<TransactionId, NodeError>>;
 
-/// The source of the endorsements of a request's transactions.
-#[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum Endorsements {
-    /// The client has attached them.
-    Attached,
-    /// The node collects those that are missing.
-    Collected,
-}
-
 /// A write request that has not been submitted yet.
 pub(in crate::node) struct Write {
     transactions: Vec<Vec<u8>>,
-    endorsements: Endorsements,
     result_sender: oneshot::Sender<WriteResults>,
 }
 
@@ -80,14 +70,12 @@ impl Port {
     /// Returns the transactions of the other requests. Each is paired with `true` if it is missing
     /// endorsements.
     fn submit_endorsed(&self, writes: Vec<Write>) -> Batch<(Vec<u8>, bool)> {
-        let should_collect = |write: &Write| write.endorsements == Endorsements::Collected;
-        let to_check =
-            writes.iter().filter(|it| should_collect(it)).flat_map(|it| &it.transactions);
+        let to_check = writes.iter().flat_map(|it| &it.transactions);
         let mut needs_endorsements = self.collector.needs_endorsements(to_check).into_iter();
         let mut complete = Batch::new();
         let mut incomplete = Batch::new();
         for write in writes {
-            let count = if should_collect(&write) { write.transactions.len() } else { 0 };
+            let count = write.transactions.len();
             let is_incomplete: Vec<bool> = needs_endorsements.by_ref().take(count).collect();
             let transactions = write.transactions.into_iter();
             if is_incomplete.contains(&true) {
@@ -130,7 +118,6 @@ impl SharedPort {
         &self,
         count: usize,
         signed: impl Future<Output = Vec<Result<Vec<u8>, NodeError>>>,
-        endorsements: Endorsements,
     ) -> WriteResults {
         if let Some(refusal) = self.write_refusal() {
             return vec![Err(refusal); count];
@@ -141,7 +128,7 @@ impl SharedPort {
         self.pace(count).await;
         let (transactions, slots) = split_errors(signed.await);
         let (result_sender, result_receiver) = oneshot::channel();
-        let write = Write { transactions, endorsements, result_sender };
+        let write = Write { transactions, result_sender };
         let port = self.clone();
         // Do not combine requests while writes are stopped. While the history is disputed, the node
         // accepts a batch only if all its transactions replace nodes. A node replacement would

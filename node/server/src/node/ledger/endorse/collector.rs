@@ -88,7 +88,14 @@ type CollectResult = Result<Vec<u8>, CollectError>;
 /// A local check of a transaction: either a full simulation, or only the checks that precede the
 /// call.
 type LocalCheck = fn(&mut Simulation<'_>, &[u8]) -> Result<SimulatedTransaction, SimulationError>;
-const FULL_SIMULATION: LocalCheck = |simulation, bytes| simulation.run(bytes);
+const FULL_SIMULATION: LocalCheck = |simulation, bytes| match simulation.run(bytes) {
+    // A transaction that meets a shorter alternative of its policy needs no endorsement. Execution
+    // decides its outcome, which can depend on transactions that are still pending.
+    Err(rejection @ SimulationError::Rejected(_)) => {
+        simulation.check(bytes).ok().filter(|it| it.policy.is_met_by(&it.signers)).ok_or(rejection)
+    }
+    result => result,
+};
 const PRE_CALL_CHECKS: LocalCheck = |simulation, bytes| simulation.check(bytes);
 
 /// The dependencies of a [`Collector`].

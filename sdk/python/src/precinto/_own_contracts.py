@@ -1,0 +1,38 @@
+"""Helpers for the requests to the members' own contracts."""
+
+from __future__ import annotations
+
+import json
+
+from precinto.decode import read
+from precinto.errors import PrecintoError
+from precinto.transport import Transport
+from precinto.types import Evaluation
+
+
+def json_text(value: object) -> str:
+    """Returns `value` as JSON. Refuses the keys that `json.dumps` would silently turn into text."""
+    # Serialize first, because that refuses a cyclic value.
+    text = json.dumps(value)
+    unvisited = [value]
+    while unvisited:
+        item = unvisited.pop()
+        if isinstance(item, dict):
+            if not all(isinstance(key, str) for key in item):
+                message = 'write a map whose keys are not text as {"$map": [[key, value], ...]}'
+                raise ValueError(message)
+            unvisited.extend(item.values())
+        elif isinstance(item, list | tuple):
+            unvisited.extend(item)
+    return text
+
+
+def send_query(transport: Transport, form: object) -> bytes:
+    """Returns the result of a query with fields that a node of an earlier release refuses."""
+    try:
+        return read(Evaluation, transport.post("v1", "query", form=form, repeatable=True)).result
+    except PrecintoError as error:
+        if error.code != "malformed-body" or "unknown field" not in error.detail:
+            raise
+        detail = "the node lacks the queries and proofs of the members' own contracts"
+        raise PrecintoError("node-outdated", detail, "Upgrade the node.", status=error.status) from error
