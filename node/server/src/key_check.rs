@@ -1,4 +1,5 @@
-//! Checks that `key_source` opens a node's keys, and passes a command's failure to the running node.
+//! Checks that `key_source` opens a node's keys, and passes a command's failure to the running
+//! node.
 //!
 //! A running node has the variables and systemd credentials from its start, so only a newer process
 //! can notice that they changed. That process leaves a file in the node's data directory. The node

@@ -115,8 +115,8 @@ fn decode_with_any(old_secrets: &[Secrets], stored: &str) -> anyhow::Result<Zero
     }
 }
 
-/// Decrypts files with one of `old_secrets`, stores them again with `new_secrets`, and returns their
-/// paths. Skips files that are already converted. Writes nothing if any file is unreadable.
+/// Decrypts files with one of `old_secrets`, stores them again with `new_secrets`, and returns
+/// their paths. Skips files that are already converted. Writes nothing if any file is unreadable.
 pub(super) fn reencrypt(
     files: impl IntoIterator<Item = PathBuf>,
     old_secrets: &[Secrets],

@@ -77,8 +77,8 @@ pub enum NodeCommand {
         /// while the node runs
         #[arg(long, value_name = "SOURCE")]
         key_source: Option<KeySource>,
-        /// Source of the previous encryption key, for a stopped node whose key_source now supplies a
-        /// new key, or whose vault was restored from an older backup
+        /// Source of the previous encryption key, for a stopped node whose key_source now supplies
+        /// a new key, or whose vault was restored from an older backup
         #[arg(long, value_name = "SOURCE")]
         old_key_source: Option<KeySource>,
     },

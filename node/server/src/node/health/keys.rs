@@ -16,8 +16,8 @@ use crate::{
 /// Pause between two checks of the source. With a program's timeout, it is less than a minute.
 const CHECK_INTERVAL: Duration = Duration::from_secs(20);
 
-/// Time after the last successful check during which a failure is tolerated. It allows for one quick
-/// failure of a key service.
+/// Time after the last successful check during which a failure is tolerated. It allows for one
+/// quick failure of a key service.
 const FAILURE_GRACE: Duration = Duration::from_secs(30);
 
 /// The source of the problem `key-source`.
