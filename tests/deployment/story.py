@@ -171,7 +171,7 @@ def create_channel(machines: dict[str, Machine]) -> None:
 
 
 def add_second_node(world: World, manual: Manual, peru: Machine, partner: Machine) -> None:
-    """Adds a node of Peru. A second node of Uruguay would supply the records that its restores must bring."""
+    """Adds a node of Peru. One of Uruguay would supply the records that its restores must bring."""
     world.certify("pe", "certificate.pem", "key.pem", "ledger2.pe.example")
     second = world.machine("pe", "pe-second", 4)
     own = {**values("pe", 4), "//ledger.": "//ledger2."}
@@ -248,6 +248,7 @@ def restore_node(world: World, manual: Manual, office: Machine, partner: Machine
     manual.follow(11, 5, office, in_channel, "uy")
     check_channel_records(machine)
     check_protected(machine)
+    manual.follow(11, 6, machine)
     return machine
 
 

@@ -1,5 +1,4 @@
-//! Checks that `key_source` opens a node's keys, and passes a command's failure to the running
-//! node.
+//! Checks that `key_source` opens a node's keys, and passes a command's failure to that node.
 //!
 //! A running node has the variables and systemd credentials from its start, so only a newer process
 //! can notice that they changed. That process leaves a file in the node's data directory. The node
