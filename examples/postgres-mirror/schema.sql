@@ -99,6 +99,9 @@ DO $$ BEGIN
     END IF;
 END $$;
 
+-- Whether a supervisor of your member has ever released the operator from another operator's withholding.
+ALTER TABLE aeo_answer ADD COLUMN IF NOT EXISTS released boolean;
+
 -- An earlier database computed the statuses. They serve until the feed has replaced them.
 DO $$ BEGIN
     IF to_regclass('aeo_standing') IS NOT NULL AND NOT EXISTS (SELECT FROM aeo_answer) THEN
@@ -129,7 +132,8 @@ SELECT
     coalesce(lapse.standing, n.reason) AS reason,
     CASE WHEN lapse.standing IS NULL THEN n.arrangements ELSE '[]' END AS arrangements,
     n.tags,
-    n.withheld
+    n.withheld,
+    n.released
 FROM aeo_authorization a
 JOIN aeo_answer n USING (member, number)
 LEFT JOIN LATERAL (
@@ -167,12 +171,16 @@ LANGUAGE sql STABLE AS $$
             ) OR NOT EXISTS (SELECT FROM aeo_standing WHERE tags && head_office) THEN own
             ELSE head_office
         END AS tags
+    ), matched AS (
+        SELECT s.* FROM aeo_standing s, asked WHERE s.tags && asked.tags
     ), refused AS (
         SELECT s.* FROM aeo_standing s, asked WHERE s.operator = ANY (asked.tags) AND s.withheld
     )
     SELECT * FROM refused
     UNION ALL
-    SELECT s.* FROM aeo_standing s, asked WHERE s.tags && asked.tags AND NOT EXISTS (SELECT FROM refused)
+    SELECT * FROM matched
+    WHERE NOT EXISTS (SELECT FROM refused)
+        AND (withheld OR released OR NOT EXISTS (SELECT FROM matched WHERE withheld))
 $$;
 
 -- Control results of the own administration, and those that partners share: one row per record, as its

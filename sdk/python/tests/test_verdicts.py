@@ -21,7 +21,8 @@ from network import CONTRACTS, ROOT, Network, eventually
 from precinto.verify import Trust, verify, verify_list
 from verdict_story import BACKDATED, ISSUER, PARTY, PAST, TERMS, Account, Story, cnpj, form_of
 
-SEEDS = range(int(os.environ.get("VERDICT_SEEDS", "4")))
+SEEDS = sorted({108, *range(int(os.environ.get("VERDICT_SEEDS", "4")))})
+"""In story 108, an identifier leads to a withheld operator, and to one whose TIN was released."""
 STEPS = 18
 UPGRADE_STEP = 8
 RESTARTS = {6: 2, 13: 1, 15: 2}
@@ -166,8 +167,12 @@ class Routes:
             self.compare_identifier(identifier, row, time, is_recorded)
             # An identifier may be withheld although its authorization is not, but never the reverse.
             if deciding := by_number.get(row.get("authorization", {}).get("number")):
-                is_own = row.get("withheld", {}).get("operator") in lookup["own"] + lookup["head_office"]
-                assert row["reason"] == deciding["reason"] or (is_own and not row["eligible"]), identifier
+                tags = lookup["own"] + lookup["head_office"]
+                item = self.copy[f"authorization/{ISSUER}/{row['authorization']['number']}"]
+                if not item["authorization"].get("released"):
+                    tags += [it["operator"] for it in row["others"]]
+                is_covered = row.get("withheld", {}).get("operator") in tags and not row["eligible"]
+                assert row["reason"] == deciding["reason"] or is_covered, identifier
             assert not (identifier in withheld and row["eligible"]), identifier
             if not is_past:
                 is_eligible = any(it["eligible"] for it in self.lookup(lookup, self.copy))

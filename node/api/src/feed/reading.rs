@@ -340,8 +340,7 @@ impl StateFeed {
         for (change_number, verdict, transitions) in
             journal.refresh_and_list_after(&view, page.cursor.authorizations)
         {
-            let tags = view.tags(&verdict);
-            if !page.try_add(|| FeedItem::authorization(&rows, verdict, transitions, &tags)) {
+            if !page.try_add(|| FeedItem::authorization(&rows, &view, verdict, transitions)) {
                 break;
             }
             page.cursor.authorizations = change_number;

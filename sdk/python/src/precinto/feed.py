@@ -74,6 +74,8 @@ class AuthorizationState:
     """The member's decision to withhold the operator's benefits, as the API returns it. It is included
     whatever the authorization's status.
     """
+    released: bool = False
+    """Whether a supervisor of the member has ever released the operator from an extension."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
