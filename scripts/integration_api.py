@@ -239,7 +239,9 @@ def parameter(source: Json, operation: Json, types: Types) -> Json:
         schema.setdefault("default", False)
     elif found := DEFAULT.search(text):
         value = found[found.lastindex or 0]
-        schema.setdefault("default", json.loads(value) if schema["type"] in ("integer", "number") else value)
+        schema.setdefault(
+            "default", json.loads(value) if schema["type"] in ("integer", "number") else value
+        )
     return source | {"schema": types.add(pascal(source["name"]), schema) if "enum" in schema else schema}
 
 

@@ -80,7 +80,9 @@ async function checkChosenFiles(signal: AbortSignal): Promise<void> {
   for (const area of [trustState, result]) show(area, () => []); // Clear the previous results.
   const trustInputFiles = [...(trustInput.files ?? [])].slice(0, 4);
   const isMemberProof = (file: File): boolean => file.name.endsWith(".precinto");
-  const trustFiles = await Promise.all(trustInputFiles.filter((it) => !isMemberProof(it)).map(readTrustBytes));
+  const trustFiles = await Promise.all(
+    trustInputFiles.filter((it) => !isMemberProof(it)).map(readTrustBytes),
+  );
   const memberProofs = await Promise.all(trustInputFiles.filter(isMemberProof).map(readTrustBytes));
   signal.throwIfAborted();
   if (trustFiles.length === 0) {

@@ -193,8 +193,7 @@ export function Certify({ renewal, onClose }: { renewal?: Renewal; onClose: () =
 function termsOn(day: string, versions: Version[], currentTerms: Version["terms"]): Version["terms"] {
   const time = Math.max(day ? Date.parse(day) : 0, Math.min(...versions.map((it) => it.effective_ms)));
   if (!day && time <= Date.now()) return currentTerms;
-  const setsTermsByThen = (it: Version): boolean =>
-    ["certify", "amend"].includes(it.action) && it.effective_ms <= time;
+  const setsTermsByThen = (it: Version): boolean => ["certify", "amend"].includes(it.action) && it.effective_ms <= time;
   return versions.findLast(setsTermsByThen)?.terms ?? currentTerms;
 }
 

@@ -204,7 +204,8 @@ impl FeedItem {
         let tags = view.tags(&verdict).iter().map(|it| it.to_hex()).collect();
         let released = view.is_released(&verdict);
         let (row, decision) = rows.verdict(verdict);
-        let authorization = Some(FeedAuthorization { row, decision, consent, transitions, tags, released });
+        let authorization =
+            Some(FeedAuthorization { row, decision, consent, transitions, tags, released });
         FeedItem { authorization, ..item }
     }
 

@@ -139,7 +139,8 @@ fn every_alarm_kind_starts_at_zero() {
         }
         for (_, line) in source.product_lines() {
             let arm = line.contains("Alarm::").then_some("=> (");
-            let calls = [".alarm(", ".raise_alarm(", "self.report_dropped_gossip(", "self.report_dropped("];
+            let calls =
+                [".alarm(", ".raise_alarm(", "self.report_dropped_gossip(", "self.report_dropped("];
             for prefix in calls.into_iter().chain(arm) {
                 raised.extend(literals_after(line, prefix).map(str::to_owned));
             }
