@@ -144,7 +144,7 @@ pub struct Holder {
     pub node: NodeId,
     /// Id of the agreement under which the record was delivered.
     pub agreement: String,
-    /// Time of the delivery, Unix time in milliseconds.
+    /// Time of the delivery, or the later time at which this node learned of a sibling's delivery.
     pub delivered_ms: u64,
     /// Whether the member has acknowledged that its copy matches the notarized record.
     pub verified: bool,

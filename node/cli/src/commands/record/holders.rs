@@ -19,7 +19,7 @@ fn replaced_versions_status(holder: &HolderAnswer) -> Option<String> {
 /// Prints the nodes that hold a record, and their reads of it.
 pub(super) fn print(holders: &[HolderAnswer]) {
     let mut holder_table =
-        Table::new(["MEMBER", "NODE", "AGREEMENT", "DELIVERED (UTC)", "VERIFIED", "ERASED (UTC)"]);
+        Table::new(["MEMBER", "NODE", "AGREEMENT", "DELIVERED BY (UTC)", "VERIFIED", "ERASED (UTC)"]);
     let mut reader_table = Table::new([
         "MEMBER",
         "READ BY",
