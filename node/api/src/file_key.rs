@@ -53,7 +53,8 @@ impl FileKey {
         let key = key.ok_or("the file is encrypted, but node.toml has no key_source. If `node protect-keys` was interrupted, repeat it")?;
         key.decrypt(file_text)
             .ok_or("the file is damaged, or has another key than key_source supplies. If the key was changed, \
-             run `precinto node protect-keys` with --old-key-source. If that command was interrupted, repeat it")
+             run `precinto node protect-keys` with --old-key-source, or add that option to `node restore`. \
+             If `protect-keys` was interrupted, repeat it")
     }
 
     fn decrypt(&self, file_text: &str) -> Option<Zeroizing<String>> {

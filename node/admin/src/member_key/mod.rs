@@ -167,6 +167,10 @@ impl KeyArgument {
         let bytes =
             files::read_small(name).with_context(|| format!("cannot read the key file {file}"))?;
         let bytes = Zeroizing::new(bytes);
+        ensure!(
+            !bytes.is_empty(),
+            "{file} is empty: `precinto key show KEY` prints a public file again, on the machine with the key"
+        );
         if bytes.starts_with(AGE_HEADER) {
             let key = decrypt(&bytes, name)
                 .with_context(|| format!("cannot open the key file {file}"))?;

@@ -317,8 +317,8 @@ fn create_successor(
     // `config.secrets` refuses its key until that key opens the files.
     let new_secrets = Secrets::new(config.secrets.source().clone());
     reencrypt(config.secret_files(), &old.secrets, &new_secrets).context(
-        "the new node needs its own key (--key-source), and the key that encrypted the old node's keys \
-         (`node restore --old-key-source`)",
+        "cannot encrypt the old node's keys for the new node. If the old node had another key, repeat \
+         `node restore` with --old-key-source; if this host has another source, with --key-source",
     )?;
     let store = config.open_member_store()?;
     store.migrate_webhooks(&config.webhooks, old.node)?;

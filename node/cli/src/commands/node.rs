@@ -296,7 +296,8 @@ async fn replace(
         ));
     }
     let (start, channel_option) = match channel {
-        MAIN_CHANNEL => (format!("precinto node run {dir_name}"), String::new()),
+        MAIN_CHANNEL if dir.join(NODE_FILE).exists() => (format!("precinto node run {dir_name}"), String::new()),
+        MAIN_CHANNEL => (format!("start node {new} on its host"), String::new()),
         _ => (format!("start node {new}, or restart it"), format!(" --channel {channel}")),
     };
     output::result(
@@ -305,7 +306,7 @@ async fn replace(
         format_args!(
             "Node {old} is retired, and node {new} is registered as its replacement. Next:\n\n  \
          {start}\n  \
-         precinto{channel_option} node promote {new} --admin-key FILE   (if it replaces a voter)\n"
+         precinto{channel_option} node promote {new} --admin-key FILE   (if it replaces a voter; connect as for this command)\n"
         ),
     );
     Ok(())

@@ -197,7 +197,8 @@ pub async fn run(command: UserCommand, target: &Target, json: bool) -> anyhow::R
                 }
                 users.push(result?);
                 output::notice(format_args!(
-                    "note: if another node has an account {name} of its own, this version replaces it: that account's password and tokens stop working"
+                    "note: if another node has an account {name} of its own, this version replaces it: that account's password and tokens stop working. \
+                     Every token of this version works at every node, so revoke here any that you revoked only at a node of release 0.5"
                 ));
                 if name.parse::<Role>().is_ok() {
                     output::notice(format_args!(

@@ -104,7 +104,7 @@ impl<'a> Upgrade<'a> {
         require_enabled(&self.state.configuration)?;
         let mut notes = self.contracts.notes.clone();
         notes.extend(self.pending.iter().map(|id| {
-            format!("the upgrade omits what the pending proposal {id} installs or activates")
+            format!("the pending proposal {id} already has changes of this upgrade")
         }));
         let total = self.unproposed.len();
         // If even the first action is invalid, keep all, so that their refusal names the cause.
