@@ -440,7 +440,7 @@ fn the_old_key_changes_the_key_of_a_source_and_opens_an_earlier_backup() {
     assert_eq!(protect(dir, None, Some(&old)).unwrap(), [vault_key]);
     assert_vault_opens(dir);
 
-    fixture.assert_restore_fails(None, &[], "node restore --old-key-source");
+    fixture.assert_restore_fails(None, &[], "`node restore` with --old-key-source");
     successor::restore(&fixture.file, None, Some(&old), &[], &new_node(5), &fixture.new_dir())
         .unwrap();
     assert_vault_opens(&fixture.new_dir());
