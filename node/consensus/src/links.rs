@@ -159,8 +159,8 @@ impl<L: LogStore> Replica<L> {
         let leader = raft.leader_id;
         let term = raft.term;
         let Some(link) = self.links.get(&leader) else { return };
-        // `record_traffic` ran before this tick was counted, so the first keep-alive is due one
-        // tick later.
+        // `record_traffic` runs between ticks, so this function first sees a slow link after
+        // `overdue_ticks + 1` silent ticks. Subtract 1, so that a keep-alive is due at that tick.
         let silent_ticks = now - link.last_message_tick;
         let is_due =
             silent_ticks > 1 && (silent_ticks - 1).is_multiple_of(self.timing.overdue_ticks());

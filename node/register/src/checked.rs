@@ -90,9 +90,9 @@ pub struct CheckedEntry {
     /// The lookup tags that the result is based on. Each has its identifier if the entry supplied
     /// it.
     pub subjects: Vec<(Hash, Option<(Scheme, String)>)>,
-    /// The forms of the entry's identifier whose lookup tags are on the ledger. They are listed
-    /// only if they reveal a link to another tag, namely the tag of the equivalent TIN or of the
-    /// head office.
+    /// The forms of the entry's identifier that the ledger knows. The list is empty unless it shows
+    /// that two lookup tags are one firm: the ledger knows two forms, such as a national number and
+    /// its TIN, or the identifier is that of a branch.
     pub(crate) linking_identifiers: Vec<(Scheme, String)>,
     /// The reason why the entry is invalid. With [`Match::None`], the entry is only possibly
     /// invalid.

@@ -20,8 +20,8 @@ use crate::{
 
 impl ChannelDirectory {
     /// Recomputes the transaction index and the nodes of the log's tree, and syncs them. The server
-    /// must be stopped, and the ledger's leaves and outcomes must be intact. If a leaf is damaged,
-    /// stops without writing anything for that block or any later block.
+    /// must be stopped. The caller must first verify that the ledger's leaves and outcomes are
+    /// intact, because this function deletes the old log nodes before it reads the leaves.
     ///
     /// # Errors
     /// [`StorageError::Corrupt`] if a leaf, an outcome or other source data is damaged; I/O errors.

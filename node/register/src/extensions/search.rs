@@ -91,9 +91,11 @@ impl<'a> Search<'a> {
             let mut releases = withholdings.releases(&operator, &start.decision.party);
             if let Some((_, release)) = releases.find(|it| std::ptr::eq(it.0, start)) {
                 search.releases.entry(source).or_default().push(release);
-            // Add no link for an entry that only repeats an ended period, because its operator may
-            // have been released.
-            } else if period.lifted_ms() > start.recorded_ms
+                continue;
+            }
+            // The contract writes extensions that have already ended to the log again. Such a copy
+            // must add no link, because its operator may have been released.
+            if period.lifted_ms() > start.recorded_ms
                 && register.authorizations_of(&source).all(|it| it.status != AeoStatus::Annulled)
             {
                 for (from, to) in [(operator, source), (source, operator)] {
@@ -159,7 +161,8 @@ impl<'a> Search<'a> {
         reached
     }
 
-    /// Returns the tags that are released from a period's decision, each with its releases.
+    /// Returns the releases of operators that are linked to the period's source, by lookup tag. A
+    /// release counts only if it was recorded after the supervisor withheld the source's benefits.
     fn releases_by_tag(
         &mut self,
         period: &Period<'_>,

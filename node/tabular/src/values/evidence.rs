@@ -183,7 +183,8 @@ impl Evidence {
             (DecimalSign::Comma, "a decimal comma", "decimal-comma"),
         ];
         spelling.inferred_decimal = decimal.decide(signs, "mixed-decimals", &mut notices);
-        // Stop assuming a decimal point if any number is evidence for either sign.
+        // The default of a decimal point applies only if no number shows its decimal sign.
+        // Otherwise `inferred_decimal` decides, or the file mixes both signs.
         spelling.point_is_decimal &= decimal.only.iter().all(Option::is_none);
         if let Some(value) = decimal
             .ambiguous

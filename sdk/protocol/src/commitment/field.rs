@@ -8,7 +8,7 @@ use super::{Problem, Unfit};
 use crate::hash::{Hash, tagged};
 
 /// Maximum number of fields in a record: enough for a declaration of 999 items with 60 fields each.
-/// It is a power of two, like the number of leaves.
+/// It is a power of two, because a record's Merkle tree is padded to such a number of leaves.
 pub const MAX_FIELDS: usize = 65_536;
 
 /// Maximum length of a JSON pointer in bytes: several times the longest pointer in any schema.

@@ -1,8 +1,8 @@
 //! Shows and cancels the scheduled changes of an authorization.
 //!
-//! This module also shows *kept statuses*. An amendment can be backdated by at most 366 days. An
-//! amendment of the last day of validity therefore cannot change the status of an earlier period.
-//! The status that such a period retains is called a kept status.
+//! This module also shows *kept statuses*. An amendment takes effect at most 366 days in the past.
+//! If it moves the last day of validity, the days before it takes effect keep their old status,
+//! even where the new last day implies another. That old status is a kept status.
 
 use clap::Args;
 use precinto_client::{
@@ -128,8 +128,8 @@ pub fn describe_version(version: &AuthorizationVersion) -> String {
 /// Describes a kept status. The caller puts the authorization's number in front of the text.
 pub fn describe_kept_status(kept_status: &KeptStatus) -> String {
     format!(
-        "still counts as {} from {} until {} UTC. The changed last day of that period applies only from the \
-         amendment's effective time, which is at most 366 days before the amendment",
+        "still counts as {} from {} until {} UTC. An amendment changed the last day of validity, but applies \
+         only from its effective time, which is at most 366 days before the amendment",
         kept_status.standing,
         output::time(kept_status.from_ms),
         output::time(kept_status.until_ms)

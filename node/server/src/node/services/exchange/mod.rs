@@ -159,7 +159,8 @@ pub(in crate::node) struct Exchange {
     /// A lock that makes each version arrive only once. Storing an owner's deliveries takes it for
     /// reading, and storing a sibling's copies takes it for writing.
     pub storing: parking_lot::RwLock<()>,
-    /// Signals that the vault has new acknowledgements, for copies from a sibling.
+    /// Signals that this node got partners' records from a sibling, and must now acknowledge them
+    /// to their owner.
     pub acks_queued: watch::Sender<()>,
     /// Files of this member's records that no other node could return.
     pub lost_files: parking_lot::Mutex<BTreeSet<(VersionRef, Hash)>>,
