@@ -2,8 +2,9 @@
 //!
 //! A model scores with the version that it was trained on, so the rules of a released version never
 //! change. Each rule that differs between versions is a method of [`Version`]. There are two
-//! exceptions: version 1 has its own code in `version1.rs`, and `history.rs` counts single results
-//! instead of cases for versions 1 and 2.
+//! exceptions: version 1 has its own code in `version1.rs`, and `history.rs` counts each control
+//! result separately for versions 1 and 2. Later versions count all of a member's results about one
+//! consignment as one case.
 
 /// The feature version with which new models are trained.
 pub const FEATURE_VERSION: u64 = 3;

@@ -47,8 +47,8 @@ const MAX_MAGNITUDE: f32 = 1e12;
 /// Maximum number of quotes and opening brackets in a file; a tree has about 65.
 ///
 /// This limits the memory for parsing, because strings and lists take far more memory than their
-/// JSON. The rest is proportional to the file size: a number takes 8 bytes of memory for at least 2
-/// bytes of JSON, and a tree node takes 72 bytes for at least 16.
+/// JSON. The memory for everything else is proportional to the file size: a number takes 8 bytes of
+/// memory for at least 2 bytes of JSON, and a tree node takes 72 bytes for at least 16.
 const MAX_DELIMITERS: usize = 200 * MAX_TREES;
 
 /// XGBoost's index for "no child".

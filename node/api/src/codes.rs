@@ -90,7 +90,7 @@ pub const NOT_ATTESTED: &str = "not-attested";
 pub const HISTORY_NOT_HELD: &str = "history-not-held";
 /// The proof would exceed the size limit of a proof bundle.
 pub const PROOF_TOO_LARGE: &str = "proof-too-large";
-/// A request for one of the members' own contracts names a built-in contract.
+/// The request names a built-in contract, but the route serves only the members' own contracts.
 pub const BUILT_IN_CONTRACT: &str = "built-in-contract";
 /// The node does not have the contract module.
 pub const UNKNOWN_MODULE: &str = "unknown-module";

@@ -70,8 +70,8 @@ impl ApiError {
     pub(crate) fn new(code: impl Into<String>, detail: impl Into<String>) -> ApiError {
         let code: String = code.into();
         ApiError {
-            // A pending recovery is temporary, so mark it as retryable. Execution reports it as an
-            // ordinary rejection.
+            // Execution reports a pending recovery as an ordinary rejection, which is not
+            // retryable. The condition is temporary, so mark the error as retryable here.
             retryable: code == RECOVERY_PENDING,
             code,
             detail: detail.into(),

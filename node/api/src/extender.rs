@@ -69,8 +69,8 @@ pub(crate) enum NameRequirement {
 /// The register at one state of the ledger, with the removals that apply to it. The indexes cannot
 /// be updated until the snapshot is dropped.
 pub(crate) struct Snapshot {
-    /// The name index. Its presence does not mean that the caller may read names, because
-    /// extensions also use it. Each route must check that permission itself.
+    /// The name index. It can be present even if the caller may not read names, because the node
+    /// also needs it to compute the extensions. Each route must check that permission itself.
     pub(crate) names: Option<IndexGuard<NameIndex>>,
     pub(crate) register: IndexGuard<Register>,
     pub(crate) removals: Removals,

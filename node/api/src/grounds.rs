@@ -163,8 +163,9 @@ impl Grounds {
         })
     }
 
-    /// Erases the grounds of all decisions on an operator. `unavailable` has the placeholders on
-    /// the ledger whose grounds this node lacks, and which a sibling may hold.
+    /// Erases the grounds of all decisions on an operator. `unavailable` lists the placeholders of
+    /// the decisions whose grounds this node lacks. A sibling may hold those grounds, so they are
+    /// marked as deleted too.
     pub(crate) fn erase(&self, operator: Hash, unavailable: &[&str]) -> Result<(), ApiError> {
         self.store.delete_permanently(SECTION, unavailable)?;
         let operator = operator.to_hex();

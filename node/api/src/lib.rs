@@ -15,8 +15,8 @@
 //!   `routes::records`.
 //! * [`member`] stores the decisions that all nodes of the member share.
 //! * `idempotency` handles repeated writes. `training` runs training jobs as child processes.
-//! * `feed` reports the present state of what changed, and `event_source` reads events in order.
-//!   `webhooks` posts the feed and the events to subscribers.
+//! * `feed` reports the present state of each item that changed, and `event_source` reads events in
+//!   order. `webhooks` posts the feed and the events to subscribers.
 //!
 //! # Invariants
 //! * Default deny: only `/livez`, `/readyz`, static pages and login need no token, unless the node

@@ -165,8 +165,8 @@ impl Mappings {
             audit_details["replaces"] =
                 json!({ "version": saved.version, "saved_by": saved.saved_by });
         }
-            // Store the other mappings under their listed names, so that `name (2)` does not take
-            // the place of a deleted `name`.
+            // Store the other mappings under their listed names. Otherwise a version that is listed
+            // as `name (2)` would be listed as `name` once `name` is deleted.
             for (listed_name, Listed { saved, keys }) in &listed {
                 values.retain(|key, _| !keys.contains(key));
                 values.extend((*listed_name != name).then(|| saved.to_entry()));

@@ -102,7 +102,8 @@ struct FeedAuthorization {
     /// `lookups` from `/v1/aeo/tags`.
     #[schema(required = false)]
     tags: Vec<String>,
-    /// True if a supervisor of this member has ever released the operator; otherwise absent.
+    /// True if a supervisor of this member has ever released the operator from a withholding that
+    /// was extended to it; otherwise absent.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     #[schema(required = false)]
     released: bool,

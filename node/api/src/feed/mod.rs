@@ -12,8 +12,9 @@
 //! (`webhooks::pages`) deliver the pages. Nothing is stored, so a restart resets all cursors.
 //!
 //! A consumer that switches here from another node of the member may hold records that this node
-//! lacks. The feed then withholds `synced` and `gone` for those records, and `waiting.rs` reports
-//! the wait.
+//! lacks. The consumer must not delete those records. The feed therefore holds back the two items
+//! that cause deletions: `gone` for each such record, and the marker `synced`, which ends the full
+//! list. `waiting.rs` reports the wait.
 
 pub(crate) mod findings;
 mod items;

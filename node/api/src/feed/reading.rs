@@ -64,9 +64,9 @@ pub(crate) struct StateFeed {
 /// A consumer's position: for each journal, the number of the last change that it received.
 #[derive(Clone, Copy, Default, Encode, Decode)]
 struct FeedCursor {
-    /// The hash that identifies the journals and the selection, plus the milliseconds from
-    /// [`StateFeed::started`] to the reset. The time has no field of its own, because a node of an
-    /// earlier release refuses a cursor with more fields.
+    /// The sum of two numbers: the hash that identifies the journals and the selection, and the
+    /// node's uptime in milliseconds when the consumer got its `reset` marker. The uptime has no
+    /// field of its own, because a node of an earlier release refuses a cursor with more fields.
     #[n(0)]
     feed_id: u64,
     /// Whether the consumer has received the `synced` marker, which ends the initial full list.
@@ -111,8 +111,9 @@ struct PageBuilder<'a> {
     /// Number of items that the page can still take. Markers do not count.
     free_slots: usize,
     has_more: bool,
-    /// Whether the page lists each removed item as `gone`. That is needed while awaited records
-    /// delay the `synced` marker.
+    /// Whether the page lists each removed item as `gone`. A consumer normally deletes such items
+    /// at the `synced` marker, but that marker is delayed while this node awaits records from a
+    /// sibling.
     lists_removed: bool,
 }
 
@@ -185,8 +186,9 @@ impl StateFeed {
         let selection_hash = self.cursor_hasher.hash_one(fingerprint(selection));
         let uptime_ms = self.started.elapsed().as_millis() as u64;
         let feed_id = selection_hash.wrapping_add(uptime_ms);
-        // Discard a cursor of another node, run or selection. In a matching cursor, the difference
-        // is the time of its reset, which cannot exceed the uptime.
+        // Discard a cursor from another node, from before a restart, or for another selection. For
+        // a matching cursor, subtracting the hash leaves the uptime at the consumer's reset, which
+        // cannot exceed the present uptime. For any other cursor, it leaves a random number.
         let cursor = cursor.filter(|it| it.feed_id.wrapping_sub(selection_hash) <= uptime_ms);
         let items = Vec::from_iter(cursor.is_none().then(|| FeedItem::marker("reset")));
         let cursor = cursor.unwrap_or(FeedCursor { feed_id, ..FeedCursor::default() });
@@ -205,8 +207,8 @@ impl StateFeed {
         loop {
             // Read `as_of` before the items, so that no item is older than `as_of`.
             let as_of = AsOf::newest(&*self.node).await?;
-            // Determine the awaited records before reading the journals, so that the journals have
-            // every other record.
+            // Determine the awaited records before reading the journals. In the opposite order, a
+            // record that arrives between the two steps would be neither listed nor awaited.
             let listing_began = (!page.cursor.is_synced).then_some(reset_at);
             let awaited = self.awaited_owners(selection, listing_began).await?;
             page.lists_removed =
@@ -369,8 +371,8 @@ impl StateFeed {
                     page.cursor.findings = change_number;
                     continue;
                 }
-                // The consumer can hold an earlier version only if there is one, and if this change
-                // came after the consumer's first read.
+                // The consumer can hold an earlier version of the finding only if this change came
+                // after the consumer's first read, and is not the finding's first change.
                 let consumer_may_have_key =
                     change_number > newest_at_first_read && !linking.links.is_new(key);
                 // The node no longer knows which firms an erased finding concerned, so assume that

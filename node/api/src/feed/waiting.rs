@@ -1,4 +1,5 @@
-//! The selections of the feed that wait for another node of the member, for the list of problems.
+//! Tracks the feed's waits for records from a sibling, so that the node can list a long wait as a
+//! problem. A wait belongs to a *selection*: the kinds of items that a consumer has requested.
 
 use std::{
     collections::{BTreeMap, BTreeSet},

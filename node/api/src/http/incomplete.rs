@@ -1,5 +1,5 @@
-//! The response header that marks a result for which this node lacks records that a sibling may
-//! hold. One table says from which record types each route derives its result.
+//! The response header that marks a result as possibly incomplete. It is set if this node lacks
+//! records that a sibling may hold, and the route derives its result from records of that type.
 
 use axum::{
     extract::{Query, Request},
@@ -15,9 +15,9 @@ use crate::state::AppState;
 /// Response header: the owners of the missing records, separated by commas.
 const HEADER: &str = "precinto-incomplete";
 
-/// Returns the record types from which a route derives its result. A route that shows one record or
-/// table has none, because its body says whether the node holds the document. Neither have the
-/// feed and the coverage, which report missing records themselves, as findings do.
+/// Returns the record types from which a route derives its result. The list is empty if the
+/// response body itself reports what is missing. That applies to the routes for a single record or
+/// table, and to the feed, the coverage and the findings.
 fn source_types(method: &Method, path: &str) -> Vec<RecordType> {
     use RecordType::{Aeo, ControlResult, Document, Model, ReferenceData, ReferenceTable};
     let segments: Vec<&str> = path.split('/').skip(2).collect();
@@ -58,7 +58,7 @@ pub(super) fn owners_for(state: &AppState, request: &Request) -> Vec<MemberId> {
     state.search.incomplete_owners(&types, filter.as_ref().map(|it| it.member.as_str()))
 }
 
-/// Adds the [`HEADER`] to a result, or to the error that nothing was found.
+/// Adds the [`HEADER`] to a successful response or to a 404 response, unless `owners` is empty.
 pub(super) fn mark(mut response: Response, owners: &[MemberId]) -> Response {
     if !owners.is_empty() && matches!(response.status().as_u16(), 200..300 | 404) {
         let value = HeaderValue::try_from(owners.join(", ")).expect("member ids are ASCII");

@@ -103,16 +103,16 @@ pub const MAX_REQUESTS: usize = 1_024;
 /// left for queries and governance.
 pub const MAX_WRITES: usize = 960;
 
-/// Number of unfinished transactions that the backlog may always hold. Below this number, a slow
-/// backlog is no reason to refuse a write.
+/// Lowest value of the limit on the backlog (the accepted but unfinished transactions). The limit
+/// adapts to the rate at which transactions finish, but never falls below this floor.
 pub const BACKLOG_FLOOR: u64 = 3_000;
 
 /// With fewer concurrent write requests than this, [`BACKLOG_FLOOR_FEW_WRITES`] replaces
 /// [`BACKLOG_FLOOR`].
 pub const FEW_WRITES: usize = 32;
 
-/// The higher backlog floor that applies while few writes are in progress: ten full batches. A few
-/// clients cannot overload the node if each waits for its batch to finish.
+/// The higher backlog floor that applies while few writes are in progress: ten full batches. With
+/// so few clients, the node is not overloaded as long as each client waits for its batch to finish.
 pub const BACKLOG_FLOOR_FEW_WRITES: u64 = 10 * MAX_BATCH as u64;
 
 /// An admin's write is exempt from load shedding if its body has at most this many bytes. That is

@@ -146,8 +146,8 @@ async fn handshake(stream: TcpStream, tls: TlsAcceptor) -> io::Result<Connection
     Ok(Connection::Tls(Box::new(tls.accept(TokioIo::new(socket(stream))).await?)))
 }
 
-/// Responds to a plain HTTP request on the TLS port. A redirect would let a client keep sending its
-/// token unencrypted.
+/// Refuses a plain HTTP request on the TLS port. With a redirect instead, the client would keep
+/// working, and would keep sending its token unencrypted.
 async fn tls_required() -> impl IntoResponse {
     let detail = "this port serves HTTPS, but the request was plain HTTP";
     ([(header::CONNECTION, "close")], ApiError::new(codes::TLS_REQUIRED, detail))

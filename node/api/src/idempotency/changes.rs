@@ -21,7 +21,8 @@ use crate::{
 };
 
 /// A call that appends to one record log of the `aeo` contract. A record log is the history of one
-/// authorization, or of a member's withholdings for one operator. Its length is its newest version.
+/// authorization, or of a member's withholdings for one operator. The number of entries in the log
+/// is the number of its newest version.
 pub(super) enum Change {
     /// A grant. It needs no expected version, because a member can use each authorization number
     /// only once.

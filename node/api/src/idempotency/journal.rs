@@ -146,7 +146,8 @@ impl Journal {
         let previous = previous.try_exists()?.then(|| Segment::open(&previous, since_ms));
         let previous = previous.transpose()?;
         // If a rotation was interrupted, `current` is missing and must be created with the present
-        // time. An earlier time could trigger a second rotation, which would drop recent keys.
+        // time. With an earlier time, the new file could already count as a day old. It would then
+        // replace `previous`, which has recent keys.
         let since_ms = if previous.is_some() { crate::clock::now_ms() } else { since_ms };
         Ok(Journal {
             previous,

@@ -10,9 +10,9 @@
 //! The state of the first attempt decides how the node recognizes it:
 //!
 //! * **Executed**, whichever node signed it: by its [`nonces`] in the last day's blocks.
-//! * **Pending at another node, or in blocks that this node has not executed:** by the version that
-//!   the node adds to [`changes`] of authorizations and withholdings ([`rounds`]). Other calls can
-//!   apply twice in this case.
+//! * **Pending at another node, or in blocks that this node has not executed:** the node adds the
+//!   expected version to [`changes`] of authorizations and withholdings, so the contract rejects
+//!   the second attempt ([`rounds`]). Other calls can apply twice in this case.
 //! * **In blocks before this node's snapshot:** the contract's history shows a change of the same
 //!   kind by the same officer. The node refuses the request until it has the blocks.
 //! * **Pending or expired at this node, or has changed records here:** by the [`journal`], which no
@@ -26,8 +26,8 @@
 //! * The key is on disk before a call without a version is signed. If the node stops before it has
 //!   recorded the transactions, a repetition fails with `outcome-unknown`, unless the ledger has
 //!   the call.
-//! * For calls with a version and for changes of records, the key is stored afterwards, and a
-//!   change whose transaction was lost is sent again.
+//! * For calls with a version and for changes of records, the key is stored only after the
+//!   submission. If such a change's transaction was lost, a repetition sends the change again.
 
 mod changes;
 mod journal;

@@ -1,7 +1,7 @@
-//! Sends the calls of a request that has an idempotency key, or that keeps a stored consent. The
-//! calls go out in rounds, because a call's expected version and consent can depend on the outcome
-//! of an earlier call. An amendment that omits `consent` (the holder's consent to benefits abroad)
-//! keeps the stored value.
+//! Sends the calls of a request that has an idempotency key, or that has an amendment without
+//! `consent` (the holder's consent to benefits abroad). For such an amendment, the node fills in
+//! the stored consent. The calls go out in rounds, because a call's expected version and consent
+//! can depend on the outcome of an earlier call.
 //!
 //! Each round first reads the current versions, and then searches the ledger for the idempotency
 //! key. If another attempt has been executed by then, the lookup finds it. Otherwise both attempts
@@ -120,7 +120,9 @@ impl Rounds<'_> {
             if let Some(change) = unsent.change_needing_version() {
                 call.args = change.encode_with_newest_version(self.node).await?;
             }
-            // Read the consent after the version, so that it is never the older of the two.
+            // Read the consent after the version. If the authorization changes between the two
+            // reads, the version is outdated and the call is rejected. In the opposite order, an
+            // outdated consent would be accepted.
             if unsent.keeps_consent {
                 let args = encode_with_stored_consent(self.node, &call.args).await;
                 calls.push((unsent, args.map(|args| OfficerCall { args, ..call })));

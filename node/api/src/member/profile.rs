@@ -23,7 +23,8 @@ const UNREACHABLE_AFTER: Duration = Duration::from_secs(15);
 /// Maximum number of accounts that a problem names for one node.
 const MAX_NAMED_ACCOUNTS: usize = 10;
 
-/// The settings that apply at all nodes of a member if one node has them.
+/// The safety settings that spread between a member's nodes: if one node configures such a setting,
+/// all nodes enforce it.
 #[derive(Clone, Default, Serialize, Deserialize)]
 pub struct Safeguards {
     /// The record types in `records.approval`.
@@ -66,8 +67,9 @@ impl Siblings {
         })
     }
 
-    /// Removes the profiles of retired nodes. A replaced node's safeguards stay in force until its
-    /// successor has published its own.
+    /// Removes the profiles of retired nodes, once every active sibling has published a profile or
+    /// is outdated. A replaced node's safeguards thus stay in force until its successor has
+    /// published its own.
     ///
     /// # Errors
     /// If the store cannot be written.

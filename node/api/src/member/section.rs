@@ -6,8 +6,9 @@ use precinto_protocol::{aeo::DAY_MS, hash::tagged};
 use serde::{Deserialize, Serialize, de::DeserializeOwned};
 use serde_json::Value;
 
-/// Deletion markers do not expire while a section has at most this many. In practice, only
-/// dismissed notices leave more.
+/// A deletion marker records that a key was deleted, so that an older write cannot bring the key
+/// back. Markers do not expire while a section has at most this many markers. In practice, only
+/// dismissed notices exceed that number.
 const PERMANENT_MARKERS: usize = 10_000;
 
 /// Lifetime of the deletion markers in a section that has more than [`PERMANENT_MARKERS`]. A
@@ -34,7 +35,8 @@ impl Entry {
         Entry { id: id_of(key), time_ms, content: value.map(|it| (key.to_owned(), it.clone())) }
     }
 
-    /// Whether the id belongs to the key, and the time is low enough for a later write to exceed.
+    /// Whether the id is the hash of the key, and the time is far enough from overflow that a later
+    /// write can have a greater time.
     pub(super) fn is_valid(&self) -> bool {
         self.time_ms < u64::MAX / 2
             && self.content.as_ref().is_none_or(|(key, _)| id_of(key) == self.id)

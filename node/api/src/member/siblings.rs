@@ -125,8 +125,8 @@ impl Siblings {
         self.state.borrow().retired.contains(&node)
     }
 
-    /// Records that `node` did not receive this node's changes up to `sequence`. Writes up to that
-    /// number then stop waiting for it.
+    /// Records that `node` did not receive this node's changes up to `sequence`. The requests that
+    /// made those changes then stop waiting for that node's confirmation.
     pub fn record_failure(&self, node: NodeId, sequence: u64) {
         self.state.send_modify(|state| {
             if let Some(link) = state.links.get_mut(&node) {
@@ -138,8 +138,8 @@ impl Siblings {
         });
     }
 
-    /// Sets the siblings whose changes a starting node needs, above all the tokens that were
-    /// revoked in its absence.
+    /// Sets the siblings whose changes this node must await after its start. The most important
+    /// changes are the revocations of tokens that happened while this node was offline.
     pub fn expect(&self, nodes: Vec<NodeId>) {
         self.state.send_modify(|state| state.awaited = nodes.into_iter().collect());
     }
@@ -150,8 +150,8 @@ impl Siblings {
         if timeout(START_WAIT, self.state.subscribe().wait_for(is_settled)).await.is_err() {
             tracing::warn!("starting without the latest decisions of the member's other nodes");
         }
-        // A restored node can request nothing from a sibling that its ledger does not list yet.
-        // Such a sibling stays awaited.
+        // Stop waiting for the active siblings. A restored node's ledger may not list a newer
+        // sibling yet, so the node could not request its changes. Such a sibling stays awaited.
         self.state.send_modify(|State { awaited, links, .. }| {
             awaited.retain(|node| !links.contains_key(node))
         });

@@ -178,8 +178,9 @@ impl MemberStore {
         Ok(result)
     }
 
-    /// Deletes keys that are written only once, even if this node has not received them yet. The
-    /// markers are dated a day ahead, so that they also win against a sibling with a fast clock.
+    /// Deletes keys, even if this node has not received them yet. Use it only for keys that are
+    /// never written a second time: the deletions are dated a day ahead, so that they also win
+    /// against a write by a sibling with a fast clock.
     pub(crate) fn delete_permanently(&self, name: &str, keys: &[&str]) -> Result<(), StoreError> {
         let time_ms = now_ms() + DAY_MS;
         self.merge(name, keys.iter().map(|key| Entry::new(key, None, time_ms)).collect())

@@ -1,9 +1,10 @@
 //! The update that siblings send each other, as a request and as its reply.
 //!
 //! Each process numbers the entries of its store in the order in which it got them. An update
-//! carries the next page of entries that the receiver has not confirmed, and confirms the
-//! receiver's own entries. After a restart of either node, both start again at 0. The protocol
-//! therefore tolerates lost, repeated and reordered updates, and a node restored from any backup.
+//! carries the next page of entries that the receiver has not confirmed. It also confirms the
+//! entries that the sender has got from the receiver. After a restart of either node, both start
+//! again at 0. The protocol therefore tolerates lost, repeated and reordered updates, and a node
+//! restored from any backup.
 
 use precinto_protocol::{
     aeo::DAY_MS,
@@ -75,7 +76,8 @@ impl Siblings {
         for (name, mut entries) in sections {
             let section = self.store.section(&name);
             entries.retain(|entry| is_acceptable(&section, entry));
-            // Nothing is applied unaudited, except revocations, which only take access away.
+            // If the audit trail cannot be written, apply only the revocations, which are safe
+            // because they only take access away.
             let audit_result = self.audit(sender, &name, &entries);
             entries.retain(|entry| audit_result.is_ok() || is_revocation(&section, entry));
             self.store.merge(&name, entries)?;

@@ -36,7 +36,8 @@ pub struct AwaitedQuery {
     pub types: Vec<RecordType>,
     /// Whether partners' findings are selected.
     pub includes_findings: bool,
-    /// The time of the consumer's reset; `None` once the consumer has the full list.
+    /// The time at which the feed began to send the consumer the full list of items; `None` once
+    /// that list is complete.
     pub listing_began: Option<Instant>,
     /// Maximum time to wait for the node to find the records that it lacks.
     pub timeout: Duration,

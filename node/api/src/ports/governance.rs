@@ -72,7 +72,8 @@ pub struct GovernanceState {
 /// The upgrades that a channel's contracts need for this node's release.
 #[derive(Clone, Default, PartialEq, Eq, Debug)]
 pub struct ContractUpgrades {
-    /// The release's module for each contract of a lower revision, with the present policies.
+    /// One installation for each installed contract that is older than this release's. It has the
+    /// release's module and the contract's present policies.
     pub installations: Vec<Installation>,
     /// Descriptions of what the upgrade leaves out, and of the policies that need a review.
     pub notes: Vec<String>,

@@ -122,7 +122,8 @@ pub(crate) enum Recipient {
 }
 
 impl Recipient {
-    /// Whether an earlier SDK can have sent this request, and therefore expects a bare bundle.
+    /// Whether the client must get a bare bundle, because the request may come from an SDK older
+    /// than release 0.4.
     fn expects_bare(self, request: &ProofRequest) -> bool {
         request.details.is_empty()
             && match (self, &request.subject) {
@@ -206,8 +207,8 @@ pub(crate) async fn prove_with_details(
     Ok((bundle, details))
 }
 
-/// Checks the final size of a proof file. The node has checked only the part that comes from the
-/// ledger.
+/// Checks the final size of a proof file. [`NodePort::prove`] has checked only the part that comes
+/// from the ledger.
 fn check_size(file: &[u8], added_content: &str) -> Result<(), ApiError> {
     if file.len() > MAX_BUNDLE_BYTES {
         let message = format!("with {added_content}, the proof exceeds {MAX_BUNDLE_BYTES} bytes");

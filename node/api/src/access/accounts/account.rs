@@ -177,7 +177,8 @@ impl Account {
         seeds.map(|seed| derive_pseudonym(seed, channel)).collect()
     }
 
-    /// Whether the account was created together with its node. Such accounts are named after roles.
+    /// Whether the account was created together with its node. Such an account is recognized by
+    /// being local and having the name of a role, such as `admin`.
     pub(crate) fn is_initial(&self) -> bool {
         !self.is_shared() && self.name.parse::<Role>().is_ok()
     }

@@ -11,8 +11,8 @@
 //! The keys identify an account by its pseudonym seed, not by its name. If two admins create the
 //! same name at two nodes, one account wins whole, and never gets the other's roles or password.
 //!
-//! No code deletes a `revoked` key, and it applies to local accounts too. A revocation therefore
-//! wins over every copy of the token.
+//! A `revoked` key is never deleted, and applies to the tokens of local accounts too. A revocation
+//! therefore wins over every copy of the token.
 
 use std::{
     cmp::Reverse,
@@ -145,8 +145,9 @@ pub(super) fn combine(local: &[Account], values: &Values) -> AccountSet {
     for mut account in candidates {
         let name_of_person = account.sso.as_ref().and_then(|it| names_by_identity.get(it));
         if let Some(winner) = winners.get_mut(name_of_person.unwrap_or(&account.name)) {
-            // Two people at the identity provider can have one name. The loser then gets another
-            // name at the next login.
+            // The winner inherits the losing account's seed, unless the two accounts belong to
+            // different people at the identity provider who have the same name. The losing person
+            // then gets an account with another name at their next login.
             let is_other_person =
                 winner.uses_sso() && account.uses_sso() && winner.sso != account.sso;
             if !is_other_person && winner.pseudonym_seed != account.pseudonym_seed {

@@ -72,8 +72,8 @@ impl Succession {
     /// Returns the action that records the gap as line `seq`; `None` if the node operator has
     /// copied the trail, so that there is no gap.
     pub(super) fn gap_action(&self, seq: u64, time_ms: u64) -> Option<Act> {
-        // Without a backup, there is a gap only if the trail is empty. That gap covers all of the
-        // old node's entries.
+        // Without a backup, there is a gap only if the trail is empty (`seq` is 1). That gap covers
+        // all of the old node's entries.
         let from_ms = if seq == 1 && self.backup_ms.is_none() { 0 } else { self.backup_ms? };
         let gap = Gap { old_node: self.old_node, node: self.node, from_ms, to_ms: time_ms, seq };
         Some(Act {

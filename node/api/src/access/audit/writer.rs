@@ -34,11 +34,12 @@ const MAX_BATCH: usize = 512;
 /// Written lines are synced at least this often, which bounds the loss in a power failure.
 const SYNC_EVERY: Duration = Duration::from_millis(500);
 
-/// Pause after a write, during which further actions accumulate. Requests then need not wake the
-/// writer thread, which costs more than writing a line.
+/// Pause after a write, during which further actions accumulate. Without the pause, each request
+/// would wake the writer thread, and a wake-up costs more than writing a line.
 const BATCH_PAUSE: Duration = Duration::from_millis(2);
 
-/// Pause before a failed write is retried. A full disk lasts until a node operator frees space.
+/// Pause before a failed write is retried. A faster retry would not help, because a disk stays full
+/// until a node operator frees space.
 const RETRY_AFTER: Duration = Duration::from_secs(1);
 
 /// Appends audited actions to the trail's files.
@@ -77,8 +78,8 @@ impl TrailWriter {
         let mut file = open_file(&path).map_err(io_error)?;
         let last_write_day = file.metadata().map_err(io_error)?.mtime() as u64 * 1000 / DAY_MS;
         let (file_bytes, newest_line) = last_line(&mut file).map_err(io_error)?;
-        // Find the head that the newest file continues from. It is `None` if that file is empty and
-        // the saved head shows that later lines were written.
+        // Find the end of the chain according to the trail's files. The result is `None` if the
+        // newest file is empty although the saved head shows that lines were written to it.
         let head_in_files = match (newest_line, saved_head.filter(|head| head.seq + 1 >= first_seq))
         {
             (Some(line), _) => Some(

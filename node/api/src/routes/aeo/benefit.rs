@@ -183,8 +183,9 @@ pub(crate) async fn benefit(
         "operator": query.tag.to_hex(), "partner": query.partner,
         "mra": mra.is_some().then_some(&query.mra),
     });
-    // Use all of the issuer's authorizations, not only the deciding one. The arrangement alone can
-    // rule out the benefit, and the proof must still name the operator.
+    // Use all of the issuer's authorizations, not only the deciding one. When the arrangement alone
+    // rules out the benefit, there is no deciding authorization, but the proof must still name the
+    // operator.
     let issuer_authorizations =
         authorizations.iter().filter(|it| it.authorization.member == query.partner);
     let keys: Vec<_> =

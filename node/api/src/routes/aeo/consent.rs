@@ -1,8 +1,9 @@
 //! Keeps the holder's consent unchanged in an amendment that omits it.
 //!
-//! The contract's `amend` takes all terms, so the node fills in the stored consent. It does so
-//! again just before it signs, and the call names the version that the node has read. A concurrent
-//! change therefore makes the node sign again, and is never undone.
+//! The contract's `amend` takes all terms, so the node fills in the stored consent. The node reads
+//! the consent again just before it signs, and the call names the version that the node has read.
+//! After a concurrent change, the contract therefore rejects the call, and the node signs a new
+//! one. The concurrent change is never undone.
 
 use precinto_protocol::{
     aeo::{
@@ -36,8 +37,10 @@ pub(super) async fn fill_in_stored_consent(
         changes_later |= history.terms(index).consent != consent;
         consent = history.terms(index).consent;
     }
-    // A correction and a renewal build on the last terms. But a renewal without consent withdraws
-    // it immediately, which would bring a scheduled withdrawal forward.
+    // `consent` now has the value after the last amendment. The contract applies a correction or a
+    // renewal as a difference from the last terms, so this value preserves the later changes. The
+    // exception is a renewal with `consent` false: the contract withdraws the consent immediately,
+    // even if the withdrawal was scheduled for later.
     let keeps_later_changes =
         guard.corrected_from.is_some() || (guard.renews_from.is_some() && consent);
     if changes_later && !keeps_later_changes {

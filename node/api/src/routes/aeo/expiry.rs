@@ -20,7 +20,8 @@ pub(in crate::routes) async fn correct_status_times(
 ) -> Result<(), ApiError> {
     for result in results {
         result.since_ms = result.since_ms.min(requested.map_or(u64::MAX, |it| it.effective_ms));
-        // The expiry time can be wrong only if the terms took effect at or after that time.
+        // The reported expiry time (`since_ms`) can be wrong only if the terms took effect at or
+        // after it.
         if result.standing != Standing::Expired || result.terms_ms < result.since_ms {
             continue;
         }

@@ -125,9 +125,9 @@ pub(crate) struct AmendForm {
     /// Last day (UTC) of validity. If absent, the authorization has no end date.
     #[schema(format = Date, example = "2030-12-31")]
     valid_until: Option<String>,
-    /// Whether the holder consents to benefits abroad, and therefore to being identified there.
-    /// If absent, the consent stays unchanged. If the amendment cannot keep a later change of the
-    /// consent, the request then fails with `later-amendment`.
+    /// Whether the holder consents to benefits abroad, and therefore to being identified there. If
+    /// absent, the consent stays unchanged. The request then fails with `later-amendment` if it
+    /// would overwrite a change of the consent that takes effect later.
     consent: Option<bool>,
     /// Whether the member's law makes the identifier public. Default: false; without `scheme` and
     /// `identifier`, the published identifier stays unchanged.
@@ -220,7 +220,8 @@ impl AmendForm {
     }
 }
 
-/// Waits until this node has every committed change of an authorization, which need not exist.
+/// Waits until this node has every committed change of an authorization. An unknown authorization
+/// is not an error.
 async fn catch_up(node: &dyn NodePort, number: &str) -> Result<(), ApiError> {
     match own_authorization(node, number, None, ConsistencyParam::Linearizable).await {
         Err(error) if error.problem().code != codes::UNKNOWN_AUTHORIZATION => Err(error),
