@@ -77,8 +77,8 @@ export function Input(props: Props<"input">): ReactElement {
 }
 
 /**
- * While a number field's text cannot be parsed, its value is that text with this prefix. The draft can store such a
- * value, but the node will never accept it as a number.
+ * While the text in a number field cannot be parsed, the field's value is this prefix followed by the text. A form's
+ * draft can store such a value, but the node will never accept it as a number.
  */
 export const UNPARSED_PREFIX = "?";
 

@@ -40,7 +40,10 @@ interface VerdictProps {
   children: ReactNode;
   /** A second sentence, in the normal text colour. */
   detail?: ReactNode;
-  /** The cached result that the verdict is based on. Pass it if the page never refetches that result. */
+  /**
+   * The cached result that the verdict is based on. Pass it if the page never refetches that result. If the result was
+   * read while the node was cut off, the verdict then stays marked as unconfirmed after the outage.
+   */
   cachedResult?: CachedResult;
 }
 

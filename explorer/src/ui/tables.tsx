@@ -158,7 +158,10 @@ interface ListProps<T> extends TableProps<T> {
   nodeSorts?: true | string[];
   /** Name of the exported file, without its extension. The export reads all matching rows from the node. */
   exportAs?: string;
-  /** Shown beside the export buttons. Needed if the node reports reads of the rows to the members that own them. */
+  /**
+   * A hint beside the export buttons. An export reads every row, so use the hint to warn the user if the node reports
+   * each read to the row's owner.
+   */
   exportHint?: string;
 }
 

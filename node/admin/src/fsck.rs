@@ -180,9 +180,10 @@ impl StoppedNode {
                 &replay.last_content_hash(),
             )?;
             let Some(block) = block else { break };
-            // The block's summary supplies the expected state root. Replay also works without that
-            // root, so treat an unreadable summary as missing. A stale summary gives the same
-            // result as a missing summary.
+            // The block's summary supplies the expected state root. Replay uses that root only to
+            // find the Raft membership that applied to the block. If the root is missing, or no
+            // membership produces it, replay keeps the current membership. An unreadable or stale
+            // summary is therefore not an error.
             let summary = examination.ledger().and_then(|view| view.summary(height).ok().flatten());
             let failure_context = || format!("cannot re-execute block {height}");
             let prepared =

@@ -46,7 +46,8 @@ impl Assignment {
             models.iter().map(|(_, description)| description.first_day_after_training()).max();
         let mut results = history.results.iter().map(PackedResult::unpack);
         // Test cases are the member's own results. They must be later than every model's training
-        // data, unless the review may use holdout models.
+        // data, unless the review may use holdout models (versions of the models that were trained
+        // without the newest results).
         let may_have_cases = allows_holdouts(models.len(), period)
             || results.any(|result| {
                 *result.member == *member && Some(result.consignment.day) >= first_unseen_day

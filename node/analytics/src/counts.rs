@@ -108,14 +108,17 @@ struct Contribution {
     findings: [f64; HEAD_COUNT],
 }
 
-/// Returns the weight of a day. Only ratios of weights are used, so no sum changes as time passes.
+/// Returns the weight of a day. A day that is [`HALF_LIFE_DAYS`] later has twice the weight. Only
+/// ratios of weights are used, so raising the weight of new results has the same effect as lowering
+/// that of old results. The stored sums therefore need no update as time passes.
 pub(crate) fn day_weight(day_ms: u64) -> f64 {
     let days = (day_ms / DAY_MS) as f64 - f64::from(UNIT_WEIGHT_DAY.0);
     (days / HALF_LIFE_DAYS).clamp(-980.0, 980.0).exp2()
 }
 
-/// Returns the direction whose results are the baseline for a kind of group. For
-/// [`Group::Direction`] it is `None`: the baseline is all results.
+/// Returns the direction (such as import) of a group's baseline: the results with which the group
+/// is compared. This is the consignment's own direction. For [`Group::Direction`], returns `None`,
+/// because a direction is compared with all results.
 pub(crate) fn baseline_direction(consignment: &Consignment, group: usize) -> Option<Key> {
     consignment.direction.filter(|_| group != Group::Direction as usize)
 }
@@ -169,8 +172,8 @@ impl Counts {
         let revenue_shares =
             shares.as_ref().map_or(&[][..], |it| &it[Threat::Revenue.head_index()]);
         let mut goods_with_recovery = BTreeSet::from([None]);
-        // The key `None` holds the total for a kind of group. The total counts each line once, even
-        // if the line's HS code has several successors.
+        // The key `None` holds the total for a kind of group. A line counts under its declared HS
+        // code and under that code's successors in later HS editions, but only once in the total.
         let mut contributions: BTreeMap<(usize, Option<Key>), Contribution> = BTreeMap::new();
         let operators = consignment.operators(self.version, references);
         for (index, line) in consignment.lines.iter().enumerate() {

@@ -243,8 +243,10 @@ impl Head {
         gains.map(|gain| gain / total.max(f64::MIN_POSITIVE))
     }
 
-    /// Returns the total weight of the rows that the head was trained on. Before the first tree,
-    /// every row has the base score, and so the same Hessian.
+    /// Returns the total weight of the rows that the head was trained on. The root of the first
+    /// tree stores the weighted sum of the rows' Hessians. For that tree, every row has the base
+    /// score, so every Hessian is `base * (1 - base)`. Dividing the sum by this value leaves the
+    /// total weight.
     pub(crate) fn trained_weight(&self) -> f64 {
         let base = logistic(self.0.base_score);
         f64::from(self.0.trees[0].nodes[0].hessian_sum) / (base * (1.0 - base))

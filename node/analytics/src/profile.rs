@@ -2,7 +2,8 @@
 //!
 //! For example, a data file that has lost the leading zeros of its identifiers is still valid, but
 //! every operator in it looks new and gets an average rate. Such an error shows only across many
-//! declarations. The tolerances are wide, because controls are a biased sample of all declarations.
+//! declarations. The tolerances are wide, because the model was tested on control results, which
+//! are a biased sample of all declarations.
 
 use std::collections::BTreeMap;
 
@@ -97,8 +98,9 @@ impl Band {
 /// Minimum number of test cases for computing an expected share.
 pub(crate) const MIN_CASES: usize = 30;
 
-/// A share is unusual if it is below this fraction of the expected share. For a band of scores,
-/// the inverse is the factor that marks a share as too high, if the share is also above one half.
+/// A share is unusually low if it is below `expected * UNUSUAL_RATIO`. A share is unusually high if
+/// it is above both `expected / UNUSUAL_RATIO` and one half. Only bands of scores are checked for a
+/// high share.
 const UNUSUAL_RATIO: f64 = 0.25;
 
 /// A low count of known values is reported only if at least this many were expected.

@@ -127,8 +127,8 @@ impl<'a> Rates<'a> {
         array::from_fn(|head| array::from_fn(|column| columns[column][head]))
     }
 
-    /// Compares the value per kilogram with the median. Uses the currency in which the most earlier
-    /// prices are known.
+    /// Compares the value per kilogram with the median. Each currency has its own median. Uses the
+    /// currency whose median is based on the largest number of prices.
     fn value_vs_median(
         &self,
         subject: &Subject<'_>,
@@ -196,8 +196,9 @@ impl<'a> Rates<'a> {
         })
     }
 
-    /// Returns the index of the feature to cite as the reason for the feature `feature_index`. The
-    /// two differ if the line falls back to a wider group.
+    /// Returns the index of the feature that a score's reasons name in place of `feature_index`.
+    /// This is the same feature, unless the line falls back to a wider group. For example, if a
+    /// line has only four HS digits, `rate_hs6` is reported as `rate_hs4`.
     pub(crate) fn cited_feature_index(subject: &Subject<'_>, feature_index: usize) -> usize {
         let Kind::Rate(group, scope) = FEATURES[feature_index].kind else { return feature_index };
         let mut groups = std::iter::successors(Some(group), |it| it.wider());

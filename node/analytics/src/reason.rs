@@ -67,7 +67,8 @@ impl Reason {
     fn sentence(&self, Feature { subject, kind, .. }: &Feature, threat: Option<Threat>) -> String {
         let is_relative = matches!(kind, Kind::MassVsMedian | Kind::ValueVsMedian);
         match (self.value, kind, self.currency) {
-            // `currency` is set only if the line states the amount, so its conversion failed.
+            // `currency` is set only if the line states the amount. If the value is still missing,
+            // the amount could not be converted to that currency.
             (None, _, Some(currency)) => {
                 format!("The {subject} was not checked: there is no exchange rate to {currency}.")
             }

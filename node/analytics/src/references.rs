@@ -121,8 +121,9 @@ impl From<Hs> for String {
     }
 }
 
-/// An HS code, and the year of the last edition before the code changed. The year is `None` if no
-/// later edition changed the code.
+/// An HS code, and the year of the last edition before the code changed. The year is needed because
+/// the same digits can mean different goods after a change. For example, if HS 2022 changed a code
+/// of HS 2017, the year is 2017. The year is `None` if no later edition changed the code.
 pub(crate) type Code = (Hs, Option<u16>);
 
 /// The exchange rates and the HS correlations that a member uses, as its node serves them.

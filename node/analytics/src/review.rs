@@ -316,8 +316,9 @@ fn choose_start_and_models<'a>(
             })
         };
         let newest_candidate_start = candidates.iter().map(earliest_start).max().unwrap_or(from);
-        // If one candidate is much older, test the model itself. Its holdout model is older still,
-        // and would lose only because of its age.
+        // If a candidate is much older than the other, start the test after the older candidate's
+        // training, so that its holdout model is not needed. That holdout model has even older
+        // training data, and would lose the comparison only because of its age.
         let start = common_start(&|candidate| {
             if earliest_start(candidate).0 + MAX_HOLDOUT_GAP_DAYS >= newest_candidate_start.0 {
                 earliest_start(candidate)

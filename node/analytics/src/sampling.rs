@@ -21,7 +21,7 @@ struct Stratum {
     findings: [bool; HEAD_COUNT],
     /// Whether the case belongs to the member that trains the model.
     is_own: bool,
-    /// Whether that member's case is also a control that was selected at random.
+    /// Whether `is_own` is true and the consignment was selected for its control at random.
     is_own_random: bool,
 }
 

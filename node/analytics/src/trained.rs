@@ -22,8 +22,8 @@ use crate::{
     xgboost,
 };
 
-/// Threshold for two warnings: the share of results whose time of entry had to be assumed, and the
-/// share of monetary values that have no exchange rate.
+/// Threshold for two warnings: the share of results that are backdated (see
+/// [`backdated_results_warning`]), and the share of monetary values that have no exchange rate.
 const WARNING_SHARE: f64 = 0.01;
 
 /// Maximum number of names in one warning.
@@ -80,8 +80,8 @@ impl TrainingSet {
     ) -> Result<TrainingOutput, TrainingError> {
         let (mut model, calibration) = self.fit(Part::All, (parameters, &self.threats), on_step)?;
         let varying = self.varying_features();
-        // Reject the model if no feature varies. Its splits then reflect only the fields that
-        // training hides at random.
+        // Also reject a model that has splits although no feature varies. Training hides some
+        // fields at random, and such splits only separate hidden values from visible ones.
         if model.overall.depth() == 0 || varying.is_empty() {
             return Err(TrainingError::NoSplits);
         }
@@ -278,8 +278,9 @@ impl TrainingSet {
     }
 }
 
-/// Returns a warning if the time of entry was assumed for too many results: `assumed` out of
-/// `results`.
+/// Returns a warning if too many results are backdated: `assumed` out of `results`. A backdated
+/// result was imported long after its control, but is assumed to have been known from the day after
+/// the control.
 pub(crate) fn backdated_results_warning(assumed: u64, results: u64) -> Option<Warning> {
     let message = format!(
         "{assumed} results were entered together, more than {LATE_DAYS} days after their controls, as in \

@@ -42,7 +42,8 @@ pub struct Input {
     pub record: TrainingRecord,
     /// The agreement that allows training; `None` if the result belongs to the member that trains.
     pub agreement: Option<String>,
-    /// Whether the agreement shares findings only. Such results would inflate every rate.
+    /// Whether the agreement shares only the controls that had a finding. Training leaves such
+    /// results out, because findings without the clean controls would inflate every rate.
     pub findings_only: bool,
     /// The content.
     pub result: PackedResult,
@@ -266,6 +267,8 @@ impl TrainingSet {
         rows.into_iter().map(|(_, row)| row).collect()
     }
 
+    /// Whether the result became known in the test period. The holdout model is trained *without*
+    /// such results.
     pub(crate) fn is_holdout(&self, result: &ControlResult) -> bool {
         self.test_start.is_some_and(|(from_ms, _)| result.known_ms >= from_ms)
     }

@@ -210,8 +210,8 @@ impl Judgement {
     /// Overrides the verdict of the ranking with the verdict of the hit rates, if they disagree.
     fn apply_hit_rates(&mut self, verdict: Verdict, selections: Selections) {
         let not_better = Verdict::NotBetterThanRandom;
-        // Only the hit rate of recent selections can overrule the ranking's verdict against the
-        // model.
+        // If the ranking says that the model is not better than random choice, a good hit rate can
+        // overrule that verdict, but only if the hit rate comes from recent selections.
         let can_overrule_ranking = self.verdict == not_better && selections.days == RECENT_DAYS;
         if verdict == not_better && self.verdict != not_better {
             self.summary = format!(
@@ -242,8 +242,9 @@ impl Judgement {
         // `all` has the controls of every kind, but only from days on which no model was in use.
         let [random, all] =
             [true, false].map(|random| RecentCases::new(cases, random, include_outdated));
-        // Selected and random controls differ, so each kind is compared with the same kind on the
-        // card.
+        // A model's AUC depends on the kind of controls. Compare `random` with the card's AUC on
+        // random controls. If either AUC is missing, compare `all` with the card's AUC on all
+        // controls.
         let auc_comparison = [&random, &all].into_iter().find_map(|recent| {
             Some((recent, recent.metrics.as_ref()?.auc, card?.metrics(recent.random)?.auc))
         });
@@ -278,8 +279,9 @@ impl Judgement {
                 warnings: Vec::new(),
             };
         };
-        // Compare with the card, which is usually based on more cases. If the new interval includes
-        // both the value for random choice and the card's value, the result is inconclusive.
+        // The card is usually based on more cases than `recent`. A metric's interval on `recent`
+        // may be so wide that it includes both the card's value and the value of random choice.
+        // Such a metric is inconclusive, and does not count against the model.
         let reliable_card =
             card.filter(|it| it.findings >= FEW_TEST_FINDINGS && it.weakness_warning().is_none());
         let card_metrics = reliable_card

@@ -1,7 +1,7 @@
 //! Runs an audit, or resumes an interrupted one, and produces its summary.
 //!
-//! An audit executes the blocks of a [`Source`] again: a running node, or a directory. Here a
-//! [`Finding`] is a discrepancy that the audit found.
+//! An audit reads blocks from a [`Source`] (a running node or a directory) and executes them again.
+//! Here a [`Finding`] is a discrepancy that the audit found.
 
 use std::{
     collections::BTreeMap,

@@ -64,7 +64,8 @@ pub struct Difference {
 pub(super) struct Calls {
     /// The `contract.method` of each transaction.
     methods: BTreeMap<TransactionId, String>,
-    /// The transactions that call a contract for which a new module is proposed, with its name.
+    /// The transactions that call a replaced contract, each with the contract's name. A contract
+    /// counts as replaced if a new module is proposed for it.
     pub(super) replaced: BTreeMap<TransactionId, String>,
 }
 

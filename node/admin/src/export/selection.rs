@@ -84,8 +84,9 @@ fn export_current(
             let mut status = Status::Current;
             match duplicates.describe_duplicate(record_type, &entry) {
                 Ok(None) => {}
-                // Keep a duplicate out of the importable files. Importing it would turn one record
-                // into a correction of the other, or undo an erasure.
+                // A duplicate has the same reference as another record. Keep it out of the
+                // importable files: an import would treat one of the two records as a correction of
+                // the other. If the other record was erased, an import would undo that erasure.
                 Ok(Some(duplicate_message)) => {
                     status = Status::Duplicate;
                     output.report_problem(format!(
@@ -135,8 +136,9 @@ fn export_other_documents(
         {
             let withdrawn = newest.withdrawn;
             let ledger_version = ledger.version_with_commitment(&record, &entry.commitment)?;
-            // A usable version is current, so `export_current` has already written it. A version
-            // that is not readable must be erased, so it is never exported.
+            // A usable version is current, so `export_current` has already written it.
+            // `is_readable` is false if nodes have to erase the version, and such a version is
+            // never exported.
             let is_exported_or_erased =
                 |(_, state): &(_, CopyState)| state.is_usable() || !state.is_readable();
             if is_erased(&newest) || ledger_version.as_ref().is_some_and(is_exported_or_erased) {

@@ -42,7 +42,8 @@ pub(super) struct Channel {
 /// A value or an error for each channel, by name.
 type ByChannel<T> = Vec<(String, anyhow::Result<T>)>;
 
-/// A stopped node or a ledger archive. No node starts from the directory while this value exists.
+/// A stopped node or a ledger archive. This value holds the locks of the directory's databases, so
+/// no node can start from the directory while the value exists.
 struct StoppedNode {
     channels: ByChannel<ChannelFiles>,
     _locks: Vec<File>,
@@ -62,7 +63,8 @@ impl StoppedNode {
         for ChannelFiles { config, .. } in channels.iter().flat_map(|(_, files)| files) {
             let databases = [ChannelDirectory::new(&config.data).raft_path(), config.vault.clone()];
             for database in databases.iter().filter(|it| it.join("LOCK").exists()) {
-                // This takes RocksDB's lock, so it also works for the Raft log.
+                // Despite its name, `Vault::lock` locks any RocksDB database, so it also works for
+                // the Raft log.
                 match Vault::lock(database) {
                     Ok(None) => bail!(
                         "{} is in use: stop the node, or use a backup from `precinto node backup --ledger`",

@@ -43,7 +43,8 @@ const CURVE_IDENTIFIER: &[u8] = &[0x06, 0x03, 0x2b, 0x65, 0x70];
 /// The DER encoding of the curve's name. PKCS#11 allows both forms, but a token may know only one.
 const CURVE_NAME: &[u8] = b"\x13\x0cedwards25519";
 
-/// The errors with which a token may refuse one form of the curve.
+/// The errors that a token may return if it does not accept [`CURVE_IDENTIFIER`]. Key generation
+/// then tries [`CURVE_NAME`].
 const CURVE_REFUSALS: [RvError; 4] = [
     RvError::CurveNotSupported,
     RvError::DomainParamsInvalid,

@@ -75,13 +75,14 @@ pub fn apply(file: &Path, dir: &Path, archive: Option<&Path>) -> anyhow::Result<
             dir.display()
         )));
     }
-    // A survivor verifies the signatures again later, against its own configuration.
+    // This check uses the configuration that the file itself supplies. A survivor later verifies
+    // the signatures again, against the configuration in its own ledger.
     file.signed.verify(&file.configuration, &verify_signature)?;
     let node = storage.ledger.identity().node;
     let successor = recovery.successors.iter().find(|it| it.request.successor.id == node);
     let epoch = statement.checkpoint.epoch.saturating_add(1);
-    // A successor that is listed among the survivors starts the new Raft group. Any other successor
-    // joins that group later.
+    // `recovery.survivors` lists the nodes that start the new Raft group. Despite its name, the
+    // list can include successors. A successor that is not listed joins the group later.
     let joins_group = successor.is_some() && !recovery.survivors.contains(node);
     // A survivor stores the statement first and restarts its Raft log last. The recovery counts as
     // applied only if both steps are done, so that an interrupted run can be repeated.

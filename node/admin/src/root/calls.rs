@@ -41,7 +41,7 @@ const CALL_VALID_MS: u64 = 7 * DAY_MS;
 /// The key that a root call or a statement registers.
 #[derive(Clone, Copy, Debug)]
 pub enum NextKey<'a> {
-    /// A public file, a key file or a PKCS#11 URI.
+    /// A file with only the public key, a file with the secret key, or a PKCS#11 URI.
     Existing(&'a Path),
     /// A key file or a PKCS#11 URI to create.
     Generated(&'a Path),

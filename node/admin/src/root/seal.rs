@@ -37,7 +37,8 @@ impl Decision {
                 .iter()
                 .any(|known| (&known.member, known.key) == (&signer.member, signer.key))
         };
-        // A signer set also lists root keys. Their ids, in `node`, start at `FIRST_ROOT_SIGNER`.
+        // A signer set lists root keys as well as nodes. For a root key, the field `node` holds
+        // `FIRST_ROOT_SIGNER` or a higher number.
         let new_root_keys = new_signers.signers.iter().filter(|signer| {
             signer.node >= FIRST_ROOT_SIGNER && !contains_signer(old_signers, signer)
         });

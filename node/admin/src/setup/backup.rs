@@ -140,8 +140,9 @@ pub fn create(
         let mut add_channel = || {
             let files = ChannelFiles::read(&channel_dir)?;
             let lock = BackupLock::take(&channel_dir)?;
-            // Take the ledger snapshot for the completeness check before the vault snapshot, so
-            // that the vault has every record that this ledger lists.
+            // The first ledger snapshot serves only to check that the vault is complete. Take it
+            // before the vault snapshot, so that a newly filed record cannot look missing from the
+            // vault.
             let earlier_ledger = lock.stable_ledger(&files.config.data);
             let vault_snapshot = lock.stable_vault(&files.config.vault)?;
             contents.add_configuration(&channel_dir, &files, &prefix)?;
@@ -153,8 +154,8 @@ pub fn create(
                      vault with the ledger: {error:#}"
                 )),
             }
-            // Take the ledger snapshot for the backup itself after the vault snapshot, so that it
-            // has the commitment of every notarized record in the vault.
+            // The second ledger snapshot goes into the backup. Take it after the vault snapshot, so
+            // that this ledger has the commitment of every notarized record in the vault.
             let ledger = with_ledger.then(|| lock.stable_ledger(&files.config.data)).transpose()?;
             if let Some(directory) = ledger.as_ref().and_then(|it| it.directory.as_ref()) {
                 saved_channel.ledger =

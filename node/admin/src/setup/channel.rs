@@ -224,8 +224,9 @@ impl Draft {
     /// policy needs more members than the channel has, only that method is unavailable.
     pub fn warnings(&self) -> Vec<String> {
         let inherited = Configuration::of_genesis(&self.outline());
-        // The outline has no nodes yet, which causes problems that are not inherited. An empty
-        // configuration has the same problems, so use it to filter them out.
+        // Some problems arise only because the outline has no nodes. A configuration that inherits
+        // nothing from `main` has those problems too, so leave out every problem that such an empty
+        // configuration has.
         let empty_configuration = Configuration {
             members: Vec::new(),
             contracts: Vec::new(),
@@ -419,8 +420,8 @@ p2p = \"{p2p}\"
         let keys = NodeKeys::read_or_create(&channel_config)?;
         let node = keys.registry_entry(&entry);
         if let Some(lookup_key) = &self.plaintext_key {
-            // Write the key now, because an earlier release may complete the join, and it expects
-            // the key file to exist.
+            // Write the key now. The node may later complete the join with an earlier release of
+            // Precinto, and that release expects the key file to exist.
             write_lookup_key(&channel_config, lookup_key)?;
         }
 
@@ -487,8 +488,9 @@ p2p = \"{p2p}\"
 fn check_admin(main: &NodeConfig, key: &[u8; 32], advice: &str) -> anyhow::Result<()> {
     let file = main.data.join(ADMINS_FILE);
     if !file.exists() {
-        // Skip the check: the file is missing until the node has run this release. From then on,
-        // the node's status reports a revoked or expired key.
+        // A running node writes this file, but earlier releases did not. Without the file, skip the
+        // check. Once the node runs this release, its status reports a revoked or expired admin
+        // key.
         return Ok(());
     }
     let admins: Vec<Identity> = cbor::decode(&files::read_small(&file)?)

@@ -8,8 +8,9 @@
 //! time, so the members finally compare the genesis hash out of band.
 //!
 //! If a member's root and admin keys are on another machine, the member adds an unsigned entry and
-//! takes the draft to that machine for signing. The identity key of the member's first node then
-//! signs and decrypts the lookup key, instead of the root and admin keys.
+//! takes the draft to that machine for signing. Normally the root key signs the encrypted lookup
+//! key, and the admin key decrypts it. For such a member, the identity key of its first node does
+//! both.
 
 use std::{fs, net::SocketAddr, path::Path};
 
@@ -290,7 +291,8 @@ impl Draft {
         if let Some(planned_node) = planned_nodes.pop().filter(|_| overrides_addresses) {
             directory::set_listen_addresses(dir, planned_node, options.listen, options.api)?;
         }
-        // Whether this call changes the draft. So far, it does if the member's entry is new.
+        // Whether this call changes the draft: by adding the member's entry, or further below by
+        // adding the lookup key.
         let mut is_changed = entry_of(&self.entries, id).is_none();
         if !own_entry.is_signed() {
             record.remember(&self.entries, &own_entry);

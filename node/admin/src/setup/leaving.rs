@@ -34,8 +34,9 @@ const POLL_INTERVAL: Duration = Duration::from_millis(250);
 pub async fn leave(dir: &Path, name: &str, delete: bool) -> anyhow::Result<Option<PathBuf>> {
     let node = NodeConfig::read(&dir.join(NODE_FILE))?;
     let channel_dir = node.channels.join(name);
-    // The marker in `joined` says that the node is in the channel. Unlike `LEAVING_FILE`, it is
-    // stored outside the channel's directory, so it remains if that directory is lost.
+    // The module `joined` keeps another marker file, which says that the node is in the channel.
+    // That marker is stored outside the channel's directory. If the directory is lost, only that
+    // marker is left to remove.
     if is_channel_name(name) && !channel_dir.exists() && joined::remove_marker(&node, name)? {
         return Ok(None);
     }

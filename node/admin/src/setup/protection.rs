@@ -23,9 +23,9 @@ use zeroize::Zeroizing;
 use super::backup::{contents::list_directory, create_private};
 
 /// Encrypts every secret of the node in `dir` with the key from `source`. The default source is the
-/// node's `key_source` setting. `old_source` supplies the key of files that neither source opens.
-/// Returns the files that changed. The setting is updated last, so an interrupted run can be
-/// repeated.
+/// node's `key_source` setting. If some files are still encrypted with an earlier key, `old_source`
+/// supplies that key. Returns the files that changed. The setting is updated last, so an
+/// interrupted run can be repeated.
 ///
 /// # Errors
 /// If a file cannot be decrypted, or the key would change while the node is running. Nothing is
@@ -54,7 +54,9 @@ pub fn protect(
         source.is_some() || configured.encrypts(),
         "the node has no key_source yet: specify --key-source"
     );
-    // This reports a failure to the running node. Another source may still open the files.
+    // Always call `configured.key()`, because that call reports its own failure to the running
+    // node. If `source` or `old_source` is specified, continue after a failure, because the key
+    // from either may still open the files.
     if let Err(error) = configured.key()
         && source.is_none()
         && old_source.is_none()
@@ -64,7 +66,8 @@ pub fn protect(
     let new_secrets = Secrets::new_validated(source.unwrap_or(configured.source()))?;
     let old_secrets = old_secrets_from(old_source, configured.source())?;
     let is_new_source = new_secrets.source() != configured.source();
-    // A running node would continue to write files with the key from its start.
+    // The key may change only while the node is stopped. A running node keeps the key that it read
+    // when it started, and would continue to encrypt files with that key.
     let changes_key = is_new_source || old_source.is_some();
     let _lock = changes_key.then(|| lock_raft_log(&channels[0])).transpose()?;
     let settings = is_new_source
@@ -147,7 +150,8 @@ fn replace_keeping_owner(file: &Path, text: &str) -> anyhow::Result<()> {
     let owner = fs::metadata(&canonical_path)?.uid();
     let unfinished = Temporary::at(canonical_path.with_added_extension("unfinished"))?;
     create_private(unfinished.path(), text.as_bytes())?;
-    // The owner changes first, so that an interruption never leaves root's file in place.
+    // Set the owner before the new file replaces the old one. Otherwise an interruption could leave
+    // a file that only the Unix user root can read.
     lchown(unfinished.path(), Some(owner), None)
         .with_context(|| format!("cannot return {} to its owner", file.display()))?;
     unfinished.publish(&canonical_path).with_context(|| format!("cannot write {}", file.display()))

@@ -104,7 +104,8 @@ impl Successor {
 }
 
 /// Creates a node from a backup, in the new directory `dir`. Disables the accounts listed in
-/// `disable`. `old_source` supplies the key of the backup's time, if the key has changed since.
+/// `disable`. If the key that encrypts the node's secrets has changed since the backup,
+/// `old_source` supplies the old key.
 ///
 /// # Errors
 /// If the backup or an argument is unusable. A failure leaves no files behind.
@@ -314,7 +315,8 @@ fn create_successor(
     }
     fs::write(&file, table.to_string())?;
     let config = NodeConfig::read(&file)?;
-    // `config.secrets` refuses its key until that key opens the files.
+    // `config.secrets` returns its key only if that key opens the node's key files, and those files
+    // may still be encrypted with the old key. `Secrets::new` has no such check.
     let new_secrets = Secrets::new(config.secrets.source().clone());
     reencrypt(config.secret_files(), &old.secrets, &new_secrets).context(
         "cannot encrypt the old node's keys for the new node. If the old node had another key, repeat \

@@ -105,8 +105,8 @@ impl BackupJob<'_> {
         name.missing_digest = missing_data_digest(&description);
         let final_path = parent.join(name.file_name());
         fs::rename(std::mem::replace(&mut file, final_path), &file)?;
-        // Remove old backups only if every vault was compared with its ledger, which sets
-        // `missing_records`.
+        // Remove old backups only if every vault was compared with its ledger. Without that
+        // comparison, `missing_records` is `None`.
         if let Some(days) = retention_days
             .filter(|_| description.channels.iter().all(|it| it.missing_records.is_some()))
         {
