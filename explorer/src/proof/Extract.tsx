@@ -17,7 +17,7 @@ import css from "./proof.module.css";
 const MAX_QR_CHARACTERS = 4_296;
 /**
  * The number of characters per code (QR version 30) when a proof is split across several codes. With two codes side by
- * side on A4, each QR module is 0.5 mm wide.
+ * side on A4, each small square (module) of a code is 0.5 mm wide.
  */
 const SPLIT_QR_CHARACTERS = 2_520;
 const MAX_CODES = 12;

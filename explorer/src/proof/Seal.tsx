@@ -18,8 +18,8 @@ import { forgetTrust, pinnedTrust, useTrust } from "./trust";
 import { DownloadTrust, useFingerprints } from "./TrustFile";
 
 /**
- * The delay between attempts. Members sign a new block within a second or two. Until then, a proof may lack some
- * signatures or end at an earlier block.
+ * The delay between attempts to fetch a proof. Members sign a new block within a second or two. Until they have signed,
+ * a proof may lack some signatures, or describe an older state than the page.
  */
 const RETRY_DELAY_MS = 1_000;
 const MAX_ATTEMPTS = 6;

@@ -38,8 +38,8 @@ export function Approvals(props: Props): ReactElement {
   const person = usePerson();
   const { account, hasAnyRole } = useSession();
   const [openDialog, setOpenDialog] = useState<{ dialog: typeof Review; entry: Proposal }>();
-  // The numbers of proposals that wait at the member's other nodes. The list below stores them in the cache, so that
-  // they also appear when its rows come from the cache.
+  // The numbers of proposals that wait at the member's other nodes. The query below never fetches; `load` writes the
+  // numbers to the query cache. They are therefore still shown when the list uses cached rows and does not call `load`.
   const countsKey = ["record-proposals", "elsewhere", subject.type];
   const otherNodes =
     useQuery<Schemas["ProposalsAtNode"][]>({ queryKey: countsKey, queryFn: skipToken, gcTime: Infinity }).data ?? [];

@@ -4,7 +4,9 @@ import type { Schemas } from "../api/client";
 import { useText } from "../text";
 import { Note } from "../ui/feedback";
 
-/** Shows one note for each node. `counts` can name a node once for each record type. */
+/**
+ * Shows one note for each node. `counts` can have several entries for a node, one per record type, which are added up.
+ */
 export function ProposalsElsewhere({ counts }: { counts: Schemas["ProposalsAtNode"][] }): ReactElement {
   const t = useText("records");
   const totals = new Map<number, number>();

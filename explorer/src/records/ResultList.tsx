@@ -1,7 +1,7 @@
 /**
- * The list of the control results that this node holds. If the query sets `subjects` (goods, operators and route) or
- * searches private fields, the node reports the reads to the members that own the results. Other queries are not
- * reported.
+ * The list of the control results that this node holds. The node reports reads to the results' owners in two cases: if
+ * the query searches private fields, or if it sets `subjects` to get each result's goods, operators and route. Other
+ * queries are not reported.
  */
 import { skipToken, useQuery } from "@tanstack/react-query";
 import type { ReactElement } from "react";

@@ -11,8 +11,8 @@ const UNORDERED_LISTS = ["/controls", "/measures"];
 const isAtomic = (value: JsonObject): boolean => ["amount", "scheme", "verdict"].some((name) => name in value);
 
 /**
- * Whether each entry of `base` still has the same index in `list`. An edited entry is recognized by its `line` and
- * `type`.
+ * Whether each entry of `base` still has the same index in `list`. An entry that differs counts as edited in place if
+ * it has not moved, and its `line` and `type` are unchanged.
  */
 const isAligned = (base: Json[], list: Json[]): boolean =>
   base.every((entry, index) => {

@@ -38,8 +38,8 @@ export async function isProposed(type: string, reference: string): Promise<boole
 }
 
 /**
- * Whether any proposal awaits approval. Pages use this to detect four-eyes approval, because the API does not report
- * whether the node requires it.
+ * Whether any proposal awaits approval. The API does not report whether the node requires four-eyes approval, so pages
+ * use this to decide whether to show their tab for approvals.
  */
 export function useHasProposals({ type, section, authors }: RecordKind): boolean {
   const { hasAnyRole } = useSession();

@@ -16,7 +16,7 @@ const MAX_SHOWN = 2;
 
 type Operator = NonNullable<Result["subject"]>["operators"][number];
 
-/** Marks an empty cell whose field the owner withholds. */
+/** Shows the mark "withheld" in an empty cell, if the result's owner withholds the field at `pointer`. */
 function WithheldMark({ result, pointer }: { result: Result; pointer: string }): ReactElement | false {
   return isWithheld(result.withheld ?? [], pointer) && <Withheld />;
 }

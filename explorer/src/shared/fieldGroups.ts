@@ -83,8 +83,8 @@ export const isWithheld = (withheld: string[], field: string): boolean => withhe
 export function withGroup(groups: Group[], withheld: string[], toggledGroup: Group, isShared: boolean): string[] {
   if (!isShared) return [...withheld, ...toggledGroup.fields.filter((it) => !isWithheld(withheld, it))];
   const otherGroupsFields = groups.filter((it) => it !== toggledGroup).flatMap((it) => it.fields);
-  // One pattern can cover several groups. Replace a pattern that overlaps the shared group with the other groups'
-  // fields that the pattern covered.
+  // One pattern can cover fields of several groups. Remove each pattern that overlaps the group that is now shared. If
+  // a removed pattern also covered fields of other groups, list those fields individually, so that they stay withheld.
   const stillWithheld = withheld.flatMap((pattern) => {
     const overlaps = toggledGroup.fields.some((it) => covers(pattern, it) || covers(it, pattern));
     return overlaps ? otherGroupsFields.filter((it) => covers(pattern, it)) : [pattern];

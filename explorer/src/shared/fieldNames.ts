@@ -4,8 +4,8 @@ import { useText } from "../text";
 import { GROUPS } from "./fieldGroups";
 
 /**
- * Returns a function that gives the display names of a record type's fields. If all fields of a group are present, the
- * group's name replaces them.
+ * Returns a function that gives the display names of a record type's fields. If `fields` contains every field of a
+ * group, the result has the group's name instead of the names of those fields.
  */
 export function useFieldNames(): (type: string, fields: string[]) => string[] {
   const t = useText("sharing");

@@ -26,8 +26,8 @@ const TONES: Record<string, Tone> = {
 export const toneOf = ({ status }: Proposal): Tone => TONES[status] ?? "neutral";
 
 /**
- * Returns the status, or "cancelled" if another proposal withdrew this one. A withdrawn proposal has a `failure` only
- * in that case.
+ * Returns the status, or "cancelled" if another proposal cancelled this one. The API gives a cancelled proposal the
+ * status `withdrawn` and a `failure`. A proposal that its proposer withdrew has no `failure`.
  */
 export const outcomeOf = ({ status, failure }: Proposal): string =>
   status === "withdrawn" && failure ? "cancelled" : status;
@@ -41,8 +41,8 @@ export async function loadProposals(status: ProposalStatus | undefined, cursor?:
 }
 
 /**
- * The query for open and accepted proposals, newest first. It reads all pages, because each member can have only a few
- * such proposals.
+ * The query for open and accepted proposals, newest first. Reading all pages is cheap, because each member can have
+ * only a few such proposals.
  */
 export const PENDING = {
   queryKey: ["governance", "pending"],

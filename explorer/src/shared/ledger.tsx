@@ -147,7 +147,7 @@ export function usePolicy(): (policy: string) => string {
   const t = useText("ledger");
   const c = useText("common");
   return (policy) =>
-    // In a policy, `owner` means the member of the transaction's author.
+    // In a policy, `owner` means the member to which the transaction's author belongs.
     policy === "owner"
       ? t("anyKey")
       : policy.replace(

@@ -28,8 +28,9 @@ export function useHomeCountry(): { country: string; scheme: string } {
 export type Authorization = Schemas["AuthorizationRow"];
 
 /**
- * Returns the day on which a status began. Returns an empty string if the authorization is not yet valid, because a
- * reader would mistake the day of recording for the first day of validity.
+ * Returns the day on which a status began. For an authorization that is not yet valid, `since_ms` is the time at which
+ * it was recorded. The function then returns an empty string, because a reader would mistake that day for the first day
+ * of validity.
  */
 export function sinceDay({ standing, since_ms }: { standing: string; since_ms: number }): string {
   return standing === "not-yet-valid" ? "" : isoDay(since_ms);
@@ -122,7 +123,8 @@ export const identifierText = (identifier: { scheme: string; value: string }): s
   `${identifier.scheme.replace(/^..-/, "").toUpperCase()} ${identifier.value}`;
 
 /**
- * Returns a function that describes a period whose status is not affected by a change of the authorization's end date.
+ * Returns a function that describes a past period that keeps its old status, although the authorization's last day was
+ * changed later. A change applies retroactively for at most 366 days, so it does not affect an earlier period.
  */
 export function useUnchangedPeriodText(): (period: Schemas["KeptStatusAnswer"]) => string {
   const t = useText("operators");

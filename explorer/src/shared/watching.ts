@@ -38,8 +38,8 @@ export const RETRY_POLL_MS = 2_000;
 const LATE_RECORD_POLL_MS = 300_000;
 
 /**
- * The query for the notice counts and the arrangements. It reads no names or findings, so polling it causes no access
- * reports.
+ * The query for the number of notices of each kind, and for the notices about arrangements. With the limit 0, the node
+ * returns no names or findings, so polling this query causes no access reports.
  */
 export const NOTICE_COUNTS = {
   ...statusChanges(0),

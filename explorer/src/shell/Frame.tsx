@@ -40,8 +40,8 @@ function useConnection(): { connection: "ready" | "degraded" | "offline"; seal?:
       if (currentAccount.name !== account.name) location.reload();
       const status = await ok(api.GET("/v1/status"));
       advanceHead(status);
-      // While the node is cut off, advance the time by the node's clock: expiries and scheduled changes take effect
-      // even without new blocks.
+      // While the node is cut off, it gets no new blocks, so the ledger's time stops. Use the node's clock instead,
+      // because expiries and scheduled changes still take effect.
       advanceHead({ time_ms: status.cut_off?.now_ms });
       return { ready: (await api.GET("/readyz")).response.ok, seal: status.seal };
     },

@@ -5,7 +5,7 @@ import { useText } from "../text";
 import { Button } from "../ui/fields";
 import css from "./shell.module.css";
 
-/** Stays until the user closes it, because the change may be a revocation. */
+/** The warning stays until the user closes it, because the change may revoke someone's access. */
 export function UnconfirmedNodes(): ReactElement | null {
   const t = useText("shell", "common");
   const [write, setWrite] = useState<UnconfirmedWrite>();
@@ -15,7 +15,8 @@ export function UnconfirmedNodes(): ReactElement | null {
     return () => removeEventListener(UNCONFIRMED_EVENT, show);
   }, []);
   if (!write) return null;
-  // The ledger carries a withholding or its lifting to every node.
+  // A withholding or its lifting reaches every node through the ledger. Only the private grounds of the decision are
+  // stored outside the ledger, so only they can be missing at another node.
   const lacksOnlyGrounds = /\/aeo\/withholdings(\/lift)?$/.test(new URL(write.url).pathname);
   const sentences = write.header.split(",").map((item) => {
     const node = parseInt(item);

@@ -1,4 +1,4 @@
-/** The sections of the navigation. Each is loaded on first use, and routes everything below its path. */
+/** The sections of the navigation. Each section is loaded on first use, and handles all routes below its path. */
 import type { ComponentType } from "react";
 import type { Role } from "../api/session";
 import { IMAGE_READERS, READERS } from "../records/paths";

@@ -104,7 +104,7 @@ export function SchemaField({
     }
     if (kind === "note") return <TextArea {...field} rows={2} />;
     if (kind === "time") {
-      // Keep the stored UTC offset unless the user changes the day.
+      // Keep the stored UTC offset. If the user changes the day, use the browser's offset on the new day instead.
       const zone = (local: string): string =>
         local.slice(0, 10) === value.slice(0, 10) ? value.slice(19) : zoneAt(new Date(local));
       return (

@@ -18,7 +18,8 @@ export function IssuedDocuments(): ReactElement {
   const members = useMembers();
   const { member, hasAnyRole } = useSession();
   const filters = useFilters("issuer", "kind", "standing", "from", "until", "text");
-  // The issuer defaults to this member, except in a text search. Only a text search can cover all issuers.
+  // Without search text, the list shows one issuer's documents, by default this member's. With search text, the list
+  // covers all issuers unless the user chooses one.
   const { text, issuer = text ? undefined : member } = filters.value;
   const query = { ...filters.value, issuer };
   return (

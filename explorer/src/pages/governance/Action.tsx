@@ -79,7 +79,7 @@ interface Props {
 export function ActionFields({ action, choices, onChange }: Props): ReactElement {
   const t = useText("governance");
   const { protocol_version: activeVersion, newest_protocol_version: newestVersion } = choices.governance;
-  // Under protocol version 1, a proposal can only activate version 2.
+  // While the channel runs protocol version 1, the only allowed action is to activate version 2.
   const kinds = KINDS.filter((it) => (it === "activate-protocol" ? activeVersion < newestVersion : activeVersion > 1));
   const kind = kinds.find((it) => it === action.kind);
   return (

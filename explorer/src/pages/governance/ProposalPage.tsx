@@ -106,7 +106,8 @@ function ProposalVerdict({ proposal }: Props): ReactElement {
     height: proposal.not_before_height ?? 0,
   };
   const waitingKey = `waiting.${proposal.waiting}`;
-  // `required` lists the members that must approve, whereas `needed` is a number of yes ballots.
+  // `proposal.required` lists the specific members that must approve. `proposal.needed` is only the number of yes
+  // ballots that the proposal needs.
   const awaitedMembers = proposal.required.filter((it) => !ballotOf(proposal, it));
   return (
     <>

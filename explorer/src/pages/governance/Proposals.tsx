@@ -88,7 +88,7 @@ export function Proposals(): ReactElement {
             {...filters.bind("status")}
           />
         </Row>
-        {/* The list is live, because a proposal that closes moves here from the table above. */}
+        {/* This list is refetched automatically, because a proposal moves here from the table above when it closes. */}
         <List<Proposal>
           label={t("closedProposals")}
           queryKey={["governance", "history", status]}

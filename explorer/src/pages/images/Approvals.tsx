@@ -46,8 +46,8 @@ function ProposedScan({ id, document }: { id: string; document: JsonObject }): R
     codeText.code("irregularity-types", String(it)),
   );
   const allAnnotations = listAt(document, "/annotations");
-  // If the scan is adjudicated, show only the final shapes. They are copies of the accepted annotations, which would
-  // otherwise appear twice.
+  // If the scan is adjudicated, show only the adjudicator's final shapes. Each final shape is a copy of an accepted
+  // annotation, so showing all annotations would draw those shapes twice.
   const finalShapes = get(document, "/adjudication")
     ? allAnnotations.filter((it) => textAt(it, "/id").startsWith(FINAL_ID_PREFIX))
     : [];

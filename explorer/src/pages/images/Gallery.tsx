@@ -98,7 +98,10 @@ export function Gallery(): ReactElement {
   );
 }
 
-/** Returns a scan's threat categories. A scan without any gets `none` or `unknown`, as in the threat filter. */
+/**
+ * Returns a scan's threat categories. If there are none, returns the value that the threat filter uses: `none` for a
+ * clean scan, and `unknown` otherwise.
+ */
 const threatsOf = ({ threats, clean }: Schemas["ScanOutline"]): string[] =>
   threats.length > 0 ? threats : [clean ? "none" : "unknown"];
 
@@ -152,8 +155,9 @@ function Filters({
   });
   const { member } = useSession();
   const tables = useLabelTables().data?.tables.filter((it) => it.owner === member || it.owner === COMMON_OWNER) ?? [];
-  // If several tables describe a label, the first table wins. The library report's descriptions override those of the
-  // tables. The report also adds other labels, such as those of a partner's table.
+  // In a `Map`, a later entry replaces an earlier one. The tables are reversed so that the first table's description of
+  // a label wins. The library report comes last, so its descriptions replace those of the tables. The report also adds
+  // other labels, such as those of a partner's table.
   const descriptions = new Map([
     ...tables.toReversed().flatMap((it) => it.labels.map((code) => [code, it.descriptions[code]] as const)),
     ...(report?.labels ?? []).map((it) => [it.label, it.description] as const),

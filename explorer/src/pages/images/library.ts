@@ -10,8 +10,8 @@ export const FILTERS = ["reference", "member", "threat", "label", "scanner", "na
 export type Selection = Partial<Record<(typeof FILTERS)[number], string>>;
 
 /**
- * Converts the gallery's filters to query parameters. Users must not review their own work, so the list of scans that
- * await review omits those that the user has annotated.
+ * Converts the gallery's filters to query parameters. The review state `proposed` lists the scans that await review.
+ * Users must not review their own work, so `answered: false` then omits the scans that this user has annotated.
  */
 export const queryOf = (selection: Selection): Selection & { answered?: boolean } =>
   selection.review === "proposed" ? { ...selection, answered: false } : selection;

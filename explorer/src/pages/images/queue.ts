@@ -21,10 +21,11 @@ export const scanPathInList = (scan: Scan, selection: Selection, extraParams = {
   `${scanPath(scan)}?${new URLSearchParams({ list: `?${new URLSearchParams(selection)}`, ...extraParams })}`;
 
 /**
- * Returns the next scans of the same member in the list. Scans with a change that awaits approval are skipped.
+ * Returns the scans that follow the current scan in the list and belong to the same member. Skips each scan that has a
+ * change awaiting approval.
  *
- * The cursor is built from the current scan, in the format of the node's `ScanKey`. It therefore works even if saving
- * has removed that scan from the list.
+ * The cursor is built from the current scan, in the format of the node's `ScanKey`. The cursor therefore works even if
+ * the scan has left the list, because the scan no longer matches the filters after it was saved.
  */
 async function scansAfter({ member, id }: Scan, captured: string, filters: object): Promise<Scan[]> {
   const pendingIds = new Set((await allPending(type)).map((it) => it.id));
@@ -62,8 +63,9 @@ export function useQueue(scan: Scan, captured: string | undefined, task: Task): 
     path,
     async advance(hadConflict, signal) {
       const scans = await scansAfter(scan, captured, query);
-      // Two people who filter by the same review state would collide at every scan, so after a collision this user
-      // skips ahead. Without a review filter, each person handles every scan.
+      // Two people who filter by the same review state move through the same scans, and would have a conflict at each
+      // one. After a conflict, this user therefore skips half of the scans that were just loaded. Without a review
+      // filter, no scan is skipped, because each person handles every scan.
       const skipCount = hadConflict && query.review ? Math.floor(scans.length / 2) : 0;
       const next = scans[skipCount];
       if (signal.aborted) return;

@@ -91,7 +91,8 @@ function WithheldOperator({ operator }: { operator: string }): ReactElement {
 
 /** Links to the subject of an event that the API does not decode. */
 function subjectLinkFromPayload({ contract, topic, payload }: Event): ReactNode {
-  // A member's own contract may use the topic of a built-in contract, with another payload.
+  // A built-in topic starts with the name of its contract. A member's own contract may emit the same topic with a
+  // different payload, so decode the payload only if the topic names the contract that emitted the event.
   if (!topic.startsWith(`${contract}.`)) return undefined;
   const subject = eventSubject(topic, hexToBytes(payload));
   if (!subject) return undefined;

@@ -54,16 +54,16 @@ export function useOtherAuthorizations(
     },
   });
   const currentQuery = useQuery({ ...queryForDay(), enabled: Boolean(authorization) });
-  // Query the chosen day only if other authorizations exist. Most operators have none, and each read of a name is
-  // reported to its owner.
+  // Send the second query, for `day`, only if the first query found other authorizations. Most operators have none, and
+  // a needless query would read names, each of which is reported as a read to the record's owner.
   const needsDatedQuery = Boolean(day && currentQuery.data?.rows.length);
   const datedQuery = useQuery({ ...queryForDay(day), enabled: needsDatedQuery });
   return needsDatedQuery ? datedQuery : currentQuery;
 }
 
 /**
- * Links to a better authorization of the same operator, if there is one. An authorization is better if it is eligible,
- * or valid, while the authorization on the page is not.
+ * Links to a better authorization of the same operator, if there is one. Another authorization is better if it is
+ * eligible and the page's authorization is not, or if it is valid and the page's authorization is not.
  */
 export function BetterAuthorization(props: {
   otherAuthorizations: OtherAuthorization[];

@@ -178,8 +178,9 @@ export function Operator(path: Id): ReactElement {
 }
 
 /**
- * A button that downloads a proof of eligibility. It requests the proof of a list check with this operator as the only
- * row, because the proof behind the page's seal does not cover eligibility or withholdings.
+ * A button that downloads a proof of eligibility. The proof that the page's seal verifies does not cover eligibility or
+ * withholdings, but the proof of a list check does. The button therefore requests the proof for a list that contains
+ * only this operator.
  */
 function EligibilityProof({ state: { authorization, asOf } }: { state: State }): ReactElement {
   const t = useText("operators");

@@ -109,8 +109,9 @@ interface ChangeDraft<T> {
   /** A notice with the changes that were recorded since the user began to edit. */
   notice: ReactNode;
   /**
-   * Sends the change by calling `write` with the last version that the user has seen. After a conflict, the user has
-   * seen `notice`, so the next attempt passes the newest version.
+   * Sends the change by calling `write`. `follows` is the last version that the user has seen, and the node refuses the
+   * change if a newer version exists. The first attempt passes `began`. After a refusal, `notice` shows the newer
+   * versions to the user, so the next attempt passes the newest version.
    */
   send: (write: (follows: number) => Promise<Schemas["TransactionAnswer"]>) => Promise<void>;
 }

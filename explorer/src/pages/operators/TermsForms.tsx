@@ -66,9 +66,10 @@ export function Certify({ renewal, onClose }: { renewal?: Renewal; onClose: () =
     ...renewal?.values,
   });
   const { name, street, city, granted, irregular, ...form } = draft.value;
-  // The RFC is the Mexican tax identifier. `irregular` means that the user accepts its wrong check digit.
+  // The RFC is the Mexican tax identifier. `irregular` means that the user accepts an RFC whose check digit is wrong.
   const isRfc = form.scheme === "mx-rfc";
-  // An imported record may have no address. Its renewal needs a city only if the user starts to enter an address.
+  // The city is normally required. The exception is the renewal of a record without an address, such as an imported
+  // one. There, the city is required only if the user starts to enter an address.
   const needsCity = Boolean(!renewal || renewal.details?.addresses?.length || street.trim() || city.trim());
   const hasKnownIdentifier = Boolean(renewal?.values.identifier);
   async function submit(): Promise<void> {

@@ -17,7 +17,11 @@ import { useDraft, useFilters } from "../../ui/state";
 import { Table } from "../../ui/tables";
 import { Findings, useFindings } from "./Findings";
 
-/** A supervisor's decision. `release` lifts an extension, which is a withholding inherited from a linked operator. */
+/**
+ * A supervisor's decision. A withholding extends to the other operators of the same firm, which are called linked
+ * operators. `lift` ends a direct withholding, and `release` ends one that this operator inherited from a linked
+ * operator.
+ */
 type Action = "withhold" | "lift" | "release";
 
 interface Props {
@@ -57,7 +61,7 @@ export function FindingsAndWithholdings(props: Props): ReactElement {
   const [openedForm, setForm] = useState<{ action: Action; result?: string }>();
   const actions = isToday && hasAnyRole("supervisor") ? availableActions(props) : [];
   const canWithhold = actions.includes("withhold");
-  // The page "Today" uses this parameter to open the form for a specific finding.
+  // The page "Today" links here with the URL parameter `withhold_for`, to open the form for a specific finding.
   const filters = useFilters("withhold_for");
   const resultIdInUrl = canWithhold && !findings.isPending ? filters.value.withhold_for : undefined;
   const form = openedForm ?? (resultIdInUrl ? { action: "withhold" as const, result: resultIdInUrl } : undefined);

@@ -54,7 +54,7 @@ function Results({ results, q }: { results: SearchResults; q: string }): ReactEl
   const session = useSession();
   const controlsText = useText("controls");
   const flawText = useFlawText();
-  // `replaces_held` marks a correction that this node lacks, while it holds an earlier version.
+  // `replaces_held` is set if the owner has corrected a record, but this node holds only an earlier version.
   const otherResults: { kind: string; text: string; href?: string; member?: string; mark?: ReactElement }[] = [
     ...results.records.map(({ type, member, id, reference, state, withdrawn, replaces_held }) => ({
       kind: type,

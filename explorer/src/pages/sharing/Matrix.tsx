@@ -16,8 +16,8 @@ type Grant = Schemas["GrantAnswer"];
 type Pair = { members: string[]; grants: Grant[] };
 
 /**
- * Loads the grants for each pair of members that has an agreement. Agreements are mutual, so one request covers both
- * directions.
+ * Loads the grants for each pair of members that has an agreement. A grant says whether one record type is shared, or
+ * why not. Agreements are mutual, so one request covers both directions.
  */
 function loadGrants(members: string[], agreements: Agreement[]): Promise<Pair[]> {
   const pairs = pairsOf(members).filter((pair) => agreements.some((it) => pair.every((id) => partyOf(it, id))));
@@ -40,8 +40,8 @@ function Grants({ agreements }: { agreements: Agreement[] }): ReactElement {
   const { member } = useSession();
   const { name, options } = useMembers();
   const ids = options.map(([id]) => id);
-  // The query key contains the agreements, so the query is refetched only when they change. Refetching on the
-  // contract's events would be wasteful, because every access report emits one.
+  // The query key contains the agreements, so the query is refetched only when they change. Refetching after every
+  // event of the agreements contract would be wasteful, because every access report causes such an event.
   const query = useQuery({
     queryKey: ["grants", agreements],
     queryFn: () => loadGrants(ids, agreements),

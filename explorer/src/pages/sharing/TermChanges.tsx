@@ -33,8 +33,8 @@ function useChangeText(replacedId: string): (change: Change) => string {
     two_persons: (it) => t(it ? "twoPersons" : "onePerson"),
     text: (it) => (it ? `${it.slice(0, 8)}…` : t("noText")),
   };
-  // `type` is a record type. `staying` lists the parts of added fields that stay withheld. With `except`, the change
-  // applies to all entries other than `values`.
+  // `type` is a record type. If the new agreement begins to share a field, `staying` lists the parts of that field that
+  // stay withheld. With `except`, the change applies to all entries other than `values`.
   return ({ effect, term, type, values = [], staying = [], except, before, after }) => {
     if (effect === "omits") return t("omitted", { partners: format.list(values.map(members.name)), id: replacedId });
     const title = [type && t.code("type", type), t.code("term", term)].filter(Boolean).join(", ");

@@ -1,5 +1,5 @@
 /**
- * Downloads and previews the file of a reference table's version. A download is checked against the digest on the
+ * Downloads and previews the file of one version of a reference table. A download is checked against the digest on the
  * ledger.
  */
 import { sha256 } from "@noble/hashes/sha2";

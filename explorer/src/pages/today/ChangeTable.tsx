@@ -14,8 +14,9 @@ import css from "./today.module.css";
 type Change = Schemas["StatusChange"];
 
 /**
- * Whether an arrangement with the issuer exists. An ended arrangement counts too, because it may have been in force on
- * the day to which a change is backdated.
+ * Whether this member has an arrangement with the authorization's issuer. The pattern lists the reasons which mean that
+ * no arrangement applies. An ended arrangement counts too, because it may have been in force on the day to which a
+ * change is backdated.
  */
 const hasArrangement = ({ decision }: Change): boolean =>
   Boolean(

@@ -1,4 +1,4 @@
-/** Shows the operator that a change, a finding or a withholding concerns. */
+/** Shows the operator that is the subject of a change, a finding or a withholding. */
 import type { ReactElement } from "react";
 import { Link } from "wouter";
 import type { Schemas } from "../../api/client";

@@ -133,8 +133,9 @@ function NamedHolder({
 }
 
 /**
- * Lists the authorizations against which this member has taken measures since the result was first recorded. The node
- * returns this list if it cannot determine which firms the replaced finding named, for example after an erasure.
+ * Lists the authorizations against which this member has taken measures, such as a suspension, since the result was
+ * first recorded. The node returns this list if it cannot determine which firms the earlier version of the finding
+ * named, for example after an erasure. Any of these measures may then be based on that version.
  */
 function UnlinkedMeasures({
   measures: { total, authorizations },

@@ -19,7 +19,8 @@ import css from "./today.module.css";
 interface Props {
   /**
    * The kind of table. `notices` shows partners' decisions about the authorizations that this member issued. `open`
-   * shows this member's withholdings that are in force, and `extensions` their extensions to linked operators.
+   * shows this member's withholdings that are in force. `extensions` shows the operators to which this member's
+   * withholdings extend, because they belong to the same firm.
    */
   kind: "notices" | "extensions" | "open";
   rows: Withholding[];

@@ -8,8 +8,9 @@ import { NOTICE_COUNTS, type Notices, RETRY_POLL_MS, statusChanges } from "../..
 /**
  * Loads the notices.
  *
- * Partners' results arrive without a ledger event, so a second query watches the counts. The full list is refetched
- * only if the results have changed, because reading the operators' names in it is reported to the records' owners.
+ * Partners' results arrive without a ledger event, so a second query polls the counts and a digest of the results. The
+ * full list is refetched only if that digest has changed. The list contains operators' names, and each read of a name
+ * is reported to the record's owner.
  */
 export function useNotices(limit: number): UseQueryResult<Notices> {
   const query = useQuery({
@@ -24,7 +25,8 @@ export function useNotices(limit: number): UseQueryResult<Notices> {
     Boolean(data) && counts?.total_results !== undefined && counts.results_digest !== data?.results_digest;
   const counts = useQuery({
     ...NOTICE_COUNTS,
-    // The counts may differ only because they are older than the list, so refetch them before refetching the list.
+    // If the digests differ, the outdated response may be the counts rather than the list. So refetch the counts first.
+    // `isStale` below refetches the list only if counts that are newer than the list still differ.
     refetchInterval: ({ state }) => !query.isError && differsFromList(state.data) && RETRY_POLL_MS,
   });
   const isStale =
@@ -88,8 +90,9 @@ export const agreementDismissal = ({ change, ...notice }: Schemas["AgreementNoti
   notice;
 
 /**
- * Builds the request that dismisses all notices. Changes that took effect after the newest block are listed explicitly,
- * because `until_ms` does not cover them. Such changes occur at a node that is cut off.
+ * Builds the request that dismisses all notices. `until_ms` dismisses the changes up to `time_ms`, the time of the
+ * newest block. At a node that is cut off, a change can take effect after that time, so the request lists such changes
+ * explicitly.
  */
 export function dismissalOfAll(notices: Notices): Dismissal {
   const { changes, arrangements = [], results = [], total_results = 0, time_ms } = notices;
@@ -98,8 +101,9 @@ export function dismissalOfAll(notices: Notices): Dismissal {
     until_ms: time_ms,
     withholdings: [...(notices.withholdings ?? []), ...(notices.extensions ?? [])].map(withholdingDismissal),
     agreements: notices.agreements?.map(agreementDismissal),
-    // `all_results` dismisses results by time, which also covers any that arrived after the page's last read. So set it
-    // only if the page lacks some results. Otherwise the ids in `findings` suffice.
+    // `all_results` dismisses every result that was recorded by `until_ms`, even one that reached this node after the
+    // page loaded the list. So set it only if the page has not loaded all results. Otherwise the ids in `findings` are
+    // enough.
     all_results: results.length !== total_results,
     findings: [...results.map(resultDismissal), ...(notices.own_findings ?? []).map(ownFindingDismissal)],
     changes: changes

@@ -24,7 +24,7 @@ export const hasEnded = ({ valid_until }: { valid_until?: string | null }): bool
 /** Returns the models that await activation. Image classifiers are excluded, because they are never activated. */
 export async function loadCandidateModels(member: string): Promise<Schemas["RecordAnswer"][]> {
   const models = await allPages(async (cursor) => {
-    // `external` lists external models in addition to the others.
+    // `external: true` includes external models; it does not exclude the others.
     const params = { path: { type: "model" }, query: { member, cursor, external: true } };
     const page = await ok(api.GET("/v1/records/{type}", { params }));
     return { rows: page.records, next: page.next };

@@ -1,4 +1,4 @@
-/** The form values for the details of a scan's cargo, which become known only after the scan. */
+/** The form values that describe the scanned cargo. These details become known only after the cargo was scanned. */
 import { get, type Json, type JsonObject, listAt, put, textAt } from "../json";
 
 /** The placeholder in `threats` if nobody has examined the cargo. */

@@ -1,4 +1,4 @@
-/** The types and queries for scans that the sections `images` and `controls` share. */
+/** The types and queries for scans. The sections `images` and `controls` both use them. */
 import { api, ApiError, ok, type Schemas } from "../../api/client";
 import type { RecordKind } from "../proposals";
 

@@ -52,8 +52,8 @@ export function Details({ scan, isEditable }: { scan: ScanData; isEditable: bool
   const table = labels?.table ?? content?.taxonomy;
   const { captured, device, goods } = content ?? {};
   /**
-   * Formats a field that the schema requires. If the value is missing, the owner must have withheld it, and it is shown
-   * as withheld.
+   * Returns the value of a field that the schema requires, or the mark "withheld" if a partial record lacks the value.
+   * A required value can be missing only because the owner has withheld it.
    */
   const orWithheld = (value: ReactNode): ReactNode => value || (record.partial && <Withheld />);
   const lines = (entries: NonNullable<Content["goods"]>["found"]): ReactNode =>

@@ -75,7 +75,8 @@ function Workbench({ scan, viewer, task, onSaved, onClose, tables }: Props & Sch
       // Ignore a repeated key, and a key that is pressed before the image has loaded. Otherwise the user could save the
       // next scans without seeing them.
       if (event.repeat || (viewer.pixels && !viewer.pixels.data)) return;
-      // Shift must be held exactly when there is no shape, so that the user cannot save an empty scan by habit.
+      // Ctrl+Enter saves a scan with shapes, and Ctrl+Shift+Enter saves a scan without shapes. The shortcuts differ so
+      // that the user cannot save an empty scan by habit.
       if (event.shiftKey === isEmpty) nextButton.current?.click();
       else announce(t(isEmpty ? "nextKeysNothing" : "nextKeys"));
       return;
@@ -109,7 +110,8 @@ function Workbench({ scan, viewer, task, onSaved, onClose, tables }: Props & Sch
       ? api.POST("/v1/library/scans/{id}/adjudication", { params, body: { ...body, reason } })
       : api.PUT("/v1/library/scans/{id}/annotations", { params, body });
     const { outcome } = await ok(request).then(requireFiled).catch(handleConflict);
-    // Keep the draft of a proposed change, because a supervisor may still decline it.
+    // The outcome `proposed` means that the change awaits four-eyes approval. Keep the draft in that case, because a
+    // supervisor may still decline the change.
     if (outcome !== "proposed") draft.clear();
     return outcome;
   }

@@ -119,7 +119,8 @@ function Controls({ viewer }: { viewer: Viewer }): ReactElement {
   const t = useText("scan", "images");
   const format = useFormat();
   const { levels, adjust } = viewer;
-  // Inverting keeps the same range of values visible, so the direction of the brightness slider is reversed.
+  // The slider moves `levels.centre`, the value that is shown as middle grey. A higher centre darkens a normal image,
+  // but brightens an inverted one. The sign therefore changes, so that moving the slider right always brightens.
   const brightnessScale = levels.invert ? 200 : -200;
   return (
     <>

@@ -161,7 +161,8 @@ function ShapeField({
   onShape,
   ...field
 }: ShapeFieldProps): ReactElement {
-  // The typed text is shown until something else changes the value.
+  // `typed.text` is the user's input, and `typed.value` is the printed shape after that input. If the shape later
+  // differs from `typed.value`, for example after a drag, the field shows the shape instead of the input.
   const [typed, setTyped] = useState<{ text: string; value: string }>();
   const text = typed?.value === print(shape) ? typed.text : print(shape);
   const error = text === print(shape) || parse(text) ? undefined : parseErrorText;

@@ -34,7 +34,7 @@ export function Overlay({ scan, viewer }: { scan: ScanData; viewer: Viewer }): R
   return <Shapes {...{ viewer, items }} />;
 }
 
-/** A button that zooms the image viewer to `marks`: annotations, which must all be on the same image of the scan. */
+/** A button that zooms the image viewer to the shapes in `marks`. All of them must be on the same image of the scan. */
 export function ShowButton({ viewer, marks, text }: { viewer: Viewer; marks: Mark[]; text: string }): ReactElement {
   const t = useText("scan");
   function show(): void {

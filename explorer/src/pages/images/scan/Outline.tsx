@@ -39,6 +39,7 @@ export function Outline({
   colour,
 }: { viewer: Viewer } & Omit<LabelledShape, "number">): ReactElement {
   const points = pointsText(cornersOf(shape).map(viewer.toPane));
+  // The polygon is drawn twice: a wide dark line for contrast, and the coloured line on top.
   return (
     <g className={css.outline} data-kind={kind} color={colour}>
       <polygon points={points} />

@@ -55,7 +55,8 @@ export default function Scan({ member, id }: Id): ReactElement {
   const canEdit = isCurrent && member === session.member && session.hasAnyRole(...SCANS.authors);
   const allowedModes = {
     compare: firstView && (scan?.review?.annotators ?? 0) > 1 && scan?.annotations.some((it) => it.author),
-    // The adjudicator cannot annotate: their shapes are the final decision, which only a new adjudication can change.
+    // The person who adjudicated this scan cannot annotate it. That person's shapes are the final decision, which only
+    // a new adjudication can change.
     annotate: canEdit && !scan.annotations.some((it) => it.author === pseudonym && isFinal(scan, it)),
     adjudicate: canEdit && countOtherAnnotators(scan, pseudonym) >= MIN_ANNOTATORS_TO_ADJUDICATE,
   };

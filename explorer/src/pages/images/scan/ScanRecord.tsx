@@ -15,7 +15,7 @@ import css from "./scan.module.css";
 
 const IMAGES_POINTER = "/images";
 
-/** Whether a proof discloses the digests of exactly these views. */
+/** Whether a proof discloses the digest of each view (image file) in `views`, and of no further view. */
 const hasDigests = ({ disclosure: { fields } }: Disclosed, views: View[]): boolean =>
   views.every((it, index) => fields.get(`${IMAGES_POINTER}/${index}/sha256`) === it.sha256) &&
   !fields.has(`${IMAGES_POINTER}/${views.length}/sha256`);

@@ -12,8 +12,9 @@ export const keyOf = ({ annotations }: MatchedObject): string => annotations.toS
 export const copyOf = ({ id, image, label, shape }: Annotation): DraftMark => ({ image, label, shape, source: id });
 
 /**
- * Returns the initial state of an adjudication, with the shapes that are already accepted. All other objects are
- * undecided, unless an earlier adjudication rejected them.
+ * Returns the initial state of an adjudication. An object with an accepted annotation starts as decided, with a copy of
+ * that shape. The other objects start as undecided. If the scan was adjudicated before, they start as decided instead,
+ * because that adjudication rejected them.
  */
 export function initialAdjudication(scan: ScanData): { marks: DraftMark[]; decided: string[] } {
   const objects = objectsOf(scan);

@@ -69,8 +69,9 @@ export function useEditorDraft(scan: ScanData, task: Task): EditorDraft {
   const ownMarks: DraftMark[] = scan.annotations.filter((it) => it.author === pseudonym).map(markOf);
   const start = task === "adjudicate" ? initialAdjudication(scan) : { marks: ownMarks, decided: [] };
   const initial = { ...start, table: "", reason: "" };
-  // Store `decided` in the draft as soon as the user changes anything. Otherwise an object that a colleague adds later
-  // could count as decided, although the draft has no shape for it.
+  // The last argument makes the draft store `decided` as soon as the user changes anything. Otherwise `decided` would
+  // follow the newest version of the scan, while the edited shapes would not. An object that a colleague adds later
+  // could then count as decided, although the draft has no shape for it.
   const draft = useDraft(`${task}:${scan.record.id}`, initial, "decided");
   return {
     marks: useMarks(draft.bind("marks"), start.marks),

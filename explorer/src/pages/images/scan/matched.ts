@@ -33,8 +33,8 @@ export const effectiveMarks = ({ marks, settled, accepted }: MatchedObject): Ann
   settled ? accepted : marks;
 
 /**
- * Whether the decision on the object rejects this annotation. If an accepted annotation has the same label, this
- * annotation is overruled only if it was explicitly rejected.
+ * Whether the decision on a settled object goes against this annotation. That is the case if the annotation was
+ * explicitly rejected, or if no accepted annotation has the same label.
  */
 export const isOverruled = ({ settled, accepted }: MatchedObject, { review, label }: Annotation): boolean =>
   settled && (review === "rejected" || !accepted.some((it) => it.label === label));

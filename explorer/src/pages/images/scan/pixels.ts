@@ -11,8 +11,8 @@ import { type Bounds, clamp, type Point, type Size } from "./geometry";
 import { type Id, type View } from "./record";
 
 /**
- * The node renders previews up to `MAX_WIDTH` pixels wide. Every browser can draw a canvas of up to `MAX_PIXELS`
- * pixels.
+ * The limits for the size of a requested preview. The node renders previews up to `MAX_WIDTH` pixels wide, and every
+ * browser can draw a canvas of up to `MAX_PIXELS` pixels.
  */
 const MAX_WIDTH = 8192;
 const MAX_PIXELS = 16_000_000;
@@ -86,8 +86,8 @@ function extremes(counts: Uint32Array): [low: number, high: number] {
 }
 
 /**
- * Returns the values to show as black and white. They follow from the recorded bit depth, unless the pixels contradict
- * it. The node's thumbnails use the same rule.
+ * Returns the values to show as black and white, such as 0 and 4095 for 12 bits. The range follows from the recorded
+ * bit depth. If too many pixels lie outside that range, another depth is used. The node's thumbnails use the same rule.
  */
 function rangeOf(png: DecodedPng, recordedBits = 0): Pick<Pixels, "low" | "high" | "exceedsDepth"> {
   if (png.depth < 16) return { low: 0, high: 255, exceedsDepth: false };
@@ -97,8 +97,8 @@ function rangeOf(png: DecodedPng, recordedBits = 0): Pick<Pixels, "low" | "high"
   const fits = ({ low, high }: { low: number; high: number }): boolean =>
     sum(counts) - sum(counts.subarray(low, high + 1)) <= MAX_OUTLIER_SHARE * png.data.length;
   const rangeForBits = (bits: number) => ({ low: 0, high: 2 ** bits - 1 });
-  // If zero means white in a TIFF file, the node inverts the values over all 16 bits. They are then at the top of the
-  // range.
+  // Try the recorded depth at both ends of the 16-bit range. In some TIFF files zero means white, and the node inverts
+  // their values over all 16 bits. For example, the 12-bit values 0 to 4095 then lie between 61440 and 65535.
   const recordedRanges =
     recordedBits > 0 && recordedBits < 16
       ? [rangeForBits(recordedBits), { low: WHITE + 1 - 2 ** recordedBits, high: WHITE }]

@@ -74,8 +74,8 @@ export interface ScanData {
 }
 
 /**
- * Whether an annotation is one of the adjudicator's final shapes. If the adjudication was dropped, those shapes count
- * as ordinary annotations.
+ * Whether an annotation is one of the adjudicator's final shapes. A later version of the scan can discard the
+ * adjudication. The adjudicator's shapes then count as ordinary annotations.
  */
 export const isFinal = ({ content }: Pick<ScanData, "content">, { id }: Annotation): boolean =>
   Boolean(content?.adjudication) && id?.startsWith(FINAL_ID_PREFIX);

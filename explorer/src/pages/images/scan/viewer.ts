@@ -77,7 +77,8 @@ export function useViewer(record: StoredRecord, views: [View, ...View[]]): Viewe
   const fitScale = Math.min(pane.width / view.width, pane.height / view.height);
   const clampZoom = (zoom: number): number => clamp(zoom, 1, Math.max(1, MAX_SCALE / fitScale));
   /**
-   * Clamps the camera. An image that is smaller than the pane is centred, and a larger one leaves no gap at the edges.
+   * Limits the camera's zoom and position. An image that is smaller than the pane is centred. A larger image cannot be
+   * moved so far that a gap appears at an edge of the pane.
    */
   function clampCamera({ x, y, zoom: requestedZoom }: typeof FIT_CAMERA): typeof FIT_CAMERA {
     const zoom = clampZoom(requestedZoom);

@@ -28,7 +28,10 @@ import { ScannerBitDepthField } from "./Views";
 const MAX_FILES = 1_000;
 const WAITING: State = { kind: "waiting" };
 
-/** Whether the file has a scan or a proposed scan. Only those states have a link. */
+/**
+ * Whether the file is finished, which means that a scan or a proposed scan exists for it. Only those states have a link
+ * (`href`).
+ */
 const isDone = ({ state }: Item): boolean => "href" in state;
 
 export default function Batch(): ReactElement {
@@ -47,8 +50,8 @@ export default function Batch(): ReactElement {
   const abortController = useRef<AbortController>(null);
   const nextKey = useRef(0);
   const [items, setItems] = useState<Item[]>([]);
-  // The number of files in a selection that was refused for exceeding `MAX_FILES`, including the unfinished files in
-  // the list. It is 0 if the last selection was accepted.
+  // If the user's last choice of files was refused for exceeding `MAX_FILES`, this is the number of files that the list
+  // would have had: the chosen files plus the unfinished ones. Otherwise it is 0.
   const [rejectedTotal, setRejectedTotal] = useState(0);
   const [progress, setProgress] = useState<{ done: number; total: number }>();
   const isRunning = Boolean(progress);
@@ -186,7 +189,7 @@ export default function Batch(): ReactElement {
             <Progress label={t("batchProgress", progress)} {...progress} />
             <Actions>
               <Button onClick={() => abortController.current?.abort()}>{c("stop")}</Button>
-              {/* The file's row can be outside the visible part of the list. */}
+              {/* Repeat the current file's name and state here, because its row may be scrolled out of view. */}
               {activeItem && <span className={css.current}>{activeItem.file.name}</span>}
               {activeItem && <Outcome state={activeItem.state} />}
             </Actions>

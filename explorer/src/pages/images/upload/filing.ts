@@ -111,7 +111,8 @@ export async function prepareBatchUpload({
     const [scan] = (await ok(api.GET("/v1/records/{type}", { params }))).records;
     if (scan && !scan.withdrawn && hasImage(scan.record as Content))
       return { kind: "known", reference, href: scanPath(scan) };
-    // Search the library for the image only if the node already stores a file with this digest.
+    // Reading all scans is slow. A scan can contain this image only if the node already stores a file with its digest,
+    // so check that first.
     if (!coverIndex && (await isStored(sha256))) coverIndex = await readCovers();
     const duplicateScan = coverIndex?.get(sha256);
     const proposal = proposals.find(hasImage);

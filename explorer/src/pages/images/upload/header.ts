@@ -66,7 +66,8 @@ export async function readHeader(file: File): Promise<Header> {
   const firstBytes = new Uint8Array(await file.slice(0, PNG_HEADER_BYTES).arrayBuffer());
   const text = String.fromCharCode(...firstBytes);
   if (text.startsWith("\x89PNG\r\n\x1a\n")) {
-    // IHDR is always the first chunk. fast-png cannot read it without decoding the image, which would block the page.
+    // Read the header chunk (IHDR) directly; it is always the first chunk. The library fast-png would decode the whole
+    // image to read this chunk, which would block the page.
     if (text.slice(12, 16) !== "IHDR") throw new RangeError("the file has no IHDR chunk");
     const fields = new DataView(firstBytes.buffer);
     const width = fields.getUint32(16);
@@ -76,8 +77,8 @@ export async function readHeader(file: File): Promise<Header> {
   }
   if (text.startsWith("\xff\xd8\xff")) {
     const { marker, width, height, depth } = await readJpegFrame(file);
-    // Decode only the kinds of JPEG that browsers support. Scanners also write 12-bit and lossless files, which are
-    // valid too.
+    // Decode the file to detect damage, but only if browsers support this kind of JPEG. Scanners also write 12-bit and
+    // lossless files. These are valid, although a browser cannot decode them.
     if (marker <= PROGRESSIVE && depth === 8 && width * height <= MAX_PIXELS) (await createImageBitmap(file)).close();
     return buildHeader("jpeg", width, height, depth);
   }

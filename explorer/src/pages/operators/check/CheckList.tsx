@@ -29,8 +29,8 @@ const withoutBlanks = (values: Record<string, string>): Record<string, string> =
   Object.fromEntries(Object.entries(values).filter(([, it]) => it));
 
 /**
- * Whether a notice is shown with the results instead of in the form. These notices are about unread sheets, unclear
- * columns and the role.
+ * Whether a notice is shown with the results instead of in the form. These notices warn that sheets were not read, that
+ * columns are unclear, or that the requested role differs from the role in the column headings.
  */
 const isResultNotice = ({ code }: { code: string }): boolean =>
   ["other-sheets", "unclear-columns", "other-role"].includes(code);

@@ -21,7 +21,7 @@ const KEYS = "1234567890";
 
 interface Props {
   checkResult: CheckResult;
-  /** The first row of each group that is still unconfirmed. */
+  /** The first row of each group that is still unconfirmed. A group is the rows that name the same firm. */
   unconfirmedRows: Row[];
   row: Row;
   /** Shows the first unconfirmed row at or after `position`. Undefined closes the queue. */

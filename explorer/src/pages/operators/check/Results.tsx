@@ -224,7 +224,8 @@ function Rows({ checkResult }: { checkResult: CheckResult }): ReactElement {
   const clampPage = (page: number): number => Math.max(1, Math.min(page, pages));
   const page = clampPage(Math.trunc(Number(filters.value.page)) || 1);
 
-  // The queue shows the first unconfirmed row at or after this position, so it advances after each decision.
+  // The queue shows the first unconfirmed row at or after this position. A decided row is no longer unconfirmed, so the
+  // queue moves to the next row without any change of this position.
   const [queuePosition, setQueuePosition] = useState<number>();
   const queuedRow =
     queuePosition === undefined

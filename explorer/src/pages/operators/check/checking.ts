@@ -42,8 +42,8 @@ export interface Request {
 }
 
 /**
- * The state of the check that is too large for the tab's storage. It is kept at module level, so that the results are
- * still there when the user returns with the Back button.
+ * The parts of a check's state that are too large for the tab's storage. They are kept at module level, so that the
+ * results are still there when the user returns with the Back button.
  */
 export const checkState: {
   file?: Upload;
@@ -66,8 +66,8 @@ const keyOf = ({ parts }: Entry): string => JSON.stringify(parts);
 export const OUTCOMES = ["eligible", "not-eligible", "undecided", "unknown", "invalid"] as const;
 export type Outcome = (typeof OUTCOMES)[number];
 /**
- * A checked row. Rows with the same normalized spelling, or else with equal values, share a `group` and are decided
- * together.
+ * A checked row. Rows with the same `group` are decided together. The group is the id of the name's normalized spelling
+ * if the node returned one, and otherwise the row's values.
  */
 export type Row = Schemas["CheckRow"] & Entry & GroupDecision & { position: number; outcome: Outcome };
 /**

@@ -10,8 +10,8 @@ import css from "./check.module.css";
 import { type CheckResult, PARTS, type Row } from "./checking";
 
 /**
- * The length at which a cell's text is truncated. A cell can contain megabytes, but the node checks only entries
- * shorter than this.
+ * The length at which a cell's text is truncated, because a cell can contain megabytes. The node refuses an entry of
+ * more than 600 characters, so an entry that the node has checked is shown in full.
  */
 const MAX_SHOWN_LENGTH = 601;
 
@@ -74,8 +74,8 @@ export function useReasonText({ names, unnamed }: CheckResult): (row: Row) => st
     if (isRejected && !authorization) return t("rejected");
     if (reason === "due") return t("due", { ids: arrangements.flatMap((it) => (it.due ? it.mra : [])).join(", ") });
     if (reason !== "not-found") return flaw ? flawText(flaw) : refusalText({ reason, withheld });
-    // An entry without an identifier (`read_as`) may be a name. A search by name can miss the operator if some
-    // or all of the operators' names are unavailable at this node.
+    // `read_as` is the identifier that the node recognized in the entry. If there is none, the entry may be a name. A
+    // search by name can miss the operator if some or all of the operators' names are unavailable at this node.
     const mayLackName = !read_as && !flaw && (!names || unnamed > 0);
     return [t(mayLackName ? "notFoundByName" : "notFound"), flaw && flawText(flaw)].filter(Boolean).join(" ");
   };
