@@ -72,8 +72,8 @@ fn list_changes<T: PartialEq + ToString>(term: &str, old: &[T], new: &[T]) -> Ve
 /// Compares two filter lists of a [`Share`], such as its HS chapters. An empty list means no
 /// restriction.
 fn filter_changes<T: PartialEq + ToString>(term: &str, old: &[T], new: &[T]) -> Vec<TermChange> {
-    // A new filter removes everything except its values from the share. Dropping a filter adds
-    // everything except its values, which were shared already.
+    // A filter lists the only values that are shared. So a new filter `[30]` removes all chapters
+    // except 30 from the share, and dropping that filter adds all chapters except 30.
     let (effect, filter) = match (old, new) {
         ([], [_, ..]) => ("removes", new),
         ([_, ..], []) => ("adds", old),
@@ -107,8 +107,8 @@ fn share_changes(old: &Share, new: &Share) -> Vec<TermChange> {
     .concat()
 }
 
-/// Returns a copy of `share` in which photos are an ordinary field. They are listed as withheld
-/// unless the parties chose to share them.
+/// Returns a copy of `share` in which photos are an ordinary field. The copy lists the photos in
+/// `withheld`, unless the parties chose to share them.
 fn with_photos_as_field(share: &Share) -> Share {
     let mut share = share.clone();
     // `take_photos` removes the marker that shares photos, and returns whether it was present.

@@ -153,9 +153,9 @@ async fn search(
         )
     })?;
     audit.record(audit_params, None, page.entries.len())?;
-    // Report an unknown account name as an error only if the search matched nothing. An entry for a
-    // refused login can contain a name that has no account. A search of the account entries must
-    // therefore also have reached the end of the trail.
+    // Report an unknown account name as an error only if the search matched nothing. A name without
+    // an account can still match an entry of `Kind::Account`, because refused logins are recorded.
+    // For that kind, an empty page proves that nothing matches only if no further page follows.
     let has_no_match = page.entries.is_empty()
         && params.after.is_none()
         && (kind == Kind::Read || page.next.is_none());

@@ -13,8 +13,9 @@ use utoipa::openapi::{
 
 use crate::{http::limits::MAX_KEY_BYTES, idempotency, member::confirmation};
 
-/// Operation ids of the node-signed writes that always wait for their commit. Every other
-/// node-signed write is recognized by its `wait` parameter.
+/// Operation ids of the writes that the node signs, but that have no `wait` parameter because they
+/// always wait for their commit. [`add_idempotency_header`] recognizes all other node-signed writes
+/// by that parameter.
 const GOVERNANCE_WRITES: [&str; 6] = [
     "create_proposal",
     "cast_ballot",
@@ -127,7 +128,7 @@ fn add_idempotency_header(operation: &mut Operation) {
     }
 }
 
-/// Adds the response header that names the member's nodes that lack a change.
+/// Adds the response header that lists which of the member's nodes have not stored a change yet.
 fn add_confirmation_header(operation: &mut Operation) {
     let description = "Present if other nodes of this member have not stored the change yet: their ids, separated by commas. \
                        The suffix `;outdated` marks a node that receives the change only after its upgrade.";

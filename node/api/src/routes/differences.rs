@@ -196,8 +196,9 @@ fn compare(main: &Keys, channel_keys: &Keys, name: &str, member: &str) -> Vec<Ch
     let keys_ended_in_main: Vec<_> = valid_keys()
         .filter(|identity| main.find_same_key(identity).is_some_and(|in_main| !is_valid(in_main)))
         .collect();
-    // A revoked or expired admin key may have enrolled other keys. All admin keys must then be
-    // replaced, unless one of them is also valid in `main`.
+    // An admin key that is revoked or expired in `main` may have enrolled other keys in this
+    // channel, where it is still valid. All of the member's admin keys in this channel must then be
+    // replaced, unless one of those keys is also valid in `main`.
     let mut must_replace_admins = keys_ended_in_main.iter().any(is_admin)
         && !valid_keys()
             .filter(is_admin)
@@ -207,8 +208,9 @@ fn compare(main: &Keys, channel_keys: &Keys, name: &str, member: &str) -> Vec<Ch
     for admin in
         admins.filter(|identity| is_valid(identity) && identity.valid_until_ms == NO_END_MS)
     {
-        // Unless all admin keys must be replaced, skip keys that are older than the channel. When
-        // the member joined the channel, it chose which of its existing keys to enrol.
+        // Report an admin key of `main` that this channel lacks. A key that is older than the
+        // channel was left out on purpose: when the member joined, it chose which of its keys to
+        // enrol. So report such a key only if all admin keys must be replaced.
         if channel_keys.find_same_key(admin).is_none()
             && (must_replace_admins || admin.valid_from_ms > channel_keys.channel_created_ms)
         {

@@ -192,8 +192,8 @@ pub(crate) async fn follow(
         false => EventSource::Ledger(state.node.clone()),
     };
     let cursor = start_position(&source, &params, &headers)?;
-    // Fail before the stream opens if the node lacks these events. After a `closed` message, the
-    // client would only reconnect at the same position.
+    // Fail with an HTTP error if the node lacks these events. If the stream opened and then ended
+    // with a `closed` message, the client would only reconnect at the same position.
     source.events(cursor, 1).await?;
     let audit_params = json!({
         "from": cursor.to_string(), "contract": params.contract, "topic": params.topic,
@@ -201,8 +201,9 @@ pub(crate) async fn follow(
     });
     let height = *state.node.watch_height().borrow();
     audit.record(audit_params, height, None)?;
-    // The first message has only an id, so that a client that is disconnected before its first
-    // event still resumes here.
+    // The first message has only an id: that of the position before `cursor`. If the connection
+    // breaks before the first event, the client sends that id as `Last-Event-ID`, and so resumes at
+    // `cursor`.
     let first_message =
         cursor.previous().map(|before| sse::Event::default().id(before.to_string()));
     let (events, buffer) = mpsc::channel(EVENT_BUFFER);

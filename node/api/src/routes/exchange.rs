@@ -41,7 +41,7 @@ pub(crate) struct ExchangeAnswer {
     /// neither as pending nor as missing.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     lost: Vec<LostRecords>,
-    /// This member's records that list a file which is lost or was never attached.
+    /// This member's records with a missing file: the file is lost, or was never attached.
     lost_files: Option<LostRecords>,
     /// Present while the node has not heard from all nodes that may hold its member's records.
     recovery: Option<Recovery>,
@@ -175,7 +175,7 @@ impl From<AccessReport> for ToldAnswer {
 
 /// Returns a partner node's access report, by the transaction that notarized the report.
 ///
-/// The report lists that node's reads of the records of the caller's member.
+/// The report lists which records of the caller's member were read at that node.
 #[utoipa::path(
     get, path = "/v1/exchange/reading/{id}", operation_id = "show_reading", tag = "records",
     params(("id" = String, Path, description = "Transaction id, 64 hexadecimal characters")),

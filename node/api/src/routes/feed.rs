@@ -47,8 +47,8 @@ pub(crate) struct FeedParams {
 ///
 /// Store each item by its `key`, or delete the key if the item's kind is `gone`. After a `reset`
 /// item, the feed lists everything again. When the `synced` item arrives, delete the keys that were
-/// not listed. A change appears when it takes effect. Receiving a finding is reported to its owner
-/// as a read; receiving a record's outline is not.
+/// not listed. A change appears when it takes effect. The node reports each returned finding to its
+/// owner as a read. It reports no read for a record's outline.
 #[utoipa::path(
     get, path = "/v1/feed", operation_id = "read_feed", tag = "events", params(FeedParams),
     responses((status = 200, description = "One page of items", body = FeedPage)),

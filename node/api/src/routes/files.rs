@@ -64,7 +64,8 @@ pub(super) fn check_uploader(caller: &Caller) -> Result<(), ApiError> {
         .any(|role| caller.roles().contains(role))
     {
         true => Ok(()),
-        // An annotator may upload too. Any other caller gets the error for that role.
+        // An annotator may upload too. Any other caller gets the error that the role `annotator` is
+        // missing.
         false => caller.require(Role::Annotator),
     }
 }

@@ -28,8 +28,8 @@ pub(super) async fn check_member(
     check_known(parameter_name, member, "a member of this channel", &all_member_ids(node).await?)
 }
 
-/// Refuses a proposed agreement or arrangement with a party that is not a present member, and so
-/// could never accept.
+/// Refuses a proposed agreement or arrangement if one of its parties is not a present member. Such
+/// a party could never accept the proposal.
 pub(super) async fn check_parties(
     node: &dyn NodePort,
     parties: &[MemberId],

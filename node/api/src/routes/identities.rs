@@ -59,9 +59,9 @@ pub(crate) async fn trust(
 /// The pseudonyms of a node's accounts.
 #[derive(Serialize, ToSchema)]
 pub(crate) struct PseudonymsAnswer {
-    /// The accounts that the caller may resolve, including disabled ones, sorted by name. An
-    /// account that has replaced another node's account appears again with that account's
-    /// pseudonym.
+    /// The accounts that the caller may resolve, including disabled ones, sorted by name. If an
+    /// account has replaced an account of another node, it has a further entry with the pseudonym
+    /// of the replaced account.
     accounts: Vec<PseudonymAnswer>,
 }
 

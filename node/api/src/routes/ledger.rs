@@ -34,8 +34,9 @@ pub(crate) struct QueryForm {
     /// `true`: refuse a built-in contract, whose raw results can differ from those of its routes.
     #[serde(default)]
     own_only: bool,
-    /// The components (hexadecimal) of a key or prefix of a contract that is not built in. The
-    /// result is a proof file of all entries under the prefix, or of their absence.
+    /// A state key or key prefix, as a list of its components in hexadecimal. The contract must not
+    /// be built in. The result is a proof file of all entries under the prefix, or of their
+    /// absence.
     prove: Option<Vec<String>>,
     /// Read consistency: `local` (default) or `linearizable`.
     #[serde(default)]

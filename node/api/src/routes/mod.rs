@@ -345,7 +345,7 @@ fn metrics_routes() -> OpenApiRouter<AppState> {
 /// startup.
 static DOCUMENT: LazyLock<utoipa::openapi::OpenApi> = LazyLock::new(openapi);
 
-/// The OpenAPI document reduced to the operations that a national system needs.
+/// The OpenAPI document, reduced to the operations that a national system needs.
 /// `scripts/integration_api.py` derives it from [`DOCUMENT`].
 const INTEGRATION_DOCUMENT: ([(&str, &str); 1], &str) = (
     [("content-type", "application/json")],

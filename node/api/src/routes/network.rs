@@ -59,8 +59,8 @@ pub(crate) async fn members(
 
 /// Returns a proof of the members' names and countries.
 ///
-/// A trust file has only the members' ids. With this file beside it, the offline verifier shows
-/// their names.
+/// A trust file has only the members' ids. If the offline verifier gets this proof together with
+/// the trust file, it also shows the members' names.
 #[utoipa::path(
     get, path = "/v1/members/proof", operation_id = "prove_members", tag = "network",
     responses((status = 200, description = "The proof", body = Vec<u8>, content_type = "application/vnd.precinto.proof")),

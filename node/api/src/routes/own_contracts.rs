@@ -1,7 +1,8 @@
 //! The members' own contracts: calls that the node signs for an account, and proofs of state.
 //!
-//! A built-in contract is refused, because its routes add validation, four-eyes approval and the
-//! vault to its calls, and withholdings and removals to its results.
+//! A built-in contract is refused, because direct access would bypass its dedicated routes. For
+//! calls, those routes add validation, four-eyes approval and storage in the vault. For results,
+//! they apply withholdings and the removal of members.
 
 use std::sync::Arc;
 
@@ -77,8 +78,8 @@ pub(crate) async fn call(
     submit_and_wait(&*node, author, &wait, request).await
 }
 
-/// Returns the active contract `name`, unless it has a built-in contract's name or id, or runs the
-/// same module as such a contract.
+/// Returns the active contract `name`. Fails if that contract has the name or the id of a built-in
+/// contract, or runs the same module as a built-in contract.
 pub(super) async fn find_own_contract(
     node: &dyn NodePort,
     name: &str,
@@ -102,8 +103,8 @@ pub(super) async fn find_own_contract(
     Err(ApiError::new(codes::BUILT_IN_CONTRACT, detail))
 }
 
-/// Proves all entries of a contract under `prefix`. The contract's registry entry is included, so
-/// that a verifier learns the name that belongs to the id in the keys.
+/// Proves all entries of a contract under `prefix`. The contract's registry entry is included
+/// because state keys contain only the contract's id, and a verifier needs the name too.
 pub(super) async fn prove_state(
     node: &dyn NodePort,
     name: &str,

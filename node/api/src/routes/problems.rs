@@ -198,8 +198,8 @@ pub(super) async fn detect_all(app: &AppState) -> Vec<NodeProblem> {
     problems
 }
 
-/// Adds the problems that are found by reading the channels' ledgers. In `main`, also adds the
-/// other problems of the additional channels.
+/// Adds the problems that are found by reading the channels' ledgers. For a request to `main`, also
+/// adds the results of [`detect_without_ledger`] for each additional channel.
 async fn add_from_ledgers(app: &AppState, problems: &mut Vec<NodeProblem>) -> Result<(), ApiError> {
     let mut add = |code, channel: Option<&str>, detail, commands| {
         problems.push(NodeProblem::new(code, channel, detail, commands))
@@ -283,8 +283,8 @@ async fn add_from_ledgers(app: &AppState, problems: &mut Vec<NodeProblem>) -> Re
     Ok(())
 }
 
-/// Describes what `channel` lacks of this release, with the commands that supply it. Returns `None`
-/// if the channel is up to date.
+/// Describes the upgrade steps that `channel` still needs to reach this node's release, and returns
+/// the commands for those steps. Returns `None` if the channel is up to date.
 async fn unfinished_upgrade(
     app: &AppState,
     channel: &Shared,

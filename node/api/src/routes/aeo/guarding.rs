@@ -1,9 +1,10 @@
 //! Builds the calls that change an authorization, each with its [`Guard`]: the preconditions of the
 //! change.
 //!
-//! The contract checks the guard when it executes the change. An earlier contract module has no
-//! guards, so the node makes the same checks against its own state before it signs. Those checks
-//! miss a change that commits between the check and the execution.
+//! The contract checks the guard when it executes the change. A channel may still run a contract
+//! module from before [`GUARDED_REVISION`], which has no guards. The node then makes the same
+//! checks against its own state before it signs. Those checks miss a change that commits between
+//! the check and the execution.
 
 use minicbor::Encode;
 use precinto_protocol::{
@@ -65,8 +66,9 @@ pub(super) async fn amendment_call(
         }
         let terms_in_force = history
             .terms(deciding_at(&history.moments, effective_ms.max(history.read_at.time_ms)).terms);
-        // An older contract module compares the new terms only with the last recorded ones, even if
-        // those are still scheduled. It would conclude that this amendment changes nothing.
+        // Refuse an amendment whose terms equal those of the last recorded, but still scheduled,
+        // amendment. An older contract module compares the new terms only with the last recorded
+        // ones, so it would conclude that this amendment changes nothing.
         if args.terms == *history.terms(history.entries.len() - 1) && args.terms != *terms_in_force
         {
             return Err(scheduled_change_conflict());
@@ -116,7 +118,8 @@ pub(super) async fn status_change_call(
 
 fn guarded_call<T: Encode<()>>(action: Action, args: T, guard: Guard) -> OfficerCall {
     // Omit an empty guard, unless the request has an idempotency key. For such a request, the node
-    // later writes the authorization's version into the guard.
+    // writes the authorization's newest version into the guard before it signs, so that the
+    // contract commits at most one attempt.
     if guard == Guard::default() && !request_has_key() {
         aeo_call(action.name(), &args)
     } else {

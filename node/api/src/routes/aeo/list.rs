@@ -1,8 +1,9 @@
 //! Lists of authorizations, with consistent pagination.
 //!
 //! A cursor holds the filter, the effective and recorded times, and the height of the first page.
-//! Later changes therefore do not affect the pages, and any node that has reached that height can
-//! serve the next page.
+//! Every page is read as of the same two times, so changes that are recorded after the first page
+//! do not affect the list. Any node that has reached the first page's height can serve the next
+//! page.
 
 use std::time::Duration;
 
@@ -75,8 +76,9 @@ pub(crate) struct ListParams {
     /// Only authorizations whose last day (UTC) of validity is on or before this date.
     #[param(format = Date)]
     ends_by: Option<String>,
-    /// Only authorizations whose last day (UTC) of validity is the effective date of the query, or
-    /// at most this number of days later. Cannot be combined with `ends_by`.
+    /// Only authorizations that end within this number of days: the last day (UTC) of validity is
+    /// the effective date of the query, or at most this many days after that date. Cannot be
+    /// combined with `ends_by`.
     ends_within_days: Option<u32>,
     /// Effective time of this bitemporal query: a date (its last millisecond in UTC), an RFC 3339
     /// time or Unix time in milliseconds. Default: the value of `known`, or now if `known` is also
@@ -313,8 +315,9 @@ impl ListCursor {
         self.issuer_left.map(|_| ISSUER_LEFT).or(self.filter.standing.map(|it| it.name()))
     }
 
-    /// Applies the conditions that the contract cannot check: `ends_from`, and the status after the
-    /// removal of issuers.
+    /// Applies the conditions that the contract cannot check: `ends_from`, and the wanted status.
+    /// The contract's status ignores whether the issuer was removed from the channel, so the real
+    /// status may be `issuer-left` instead.
     fn matches_filter(
         &self,
         standing: &StandingAuthorization,

@@ -171,8 +171,8 @@ pub(crate) async fn accept(
     let id = parse_mra_id(&mra).map_err(FieldError::into_parameter_error)?;
     let stored = node.state_value(aeo::CONTRACT, &[aeo::MRA, id.as_bytes()]);
     if let Some(arrangement) = stored.and_then(|it| cbor::decode::<Mra>(&it.value).ok()) {
-        // Refuse if fewer than two parties are still members. An acceptance would then only change
-        // the results for past days.
+        // Refuse if fewer than two parties are still members. The arrangement can then apply to no
+        // future day, so an acceptance could change only the results for past days.
         let members = node.members().await?;
         if members.iter().filter(|it| arrangement.terms.parties.contains(&it.id)).count() < 2 {
             return Err(ApiError::parameter(

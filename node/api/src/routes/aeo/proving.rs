@@ -24,9 +24,10 @@ pub(super) fn to_proof_operator(operator: &Operator) -> Named {
 }
 
 impl Names {
-    /// Discloses the names and identifiers of the holders of some authorizations. Each item has an
-    /// authorization's issuer and number, and the client's text that matched it. The caller must
-    /// already have reported the reads to the records' owners.
+    /// Discloses the names and identifiers of the holders of some authorizations. Each item of
+    /// `authorizations` has an authorization's issuer and number, and the text with which the
+    /// client searched for that authorization. The caller must already have reported the reads to
+    /// the records' owners.
     pub(in crate::routes) async fn disclose<'a>(
         &self,
         state: &AppState,

@@ -102,9 +102,9 @@ pub(crate) struct FoundOperatorsAnswer {
     #[serde(rename = "match")]
     #[schema(required = false, example = "identifier")]
     matched: &'static str,
-    /// The matching operators: first the operator with this identifier, then the operators to which
-    /// aliases resolve for this node's member. An empty list means that no member granted an
-    /// authorization.
+    /// The matching operators: first the operator with this identifier, then the operators for
+    /// which the identifier is an alias. Only aliases that apply to this node's member count. An
+    /// empty list means that no member granted an authorization.
     operators: Vec<OperatorAnswer>,
     #[serde(flatten)]
     as_of: AsKnown,

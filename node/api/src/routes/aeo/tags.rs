@@ -37,7 +37,8 @@ pub(crate) struct TagsAnswer {
 /// The tags of all spellings of an identifier.
 #[derive(Serialize, ToSchema)]
 struct TagLookup {
-    /// The tags of the identifier, and of the same number as a TIN or as a national tax number.
+    /// The tag of the identifier, and the tag of its equivalent if it has one: the same number
+    /// written as a TIN or as a national tax number.
     own: Vec<String>,
     /// For a branch, the tags of its head office. Use them unless `own` finds a valid or suspended
     /// authorization.

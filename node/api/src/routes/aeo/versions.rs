@@ -101,9 +101,9 @@ pub(crate) struct AuthorizationVersions {
     version: u32,
     /// One version for each entry of the history, oldest first.
     versions: Vec<AuthorizationVersion>,
-    /// The periods that keep their earlier status, in chronological order. They are too far in the
-    /// past for a change of the last day of validity to apply. A client should show them to the
-    /// user after an amendment.
+    /// The periods that kept their status when the last day of validity was changed, in
+    /// chronological order. The change does not apply to them, because they come before its
+    /// effective time. A client should show these periods to the user after an amendment.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     #[schema(required = false)]
     kept: Vec<KeptStatusAnswer>,
@@ -158,8 +158,9 @@ fn format_term(term: Term, terms: &Terms) -> String {
 
 fn describe_version(history: &History, index: usize, phase: Phase) -> AuthorizationVersion {
     let transition = &history.entries[index].transition;
-    // Compare a scheduled amendment with the terms just before its effective time. This skips any
-    // amendment with the same effective time that it replaces.
+    // A scheduled amendment may replace another one with the same effective time, whose terms then
+    // never apply. So compare a scheduled amendment with the terms in force 1 ms before its
+    // effective time.
     let was_scheduled = transition.effective_ms > history.entries[index].recorded_ms;
     let before_ms = transition.effective_ms - u64::from(was_scheduled);
     let previous_index = deciding_at(&history.moments[..index], before_ms).terms;

@@ -67,8 +67,9 @@ pub(super) async fn encode_args_with_reason(
 }
 
 impl ActivationReason {
-    /// Reads the reason stored with `version`, which may belong to a record of any type. The result
-    /// is empty unless the version activates or approves one of this member's models.
+    /// Reads the reason that is stored with `version`. The caller may pass a version of any record
+    /// type. The result is empty unless the version activates or approves one of this member's
+    /// models.
     pub(in crate::routes) async fn read_for_version(
         node: &dyn NodePort,
         records_port: &dyn RecordsPort,

@@ -37,8 +37,8 @@ pub(crate) struct ResultsParams {
     /// `true`: omit the documents. No read is reported to the owners.
     #[serde(default)]
     outline: bool,
-    /// `true`: the client stores the results, so the owners see an ordinary read instead of a
-    /// training read.
+    /// Set to `true` if the client will store the results. The owners then see an ordinary read
+    /// instead of a training read.
     #[serde(default)]
     export: bool,
 }

@@ -1,8 +1,8 @@
 //! Parsing of times in requests, including the effective time and the recorded time of a query.
 //!
 //! A time is Unix time in milliseconds, an RFC 3339 time (`2026-11-22T10:00:00Z`), or a date (a
-//! whole UTC day). A change takes effect at the first millisecond of a date, and a query refers to
-//! the last.
+//! whole UTC day). In a change, a date means the first millisecond of that day. In a query, a date
+//! means the last millisecond.
 
 use std::time::Duration;
 

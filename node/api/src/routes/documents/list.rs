@@ -211,7 +211,8 @@ impl Source<'_> {
         key.map_or_else(|_| String::new(), |key| hex::encode(key.suffix()))
     }
 
-    /// Whether all remaining documents were issued after `until_ms`.
+    /// Whether all documents after `last` are known to be issued after `until_ms`. Only the index
+    /// by issuer can show this, because it is sorted by time of issue.
     fn has_passed_time(&self, last: Option<&Document>, until_ms: u64) -> bool {
         matches!(self, Source::Issuer(_)) && last.is_some_and(|it| it.issued_ms > until_ms)
     }

@@ -20,7 +20,7 @@ use crate::{
 
 /// Maximum number of entries that one contract query returns.
 const PAGE_SIZE: usize = 100;
-/// Length at which a log is too long for one request, which then fails.
+/// A request fails if a log has this many entries or more.
 const MAX_ENTRIES: usize = 100 * PAGE_SIZE;
 
 /// A border crossing under an ATA carnet.

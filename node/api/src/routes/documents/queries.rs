@@ -68,7 +68,8 @@ pub(crate) struct DocumentView {
     /// or `other`.
     kind: &'static str,
     /// Status of the document: `valid`, `not-yet-valid`, `expired`, `revoked`, `replaced` or
-    /// `surrendered`. From the issuer's removal on, `issuer-left` replaces the first two.
+    /// `surrendered`. Once the issuer is removed from the network, `issuer-left` replaces `valid`
+    /// and `not-yet-valid`.
     pub(super) standing: &'static str,
     /// Time at which the issuer was removed from the network, if it was, Unix time in milliseconds.
     issuer_left_ms: Option<u64>,
@@ -240,7 +241,8 @@ async fn read_view(
 }
 
 /// Returns the locations of a carnet's goods, and the ledger state that was read. A local read is
-/// enough, because this node's state is at least as new as the earlier query of the carnet.
+/// enough: the caller has already queried the carnet with the requested consistency, and this
+/// node's state only gets newer.
 async fn read_goods_locations(
     node: &dyn NodePort,
     carnet: Hash,

@@ -141,7 +141,7 @@ struct ProposalBallot {
 struct ProposalInstalls {
     /// Number of members whose nodes have all installed the proposal.
     installed: usize,
-    /// Number of such members needed.
+    /// The value that `installed` must reach.
     needed: usize,
     /// The active nodes.
     nodes: Vec<ProposalNodeInstall>,
@@ -309,7 +309,8 @@ fn installation_progress(proposal: &Proposal, configuration: &Configuration) -> 
     if let Some(closed_ms) = proposal.closed_ms {
         // For a closed proposal, list the nodes that were active when the proposal closed. The
         // registry does not store when a node was registered, but newer nodes have higher ids. So
-        // leave out every node whose id is higher than the ids in all installation reports.
+        // find the highest id of a node that reported on the proposal, and leave out all nodes
+        // above that id.
         let highest_node_id = proposal.installs.iter().map(|it| it.node).max().unwrap_or(u64::MAX);
         configuration.nodes.retain(|node| node.id <= highest_node_id);
         for node in &mut configuration.nodes {

@@ -26,7 +26,8 @@ pub(super) struct NodeContext {
     /// The node's additional channels, by name; empty unless the change is for the channel `main`.
     /// A node that is retired in `main` stops serving these channels too.
     channels: Vec<(String, Configuration)>,
-    /// For each member that a pending proposal removes, the number of its records at this node.
+    /// For each member that a pending proposal removes, the number of that member's records that
+    /// this node holds.
     copy_counts: BTreeMap<MemberId, u64>,
 }
 
@@ -167,9 +168,10 @@ pub(in crate::routes) fn removal_commands(
     channel: &Configuration,
     member: &str,
 ) -> Vec<String> {
-    // Suggest leaving the channel if the member cannot be removed by vote. In a channel of two
-    // members, the remaining member could not govern alone. In a channel without governance,
-    // enabling governance would need the consent of every member, including the removed one.
+    // If `member` cannot be removed by vote, suggest that this node leaves the channel instead. In
+    // a channel of two members, the remaining member could not govern alone. In a channel without
+    // governance, enabling governance would need the consent of every member, including the removed
+    // one.
     if channel.members.len() <= 2 || channel.protocol < GOVERNED_VERSION {
         return vec![format!("precinto channel leave {name} NODE_DIR")];
     }

@@ -116,7 +116,8 @@ fn retirement_warnings(
         .collect()
 }
 
-/// Warns if too few connected signers remain to seal a retirement. The retired node itself can no
+/// Warns if too few connected signers remain to seal a retirement. Retiring a signer changes the
+/// signer set, and the old set must sign that handover (the seal). The retired node itself can no
 /// longer sign.
 fn seal_warning(
     before: &Configuration,
@@ -169,9 +170,10 @@ fn history_loss_warning(after: &Configuration, nodes: &[NodeView]) -> Option<Obj
 
 /// Warns if the current or the remaining voters would lack a connected majority.
 ///
-/// A retired voter stops immediately, whereas a demoted voter still helps the old group to commit
-/// the change. A promoted node does not count, because it may catch up only after the others have
-/// left.
+/// The current voters must commit the change. A voter that the change demotes still helps with
+/// that, but a retired voter stops immediately. A node that the change promotes is not counted
+/// among the remaining voters: it votes only once it has caught up, and the departing voters may
+/// have left by then.
 fn quorum_loss_warning(
     before: &Configuration,
     after: &Configuration,

@@ -140,8 +140,8 @@ pub(crate) async fn preview(
 /// Opens a proposal, and waits for the commit.
 ///
 /// Proposing does not count as a vote. Without `force`, the node refuses a proposal that has a
-/// warning, or whose module is missing at this node. The node always refuses a method that the
-/// module lacks. Requires the role `admin`.
+/// warning, or whose module is missing at this node. Even with `force`, the node refuses a proposal
+/// that names a method which the module lacks. Requires the role `admin`.
 #[utoipa::path(
     post, path = "/v1/proposals", operation_id = "create_proposal", tag = "governance",
     request_body = GovernanceProposalForm,
@@ -279,7 +279,7 @@ async fn draft_proposal(
 }
 
 /// Refuses a protocol version that the channel has reached, or that this binary cannot execute. The
-/// contract would accept any next version.
+/// contract checks only that the version is the next one, not that any binary can execute it.
 fn check_protocol_versions(actions: &[Action], active: u32) -> Result<(), ApiError> {
     for action in actions {
         let detail = match action {

@@ -26,7 +26,8 @@ pub(in crate::routes) struct Upgrade<'a> {
     contracts: ContractUpgrades,
     /// The needed actions that no pending proposal covers.
     unproposed: Vec<Action>,
-    /// The pending proposals that cover the other actions. A second proposal would conflict.
+    /// The pending proposals that cover the other needed actions. Those actions are not proposed
+    /// again, because the two proposals would conflict.
     pending: BTreeSet<ProposalId>,
 }
 
@@ -103,11 +104,15 @@ impl<'a> Upgrade<'a> {
     pub(super) fn draft(&self, channel: &Shared) -> Result<UpgradeDraft, ApiError> {
         require_enabled(&self.state.configuration)?;
         let mut notes = self.contracts.notes.clone();
-        notes.extend(self.pending.iter().map(|id| {
-            format!("the pending proposal {id} already has changes of this upgrade")
-        }));
+        notes.extend(
+            self.pending
+                .iter()
+                .map(|id| format!("the pending proposal {id} already has changes of this upgrade")),
+        );
         let total = self.unproposed.len();
-        // If even the first action is invalid, keep all, so that their refusal names the cause.
+        // Find the largest number of actions that fit in one proposal. If even the first action
+        // alone is invalid, keep all actions: the error for that proposal then tells the user the
+        // cause.
         let count =
             (1..=total).rev().find(|count| self.can_propose(channel, *count)).unwrap_or(total);
         if count < total {
@@ -125,7 +130,8 @@ impl<'a> Upgrade<'a> {
         })
     }
 
-    /// Whether the first `count` actions form a valid proposal, even with the longest reason.
+    /// Whether the first `count` actions form a valid proposal, even with the longest reason. A
+    /// proposal's encoded size is limited, so the test uses large values for the other fields too.
     fn can_propose(&self, channel: &Shared, count: usize) -> bool {
         let time_ms = self.state.time_ms;
         let terms = Propose {

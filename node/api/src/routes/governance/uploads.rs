@@ -79,8 +79,8 @@ pub(crate) async fn module(
 /// Submits a root statement, and waits for the commit.
 ///
 /// This node must have the statement's module. If the statement activates a protocol version, every
-/// active node must be running a release that executes it. A recovery is applied offline instead.
-/// Requires the role `admin`.
+/// active node must be running a release that executes it. A recovery statement is not submitted
+/// here, but applied offline. Requires the role `admin`.
 #[utoipa::path(
     post, path = "/v1/governance/root-statements", operation_id = "submit_root_statement", tag = "governance",
     request_body = RootStatementForm,
@@ -106,7 +106,7 @@ pub(crate) async fn root_statement(
 /// Submits a request to rotate a member's root key or to enrol an admin key, and waits for the
 /// commit.
 ///
-/// The request may come from any member, not only the caller's. Requires the role `admin`.
+/// Any member may have signed the request, not only the caller's member. Requires the role `admin`.
 #[utoipa::path(
     post, path = "/v1/governance/root-calls", operation_id = "submit_root_call", tag = "governance",
     request_body = RootCallForm,

@@ -118,7 +118,7 @@ pub(crate) struct ImportNoticeAnswer {
     /// For `spelling`: how `value` is read (`day-first`, `month-first`, `decimal-point`,
     /// `decimal-comma`), or that the file has two conventions (`mixed-dates`, `mixed-decimals`).
     cause: Option<String>,
-    /// The value that the notice concerns, or the list with which `detail` ends.
+    /// The value that the notice concerns. If `detail` ends with a list, this is that list.
     value: Option<String>,
     /// For `spelling`: the line of `value`.
     line: Option<u64>,
@@ -174,9 +174,9 @@ pub(crate) struct ImportRowAnswer {
     pub(super) position: Option<u32>,
     /// For a declaration with errors: its reference, if the rows have one.
     pub(super) reference: Option<String>,
-    /// The errors. A row with errors has neither `request` nor `document`. If the row is in
-    /// conflict and states a suspension or an end, it still has a `status_change`: send that
-    /// request despite the errors.
+    /// The errors. A row with errors has neither `request` nor `document`. If the row conflicts
+    /// with the ledger and lists the authorization as suspended or ended, it still has a
+    /// `status_change`: send the `request` of that change despite the errors.
     pub(super) errors: Vec<ImportErrorAnswer>,
     /// For authorizations, compared with the ledger: `new`, `amend`, `unchanged` or `conflict`.
     /// With `statuses`, also `status`: the row has a `status_change` and no `request`.
@@ -241,8 +241,8 @@ pub(crate) struct ImportRecordedAnswer {
     pub(super) number: String,
     /// The operator's lookup tag.
     pub(super) operator: String,
-    /// The scheme, a space and the identifier. Absent unless the ledger or a record that the caller
-    /// may read has it.
+    /// The scheme, a space and the identifier. Present only if the identifier is published on the
+    /// ledger, or is in a record that the caller may read.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) identifier: Option<String>,
     /// The newest version. Pass it as `follows` in the next change.
@@ -273,8 +273,9 @@ pub(crate) struct ImportStatusAnswer {
     code: &'static str,
     /// Human-readable explanation of `code`.
     detail: String,
-    /// If the change ends a suspension or a reinstatement: the day (UTC) on which that began. Show
-    /// it prominently: an outdated list would undo a colleague's decision.
+    /// If the change reverses a suspension or a reinstatement: the day (UTC) on which that
+    /// suspension or reinstatement took effect. Show it prominently: an outdated list would undo a
+    /// colleague's decision.
     undoes: Option<String>,
     /// Effective time of the change, Unix time in milliseconds. It is the row's `status_since`,
     /// adjusted to the contract's limits. If absent, the change takes effect when it is recorded.
@@ -317,7 +318,7 @@ pub(crate) struct ImportErrorAnswer {
     /// Suggested action; empty if `reason` includes it.
     hint: String,
     /// Stable code of the cause, such as `check-digit` or `ambiguous-date`: see
-    /// docs/using/IMPORT.md. Earlier releases have one only for validation errors.
+    /// docs/using/IMPORT.md. Earlier releases return a code only for validation errors.
     #[schema(required = false)]
     code: String,
     /// For the code `conflict`: the kind of conflict, such as `number-taken`; see

@@ -53,7 +53,8 @@ pub(super) enum Message {
     /// An invalid declaration: its reference, followed by the same fields as in `Refused`.
     Unfit(Option<String>, Place, Vec<u64>, Vec<RowError>),
     /// The positions of the records that must be refused, because their reference appears again
-    /// later in the file. This message follows the last record.
+    /// later in the file. Only adjacent rows are merged, so these records are incomplete. This
+    /// message follows the last record.
     Spoiled(BTreeSet<Place>),
     /// The last message: the preview without its rows.
     End(Box<Result<ImportPreviewAnswer, ApiError>>),

@@ -51,8 +51,8 @@ pub(crate) struct ImportDraftFieldAnswer {
     codes: Vec<ImportDraftCodeAnswer>,
     /// The condition under which this field is required.
     condition: Option<ImportDraftConditionAnswer>,
-    /// The `when` condition to add if this field gets a constant. The field describes a column that
-    /// some rows leave empty, and the constant must not apply to those rows.
+    /// The name of a related field that is empty in some rows. If this field gets a constant, add
+    /// this name as the rule's `when`, so that the constant does not apply to those rows.
     when: Option<String>,
     /// For a field without a source: the rules among which the user may choose, the most likely
     /// first.

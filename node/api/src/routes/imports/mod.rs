@@ -80,15 +80,16 @@ pub(crate) struct ImportForm {
     /// extending the last day. `renew` renews the authorization, and `correct` corrects a mistyped
     /// date. If omitted, such a row is a conflict.
     first_day: Option<String>,
-    /// For `authorizations`: the reason class of `POST /v1/aeo/authorizations/missing`. A row then
-    /// reinstates an authorization that was suspended for its absence from a list.
+    /// For `authorizations`: the reason class that the client passes to
+    /// `POST /v1/aeo/authorizations/missing`. With this option, an authorization that was suspended
+    /// because an earlier list lacked it is reinstated when a row lists it again.
     suspend_missing: Option<String>,
-    /// For `authorizations`: authorization numbers. Their rows end a suspension despite the error
-    /// `status-undated`.
+    /// For `authorizations`: the numbers of suspended authorizations to reinstate, although their
+    /// rows have the error `status-undated`.
     #[serde(default)]
     reinstate: Vec<String>,
-    /// For `authorizations`: authorization numbers. Their rows are imported without ending a
-    /// suspension.
+    /// For `authorizations`: the numbers of authorizations that stay suspended. Their rows are
+    /// otherwise imported.
     #[serde(default)]
     keep_suspended: Vec<String>,
     /// For `authorizations` and records: also return the `draft` of a mapping that completes
@@ -258,9 +259,9 @@ impl From<Error> for ApiError {
 ///
 /// The request changes nothing. To import, send each row's `request` to the batch of
 /// authorizations, and file each `document`; control results are filed with `complete=true`. The
-/// caller needs the role that the import needs. An unreadable file is refused with `bad-file`, and
-/// a file with more than 200,000 rows or 128 MiB of results, or that needs too much memory or time,
-/// with `too-many-items`.
+/// caller needs the role that the import needs. An unreadable file is refused with `bad-file`. A
+/// file is refused with `too-many-items` if it has more than 200,000 rows, yields more than 128 MiB
+/// of results, or needs too much memory or time.
 ///
 /// The kind `declarations` converts a table for `POST /v1/analytics/score`, and needs the same role
 /// as that route. The kind `entries` reads up to 10,000 rows of a manifest for

@@ -33,7 +33,8 @@ pub(super) struct Names<'a> {
     pending: BTreeMap<String, Option<Value>>,
     /// Whether some of the member's records have not reached this node.
     is_behind: bool,
-    /// The reason why the caller cannot store any name through this node.
+    /// Set if the caller cannot store any name through this node, for example without the role
+    /// `officer`.
     general_refusal: Option<NameRefusal>,
     /// If `true`, a name that differs from the stored one is reported but not updated.
     no_amend: bool,

@@ -41,7 +41,9 @@ const ROWS_PER_SIMULATION: usize = 64;
 /// simulation.
 const MAX_ATTEMPTS: usize = 4;
 
-/// Maximum number of successor authorizations that the planner follows for one row.
+/// Maximum number of successor authorizations that the planner follows for one row. A successor
+/// takes the place of an authorization that is no longer in force, under a derived number: `T-1` is
+/// followed by `T-1-R1`, and then by `T-1-R2`.
 const MAX_SUCCESSORS: usize = 16;
 
 type PlanResult = Result<Plan, Refusal>;

@@ -27,8 +27,8 @@ pub(crate) struct PlanForm {
     /// 1 to 1000 rows, each with a different authorization number.
     #[schema(value_type = Vec<PlanRow>)]
     rows: Vec<Box<RawValue>>,
-    /// Apply the statuses of the rows, with this reason class. Without it, a row whose status
-    /// differs has an error.
+    /// Apply the statuses of the rows, and record this reason class. If omitted, a row whose status
+    /// differs from the ledger has an error.
     statuses: Option<String>,
     /// Let a row return to the terms of an earlier version.
     #[serde(default)]
@@ -40,8 +40,9 @@ pub(crate) struct PlanForm {
     /// day. `renew` renews the authorization, and `correct` corrects a mistyped date. If omitted,
     /// such a row is a conflict.
     first_day: Option<String>,
-    /// The reason class of `POST /v1/aeo/authorizations/missing`. A row then reinstates an
-    /// authorization that was suspended for its absence from a list.
+    /// The reason class that the client passes to `POST /v1/aeo/authorizations/missing`. With this
+    /// option, an authorization that was suspended because an earlier list lacked it is reinstated
+    /// when a row lists it again.
     suspend_missing: Option<String>,
     /// The sender of the XML message that has the rows. Another administration's message is refused
     /// with `partner-message`.

@@ -19,8 +19,8 @@ use crate::{
     routes::common::fields::{check_text_length, parse_enum},
 };
 
-/// With at most this many bad rows, the remedy lists their line numbers. This supports clients that
-/// know `accept_rows` but not `skip_bad`.
+/// With at most this many bad rows, the response suggests the option `accept_rows` with their line
+/// numbers, instead of `skip_bad`. This supports clients that do not know `skip_bad`.
 const MAX_LISTED_BAD_ROWS: usize = 20;
 
 /// The table version that publishing the file would create.

@@ -37,7 +37,7 @@ pub(crate) struct ScanParams {
     /// Origin of the images: `real`, `staged` or `synthetic`.
     nature: Option<String>,
     /// Category of an irregularity, such as `narcotics`; `none` for scans that are known to be
-    /// clean, and `unknown` for the other scans without one.
+    /// clean, and `unknown` for scans that have no category but are not known to be clean.
     threat: Option<String>,
     /// Label of an annotation that was not rejected, spelled as in this list's results. If the code
     /// is in neither the member's own tables nor the common ones, it matches the same code in any
@@ -51,7 +51,8 @@ pub(crate) struct ScanParams {
     /// Text to find in the owner's reference, ignoring letter case. For this member's scans, the
     /// original file name is searched too.
     reference: Option<String>,
-    /// Whether the caller has annotated the scan, or found nothing in it.
+    /// Whether the caller has annotated the scan. Stating that the scan shows nothing counts as
+    /// annotating it.
     answered: Option<bool>,
     /// Id of the control result to which the owner has linked the scan.
     control_result: Option<String>,
@@ -143,8 +144,8 @@ pub(crate) async fn list(
     Ok(Json(ScansAnswer { loading: progress(&state, page.indexing), content: page }))
 }
 
-/// Refuses a label that is in no published table and on no scan. Without a table, labels are free
-/// text.
+/// Refuses a label that is in no published table and on no scan. If no table is published, labels
+/// are free text, and none is refused.
 async fn check_label(
     state: &AppState,
     tables: &Arc<LabelTables>,

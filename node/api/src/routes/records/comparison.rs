@@ -13,8 +13,9 @@ pub(crate) struct ComparisonAnswer {
     /// The relation of the document to the record.
     verdict: RecordVerdict,
     /// Number of the newest version, or 0 if the record is new. Pass it as `follows` when you
-    /// submit the document. If the verdict is `earlier`, do so only if the document should replace
-    /// the later version.
+    /// submit the document. The verdict `earlier` means that the document repeats a replaced
+    /// version. In that case, pass this number only if the document should replace the newest
+    /// version.
     newest: u32,
     /// For `earlier`: the version that the document repeats. Absent if this node cannot compare the
     /// document with all earlier versions.

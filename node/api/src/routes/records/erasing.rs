@@ -79,8 +79,8 @@ pub(crate) struct EraseCopiesForm {
     record_type: Option<String>,
     /// Id of the record to erase. The caller's member never receives the record again.
     id: Option<String>,
-    /// `true`: all of the owner's records. Every agreement with the owner must have ended. A later
-    /// agreement delivers the records again.
+    /// `true`: erase all of the owner's records. Every agreement with the owner must have ended.
+    /// Under a new agreement, the records are delivered again.
     #[serde(default)]
     all: bool,
 }

@@ -246,8 +246,9 @@ pub(crate) async fn file(
         })
         .await;
         let mut results = await_filings(&*node, changes, wait_limit).await?;
-        // Check each conflict again. The competing transaction may be an earlier attempt of this
-        // request. If its content is the same, report the document as unchanged.
+        // The transaction that caused a conflict may be an earlier attempt of this request. So
+        // submit each conflicting document again with `NO_VERSION`, which files nothing, but
+        // reports the document as unchanged if the ledger has the same content.
         let conflict_indexes: Vec<_> =
             (0..results.len()).filter(|index| results[*index].is_conflict()).collect();
         if !conflict_indexes.is_empty() {

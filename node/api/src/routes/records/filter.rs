@@ -63,8 +63,8 @@ pub(crate) struct FindParams {
     /// Category of irregularities, such as `narcotics`.
     pub(super) category: Option<String>,
     /// A country anywhere on the route of a control result. Specify a code, or a name in English,
-    /// Spanish, French or Portuguese. The other country filters, `transport_mode`, `drug` and
-    /// `concealment` also accept codes and names.
+    /// Spanish, French or Portuguese. Codes and names are also accepted by `departure`,
+    /// `destination`, `origin`, `transport_mode`, `drug` and `concealment`.
     country: Option<String>,
     /// Country of dispatch.
     departure: Option<String>,
@@ -370,7 +370,8 @@ fn add_words_and_names(text: &str, terms: &mut Terms) {
 /// Returns a query for each code that a phrase can mean.
 fn code_queries(phrase: &str) -> Vec<Terms> {
     let mut queries = Vec::new();
-    // A short word, such as `de` or `and`, is the code of a country only in capitals.
+    // A short word, such as `de` or `and`, counts as a country code only if it is written in
+    // capitals.
     let is_capitals = !phrase.contains(char::is_lowercase);
     if let Some(code) =
         country(phrase).filter(|_| is_capitals || phrase.chars().count() > MIN_NAME_CHARS)

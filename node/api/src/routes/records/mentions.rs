@@ -139,8 +139,9 @@ pub(crate) async fn find(
     // The query is personal data, so the audit trail records the ids of the results instead.
     let ids: Vec<_> = records.iter().map(|it| it.id.to_string()).collect();
     let mut audit_details = json!({ "records": ids });
-    // Also record the optional parts of the answer to the data subject: partners' records, and
-    // `selection`, which covers the reasons for controls and the grounds of withholdings.
+    // Also record which optional parts the answer to the data subject includes: the id of each
+    // partner whose records are included, and the word `selection` if the reasons for controls and
+    // the grounds of withholdings are included.
     let included = records
         .iter()
         .map(|it| it.owner.as_str())

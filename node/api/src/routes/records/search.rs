@@ -67,14 +67,14 @@ pub(crate) struct FoundAnswer {
     /// On the first page: pass this value as `changed_since` to this node later to get every
     /// further change. A record may then be returned again.
     resume: Option<String>,
-    /// Present and true if the search is for a firm that has an unpublished identifier unknown to
-    /// this node. Results that contain only that identifier are missing. To find them, search for
-    /// that identifier directly.
+    /// Present and true if the searched firm has an identifier that is not published, and that this
+    /// node does not know. Results that contain only that identifier are missing. To find them,
+    /// search for that identifier directly.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     #[schema(required = false)]
     unknown_identifiers: bool,
-    /// The owners of records that this node lacks and that another node of the member may hold.
-    /// The result omits those records. Absent if there are none.
+    /// The members whose records are incomplete at this node. Another node of this member may hold
+    /// the missing records, but the result omits them. Absent if there are no such members.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     #[schema(required = false)]
     incomplete: Vec<String>,
@@ -195,8 +195,8 @@ pub(crate) async fn find(
     }
     check_range(("from", search.from_ms), ("until", search.until_ms))?;
     let reader = ReadContext { purpose: search.purpose, ..ReadContext::for_caller(&caller) };
-    // Hide external models by default. Clients of earlier releases treat every card without
-    // `classifier` as a built-in risk model.
+    // Hide external models by default. Clients of earlier releases would mistake them for built-in
+    // risk models, as they do every model card without the field `classifier`.
     let hides_external =
         record_type == RecordType::Model && !params.external && params.reference.is_none();
     let find = |search| {

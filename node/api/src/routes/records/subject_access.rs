@@ -109,9 +109,12 @@ fn delivery_items((holder, is_certain): &(Holder, bool)) -> Vec<(String, String)
     });
     let erased =
         destroyed_ms.map(format_time).or(old_versions_erasure).map(|it| format!("; erased: {it}"));
-    // A node that did not deliver the copy itself has only the time at which it learned of it.
-    let last_delivery =
-        format!("{member}, node {node}, under {agreement}, no later than {}", format_time(*delivered_ms));
+    // The text says "no later than" because a sibling may have delivered the copy. `delivered_ms`
+    // is then only the time at which this node learned of the delivery.
+    let last_delivery = format!(
+        "{member}, node {node}, under {agreement}, no later than {}",
+        format_time(*delivered_ms)
+    );
     let (item, value) = match is_certain {
         true => ("last delivered to", last_delivery),
         false => ("possibly delivered earlier to", format!("{member}, node {node}")),

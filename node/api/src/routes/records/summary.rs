@@ -41,8 +41,8 @@ pub(crate) struct SummaryParams {
 pub(crate) struct SummaryAnswer {
     #[serde(flatten)]
     content: ControlSummary,
-    /// The owners of records that this node lacks and that another node of the member may hold.
-    /// The result omits those records. Absent if there are none.
+    /// The members whose records are incomplete at this node. Another node of this member may hold
+    /// the missing records, but the result omits them. Absent if there are no such members.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     #[schema(required = false)]
     incomplete: Vec<String>,

@@ -67,10 +67,11 @@ pub(crate) struct ChangesParams {
 /// dismissed.
 ///
 /// The list covers the authorizations of all partners, and those of the caller's member that the
-/// caller watches. A change is listed once it takes effect. A scheduled loss is also listed as soon
-/// as it is recorded. The start or the end of an arrangement is a single notice, but the end also
-/// appears as a change of each watched operator. An account's first request covers the last 30
-/// days. The names and the findings in the response are reported to their owners as reads.
+/// caller watches. A change is listed once it takes effect. A scheduled loss of status is also
+/// listed in advance, as soon as it is recorded. The start or the end of an arrangement is a single
+/// notice, but the end also appears as a change of each watched operator. An account's first
+/// request covers the last 30 days. The names and the findings in the response are reported to
+/// their owners as reads.
 #[utoipa::path(
     get, path = "/v1/aeo/changes", operation_id = "list_status_changes", tag = "aeo", params(ChangesParams),
     responses((status = 200, description = "The changes", body = ChangesAnswer)),
@@ -304,7 +305,8 @@ pub(crate) async fn list(
 /// released.
 struct OpenChange {
     verdict: Verdict,
-    /// After a loss of status, a valid authorization of the same operator.
+    /// If the authorization has lost its status: another authorization of the same operator that is
+    /// valid.
     valid_instead: Option<StandingAuthorization>,
     is_loss: bool,
     cause: Cause,

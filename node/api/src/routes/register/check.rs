@@ -39,8 +39,8 @@ use crate::{
     state::AppState,
 };
 
-/// Maximum number of rows in one bundle of a proof. If a bundle is too large, its row count is
-/// halved until it fits.
+/// Maximum number of rows in one part of a list proof. Each part has its own proof bundle. If that
+/// bundle is too large, the part's row count is halved until the bundle fits.
 const ROWS_PER_PART: usize = 500;
 
 /// A list of operators.
@@ -96,8 +96,9 @@ pub(crate) struct CheckParams {
     #[param(inline)]
     proof: Option<ProofParam>,
     /// `true`: the proof also discloses the holder's legal name and the identifier that the entry
-    /// contains. Both come from the issuer's private `aeo` record of the authorization that decides
-    /// the entry. Applies only with `proof`. Verifiers before release 0.4 refuse such a file.
+    /// contains. Both come from a private `aeo` record: the one for the authorization on which the
+    /// entry's decision is based. Applies only with `proof`. Verifiers before release 0.4 refuse
+    /// such a file.
     #[serde(default)]
     names: bool,
     /// `true`: add `findings` to the rows. A proof never contains findings.
@@ -286,7 +287,8 @@ fn proof_row((entry, checked): (String, CheckedEntry), register: &Register) -> P
         .into_iter()
         .map(|(tag, identifier)| ListSubject::new(tag, identifier.map(public_identifier)))
         .collect();
-    // A match by number covers only that authorization, and not the holder's other ones.
+    // If the entry matched an authorization number, the row covers only that authorization, and not
+    // the holder's other authorizations.
     row.only = matched_by_number.map(|it| (it.member, it.number));
     ProofRow { row, alias_targets, deciding_authorization }
 }

@@ -229,8 +229,9 @@ pub(crate) async fn check(
     }))
 }
 
-/// Parses a declaration, and returns the result with its warnings. Validation errors become
-/// warnings if each concerns a single value, and so cannot affect the result for another operator.
+/// Parses a declaration, and returns the result with its warnings. If every validation error
+/// concerns only a single value, the declaration is accepted and the errors become warnings. Such
+/// an error cannot affect the results for the declaration's other operators.
 fn parse(text: &str) -> (Result<Value, Vec<Problem>>, Vec<Problem>) {
     use precinto_records::Fault::{CheckDigit, EntryTwice, TooLong, UnknownCode, WrongForm};
     let affects_one_value = |error: &Problem| {
@@ -249,7 +250,7 @@ fn parse(text: &str) -> (Result<Value, Vec<Problem>>, Vec<Problem>) {
 }
 
 /// Returns, for each declaration, the number of matching findings and the first [`MAX_FINDINGS`] of
-/// them. Also returns the owners of the findings that the node lacks.
+/// them. Also returns the members whose findings are incomplete at this node.
 async fn matching_findings(
     state: &AppState,
     caller: &Caller,

@@ -79,7 +79,8 @@ struct DismissedArrangement {
     changed_ms: u64,
 }
 
-/// A finding, as `/v1/aeo/changes` returned it. A correction is announced again.
+/// A finding, as `/v1/aeo/changes` returned it. If the owner later corrects the result, the finding
+/// is announced again.
 #[derive(Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 struct DismissedFinding {
@@ -89,8 +90,8 @@ struct DismissedFinding {
     id: String,
     /// Time at which the ledger recorded the version, Unix time in milliseconds.
     recorded_ms: u64,
-    /// Whether the document had not arrived yet. If so, the result is announced again when the
-    /// document arrives.
+    /// Whether the result's document had not arrived yet when the caller saw the notice. If so, the
+    /// result is announced again when the document arrives.
     #[serde(default)]
     awaited: bool,
 }
@@ -107,8 +108,8 @@ struct DismissedAgreement {
     changed_ms: u64,
 }
 
-/// A partner's decision, as `/v1/aeo/changes` returned it. The partner's next decision is announced
-/// again.
+/// A partner's decision, as `/v1/aeo/changes` returned it. The dismissal does not cover the
+/// partner's next decision.
 #[derive(Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 struct DismissedWithholding {
