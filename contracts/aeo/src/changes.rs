@@ -100,7 +100,8 @@ pub(crate) fn apply(
     }
     record::check_before_end(&current, effective_ms)?;
     let scheduled = statuses_after(&moments, effective_ms.max(now_ms));
-    // `deciding_at(..).status` is an index: that of the moment whose status applies at that time.
+    // `deciding_at(..).status` is not a status. It is the index of the moment whose status applies
+    // at the given time.
     let deciding_moment = moments[deciding_at(&moments, effective_ms.max(now_ms)).status];
     let surviving = surviving_changes(&moments, &scheduled, deciding_moment, status, now_ms)?;
     let start_day = Date::of_ms(deciding_moment.effective_ms);
@@ -112,13 +113,15 @@ pub(crate) fn apply(
             format!("the suspension began on {start_day}, so it cannot end before that day");
         return Err(Rejection::new(code::NOT_SUSPENDED, message));
     }
-    // An immediate suspension is always allowed. Rescheduling counts against the history limit,
-    // because a suspension could otherwise be moved a little earlier endlessly.
+    // An immediate suspension is allowed even if the history is full. A future suspension must
+    // respect the limit if another change is already scheduled. Without that rule, a member could
+    // grow the history endlessly by moving a suspension a little earlier each time.
     if action == Action::Reinstate || (effective_ms > now_ms && !scheduled.is_empty()) {
         record::check_history_limit(moments.len() + surviving.len())?;
     }
     let preceding_moment = moments[deciding_at(&moments, effective_ms.saturating_sub(1)).status];
-    // When a scheduled change is cancelled, the preceding status continues, and keeps its start.
+    // If this call cancels a scheduled change, the status from before that change continues. Record
+    // the status with its original effective time, so that its start time stays correct.
     if guard.cancels && preceding_moment.status == Some(status) {
         change.effective_ms = preceding_moment.effective_ms;
     }
@@ -136,9 +139,9 @@ pub(crate) fn apply(
 /// Returns the indexes of the `scheduled` changes that still apply after the status changes from
 /// `deciding_moment.status` to `status`.
 ///
-/// A scheduled end of the authorization always survives. A suspension cancels all other scheduled
-/// changes, so that no earlier decision can lift the suspension. A reinstatement cancels only the
-/// next scheduled change.
+/// A scheduled withdrawal, revocation or annulment always survives. A suspension cancels all other
+/// scheduled changes, so that no earlier decision can lift the suspension. A reinstatement cancels
+/// only the next scheduled change.
 fn surviving_changes(
     moments: &[Moment],
     scheduled: &[usize],

@@ -119,8 +119,9 @@ pub(crate) fn ever_withheld(operator: &Hash) -> Key {
     withholdings().with(operator.as_bytes())
 }
 
-/// Prefix of the index of a withholding's extensions. The index lists the operators to which
-/// `party` has extended its open withholding of `source`.
+/// Prefix of the index of a withholding's extensions. `party` withholds the benefits of the
+/// operator `source`. The index lists the linked operators to which `party` has applied the same
+/// withholding.
 pub(crate) fn extensions(source: &Hash, party: &str) -> Key {
     Key::new(b"x").with(source.as_bytes()).with(party)
 }

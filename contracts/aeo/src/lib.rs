@@ -16,9 +16,10 @@
 //! ```
 //! An *end* is a withdrawal, a revocation or an annulment.
 //!
-//! A scheduled end can be replaced only by an earlier end; other changes can precede it. Expiry is
-//! not recorded: it follows from the validity period and the time of the query. An amendment can
-//! extend or renew an expired authorization, and can withdraw the consent in every status.
+//! A scheduled end can be replaced only by an earlier end. Other changes are allowed if they take
+//! effect before the end. Expiry is not recorded: it follows from the validity period and the time
+//! of the query. An amendment can extend or renew an expired authorization. In every status, an
+//! amendment can also withdraw the operator's consent to benefits abroad.
 //!
 //! Every change stores the new state, appends a [`Transition`](precinto_protocol::aeo::Transition)
 //! to the record log and emits it as an event, so state, history and events always agree. A change
@@ -39,8 +40,8 @@
 //!
 //! # Invariants
 //! * A member writes only its own authorizations, aliases and withholdings, and arrangements to
-//!   which it is a party. Its id is part of the key and comes from the author, never from the
-//!   arguments. The endorsement policy requires an officer.
+//!   which it is a party. The member's id is part of the key and comes from the author, never from
+//!   the arguments. The endorsement policy requires an officer.
 //! * Every stored field was validated here, so partners read only well-formed values.
 //! * Only proposals that await four-eyes approval, and the index of extensions, are ever deleted.
 //!   An end is final. A member uses a number once.

@@ -64,7 +64,8 @@ pub(crate) fn load_own_by_number(host: &dyn Host, number: &str) -> Result<Author
     check_number("number", number)?;
     let member = author(&host.context())?.member.clone();
     let operator: Option<Hash> = host.read(&keys::number(&member, number))?;
-    // An unknown number gets the same rejection as an unknown authorization.
+    // If the number is unknown, look up a placeholder operator. That lookup fails with the usual
+    // rejection for an unknown authorization.
     load_own(host, &operator.unwrap_or(Hash::ZERO), number)
 }
 
@@ -152,8 +153,9 @@ pub(crate) fn end(
     status: AeoStatus,
 ) -> Result<Vec<u8>> {
     check_before_end(current, end.effective_ms)?;
-    // Replacing a scheduled end counts against the history limit, because the end could otherwise
-    // be moved a little earlier endlessly.
+    // The first end is allowed even if the history is full, but replacing a scheduled end is not.
+    // Without that rule, a member could grow the history endlessly by moving the end a little
+    // earlier each time.
     if current.status.is_terminal() {
         check_history_limit(moments(host, current)?.len())?;
     }
@@ -181,8 +183,9 @@ pub(crate) fn change(
         None => changed.terms_ms = effective_ms,
     }
     if moments[1..].iter().all(|it| it.status.is_none()) {
-        // The status still comes from the grant, so it starts no later than the (possibly
-        // corrected) first day. `Deciding::authorization` applies the same rule.
+        // No transition has changed the status since the grant, so the status starts with the
+        // grant. If a correction has moved the first day earlier, the status starts on that day.
+        // `Deciding::authorization` applies the same rule.
         changed.effective_ms = moments[0].effective_ms.min(changed.valid_from.start_ms());
     }
     changed.recorded_ms = recorded_ms;

@@ -1,8 +1,10 @@
 //! Amendments: changes of terms, renewals, and corrections of the first day.
 //!
-//! A *period* is a run of consecutive versions with the same first day. A new transition overrides
-//! all amendments with a later effective time, so the versions that must survive are recorded again
-//! after it.
+//! A *period* is a run of consecutive versions with the same first day of validity. One of the
+//! terms is the *consent*: whether the operator agrees to receive benefits abroad.
+//!
+//! A new amendment overrides all amendments with a later effective time. The versions that must
+//! survive are therefore recorded again after the new amendment.
 
 use alloc::{format, string::String, vec::Vec};
 
@@ -252,9 +254,9 @@ impl AmendmentPlanner<'_> {
                 );
                 return Err(bad_argument("correct_from", &rule));
             }
-            // Refuse to move a scheduled renewal into the past of the current period, because those
-            // days would get the renewal's terms. The officer may have meant to correct the current
-            // period.
+            // Refuse to move the start of a scheduled renewal to a past day of the current period.
+            // The days since then would get the renewal's terms. The officer may have meant to
+            // correct the current period.
             Some(previous)
                 if period_start_ms > self.now_ms
                     && day.end_ms() <= self.now_ms.min(end_ms(&previous.terms)) =>
@@ -377,7 +379,8 @@ impl AmendmentPlanner<'_> {
         if cancels {
             effective_ms = effective_ms.min(preceding_version.effective_ms);
         }
-        // The change of a past last day is backdated even if other amendments are scheduled.
+        // `is_backdated` is true here only if other amendments are scheduled. The change of the
+        // last day is backdated in that case too.
         let mut versions = Vec::new();
         if is_backdated {
             versions = self.versions_with_changes(
@@ -390,8 +393,8 @@ impl AmendmentPlanner<'_> {
         if versions.last().is_none_or(|it| it.terms != terms) {
             versions.push(Version { effective_ms, valid_from, terms: terms.clone() });
         }
-        // Apply the new terms to later periods too. Each of them keeps its last day, and every term
-        // that its renewal changed.
+        // Apply the new terms to later periods too. Each later period keeps its own last day. It
+        // also keeps every term that its renewal changed.
         for mut version in renewals {
             for term in Term::ALL.iter().filter(|it| **it != Term::ValidUntil) {
                 if !term.differs(&replaced_version.terms, &version.terms) {

@@ -1,9 +1,10 @@
 //! The methods `withhold`, `extend` and `lift`: a party stops a partner operator's benefits at its
 //! own border, or restores them.
 //!
-//! An *extension* applies a supervisor's withholding (its *source*) to a linked operator. A
-//! *lifting* ends a withholding, and a *release* ends the extension for one operator. The log
-//! entries of extensions are called *automatic*, because no supervisor decided them directly.
+//! An *extension* applies a supervisor's withholding (its *source*) to a linked operator, which is
+//! the same firm under another identifier. A *lifting* ends a withholding, and a *release* ends the
+//! extension for one operator. The log entries of extensions are called *automatic*, because no
+//! supervisor decided them directly.
 //!
 //! An operator's status is decided by the last applicable entry of its log, so a lifting ends every
 //! withholding recorded before it. To lift a single withholding, the contract appends the remaining
@@ -129,17 +130,21 @@ fn end_extension(host: &mut dyn Host, withholding: &Withholding, end: &Withholdi
     append_again(host, other_periods)
 }
 
-/// Appends `periods` again, because the preceding lifting would otherwise end them too. They are
-/// sorted by end time, so that the end of one period does not shorten another. The open period with
-/// the highest [`precedence`] comes last.
+/// Appends `periods` again, because the lifting that was just appended would otherwise end them
+/// too.
+///
+/// The end of a period is itself a lifting, which applies to all entries before it. The periods are
+/// therefore appended in order of their end times, so that no end shortens another period. The open
+/// period with the highest [`precedence`] comes last, because the last entry decides the status.
 fn append_again(host: &mut dyn Host, mut periods: Vec<Period>) -> Result<()> {
     periods.sort_by_key(|period| (period.end_ms(), precedence(&period.start)));
     let deciding = periods.pop_if(|it| it.is_open());
     for Period { start, end } in periods {
         append(host, &start);
         match (end, start.source()) {
-            // Append the end as a lifting of the source. If it were appended as a release again, it
-            // would also apply to the source's later withholdings.
+            // Append the end of an extension as if its source had been lifted. The entry must not
+            // look like a new release, because that release would also exempt the operator from the
+            // source's later withholdings.
             (Some(end), Some(source)) => {
                 append(host, &Withholding { operator: source, ..end }.extended_to(start.operator));
             }
@@ -173,8 +178,8 @@ pub(crate) fn extend(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     }
     check_partner(host, party, &operator, Some(&mra))?;
     let extensions = keys::extensions(&source, party);
-    // Index the extension, so that lifting the source also ends it. The party's node lifts the
-    // extensions that exceed the limit.
+    // Index the extension, so that lifting the source also ends it. If the index is full, the
+    // extension is not indexed, and the party's node must lift it separately.
     if source_period.is_open() && scan::all(host, &extensions).len() < MAX_LIFTED_TOGETHER {
         host.set(&extensions.with(operator.as_bytes()), &[]);
     }
@@ -187,7 +192,8 @@ pub(crate) fn extend(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     encode_result(&())
 }
 
-/// Records an open extension, and keeps the operator's deciding withholding last in the log.
+/// Records an open extension. The last entry of the log decides the operator's status. So if an
+/// open withholding has at least the same [`precedence`], it is appended again after the extension.
 fn extend_open(host: &mut dyn Host, extension: &Withholding) -> Result<()> {
     let open = open_withholdings(host, &extension.operator, &extension.party)?;
     if let Some(recorded) = open.iter().find(|it| is_same_decision(it, extension)) {
@@ -249,8 +255,8 @@ fn append(host: &mut dyn Host, decision: &Withholding) {
     host.append(&keys::withholdings(), decision);
 }
 
-/// Appends a decision to the logs and emits its event. The first decision on an operator also marks
-/// the operators that aliases link to that operator.
+/// Appends a decision to the logs and emits its event. On the first decision about an operator,
+/// also calls [`mark_linked_to_withheld`] for each identifier of that operator.
 fn append_and_publish(host: &mut dyn Host, decision: &Withholding) -> Result<()> {
     let operator = decision.operator;
     append(host, decision);
@@ -279,8 +285,10 @@ fn operator_and_alias_tags(host: &dyn Host, operator: Hash) -> BTreeSet<Hash> {
         .collect()
 }
 
-/// Marks the operators that `identifier` links to a withheld operator. An operator is marked if the
-/// identifier refers both to it and to another operator whose benefits were ever withheld.
+/// Marks the operators that `identifier` links to a withheld operator. Through aliases, one
+/// identifier can refer to several operators. If the benefits of one of them were ever withheld,
+/// all the others are marked. The mark tells a verifier that a proof about the marked operator must
+/// also cover the linked operators.
 pub(crate) fn mark_linked_to_withheld(host: &mut dyn Host, identifier: Hash) -> Result<()> {
     let mut operators = BTreeSet::from([identifier]);
     for (_, value) in scan::all(host, &keys::alias_declarations(&identifier)) {

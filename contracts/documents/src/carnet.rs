@@ -1,5 +1,8 @@
 //! Movements of goods under ATA carnets. Each piece is in exactly one place: a member's country, or
 //! en route.
+//!
+//! A carnet's *general list* names its items, and the number of pieces of each. A *voucher* is the
+//! sheet of the carnet on which customs records one border crossing.
 
 use alloc::{format, vec, vec::Vec};
 
@@ -50,8 +53,8 @@ pub(crate) fn carry_over(host: &mut dyn Host, replaced: &Hash, replacement: &Iss
         host.set(&keys::stocks(&replacement.digest).with(place), &stock);
         host.remove(&key);
     }
-    // Copy the daily changes too: vouchers for earlier days may still be recorded under the new
-    // carnet.
+    // Copy the daily stock changes too. A movement under the new carnet may be dated before the
+    // replacement, and checking such a movement needs the stock on its day.
     for (key, change) in scan::all(host, &keys::daily_changes(replaced)) {
         let place_and_day = key.components().skip(2);
         let new_key = place_and_day
@@ -155,8 +158,8 @@ fn check_repetition(
     voucher: Option<u32>,
 ) -> Result<()> {
     let Move { movement, day, .. } = moved.movement;
-    // A member's first crossing of a day cannot be a duplicate, unless it reuses a voucher.
-    // Without a voucher, the scan of the logs can therefore be skipped.
+    // If the member has no stock change on this day, no earlier movement can equal this one. The
+    // search is then needed only to find a reused voucher number.
     if voucher.is_none()
         && host.get(&keys::daily_change(&carnet.digest, &moved.member, day)).is_none()
     {
@@ -180,8 +183,9 @@ fn check_repetition(
             None => (1..=host.log_len(&log)).collect(),
         };
         for number in candidates {
-            // A replacement carnet has its own voucher numbers, so on a replaced carnet the whole
-            // movement must match.
+            // A replacement carnet may use the same voucher numbers as the carnet that it replaced.
+            // On a replaced carnet, an equal number is therefore not enough: the whole movement
+            // must match.
             let is_duplicate = if voucher.is_some() && digest == carnet.digest {
                 let earlier_movement = load_movement(host, &digest, number)?;
                 earlier_movement.member == moved.member

@@ -24,14 +24,14 @@
 //!   an admin.
 //! * A key belongs to one identity permanently: its member and roles never change, and it is never
 //!   enrolled again.
-//! * No change is retroactive. Earlier times are raised to ledger time, so an existing signature
-//!   never changes validity.
+//! * No change is retroactive. If an argument gives a time in the past, ledger time is used
+//!   instead. The validity of an existing signature therefore never changes.
 //! * A member always has an admin who can sign and whose key does not expire. Otherwise it would
 //!   lock itself out.
 //! * Enrolling a key requires proof of possession.
 //! * Only a proposal changes the number of voters. Node ids are never reused, and a retired node
 //!   stays listed.
-//! * A voter is replaced only if the other voters are a majority of the voter slots.
+//! * A voter is replaced only if the other voters fill a majority of the voter slots.
 //! * A new signer set comes into force only by a seal of the current one, and every seal is
 //!   retained.
 //! * A new member becomes a signer only once its node runs, so an absent applicant cannot block a

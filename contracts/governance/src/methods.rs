@@ -87,7 +87,8 @@ pub(crate) fn enrol(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
 /// `old_until_ms`.
 ///
 /// If the old key has no expiry date, the new key gets none either, regardless of the arguments.
-/// Otherwise the member would be locked out when the new admin key expires.
+/// This rule keeps a member from replacing its permanent admin key with one that expires, and then
+/// being locked out.
 pub(crate) fn rotate(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     let args: Rotate = decode_args(args)?;
     let context = host.context();

@@ -56,7 +56,8 @@ pub(crate) fn mark_new_members_awaited(
     before: &Configuration,
     after: &Configuration,
 ) -> Result<()> {
-    // Before this protocol version, a new member enters the signer set without waiting.
+    // In protocol versions below `REPAIRABLE_VERSION`, a new member enters the signer set without
+    // waiting.
     if after.protocol < REPAIRABLE_VERSION {
         return Ok(());
     }
@@ -81,8 +82,12 @@ fn update_awaited_members(
     Ok(())
 }
 
-/// Refuses to retire the node `leaving` if its signature is still needed to seal an earlier
-/// retirement. Members can always complete that seal first, with their root keys if necessary.
+/// Refuses to retire the node `leaving` while a pending seal needs its signature.
+///
+/// The retirement of a node changes the signer set, and a majority of the current set must seal
+/// that change. If a second node retires before the seal is complete, too few signing nodes may be
+/// left. The refusal is only temporary: the members can always complete the pending seal, with
+/// their root keys if necessary.
 pub(crate) fn check_sealable_without(host: &dyn Host, leaving: NodeId) -> Result<()> {
     let configuration = configuration::read(host);
     let signers = &configuration.signers;

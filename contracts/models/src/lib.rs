@@ -134,8 +134,9 @@ fn activate_or_approve(host: &mut dyn Host, args: &[u8], status: ModelStatus) ->
     let event = if is_activation { "activated" } else { "approved" };
     let mut version_number = 0;
     let output = notary::restate::<Models>(host, id, event, |version| {
-        // `version.number` is already incremented. If it is above 2, the candidate has changed
-        // since its registration, and that change can only be an approval.
+        // `version.number` is the number of the new version, and the registration was version 1. A
+        // number above 2 therefore means that the model has changed since its registration. If the
+        // model is a candidate, the last change can only have been an approval.
         if !is_activation && version.facts.status == status && version.number > 2 {
             return Err(Rejection::new(WRONG_STATUS, "the model is already approved"));
         }

@@ -14,9 +14,12 @@
 //!                      withdrawn   (final; it stays visible)
 //! ```
 //! Every change stores the [`Version`](precinto_protocol::records::Version) as the newest, appends
-//! it to the record log and emits it as an event, all with the same bytes. A lookup tag finds only
-//! the records whose newest version has it, so a correction can remove a wrong container number.
-//! The record log still shows the earlier tags.
+//! it to the record log and emits it as an event, all with the same bytes.
+//!
+//! A *lookup tag* is the keyed hash of an identifier, such as a container number. A search by tag
+//! finds only the records whose newest version has the tag. So after a correction of a wrong
+//! container number, the wrong number no longer finds the record. The record log still shows the
+//! earlier tags.
 //!
 //! A contract supplies its [`Kind`] of facts and the names of its methods. Arguments, results and
 //! queries are defined in [`precinto_protocol::records`], rejection codes in [`code`].

@@ -7,8 +7,9 @@ use precinto_protocol::{
     tables::{COMMON, Edition, MAX_TABLE_NAME_BYTES},
 };
 
-/// Maximum time from ledger time to a version's first day, in days: ten years. Editions of the
-/// Harmonized System are published three years ahead, so a day beyond the limit is a typing error.
+/// Maximum time from ledger time to a version's first day, in days: ten years. Even the editions of
+/// the Harmonized System are published only three years ahead, so a day beyond the limit is a
+/// typing error.
 const MAX_DAYS_AHEAD: u32 = 3_660;
 
 /// Maximum length of the publisher's label for a version, in bytes.

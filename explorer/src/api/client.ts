@@ -37,7 +37,10 @@ const IDLE_MS = 10_000;
 let lastInputMs = Date.now();
 for (const type of ["keydown", "pointerdown"]) addEventListener(type, () => (lastInputMs = Date.now()), true);
 
-/** The event for a write that other nodes of the member lack. Its detail is an `UnconfirmedWrite`. */
+/**
+ * The DOM event that reports that other nodes of the member have not confirmed a write. Its `detail` is an
+ * `UnconfirmedWrite`.
+ */
 export const UNCONFIRMED_EVENT = "precinto:unconfirmed";
 
 export interface UnconfirmedWrite {
@@ -69,7 +72,10 @@ export let cutOffSince: number | undefined;
 export interface CachedResult {
   /** The time at which the node was cut off, as Unix time in milliseconds. */
   cutOffSince?: number;
-  /** The owners of records that the result may lack. By default, those that the page may lack. */
+  /**
+   * The members whose records may be missing from the result. The default is the members that `incompleteOwners`
+   * returns for the current page.
+   */
   incomplete?: string[];
 }
 

@@ -1,11 +1,16 @@
-/** Tracks the response header `Precinto-Incomplete`, which names the owners of records that a result may lack. */
+/**
+ * Tracks the response header `Precinto-Incomplete`, which names the members whose records may be missing from a result.
+ */
 import type { Middleware } from "openapi-fetch";
 
 type Listener = (owners: string[]) => void;
 
 const MAX_MARKS = 1_000;
 
-/** The marked responses. A mark outlasts the visit of its page, because the page may show cached results again. */
+/**
+ * One mark for each response that had the header. A mark is kept after the user leaves its page, because the page may
+ * show the cached response again when the user returns.
+ */
 let marks: { page: string; url: string; owners: string[] }[] = [];
 const requestPages = new WeakMap<Request, string>();
 const listeners = new Set<Listener>();
@@ -17,7 +22,8 @@ export const trackIncomplete: Middleware = {
   onResponse({ request, response }) {
     const page = requestPages.get(request) ?? location.pathname;
     const owners = response.headers.get("Precinto-Incomplete")?.split(/, */) ?? [];
-    // Only a GET replaces an earlier result: two POSTs to one URL may be parts of the same result.
+    // A successful GET replaces the earlier response from its URL, so the old mark is removed. A POST removes no mark,
+    // because two POSTs to one URL may return parts of the same result.
     if (response.ok && request.method === "GET")
       marks = marks.filter((it) => it.page !== page || it.url !== request.url);
     if (owners.length > 0) marks = [...marks, { page, url: request.url, owners }].slice(-MAX_MARKS);
@@ -31,7 +37,7 @@ export function onIncomplete(listener: Listener): () => void {
   return () => void listeners.delete(listener);
 }
 
-/** Returns the owners of the records that the current page may lack. */
+/** Returns the members whose records may be missing from the current page. */
 export function incompleteOwners(): string[] {
   return [...new Set(marks.filter((it) => it.page === location.pathname).flatMap((it) => it.owners))].sort();
 }

@@ -18,7 +18,8 @@ export interface Source {
   autoRefetch?: boolean;
   /**
    * Matches the events that make the query start polling for a partner's record. Polling is needed because a record's
-   * arrival emits no event. Set this only for a query that reads no private records.
+   * arrival emits no event. Set this only for a query that reads no private records, because every such read is
+   * reported to the record's owner.
    */
   startsPollingOn?: EventMatcher;
 }
@@ -139,6 +140,7 @@ const SOURCES: Record<string, Source> = {
   authorizations: { isAffectedBy: recordEventsOf("aeo", "aeo-details") },
   "list-check": { isAffectedBy: recordEventsOf("aeo", "aeo-details") },
   "status-changes": { isAffectedBy: affectsNotices, autoRefetch: true },
+  // With the limit 0, the query returns only counts and arrangements. It reads no private records, so it may poll.
   "status-changes/0": { isAffectedBy: affectsNotices, autoRefetch: true, startsPollingOn: affectsFindings },
   "other-authorizations": { isAffectedBy: affectsOtherAuthorizations, autoRefetch: true },
   withholdings: { isAffectedBy: affectsWithholdings, autoRefetch: true },

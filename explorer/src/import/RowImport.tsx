@@ -36,6 +36,7 @@ interface Switches {
   first_day?: string;
   /** The reason class for suspending the authorizations that are missing from the file. */
   suspend_missing?: string;
+  /** The number of such suspensions that the user has confirmed, after a warning that the file looks truncated. */
   expect_missing?: number;
   /**
    * The officer's decisions on rows without a date: the authorization numbers to reinstate, and those to keep
@@ -178,7 +179,7 @@ export default function RowImport({ kind, listPath }: { kind: RowKind; listPath:
   const isCurrent = (it?: PreviewState): boolean => JSON.stringify(it?.mapping) === JSON.stringify(asConfirmed(shown));
   const latestPreview: PreviewState | undefined = step !== "columns" || isCurrent(previewed) ? previewed : drafted;
   const error = previewRequest.error ?? drafting.error;
-  // A problem applies only to the mapping with which the node read the file.
+  // Hide a preview's problem once the user has changed the mapping, because the change may have fixed the problem.
   const problem =
     !previewRequest.isPending && !error && isCurrent(latestPreview) ? latestPreview?.reading.problem : undefined;
   const questions = questionsOf([error, ...(draft?.questions ?? []), problem]);

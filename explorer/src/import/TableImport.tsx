@@ -19,8 +19,8 @@ import { asTexts, type Question, Questions, questionsOf } from "./Questions";
 import { countRows, isBad, read, type FilePreview, type Upload } from "./reading";
 
 /**
- * The node detects the value of each option that is left empty. `column` is the column with the codes, and `newer` the
- * column with a correlation table's newer codes.
+ * The node detects the value of each option that is left empty. `column` is the column with the codes. A correlation
+ * table maps older codes to newer ones, so it also needs `newer`, the column with the newer codes.
  */
 const AUTOMATIC_LAYOUT = { sheet: "", heading_row: "", encoding: "", separator: "", column: "", newer: "" };
 

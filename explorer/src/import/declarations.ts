@@ -11,8 +11,8 @@ export function useDeclarationWords(): FieldWords {
   const t = useText("analytics");
   const words = useWords();
   /**
-   * Returns the JSON pointer of the equivalent field in a control result. A declaration table has the operator's role
-   * in place of `operators/0`.
+   * Returns the JSON pointer of the equivalent field in a control result. In a table of declarations, an operator's
+   * fields start with its role: `importer/value` corresponds to `/operators/0/value`.
    */
   const pointer = (field: string): string => `/${field.replace(new RegExp(`^(${ROLES.join("|")})/`), "operators/0/")}`;
   function title(field: string): string {

@@ -15,7 +15,7 @@ interface Drafting {
   drafted?: Request & { reading: FilePreview };
   /** The error of the newest request. */
   error?: Error;
-  /** Whether the mapping has changed since the last finished request, or the file has had none yet. */
+  /** Whether the mapping has changed since the last finished request, or no request for this file has finished yet. */
   isStale: boolean;
 }
 

@@ -48,7 +48,7 @@ export interface Mapping {
   empty?: string[];
   /** Columns that are not read. */
   ignore?: string[];
-  /** Titles, notes, subheadings and comments that say nothing about the rows. */
+  /** Texts in the file, such as titles, notes and comments, that the user has confirmed as irrelevant to the rows. */
   harmless?: string[];
   /** The rule for each field. A plain string is short for the column with that heading. */
   fields?: Record<string, Rule | string>;
@@ -106,8 +106,8 @@ export const hasSteps = (rule: Rule = {}): boolean =>
   Object.entries(rule).some(([key, it]) => key !== "column" && key !== "value" && it !== undefined);
 
 /**
- * Returns a copy of the mapping with the field's rule replaced. If `rule` is undefined, the node looks for a column
- * whose heading matches the field.
+ * Returns a copy of the mapping with the field's rule replaced. If `rule` is undefined, the field's rule is removed,
+ * and the node then looks for a column whose heading matches the field.
  */
 export function withRule(mapping: Mapping, field: string, rule: Rule | undefined): Mapping {
   const entries = Object.entries(mapping.fields ?? {}).filter(([name]) => fieldKey(name) !== fieldKey(field));

@@ -16,8 +16,8 @@ export interface FileColumn {
 export interface Source {
   field: string;
   /**
-   * The field's rule in the mapping. If the mapping has none, a rule that reads the column whose heading matches the
-   * field.
+   * The field's rule in the mapping. If the mapping has none but a column's heading matches the field, this is a rule
+   * that reads that column.
    */
   rule?: Rule;
   /** The columns that the rule reads, except any that are missing from the file. */
@@ -74,8 +74,8 @@ export function sourcesOf(state: MappingState, columns: FileColumn[]): Source[] 
         previewField?.column && !ruleOf(previewMapping, field) ? find(previewField.column) : undefined;
       const canUseMatchingColumn = matchingColumn && !matchingColumn.isIgnored && !usedColumns.includes(matchingColumn);
       const rule = ruleOf(shown, field) ?? (canUseMatchingColumn ? { column: matchingColumn.name } : undefined);
-      // The draft takes precedence, because it accounts for exceptions such as the fields that are optional in a JSON
-      // file.
+      // Both the draft and the preview say which fields are required. Prefer the draft, because it accounts for
+      // exceptions: for example, some fields are optional in a JSON file.
       const isRequired = drafted
         ? drafted.state === "required" || Boolean(previewField?.required)
         : !draft && previewField?.required;

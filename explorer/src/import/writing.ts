@@ -42,7 +42,7 @@ const MAYBE_APPLIED_CODES = ["number-taken", "nothing-to-amend", "duplicate"];
 
 export const isPending = (task: Task): boolean => Boolean(task.request ?? task.status?.request ?? task.document);
 
-/** Whether the row would undo a later change. */
+/** Whether the row equals an earlier version of its record. Importing it would undo the changes since that version. */
 export const repeatsEarlierVersion = (row: PreviewRow): boolean => row.comparison?.verdict === "earlier";
 
 /**
@@ -84,8 +84,8 @@ const planRows = (rows: PreviewRow[], restore: boolean): Task[] =>
   });
 
 /**
- * Reconciles the tasks with a new preview: a request whose change is already on the ledger is marked as done. The
- * remaining requests still refer to the version of the original preview.
+ * Reconciles the tasks with a new preview: a request whose change is already on the ledger is marked as done. The other
+ * requests are kept as they are, so each still expects the version that the user saw in the original preview.
  */
 export function reconcile(tasks: Task[], { rows, problem, absence }: FilePreview): void {
   if (problem) throw new ApiError(problem.code, problem.detail, problem.hint);
@@ -102,7 +102,8 @@ export function reconcile(tasks: Task[], { rows, problem, absence }: FilePreview
       continue;
     }
     if (isBad(row) && !(task.status?.conflict && task.status.conflict === conflictOf(row))) {
-      // The row grants and then suspends an authorization, and the grant may already be on the ledger.
+      // The row grants and then suspends an authorization, and the grant may already be on the ledger. With the outcome
+      // `imported`, `markRefused` sets `isGranted`, so that the page can warn about the missing suspension.
       if (task.status && task.request && task.isUnconfirmed) task.outcome = "imported";
       markRefused(task, row.errors);
       continue;
@@ -111,7 +112,7 @@ export function reconcile(tasks: Task[], { rows, problem, absence }: FilePreview
     Object.assign(task, { request: row.request && task.request, isUnconfirmed: false });
     if (task.status?.request && !row.status_change?.request) {
       if (task.status.isSent) confirmStatus(task);
-      // A colleague has made the change.
+      // This import has not made the change, so a colleague has made it.
       else task.status = undefined;
     }
   }
@@ -119,7 +120,7 @@ export function reconcile(tasks: Task[], { rows, problem, absence }: FilePreview
 
 function confirmStatus(task: Task): void {
   Object.assign(task.status ?? {}, { request: undefined, isCommitted: true });
-  // A row in conflict stays skipped.
+  // A row that conflicts with the ledger has errors. It stays `skipped`, although its status change is committed.
   if (task.errors.length === 0) task.outcome = task.status?.code === "revoke" ? "proposed" : "imported";
 }
 

@@ -60,7 +60,7 @@ pub(crate) fn benefit(host: &dyn Host, args: &[u8]) -> Result<Vec<u8>> {
 /// A look-up of an identifier.
 struct Lookup {
     tag: Hash,
-    /// The querying member, whose own aliases of mode `Receiver` apply.
+    /// The querying member. An alias of mode `Receiver` applies only if this member declared it.
     viewer: Option<String>,
     /// The member whose authorizations are returned; `None` for all members.
     issuer: Option<String>,

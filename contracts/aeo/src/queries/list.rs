@@ -61,7 +61,8 @@ pub(crate) fn list(host: &dyn Host, args: &[u8]) -> Result<Vec<u8>> {
 }
 
 /// Returns the candidates for one page, filtered only by member, and the cursor of the next page.
-/// Each authorization is paired with its key, which can also serve as a cursor.
+/// Each authorization is paired with the key at which the scan found it. If the page fills up
+/// early, the caller uses that key as the cursor.
 fn candidates(host: &dyn Host, filter: &ListFilter, after: &[u8]) -> Result<(Found, Vec<u8>)> {
     let Some(member) = &filter.member else {
         return scan::page(host, &keys::authorizations(), after, MAX_SCANNED_KEYS);

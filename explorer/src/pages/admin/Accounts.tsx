@@ -16,7 +16,10 @@ import { NAME_CONSTRAINTS, reloadUsers, RolesField, useRoleNames, USERS_QUERY } 
 type User = Schemas["UserAnswer"];
 type Action = "roles" | "password" | "disable" | "enable" | "share";
 
-/** Whether an account can be shared with the member's other nodes. Each node keeps its own account `admin`. */
+/**
+ * Whether an account is not yet shared with the member's other nodes, and can be. The account `admin` cannot be shared,
+ * because each node has its own.
+ */
 const isShareable = (user: User): boolean => Boolean(user.unshared) && user.name !== "admin";
 
 export function Accounts(): ReactElement {

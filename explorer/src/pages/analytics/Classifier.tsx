@@ -10,7 +10,10 @@ import { aucOf, type Classifier, NATURES, useMetricFormat } from "./card";
 import { FederatedRun } from "./FederatedRun";
 import { AgreementLink, Interval } from "./parts";
 
-/** The classifier (`pooled`), one trained only on the member's own images (`local`), and the grey-value baseline. */
+/**
+ * The methods that the card compares. `pooled` is this classifier. `local` is a classifier that was trained only on the
+ * member's own images. `histogram` is a baseline that uses only the images' grey values.
+ */
 const METHODS = ["pooled", "local", "histogram"];
 
 export function ClassifierSections({ classifier }: { classifier: Classifier }): ReactElement {

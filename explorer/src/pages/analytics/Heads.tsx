@@ -6,7 +6,10 @@ import { type Column, Table } from "../../ui/tables";
 import { atBudget, type ThreatHead, type Money, MONEY_RANKINGS, useBudget, useMetricFormat } from "./card";
 import { Interval } from "./parts";
 
-/** The table of results by threat. A head is the part of a model that scores one threat. */
+/**
+ * The table of results by threat. A threat is a kind of finding, such as narcotics. A head is the part of a model that
+ * scores one threat.
+ */
 export function Threats({ heads, basis }: { heads: ThreatHead[]; basis: string | undefined }): ReactElement {
   const t = useText("analytics", "common");
   const format = useFormat();

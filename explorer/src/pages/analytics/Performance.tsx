@@ -117,7 +117,8 @@ function GainCurves({ evaluation, budget }: { evaluation: Evaluation; budget: nu
   const gain = atBudget(evaluation.gain, budget)?.recall;
   const values = { budget: percent(budget / 100), pooled: percent(pooled), local: percent(local) };
   const steps = curves[0]?.curve.map((_, index, all) => ({ index, share: (index + 1) / all.length })) ?? [];
-  // The curves cross and end at the same point, so the legend is drawn in the empty lower right corner.
+  // The curves cross and end at the same point, so labels beside the curves would overlap. Draw a legend in the empty
+  // lower right corner instead.
   const marks = curves.flatMap(({ method, curve }, row) => {
     const y = 0.32 - 0.08 * row;
     const points = [0, ...curve].map((recall, index) => [index / curve.length, Number(recall)]);

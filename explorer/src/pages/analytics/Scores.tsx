@@ -295,7 +295,8 @@ function ExportScores({ outcome, rows }: { outcome: Outcome; rows: ScoredEntry[]
       columns.push(
         [t("atStake"), ({ at_stake }) => at_stake && Number(at_stake.amount)],
         [t("currency"), ({ at_stake }) => at_stake?.currency],
-        // The basis never varies, but programs that read the file expect the column.
+        // The money at stake is always based on the customs value. The column is still exported, because applications
+        // that read the file expect it.
         [t("stakeBasis"), ({ at_stake }) => at_stake && t("stake.value")],
       );
     }

@@ -36,7 +36,8 @@ export interface Evaluation {
   /** The results of each method. `curve` is the recall as the share of inspected cases rises to 100% in equal steps. */
   methods: { method: string; metrics: Metrics; curve: string[] }[];
   /**
-   * The gain from partners' data: the metrics of the pooled model minus those of the model trained on local data only.
+   * The gain from partners' data: the metrics of this model (the method `pooled`) minus the metrics of a model that was
+   * trained only on the member's own data (`local`).
    */
   gain?: Metrics;
   segments: { kind: string; origin?: string; cases: number; findings: number; selected: number; auc?: string }[];
@@ -45,7 +46,7 @@ export interface Evaluation {
   money?: Money;
 }
 
-/** The part of a model that scores one threat. */
+/** The part of a model that scores one threat. A threat is a kind of finding, such as narcotics. */
 export interface ThreatHead {
   threat: string;
   findings: number;
@@ -93,7 +94,10 @@ export interface RiskCard extends CommonCard {
      */
     sources: { member: string; agreement?: string; results: number; rows: number; findings: number }[];
     unlabelled: number;
-    /** The number of results left out because their agreement shares findings only. */
+    /**
+     * The number of partners' results that were left out because the agreement shares only results with a finding. Such
+     * a selection would distort the rates.
+     */
     findings_only: number;
     unbiased_controls: number;
     unbiased_findings: number;

@@ -23,8 +23,8 @@ export interface Controls {
 export interface ModelReview {
   model: string;
   /**
-   * `true` if the model was trained on these cases, so that its holdout model was evaluated instead. The holdout model
-   * was trained without the model card's test period.
+   * Whether the holdout model was evaluated in place of the model. This happens if the model was trained on the cases
+   * to evaluate. The holdout model is a second model, trained without the cases of the model card's test period.
    */
   holdout: boolean;
   verdict: string;

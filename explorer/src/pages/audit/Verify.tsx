@@ -54,7 +54,10 @@ const signersComparisonKey = ({ channel, signers, members }: Trust): string =>
 const sealsComparisonKey = ({ seals = [] }: Trust): string =>
   seals.map((it) => `${toHex(it.seal)},${it.height},${it.timeMs};`).join("");
 
-/** Whether a trust file is consistent with the pinned one. An older file may lack the later contracts and seals. */
+/**
+ * Whether a trust file is consistent with the pinned one. `trust` may be older than `pinned`, so it may lack the
+ * contracts and seals that were added since.
+ */
 const matchesPinned = (trust: Trust, pinned: Trust): boolean =>
   signersComparisonKey(trust) === signersComparisonKey(pinned) &&
   [...trust.contracts].every(([name, id]) => pinned.contracts.get(name) === id) &&

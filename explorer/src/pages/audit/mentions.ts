@@ -5,9 +5,9 @@ import { pagesOf } from "../../ui/paging";
 
 export type Mention = Schemas["MentionAnswer"];
 /**
- * A search for a person. `exclude` has the identifiers of unrelated firms with a similar name. The exported table also
- * gets the records of the partners in `owners` and, with `selection`, the reasons for selecting consignments and the
- * grounds of withholdings.
+ * A search for a person. `exclude` has the identifiers of unrelated firms with a similar name. `owners` lists the
+ * partners whose records are added to the exported table. `selection` adds the reasons for selecting consignments, and
+ * the grounds of withholdings.
  */
 export type Person = { text?: string; identifier?: string; exclude?: string; owners?: string[]; selection?: boolean };
 
@@ -23,7 +23,7 @@ export interface SearchResult extends CachedResult {
   columns: string[];
   /** The number of documents that the node could not examine. */
   damaged: number;
-  /** The owners of records that the node lacks and that another node of the member may hold. */
+  /** The members whose records this node may lack. Another node of this node's member may hold those records. */
   incomplete: string[];
   /** The member's other nodes that may hold drafts. */
   nodesWithDrafts: number[];

@@ -5,7 +5,7 @@ import { useFormat, useText } from "../../text";
 import { Chart } from "../../ui/Chart";
 import { Table } from "../../ui/tables";
 
-/** One bar. Its label shows `count`, out of `total` if that is set. If `text` is set, it is the label. */
+/** One bar. Its label is `text` if that is set. Otherwise the label shows `count`, and also `total` if that is set. */
 export type Bar = { name: string; count: number; total?: number; text?: string };
 
 const MAX_BARS = 8;

@@ -20,8 +20,8 @@ const DEBOUNCE_MS = 400;
 const identifierOf = (it: Holder): Identifier => it.identifier ?? { scheme: "aeo", value: it.number };
 
 /**
- * Returns the identifier to record. For a branch, the node returns the head office's identifier, so the typed text is
- * recorded instead.
+ * Returns the identifier to record. If the user typed the identifier of a firm's branch, the node returns the
+ * identifier of the head office. The result must name the branch, so the typed text is recorded instead.
  */
 function identifierToRecord({ evidence, read_as, authorization }: LookupResult, text: string): Identifier | undefined {
   if (!evidence?.includes("branch")) return read_as ?? (authorization ? identifierOf(authorization) : undefined);

@@ -13,7 +13,7 @@ import { Section } from "../../ui/layout";
 import css from "./controls.module.css";
 import { SchemaField, useEditor } from "./inputs";
 
-/** The number of photos and the size of each, as the schema of a control result limits them. */
+/** The limits that the schema of a control result sets: the number of photos, and the size of each photo. */
 const MAX_PHOTOS = 20;
 const MAX_MIB = 32;
 

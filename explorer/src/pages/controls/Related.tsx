@@ -22,8 +22,8 @@ import { List } from "../../ui/tables";
 const TRADER_ROLES = ["exporter", "importer", "seller", "buyer"];
 
 /**
- * The number of recent results to show for each firm. Showing a partner's result counts as a read, which is reported to
- * that partner.
+ * The number of recent results to show for each firm. The number is small, because showing a partner's result counts as
+ * a read, which is reported to that partner.
  */
 const RESULTS_PER_FIRM = 10;
 
