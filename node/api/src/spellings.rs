@@ -1,8 +1,9 @@
 //! The spellings of company names that officers have confirmed. All accounts share them, and they
 //! leave the member's nodes only in backups.
 //!
-//! Erasing a record does not change the member store, so the store holds names only as keyed
-//! hashes. A decision is outdated once the operator's legal name has changed or been erased.
+//! The decisions are in the member store, which the erasure of a record does not change. A name
+//! there would outlive the erasure, so the store holds names only as keyed hashes. A decision is
+//! outdated once the operator's legal name has changed or been erased.
 
 use std::collections::BTreeMap;
 
@@ -17,9 +18,11 @@ use crate::{
     member::{Siblings, Values, with_prefix},
 };
 
-/// The section of the member store. Its keys are `decision/<id>`, where the id consists of the
-/// spelling and the operator, and `verified/<id>/<node>`. The second kind of key holds the hash of
-/// the legal name that the node has seen.
+/// The section of the member store. It has two kinds of keys, in which `<id>` is
+/// `<spelling>/<operator>`.
+///
+/// `decision/<id>` holds a [`StoredSpelling`]. `verified/<id>/<node>` holds the decision's
+/// `name_hash`, and means that the node `<node>` has seen the operator with that legal name.
 pub(crate) const SECTION: &str = "spellings";
 
 /// An officer's decision on a spelling, as the node stores it.
@@ -98,7 +101,8 @@ impl Spellings {
             decisions.retain(|spelling, stored| before.get(spelling) != Some(stored));
             if !decisions.is_empty() {
                 values.extend(to_values(&decisions));
-                // This marks the new decisions as verified by this node.
+                // Call `remove_outdated` for its side effect: it marks the new decisions as
+                // verified by this node.
                 self.remove_outdated(values, checker);
             }
             Ok(result)

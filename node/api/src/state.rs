@@ -102,7 +102,7 @@ pub(crate) struct Shared {
     /// Extends each withholding of benefits to the other operators of the same firm.
     pub(crate) extender: Arc<Extender>,
     pub(crate) watch_lists: WatchLists,
-    /// The entries of checked lists that officers have confirmed to mean an operator.
+    /// Officers' decisions on which operator a similar or ambiguous company name means.
     pub(crate) spellings: Spellings,
     pub(crate) mappings: Mappings,
     /// The idempotency keys of recent requests.

@@ -2,8 +2,9 @@
 //! backups.
 //!
 //! Each account has one section of the member store. Erasing a record does not change these
-//! sections, so they identify operators only by lookup tag. If an officer adds a firm by its
-//! identifier, that identifier is stored encrypted, and only while the firm is watched.
+//! sections, so a name in them would outlive the erasure. They therefore identify operators only by
+//! lookup tag. If an officer adds a firm by its identifier, that identifier is stored encrypted,
+//! and only while the firm is watched.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -15,8 +16,8 @@ use crate::{
     member::{MemberStore, Values, apply_difference, decode, with_prefix},
 };
 
-/// The name of an account's section is this prefix and the account's name in hexadecimal, so that
-/// neither dots nor letter case matter to the file system.
+/// The name of an account's section is this prefix and the account's name in hexadecimal. A
+/// section's name is also used as a file name, where dots and letter case could cause conflicts.
 pub(crate) const SECTION_PREFIX: &str = "watch-";
 
 /// An account's watched operators, and the notices that it has seen or dismissed.
@@ -69,7 +70,9 @@ impl Watch {
         }
     }
 
-    /// Returns one key for each operator and each notice, so that changes at two nodes add up.
+    /// Converts the watch list to entries of the member store, with one key for each operator and
+    /// each notice. The store merges key by key, so two nodes can change different entries without
+    /// overwriting each other.
     pub(crate) fn to_values(&self) -> Values {
         let mut values = Values::from_iter(self.seen_ms.map(|it| ("seen".into(), it.into())));
         for tag in &self.operators {
@@ -118,8 +121,9 @@ impl WatchLists {
                 let is_seen_ms_default = !values.contains_key("seen")
                     && before.seen_ms.is_none_or(|seen_ms| Some(seen_ms) == watch.seen_ms);
                 apply_difference(values, &before.to_values(), watch.to_values());
-                // The first value of `seen_ms` is only a default. It gets a key of its own, so that
-                // it cannot replace an earlier value at a sibling, and hide notices there.
+                // The first value of `seen_ms` is only a default, not a dismissal by the user.
+                // Under the key `seen`, the default would overwrite a sibling's value, and could
+                // hide notices that are still open there. It therefore gets a key of its own.
                 if is_seen_ms_default && let Some(seen_ms) = values.remove("seen") {
                     values.insert(format!("first-seen/{seen_ms}"), seen_ms);
                 }

@@ -307,8 +307,9 @@ struct Search<'a> {
     state: &'a AppState,
     caller: &'a Caller,
     text: &'a str,
-    /// The possible interpretations of the text as an identifier and as an authorization number.
+    /// The possible interpretations of the text as an identifier.
     identifiers: Vec<(Scheme, String)>,
+    /// The text as an authorization number, if it can be one.
     number: Option<String>,
     /// The head office's CNPJ (Brazilian tax number), if the text can be the root of a CNPJ.
     head_office_cnpj: Option<String>,
@@ -407,7 +408,8 @@ impl Search<'_> {
         if searched_type != RecordType::ControlResult {
             return Ok(Vec::new());
         }
-        // A search does not wait for the indexes.
+        // Finding a firm's other identifiers needs the indexes. A search does not wait for them,
+        // and uses only the identifiers in the text while they load.
         if !self.indexing {
             match firms::expand_identifiers(self.state, self.caller, &self.identifiers).await {
                 Err(error) if error.problem().code == codes::INDEX_INCOMPLETE => {

@@ -53,8 +53,9 @@ impl VersionPath {
             query_contract(node, (CONTRACT, "history"), &query, ConsistencyParam::default())
                 .await?;
         let entry = entries.first().and_then(|it| cbor::decode::<TableVersion>(&it.payload).ok());
-        // Compare the numbers, because this history entry may be the withdrawal of an earlier
-        // version.
+        // A version's number is the position of its publication in the table's history. The history
+        // also holds withdrawals, and a withdrawal carries the number of an earlier version. If the
+        // numbers differ, no version has the requested number.
         let version = entry.filter(|it| it.number == *number).ok_or_else(|| {
             ApiError::new(codes::UNKNOWN_TABLE, format!("{owner}/{name} has no version {number}"))
         })?;

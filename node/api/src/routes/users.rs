@@ -217,9 +217,9 @@ pub(crate) async fn add(
 
 /// Shares an account with the member's other nodes.
 ///
-/// New accounts are always shared. This request is for an initial account, or one from release 0.5.
-/// This node's version replaces the account of that name at the other nodes, including its password
-/// and its tokens. Requires the role `admin`.
+/// New accounts are always shared. This request is for an account that was created together with
+/// its node, or by release 0.5. This node's version replaces the account of that name at the other
+/// nodes, including its password and its tokens. Requires the role `admin`.
 #[utoipa::path(
     post, path = "/v1/users/{name}/share", operation_id = "share_user", tag = "users",
     params(("name" = String, Path, description = "Name of the account")),

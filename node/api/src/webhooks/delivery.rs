@@ -76,8 +76,9 @@ impl Progress {
         state.problem = Some(problem);
     }
 
-    /// Records a failure, and starts `receiver_failing_since` if it is not set. Also used while the
-    /// next events wait for a sibling, because the receiver misses changes then too.
+    /// Records a failure, and starts `receiver_failing_since` if it is not set. Also used if this
+    /// node lacks the next events and leaves them to a sibling, because the receiver gets no events
+    /// then either.
     pub(super) fn record_receiver_failure(&self, problem: String) {
         self.record_failure(problem);
         self.0.lock().receiver_failing_since.get_or_insert_with(Instant::now);
@@ -225,9 +226,10 @@ impl Delivery {
 
     /// Delivers the events of a page that match the webhook's topics.
     ///
-    /// A delivery has the id of its first event, and receivers drop an id that they have seen. A
-    /// delivery that is repeated after a restart must therefore not gain events, so its last
-    /// position is stored before it is sent.
+    /// A delivery has the id of its first event, and receivers drop an id that they have seen. If a
+    /// delivery gained events when it is repeated after a restart, the receiver could therefore
+    /// drop the added events. To prevent that, the position of a delivery's last event is stored
+    /// before the delivery is sent.
     async fn deliver_all(&mut self, page: Vec<EventView>) -> Result<(), Gone> {
         let Some(end) = page.last().map(|last| last.cursor.next()) else { return Ok(()) };
         let matching_events: Vec<EventView> =

@@ -143,7 +143,8 @@ impl Webhooks {
             let mut state = self.0.delivery_state(&webhook.id);
             let sender = self.0.sender_of(&webhook);
             if sender.is_none() {
-                // A 410 response was a failed attempt, but a pause is not.
+                // No node delivers the webhook, because it is disabled or paused. If a 410 response
+                // disabled it, that response counts as a failure. A paused webhook has no failures.
                 state.failures = webhook.gone_ms.map_or(0, |_| state.failures.max(1));
                 state.problem = Some(match webhook.gone_ms {
                     Some(_) => GONE_PROBLEM.into(),

@@ -7,8 +7,12 @@
 //! | `<id>/owner` | The node that normally delivers, unless that is the creator |
 //! | `<id>/progress/<node>` | The progress of one node's deliveries |
 //!
-//! The first key is written only once, so no delivery or rotation can undo a removal. Each node has
-//! its own progress, so its cursor never moves back to a delivery id that it has already used.
+//! A webhook exists only while the key `<id>` does. Deliveries and rotations never write that key,
+//! so they cannot bring back a webhook that another node has removed.
+//!
+//! Each node writes only its own progress key, so a sibling cannot overwrite it with an older
+//! position. A node's cursor therefore never moves back to a delivery id that the node has already
+//! used.
 
 use precinto_protocol::identity::NodeId;
 use serde::{Deserialize, Serialize};
@@ -168,7 +172,8 @@ pub(crate) fn convert_old_file(text: &str, node: NodeId) -> Result<Values, Strin
     Ok(webhooks.into_iter().flat_map(|it| to_entries(&Webhook { creator: node, ..it })).collect())
 }
 
-/// Hands the webhooks of `old_node` to `new_node`, which is being restored from its files.
+/// Hands the webhooks of `old_node` to `new_node`, which is being restored from the files of
+/// `old_node`.
 ///
 /// # Errors
 /// If the store cannot be written.
@@ -189,7 +194,8 @@ pub fn transfer_webhooks(
     })
 }
 
-/// Describes received changes for the audit trail. URLs and secrets are omitted.
+/// Describes, for the audit trail, the changes of webhooks that a sibling sent. URLs and secrets
+/// are omitted.
 pub(crate) fn describe_changes(changes: &[(&str, Option<&Value>)]) -> Vec<Value> {
     let decisions = changes.iter().filter(|(key, _)| !key.contains("/progress/"));
     decisions.map(|(key, value)| json!({ "webhook": key, "removed": value.is_none() })).collect()

@@ -86,9 +86,10 @@ impl Tasks {
     /// Returns the node that delivers a webhook now.
     ///
     /// Any of the member's nodes can take over a webhook for ledger events. A webhook for the feed
-    /// is taken over only once its own node is retired, because two senders would interleave their
-    /// resets. A webhook for received records is never taken over, because each node numbers its
-    /// arrivals separately.
+    /// is taken over only once its owner node is retired. Each sender starts the feed with a reset,
+    /// which sends the complete state again, and the resets of two senders would interleave. A
+    /// webhook for received records is never taken over, because each node numbers its arrivals
+    /// separately.
     pub(super) fn sender_of(&self, webhook: &Webhook) -> Option<NodeId> {
         let acting_node = self.siblings.acting_node(webhook.owner);
         let is_orphaned_feed = webhook.feed.is_some() && self.siblings.is_retired(webhook.owner);
@@ -102,7 +103,8 @@ impl Tasks {
 
     /// Stores a new webhook and starts it. Returns `false` if there are already `max` webhooks.
     pub(super) fn add(&self, webhook: &Webhook, max: usize) -> Result<bool, StoreError> {
-        // The lock keeps `reconcile` from resuming the webhook as if it had been interrupted.
+        // Take the lock before the webhook is stored. Otherwise `reconcile` could start the task
+        // first, and would treat the new webhook like one whose delivery was interrupted.
         let mut running = self.running.lock();
         let is_added = self.store.add(webhook, max)?;
         if is_added {

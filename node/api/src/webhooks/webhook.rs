@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 use super::signature;
 use crate::ports::port::Cursor;
 
-/// A webhook. Releases up to 0.5 stored a list of this structure.
+/// A webhook. This type also reads the file in which releases up to 0.5 stored their webhooks.
 #[serde_with::skip_serializing_none]
 #[derive(Clone, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
@@ -45,7 +45,8 @@ pub(crate) struct Webhook {
     /// The node at which the webhook was created.
     #[serde(default)]
     pub(super) creator: NodeId,
-    /// The node that normally delivers: the creator, or the node that was restored from its backup.
+    /// The node that normally delivers: the creator, or a node that was restored from the creator's
+    /// backup.
     #[serde(skip)]
     pub(super) owner: NodeId,
 }
@@ -72,7 +73,8 @@ impl Webhook {
         !self.received && self.feed.is_none()
     }
 
-    /// Whether the secrets are well-formed. The time 0 includes a previous secret that has expired.
+    /// Whether the secrets are well-formed. This requests the secrets at time 0, so that the
+    /// previous secret is checked even if it has expired.
     pub(super) fn has_valid_secrets(&self) -> bool {
         self.secrets(0).all(|secret| signature::is_secret(secret))
     }

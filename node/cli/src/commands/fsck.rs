@@ -42,7 +42,8 @@ pub fn run(args: &FsckArgs, json: bool) -> anyhow::Result<()> {
     let node = StoppedNode::new(&args.node_dir).map_err(not_checked_error)?;
     let report = node.examine(args.replay).map_err(not_checked_error)?;
     let worst_severity = report.highest_severity();
-    // With `--json`, only the final report is printed.
+    // `--json` prints only one report. If a repair follows, that is the report after the repair, so
+    // skip this first one.
     if !(json && args.repair && worst_severity.is_some()) {
         print(&report, None, json);
     }

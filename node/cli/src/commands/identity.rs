@@ -277,8 +277,9 @@ impl ProvenKey {
     }
 }
 
-/// A new key. A local key can sign a proof of possession for any channel. A remote key comes with a
-/// proof for the target channel only.
+/// A new key. If it is `Local`, this command has the secret key, and can sign a proof of possession
+/// for any channel. If it is `Remote`, the command has only the public key, and a proof that is
+/// valid for the target channel only.
 enum NewKeySource {
     Local(MemberKey),
     Remote(ProvenKey),

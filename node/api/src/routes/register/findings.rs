@@ -40,8 +40,8 @@ pub(crate) struct FindingsAnswer {
     findings: Vec<FindingAnswer>,
     /// Number of findings, including those beyond the first 20.
     total: usize,
-    // The members whose findings may be omitted, because they are not permitted or are missing at
-    // this node.
+    // The members whose findings may be absent from the list, because no agreement permits this use
+    // of the findings, or because this node lacks them.
     #[serde(flatten)]
     unpermitted: Unpermitted,
 }

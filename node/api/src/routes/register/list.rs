@@ -133,7 +133,8 @@ struct RegisterRow {
     watched: bool,
 }
 
-/// A pagination cursor. It contains no operator's name, because proxies log URLs.
+/// A pagination cursor. `member` and `number` identify the last authorization of the previous page.
+/// The cursor contains no operator's name, because it is part of a URL, and proxies log URLs.
 #[derive(Encode, Decode)]
 struct PageCursor {
     #[n(0)]

@@ -22,7 +22,7 @@ use crate::{
 pub(in crate::routes) struct TagMatch {
     pub(in crate::routes) tag: Hash,
     /// The identifier from which the tag derives, which a proof must state. `None` if the
-    /// identifier is private.
+    /// identifier is private, or if the lookup matched an authorization number.
     pub(in crate::routes) operator: Option<Operator>,
     /// The authorizations to which the tag leads, sorted by operator, issuer and number.
     pub(in crate::routes) authorizations: Vec<StandingAuthorization>,
@@ -68,8 +68,9 @@ impl IdentifierLookup {
             {
                 name_requirement = NameRequirement::Required;
             } else if !reader.learn_links(state, vec![&checked]).await {
-                // The result is final. If the lookup had revealed a link between operators along
-                // which a withholding may extend, the loop would repeat the lookup.
+                // `learn_links` returned false, so the result is final. It returns true if the
+                // lookup revealed that two operators are linked, and a withholding of one may now
+                // also apply to the other. The loop then repeats the lookup.
                 let head_office = head_office(operator.scheme, &operator.identifier);
                 return Ok(IdentifierLookup {
                     matched: checked.matched,

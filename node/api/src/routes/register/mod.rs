@@ -116,8 +116,9 @@ impl RegisterReader {
     }
 
     /// Records the links between operators that the identifiers in `results` reveal. Returns true
-    /// if a withholding may extend along a new link, in which case the caller must repeat its
-    /// check.
+    /// if a link is new and this member has withheld any operator's benefits. The caller must then
+    /// repeat its check, because a withholding of one operator may now also apply to the linked
+    /// operator.
     async fn learn_links(&self, state: &AppState, results: Vec<&CheckedEntry>) -> bool {
         let learn = |extensions: &mut Extensions| {
             self.with_checker(|checker| extensions.learn(checker, results.into_iter()))

@@ -19,7 +19,8 @@ pub(super) fn dismissal_key(member: &str, name: &str) -> String {
     format!("{member}/{name}")
 }
 
-/// Returns the key under which only the changes of one cause are dismissed.
+/// Returns the key for a dismissal that covers only those changes of an authorization that have
+/// this cause. `authorization` is the authorization's [`dismissal_key`].
 pub(super) fn cause_key(cause: &str, authorization: &str) -> String {
     format!("{cause}:{authorization}")
 }
@@ -55,7 +56,8 @@ pub(super) fn open_losses(view: &View<'_>, watch: &Watch, change: &Change<'_>) -
 }
 
 /// Returns the open changes of partners' authorizations and of watched authorizations. Losses of
-/// status or eligibility sort first. Ties put watched operators first, and then newer changes.
+/// status or eligibility sort first. Among the losses, and among the other changes, watched
+/// operators come first, and then newer changes.
 pub(super) fn open_changes<'a>(view: &View<'a>, watch: &Watch) -> Vec<Change<'a>> {
     let watched = watch::watched_tags(watch);
     let after_ms = watch.seen_ms.unwrap_or_default();
@@ -125,8 +127,8 @@ fn ends_with_past_extension(log: &[RecordedWithholding]) -> bool {
     })
 }
 
-/// Returns the logs that end with an open extension, newest first. An extension applies one of this
-/// member's withholdings to a linked operator.
+/// Returns the logs that end with an extension which the account has not dismissed, newest first.
+/// An extension applies one of this member's withholdings to a linked operator.
 pub(super) fn open_extensions<'a>(
     view: &View<'a>,
     watch: &Watch,

@@ -75,8 +75,9 @@ pub(super) struct OpenResult {
     is_awaited: bool,
     concerns: Vec<Concern>,
     pub(super) holders: Vec<Holder>,
-    /// This member's measures since the result, such as suspensions, if the node cannot determine
-    /// whether the result named the affected firms.
+    /// The measures, such as suspensions, that this member has taken since the result was first
+    /// recorded. Present only if the node cannot read which firms a replaced version named, so that
+    /// any of these measures may be based on that version.
     unlinked: Option<UnlinkedMeasures>,
 }
 
@@ -161,7 +162,8 @@ pub(super) struct OpenResults {
 }
 
 impl OpenResults {
-    /// Returns a short digest of the versions in the list.
+    /// Returns a short digest of `newest_versions` and `own_findings`. A client polls the digest to
+    /// detect that either list has changed.
     pub(super) fn digest(&self) -> String {
         let mut hasher = DefaultHasher::new();
         for (finding, is_awaited) in &self.newest_versions {
@@ -181,9 +183,9 @@ pub(super) fn finding_key(finding: &Finding) -> String {
     dismissal_key(owner, &id.to_string())
 }
 
-/// Returns the key that dismisses a finding from the response's `findings`, but not from its
-/// `results`. An older client shows only `findings` and dismisses by time, which must not hide
-/// entries of `results`.
+/// Returns the key that dismisses a finding from the list `findings` of `/v1/aeo/changes`, but not
+/// from the list `results`. An older client shows only `findings`, and dismisses everything up to a
+/// time. Such a dismissal must not hide entries of `results`, which that client never showed.
 pub(super) fn findings_list_key(finding: &Finding) -> String {
     format!("findings:{}", finding_key(finding))
 }

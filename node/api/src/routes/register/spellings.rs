@@ -205,8 +205,10 @@ fn audit_change(
         .record(Act { asked: audit_params, ..new_action(parts, caller, Kind::Account) })?)
 }
 
-/// Replaces each result whose name an officer has confirmed, and returns the decision that applied
-/// to each result. The stored decisions are read only if some name is similar or ambiguous.
+/// Applies the confirmed spellings to `results`. If an officer has confirmed which operator a name
+/// means, the result for that name becomes a match with that operator. Returns the decision, if
+/// any, that applied to each result. The stored decisions are read only if some name is similar or
+/// ambiguous.
 pub(super) async fn apply(
     state: &AppState,
     reader: RegisterReader,

@@ -134,8 +134,8 @@ fn check_firm_count(count: usize) -> Result<(), ApiError> {
     Ok(())
 }
 
-/// Returns the lookup tag and the text of a firm's canonical identifier, which are the same for
-/// every spelling.
+/// Converts a firm's identifier to its canonical form, and returns the lookup tag and the text of
+/// that form. All ways to write one identifier therefore give the same result.
 fn read_firm(state: &AppState, firm: &IdentifierForm) -> Result<(Hash, String), ApiError> {
     let entered = firm.read(&*state.node)?;
     let (scheme, identifier) = canonical(entered.scheme, &entered.identifier);

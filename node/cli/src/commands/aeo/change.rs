@@ -171,7 +171,8 @@ impl Amend {
                     Date::parse(text).map_or_else(|| text.clone(), |day| day.start_ms().to_string())
                 }
                 // A renewal or a corrected first day applies to the last period of validity, which
-                // may not have begun yet.
+                // may not have begun yet. Read the terms at the latest possible date, to get those
+                // of that period.
                 None if self.renew_from.is_some() || self.correct_from.is_some() => {
                     Date::LAST.start_ms().to_string()
                 }

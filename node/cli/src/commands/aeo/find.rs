@@ -149,8 +149,8 @@ struct EligibilityResult {
     /// The result of the lookup by number: the authorization and its holder's details.
     lookup: Received<DetailedNumber>,
     eligibility: Received<EligibilityAnswer>,
-    /// This member's withholding. `--json` omits the field if it is `None`, and prints null if the
-    /// received value is `None`.
+    /// This member's withholding of the operator's benefits. `--json` omits the field if the outer
+    /// `Option` is `None`, and prints null if the inner `Option` is `None`.
     withheld: Option<Received<Option<WithholdingAnswer>>>,
 }
 
@@ -219,8 +219,10 @@ impl Eligibility {
             let newer_fields: additions::Eligibility = eligibility.decode()?;
             let mut withheld =
                 newer_fields.withheld.map(|it| eligibility.part("withheld", |_| Some(it)));
-            // Benefits may be withheld for the entered identifier, even though a supervisor has
-            // released the operator that it resolves to. The withholding then takes precedence.
+            // `row` is the result for the text that the user entered, and `eligibility` is the
+            // result for the authorization that the text leads to. They can differ: an entered
+            // identifier may be withheld, although a supervisor has released the authorization's
+            // holder from that withholding. The withholding then takes precedence.
             if let Some(row) = row.as_ref().filter(|it| it.result.decision.reason == "withheld")
                 && eligibility.arrangements.iter().any(|it| it.due)
             {

@@ -515,7 +515,8 @@ impl Benefit {
         if let Some(head_office) = extra_fields.head_office {
             query.identifier = head_office;
         }
-        // The proof takes both times from the response, so that it matches the printed result.
+        // Clear the times that the user specified. `write_answer` takes both times from the
+        // response instead, so that the proof matches the printed result.
         query.date = None;
         query.known = None;
         self.proof.write_answer(client, ProofOf::Benefit(&query), &response.as_of).await?;

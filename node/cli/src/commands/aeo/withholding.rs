@@ -125,6 +125,8 @@ fn print_effects(decided_row: &WithholdingRow, rows: &[WithholdingRow], time_ms:
         }
     }
     warn_of_unrecorded_extensions(rows.iter().filter(|it| it.last.extends.as_ref() == source));
+    // The rest applies only if the decision released its operator from an extension. From here on,
+    // `source` is the source of that extension, instead of the operator of the decision.
     let release = release_since(decided_row, time_ms).filter(|_| decided_row.last.action == "lift");
     let Some((source, _)) = release else { return };
     for row in &rows {

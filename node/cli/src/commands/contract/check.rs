@@ -20,8 +20,9 @@ struct ModuleComparison<'a> {
     code_hash: String,
     built_hash: String,
     differences: Vec<String>,
-    /// The policies that will differ from the manifest's. They are no `differences` for a built-in
-    /// contract, because its manifest holds only defaults, from which a channel may depart.
+    /// The policies that will differ from the manifest once the proposal is applied. They are also
+    /// listed in `differences`, unless the contract is built in. The manifest of a built-in
+    /// contract holds only defaults, which a channel may change.
     policies: Vec<PolicyDifference>,
     #[serde(skip)]
     only_policies_differ: bool,

@@ -29,7 +29,8 @@ struct Report {
 }
 
 impl Report {
-    /// Returns `None` if a call of `contract` was compared.
+    /// Explains why no call of `contract` was compared. Returns `None` if at least one call was
+    /// compared.
     fn why_not_compared(&self, contract: &str) -> Option<String> {
         let DryRun { from, to, compared_contracts, .. } = &self.run;
         if self.new_contracts.iter().any(|it| it == contract) {

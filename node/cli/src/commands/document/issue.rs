@@ -57,8 +57,9 @@ impl Issue {
                 let key = keyfile::read_signing_key(&file)?;
                 let channel = client.status().await?.channel;
                 let holder_key = key.public().to_bytes();
-                // `ISSUER` is a placeholder key that cannot sign. The first holder signs this
-                // transfer to accept the title.
+                // Issuing a title counts as transfer 0, from the issuer to the first holder.
+                // `ISSUER` is a placeholder key that cannot sign, so only the holder signs this
+                // transfer, to accept the title.
                 let first_transfer =
                     HandOver { channel, document, from: ISSUER, to: holder_key, number: 0 };
                 let acceptance = hex::encode(first_transfer.sign(&key));

@@ -98,8 +98,9 @@ impl SignedOffer {
         key: &SigningKey,
     ) -> anyhow::Result<Received<TransactionAnswer>> {
         let SignedOffer { to, number, signature, .. } = self;
-        // Sign the offer's sequence number instead of the ledger's, so that the node can report an
-        // outdated offer as outdated.
+        // `hand_over` has the next sequence number according to the ledger, and an outdated offer
+        // has a lower one. Sign the offer's number, so that the node reports such an offer as
+        // outdated.
         let hand_over = HandOver { number, ..hand_over };
         let acceptance = Some(hex::encode(hand_over.sign(key)));
         let request = TransferRequest { to: Some(to), number, signature, acceptance };

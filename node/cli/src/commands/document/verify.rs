@@ -51,8 +51,9 @@ impl Verify {
             Some(document) => print(document, effective.is_some()),
             None => print_unknown(digest),
         }
-        // The proof is checked against the result as of this time. An unknown document gets time 0,
-        // so that any entry in the proof counts as a contradiction.
+        // `write_at` fails if the proof shows a change after `result_time_ms`, because the proof
+        // could then contradict the printed result. An unknown document gets time 0, so that every
+        // entry in the proof counts as such a change.
         let result_time_ms =
             details.as_ref().and_then(|it| it.document.as_of).map_or(0, |it| it.time_ms);
         self.proof

@@ -125,8 +125,8 @@ async fn when_indexed<T, F: Future<Output = Result<T, ClientError>>>(
         || SCANS.when_complete(client, || request().keep_json(), |it| is_indexing(it));
     let mut response = fetch_response().await?;
     let start = Instant::now();
-    // Poll until the timeout, because the node reports no progress while it indexes newly arrived
-    // records.
+    // `when_complete` waits only while the node reports progress. The node reports none while it
+    // indexes newly arrived records, so poll here until the timeout.
     while is_indexing(&response) {
         if start.elapsed() > INDEXING_TIMEOUT {
             let message = "the node is still indexing the library";

@@ -55,12 +55,12 @@ const OUTCOME_WAIT: Duration = Duration::from_secs(60);
 
 /// Withholds a partner operator's benefits at the border of the caller's member.
 ///
-/// Every answer of this member then has the reason `withheld`, under all arrangements and also
-/// after a renewal. The node extends the withholding to every operator that it knows or learns to
-/// be of the same firm. The authorization's status and other parties' eligibility do not change.
-/// **Every member, auditor and recipient of the operator's proofs permanently learns the operator's
-/// lookup tag, the party and the times.** Only this node stores `class`, `reference` and `result`.
-/// Requires the role `supervisor`.
+/// Every eligibility check of the operator for this member then has the reason `withheld`, under
+/// all arrangements and also after a renewal. The node extends the withholding to every operator
+/// that it knows or learns to be of the same firm. The authorization's status and other parties'
+/// eligibility do not change. **Every member, auditor and recipient of the operator's proofs
+/// permanently learns the operator's lookup tag, the party and the times.** Only this member's
+/// nodes store `class`, `reference` and `result`. Requires the role `supervisor`.
 #[utoipa::path(
     post, path = "/v1/aeo/withholdings", operation_id = "withhold_benefits", tag = "aeo", params(WaitParams), request_body = WithholdingForm,
     responses(Submitted),
@@ -126,8 +126,8 @@ async fn decide(
             prepare_lifting(state, supervisor, (operator, mra.clone()), effective_ms).await?;
     }
     // The grounds (the reason class, the reference and the control result) must stay erasable, but
-    // blocks store the arguments of a call permanently. The node therefore stores the grounds
-    // locally, and signs a call with a placeholder.
+    // blocks store the arguments of a call permanently. The node therefore stores the grounds in
+    // the member store, and signs a call with a placeholder.
     let placeholder = state.grounds.store(operator, class, reference.clone(), control_result)?;
     let args = ChangeWithholding {
         operator,
@@ -162,7 +162,9 @@ async fn decide(
 }
 
 /// Finishes a decision in the background, even if the client has disconnected. Discards the grounds
-/// if the transaction failed. Otherwise releases dependent operators and records the extensions.
+/// if the transaction failed. Otherwise, a lifting also releases the operators that were withheld
+/// only through their link to the lifted operator. The node then records any extensions that the
+/// ledger lacks.
 ///
 /// `lifting` has the reason class and the reference if the decision is a lifting.
 async fn finish_decision(

@@ -1,7 +1,9 @@
 //! Withholdings: a member's decisions to refuse a partner operator's benefits at its own border.
 //!
-//! `list` and `decide` have the routes, and `release` ends the extension of a withholding to a
-//! linked operator. This file converts withholdings for all responses that show them.
+//! An *extension* applies a withholding to a linked operator of the same firm.
+//!
+//! `list` and `decide` have the routes, and `release` ends extensions. This file converts
+//! withholdings for all responses that show them.
 
 pub(in crate::routes) mod decide;
 pub(in crate::routes) mod list;
@@ -53,8 +55,10 @@ pub(super) fn logs(withholdings: &Withholdings) -> Vec<WithholdingLog<'_>> {
 
 /// Returns the entry that a row shows as the last decision of a log.
 ///
-/// After a decision about a past period, the contract repeats the later entries. If the log ends
-/// with such a repeated lifting, the new lifting before it is the decision to show.
+/// A lifting ends every withholding before it in the log. After a lifting, the contract therefore
+/// appends copies of the withholdings that must remain, and of their own liftings. If the log ends
+/// with such a copy of a lifting, the row shows the newest entry that is not a copy, provided that
+/// this entry is a lifting too.
 fn last_decision(log: &[RecordedWithholding]) -> &RecordedWithholding {
     let last = &log[log.len() - 1];
     let newest = without_repetitions(log).next_back();
@@ -98,8 +102,8 @@ impl WithholdingHistory {
     pub(super) fn row(&self, rows: &RowBuilder) -> WithholdingRow {
         let last = last_decision(&self.log);
         let mut earlier = Vec::from_iter(without_repetitions(&self.log));
-        // The row shows the last decision separately. If the last entry repeats an earlier one,
-        // remove that original from `earlier`.
+        // The row shows `last` separately, so remove it from `earlier`. If `last` is a copy that
+        // the contract appended, this removes the original entry.
         if let Some(index) = earlier.iter().rposition(|it| it.decision == last.decision) {
             earlier.remove(index);
         }

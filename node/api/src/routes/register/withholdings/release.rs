@@ -1,7 +1,8 @@
 //! Releases operators from extensions, and refuses proofs that would omit an extension.
 //!
 //! An extension applies a withholding to a linked operator of the same firm. It is *implied* while
-//! only this node knows it, and *recorded* once the ledger has an entry for it.
+//! only this node knows it, and *recorded* once the ledger has an entry for it. A *release* ends
+//! the extension for one linked operator, while the original withholding stays in force.
 
 use std::{sync::Arc, time::Duration};
 
@@ -114,7 +115,8 @@ pub(super) async fn prepare_lifting(
         node.call_as(supervisor, vec![call]).await.pop().ok_or_else(missing_result_error)??;
     let wait = Wait { attested: false, timeout: COMMIT_WAIT };
     match command_outcome(node, id, Some(wait)).await {
-        // The node has recorded the extension in the meantime.
+        // The operator's log has grown since it was read above, so the contract refused the call.
+        // The node has recorded the extension itself in the meantime.
         Err(error) if error.problem().code == codes::NOT_NEWEST => Ok(requested_effective_ms),
         outcome => outcome.map(|_| effective_ms),
     }

@@ -46,8 +46,9 @@ pub(super) struct PendingRow {
     pub request: Option<Box<RawValue>>,
     /// The change of status, with its index in [`Report::statuses`].
     pub status_request: Option<(usize, Box<RawValue>)>,
-    /// A known conflict that prevents writing the row's terms, as returned by [`cause_or_code`].
-    /// The row's suspension is still sent.
+    /// The [`cause_or_code`] of a conflict that the row's first plan reported. The conflict
+    /// prevents writing the row's terms, but the row's suspension is still sent. If a new plan of
+    /// the row reports the same conflict, it is ignored.
     pub conflict: Option<String>,
 }
 

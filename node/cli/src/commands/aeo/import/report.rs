@@ -97,8 +97,8 @@ pub struct Amendment {
     /// `renewal`, `extension`, `correction` or `consent`; absent for an ordinary amendment.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) amendment: Option<String>,
-    /// The periods that keep their status despite the amendment, although they are after the row's
-    /// last day.
+    /// The past periods whose status does not match the row's last day of validity. An amendment
+    /// applies retroactively for at most 366 days, so earlier days keep their old status.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub(super) kept: Vec<KeptStatus>,
 }
