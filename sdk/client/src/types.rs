@@ -172,7 +172,8 @@ pub struct TransactionAnswer {
     /// Whether the required number of members have signed a checkpoint that covers the transaction;
     /// present after execution.
     pub attested: Option<bool>,
-    /// Error code of a rejected transaction.
+    /// Error code of a rejected transaction. With the status `unknown`, the code `history-not-held`
+    /// means that the transaction may be in an old block that the node lacks.
     pub code: Option<String>,
     /// The contract's message about the rejection, or the explanation of `history-not-held`.
     pub message: Option<String>,

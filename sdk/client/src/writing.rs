@@ -81,8 +81,9 @@ impl Client {
             remembered_ms: u64,
         }
         let request = self.request(Method::GET, &["v1", "idempotency"]).timeout(PROBE_TIMEOUT);
-        // Decode the response here instead of using `fetch_json`. That function would expose this
-        // internal response to a caller that uses `with_json`.
+        // Decode the response here instead of using `fetch_json`. That function saves each response
+        // for `with_json`, which could then return this probe's response as the response to the
+        // write.
         let retention: KeyRetention =
             crate::client::check_status(request.send().await?).await?.json().await?;
         Ok(Duration::from_millis(retention.remembered_ms))

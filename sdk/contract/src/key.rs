@@ -53,6 +53,8 @@ impl Key {
             loop {
                 match rest.next()? {
                     // `00 01` ends the component; `00 FF` is an escaped zero byte.
+                    // The `if` consumes the second byte in both cases, so the next arm pushes only
+                    // the zero.
                     0x00 if rest.next() == Some(&0x01) => return Some(component),
                     byte => component.push(*byte),
                 }

@@ -67,9 +67,9 @@ pub trait Contract {
     fn query(host: &dyn Host, method: &str, args: &[u8]) -> Result<Vec<u8>>;
 }
 
-/// A contract with the export `migrate`. Protocol versions 1 and 2 do not call it: a new version of
-/// a contract must read the state of the old one, and may convert entries when its methods touch
-/// them.
+/// A contract with the export `migrate`. No node calls this export. Instead, a new version of a
+/// contract must read the state that the old version wrote, and may convert entries when its
+/// methods touch them.
 #[deprecated(since = "0.6.0", note = "no node calls `migrate`: read the old state in `call`")]
 pub trait Migrate: Contract {
     /// Converts the contract's state, within one call's fuel.

@@ -40,7 +40,8 @@ pub fn decode<'b, T: Decode<'b, ()> + Encode<()>>(bytes: &'b [u8]) -> Result<T, 
 }
 
 // The optimizations below depend on the feature `signatures` so that contracts, which are built
-// without it, omit them. A second encoder for each type would enlarge every WASM module.
+// without it, omit them. `encodes_to` uses its own writer type, so the compiler generates a second
+// encoder for each type, which would enlarge every WASM module.
 
 /// Initial capacity of the output buffer, which avoids the first four reallocations. Contracts need
 /// none, because their allocator grows a buffer in place.

@@ -145,8 +145,8 @@ impl Evidence {
     /// Verifies the evidence with strict Ed25519. `channel` is the genesis hash, and `nodes` are
     /// the channel's nodes.
     ///
-    /// Returns the accused node. Returns `None` if `nodes` contains neither its id nor its key: the
-    /// misconduct is then proven, but the key's owner is unknown.
+    /// Returns the accused node. Returns `None` if no entry of `nodes` has the accused node's id or
+    /// key: the misconduct is then proven, but the key's owner is unknown.
     ///
     /// # Errors
     /// [`ProofError`].

@@ -178,8 +178,8 @@ impl ReplaceNode {
     }
 }
 
-/// Method `promote-node`: makes a node of the caller's member a voter. The node must hold a voter
-/// slot.
+/// Method `promote-node`: makes a node of the caller's member a voter. The node must have the role
+/// `joining`, which a node gets when it replaces a voter.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct PromoteNode {
     /// The node.

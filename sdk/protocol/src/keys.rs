@@ -88,7 +88,8 @@ impl PublicKey {
     /// [`WeakKey`] if the bytes are not a canonical curve point, or the point has small order.
     pub fn from_bytes(bytes: &[u8; 32]) -> Result<PublicKey, WeakKey> {
         let key = VerifyingKey::from_bytes(bytes).map_err(|_| WeakKey)?;
-        // `from_bytes` accepts non-canonical encodings of some points; the round trip refuses them.
+        // `VerifyingKey::from_bytes` accepts non-canonical encodings of some points. To refuse
+        // them, encode the point again and compare the bytes.
         if key.is_weak() || key.to_edwards().compress().as_bytes() != bytes {
             return Err(WeakKey);
         }
@@ -108,9 +109,9 @@ impl PublicKey {
     /// Whether `signature` over `message` is valid by the strict rule.
     pub fn verify(&self, message: &[u8], signature: &Signature) -> bool {
         let signature = ed25519_dalek::Signature::from_bytes(signature);
-        // Equivalent to `verify_strict`, but avoids decompressing R. `verify` compares the encoded
-        // bytes of R, so it accepts only a canonical R, and a table lookup then excludes small
-        // orders.
+        // Equivalent to `VerifyingKey::verify_strict`, but avoids decompressing R. The plain
+        // `VerifyingKey::verify` compares the encoded bytes of R, so it accepts only a canonical R.
+        // It is therefore enough to look R up among the canonical points of small order.
         !is_small_order(signature.r_bytes()) && self.0.verify(message, &signature).is_ok()
     }
 }

@@ -49,8 +49,9 @@ pub const MAX_EVENTS: usize = 64;
 /// Maximum size of an event's payload in bytes.
 pub const MAX_EVENT_BYTES: usize = 4 * 1024;
 
-/// Default limit on how far `expires_ms` may be ahead of ledger time: ten minutes. It bounds the
-/// number of replay entries in the state.
+/// Default limit on how far `expires_ms` may be ahead of ledger time: ten minutes. To prevent
+/// replays, the state keeps an entry for each executed transaction until the transaction expires.
+/// This limit bounds the number of those entries.
 pub const DEFAULT_MAX_EXPIRY_MS: u64 = 10 * 60 * 1000;
 
 /// Maximum time by which a block may be ahead of a voter's own clock: thirty seconds.

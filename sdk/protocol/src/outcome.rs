@@ -71,7 +71,8 @@ pub enum VoidReason {
 
 impl VoidReason {
     /// Whether the leader should have refused the item. The signed block is then proof of
-    /// misconduct, except in the case of an unknown identity.
+    /// misconduct. The exception is an unknown identity: the block alone cannot show that the
+    /// registry lacked the identity.
     pub fn blames_leader(self) -> bool {
         match self {
             VoidReason::Malformed

@@ -26,8 +26,9 @@ pub struct AuthorizationVersions {
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct KeptStatus {
-    /// The status during the span: `valid` or `suspended` if the span is after the new last day of
-    /// validity, and `expired` if it is before that day.
+    /// The status during the span. If the amendment shortened the validity, the span is after the
+    /// new last day, but stays `valid` or `suspended`. If the amendment extended the validity, the
+    /// span is after the old last day, and stays `expired`.
     pub standing: String,
     /// Start of the span, Unix time in milliseconds.
     pub from_ms: u64,

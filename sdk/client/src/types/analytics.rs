@@ -45,7 +45,8 @@ pub struct TrainingResult {
     /// The agreement that allows training; absent if the node's member owns the result.
     pub agreement: Option<String>,
     /// Whether the agreement shares only control results that have a finding. If so, do not use
-    /// this result to compute rates of findings.
+    /// this result to compute rates of findings: the controls without a finding are missing, so the
+    /// rates would be too high.
     pub findings_only: bool,
     /// The document without withheld fields; absent if [`ResultsQuery::outline`] was set.
     pub record: Option<Box<RawValue>>,

@@ -134,8 +134,7 @@ pub struct ScanReview {
 /// Annotations by different authors that mark the same object.
 #[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
 pub struct ScanObject {
-    /// Identifies the image (view) that shows the object, with the same value as in the
-    /// annotations.
+    /// The image (view) that shows the object, as an index into the record's `images`, from 0.
     pub image: u64,
     /// Ids of the annotations, at most one for each author.
     pub annotations: Vec<String>,

@@ -90,8 +90,8 @@ pub struct PlannedRow {
     /// If `verdict` is `amend`: `renewal`, `extension`, `correction` or `consent`; absent for other
     /// amendments.
     pub amendment: Option<String>,
-    /// If `verdict` is `amend`: the time spans that keep their old status, although they are after
-    /// the row's last day of validity.
+    /// If `verdict` is `amend`: the time spans that are after the row's last day of validity, but
+    /// keep their old status because the amendment cannot be backdated that far.
     #[serde(default)]
     pub kept: Vec<super::KeptStatus>,
     /// If `verdict` is `new`: another member that has granted this number to this operator.
@@ -169,7 +169,8 @@ pub struct PlannedStatus {
     pub code: String,
     /// Human-readable description of the change.
     pub detail: String,
-    /// Start date of the earlier suspension or reinstatement that this change ends.
+    /// If this change reverses an earlier suspension or reinstatement: the date on which that one
+    /// took effect.
     pub undoes: Option<String>,
     /// The batch row that changes the status. Send it after [`PlannedRow::request`] has been
     /// committed.

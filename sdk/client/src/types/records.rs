@@ -54,8 +54,9 @@ pub struct FilingOptions {
     pub mode: BatchMode,
     /// Whether the node fills in the fields that a control result may omit.
     pub complete: bool,
-    /// For each document, the version on which it is based: 0 if the record must be new, `None` for
-    /// any version. May be empty.
+    /// For each document, the version on which it is based, or 0 if the record must be new. With
+    /// `None`, the node accepts the document whichever version is the newest, unless the document
+    /// repeats a replaced version. The list may be empty.
     pub follows: Vec<Option<u32>>,
 }
 
@@ -107,8 +108,9 @@ impl Comparison {
     /// Returns the value to put in [`FilingOptions::follows`] when filing this document: the
     /// record's newest version number.
     ///
-    /// Returns `None` if the document repeats a replaced version and `restore` is false, so that
-    /// the node refuses the document.
+    /// Returns `None` if the document repeats a replaced version and `restore` is false. The node
+    /// then refuses the document, because it restores old content only if `follows` names the
+    /// newest version.
     pub fn follows(&self, restore: bool) -> Option<u32> {
         (restore || self.verdict != "earlier").then_some(self.newest)
     }

@@ -64,8 +64,8 @@ pub struct CheckedList {
     pub rows: Vec<CheckedRow>,
     /// Number of eligible rows.
     pub eligible: usize,
-    /// Whether the account may read names. If not, no entry matches by name or by another
-    /// identifier.
+    /// Whether the account may read names. If not, no entry matches by name, or by an identifier
+    /// that only the issuer's private record lists.
     pub names: bool,
     /// Number of authorizations that cannot be matched by name, because the holder's name is not
     /// available to the account at this node.

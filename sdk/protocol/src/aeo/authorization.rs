@@ -222,8 +222,9 @@ pub struct Amend {
     #[n(1)]
     pub number: String,
     /// Effective time of the new terms, Unix time in milliseconds. Defaults to the time of
-    /// recording, but not before the first day of validity. If the last day of validity in either
-    /// the old or the new terms is already past, the default is the end of that day.
+    /// recording, but not before the first day of validity. If the amendment changes the last day
+    /// of validity, and the old or the new last day has passed, the default is normally in the
+    /// past: the end of the earlier of the two days, but at most 366 days ago.
     #[n(2)]
     pub effective_ms: Option<u64>,
     /// The complete new terms, including the unchanged ones.
@@ -298,8 +299,8 @@ impl Transition {
 }
 
 /// Appends an eighth array element if the transition corrects the first day. Verifiers before
-/// release 0.4 might still use the grant's first day; the extra element makes them fail to decode
-/// the history instead.
+/// release 0.4 might ignore the correction, and derive a wrong status from the grant's first day.
+/// The extra element prevents that, because they cannot decode the history at all.
 impl<C> Encode<C> for Transition {
     fn encode<W: encode::Write>(
         &self,

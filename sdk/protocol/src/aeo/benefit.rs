@@ -116,7 +116,8 @@ impl BenefitAnswer {
         self.reason == BenefitReason::Due
     }
 
-    /// Whether only the member's withholding keeps the benefit from being due.
+    /// Whether only the member's withholding keeps the benefit from being due. Such a result has
+    /// the reason `Suspended`, although its authorization is valid.
     fn is_withheld(&self) -> bool {
         self.reason == BenefitReason::Suspended
             && self.authorization.as_ref().is_some_and(|it| it.standing == Standing::Valid)

@@ -81,7 +81,8 @@ fn days_in_month(year: u32, month: u32) -> u32 {
     }
 }
 
-/// Days from 1970-01-01 to 1 January of `year`. The year after the highest date needs 33 bits.
+/// Days from 1970-01-01 to 1 January of `year`. The result is a `u64`, because [`Date::civil`] also
+/// passes the year after the highest date, whose day number exceeds a `u32`.
 fn days_before_year(year: u32) -> u64 {
     let year = u64::from(year);
     let previous_year = year - 1;

@@ -42,8 +42,9 @@ pub fn kept_statuses(history: &[Recorded]) -> Vec<KeptStatus> {
 
     let mut spans: Vec<KeptStatus> = Vec::new();
     for ((from_ms, status), (until_ms, _)) in time_line.iter().zip(time_line.iter().skip(1)) {
-        // Look up the period's latest `valid_until` in the full history, because a backdated
-        // renewal can override the version that set it.
+        // Find the last `valid_until` that was recorded for this validity period, which its
+        // `valid_from` identifies. Search the full history: a backdated renewal can override the
+        // version that set this day, and `time_line` then lacks that version.
         let mut amended = status.authorization.clone();
         let newest = (0..history.len())
             .map(authorization_at)

@@ -185,8 +185,10 @@ impl ProvenOperators {
                     issuer_authorizations.push(None);
                 }
                 let evaluate = |authorization: Option<StandingAuthorization>| {
-                    // `evaluate_with` sees only one authorization, so pass it the tag of the
-                    // operator whose withholding applies.
+                    // A withholding of another operator in `tags` can apply to this authorization
+                    // too. `evaluate_with` does not know `tags`, but it applies a withholding of
+                    // the queried tag. So find the withheld operator here, and pass its tag as the
+                    // queried tag.
                     let operator =
                         authorization.as_ref().map_or(tag, |it| it.authorization.operator);
                     let governing_entry = self.removals.withholdings().governing(
@@ -221,8 +223,8 @@ impl ProvenOperators {
         // one: the withholding may be in an omitted listing.
         results.retain(|it| !it.answer.is_due() || has_all_listings || !self.has_link_to_withheld);
         // Drop a result if the proof does not show whether the party or the issuer was removed from
-        // the network. Keep the result if the arrangement is not in force anyway, which all reasons
-        // up to `MraEnded` imply.
+        // the network. Keep a result whose reason is `MraEnded` or sorts before it: the arrangement
+        // is then not in force anyway, so a removal does not matter.
         results.retain(|Eligibility { query, answer, .. }| {
             answer.reason <= BenefitReason::MraEnded
                 || ![&query.member, &query.partner]

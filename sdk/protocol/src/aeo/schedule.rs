@@ -228,8 +228,10 @@ pub fn phases(history: &[Recorded], now_ms: u64) -> Vec<Phase> {
                 None => terms(before.terms) == terms(index),
             }
         };
-        // A transition that repeats the status or terms does not replace a change that is scheduled
-        // for exactly the same time.
+        // This transition replaces the changes of its kind that were still scheduled when it was
+        // recorded, from its effective time on. There is one exception. If it only repeats the
+        // value that already applies at its effective time, a change that is scheduled for exactly
+        // that time still holds, so the replacement starts 1 ms later.
         let keeps_current_value = repeats_value_at(effective_ms.max(recorded_ms));
         let overrides_from_ms =
             (effective_ms + u64::from(keeps_current_value)).max(recorded_ms + 1);

@@ -107,8 +107,8 @@ fn has_zero_decimals(text: &str) -> bool {
 }
 
 /// Whether the layout shows that the check digit was left off. The checksum cannot detect this in a
-/// variable-length scheme: in one of eleven cases, the last digit is a valid check digit for the
-/// others.
+/// variable-length scheme: in one of eleven cases, the last remaining digit is by chance the valid
+/// check digit of the digits before it.
 fn lacks_check_digit(scheme: Scheme, text: &str) -> bool {
     let groups: Vec<&str> = text.split([' ', '-', '.', '/']).filter(|it| !it.is_empty()).collect();
     let Some((first_group, later_groups)) = groups.split_first() else { return false };

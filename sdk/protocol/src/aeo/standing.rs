@@ -199,8 +199,9 @@ impl Authorization {
     /// Returns the status at `at_ms`, assuming that this recorded status and validity period apply
     /// at that time.
     ///
-    /// An expiry counts from the end of the last day. If the terms took effect only then or later,
-    /// [`standing`] finds the true start of the expiry in the history.
+    /// For an expired authorization, `since_ms` is the end of the last day of validity. That can be
+    /// wrong if these terms took effect only at that time or later, because earlier terms applied
+    /// until then. [`standing`] corrects `since_ms` from the history.
     pub fn stand(self, at_ms: u64) -> StandingAuthorization {
         let Authorization { effective_ms, terms_ms, .. } = self;
         let starts_ms = self.valid_from.start_ms();

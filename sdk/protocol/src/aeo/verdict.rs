@@ -69,10 +69,11 @@ impl Inquiry {
     /// Selects the best of one operator's authorizations; `None` if there are none. `mras` must be
     /// sorted by id.
     ///
-    /// Authorizations rank first if they are covered by an arrangement in force, and these are
-    /// ordered by [`BenefitReason`]. Ties are broken by valid status, then reason, then the latest
-    /// first day, then the greatest issuer and number. If benefits are withheld under the lookup
-    /// tag of one authorization, the withholding applies to all of them.
+    /// An authorization that an arrangement in force covers beats one that is not covered. Among
+    /// the covered ones, the [`BenefitReason`] closest to eligibility wins. Ties, and all uncovered
+    /// authorizations, are decided by valid status, then reason, then the latest first day, then
+    /// the greatest issuer and number. If benefits are withheld under the lookup tag of one
+    /// authorization, the withholding applies to all of them.
     pub fn verdict(
         &self,
         authorizations: &[StandingAuthorization],
@@ -132,7 +133,9 @@ impl Inquiry {
         })
     }
 
-    /// Evaluates one authorization under all arrangements, with `tag` as the queried tag.
+    /// Evaluates one authorization under all arrangements, with `tag` as the queried tag. A
+    /// withholding of the queried tag applies to the authorization. So if another operator's
+    /// withholding governs this authorization, the caller passes that operator's tag.
     fn evaluate_one(
         &self,
         standing: &StandingAuthorization,

@@ -84,8 +84,9 @@ pub struct ExtendWithholding {
     /// node.
     #[n(3)]
     pub follows: u32,
-    /// The period to record, if the extension has already ended. `None` extends the source's
-    /// current withholding.
+    /// A period that is already over, to be recorded afterwards. For example, the node may find the
+    /// link only after the source's withholding was lifted. `None` extends the source's current
+    /// withholding.
     #[n(4)]
     pub ended: Option<EndedPeriod>,
 }
@@ -96,8 +97,8 @@ pub struct EndedPeriod {
     /// The start of the source's withholding.
     #[n(0)]
     pub since_ms: u64,
-    /// The end of the source's withholding. If the link to the source was broken earlier by a
-    /// release (the lifting of only an extension), the time of that release.
+    /// The end of the source's withholding. If a release (the lifting of only an extension) broke
+    /// the link to the source before that end, this is the time of the release instead.
     #[n(1)]
     pub until_ms: u64,
 }

@@ -8,7 +8,7 @@
 //! | `expired`, `erased` | no | no | no |
 //!
 //! * *Shown*: the node displays the copy, and reports the read to the owner.
-//! * *Matched*: the copy matches a filter of findings, and its files are served.
+//! * *Matched*: a search that filters by finding can return the copy, and its files are served.
 //! * *Used*: the copy is counted, used for training and delivered.
 
 use crate::{names::named, records::WithdrawalReason};
@@ -43,7 +43,8 @@ pub struct CopyFacts {
     pub is_replaced: bool,
     /// Whether the member owns the record, or an agreement in force covers the version.
     pub is_covered: bool,
-    /// Whether the owner or the member has ordered the erasure, or a required consent is missing.
+    /// Whether the record's owner or the member that holds the copy has ordered its erasure, or a
+    /// required consent is missing.
     pub is_barred: bool,
     /// Whether the retention period has ended.
     pub is_expired: bool,

@@ -3,8 +3,9 @@
 //!
 //! Ledger time is divided into periods. After each period, a node creates a [`ReadingList`] for
 //! every other member. The list holds the reads of that member's records at the node, and may be
-//! empty. The lists are the values of a state tree keyed by owner. The node notarizes the root
-//! ([`Reading`]), then sends each owner its list with a proof ([`ToldList`]).
+//! empty. The node puts the lists into a Merkle tree, keyed by owner. This tree has the format of
+//! the ledger's state tree, but is separate from it. The node notarizes the root ([`Reading`]),
+//! then sends each owner its list with a proof ([`ToldList`]).
 //!
 //! The tree has one key for each owner, so a root commits to exactly one list per owner. Every
 //! other member always has a list, and lists are salted, so neither the root nor another owner's
@@ -86,8 +87,9 @@ pub struct Reads {
 impl Reads {
     /// Returns one read of a control result for training a risk model.
     ///
-    /// Software reads the record, not a person, so the read has no roles. Marking training reads in
-    /// this way keeps an encoding that nodes of every release can decode.
+    /// Software reads the record, not a person, so the read has no roles. The empty `roles` and the
+    /// single purpose are all that marks a training read. There is no separate field for it, so
+    /// nodes of every release can decode the report.
     pub fn training(id: RecordId) -> Reads {
         Reads {
             record_type: RecordType::ControlResult,
@@ -155,7 +157,8 @@ pub fn tell(lists: &BTreeMap<MemberId, ReadingList>) -> (Hash, Vec<(&MemberId, T
     (tree.root(), reports.collect())
 }
 
-/// Returns the key of an owner's list. The key belongs to no contract.
+/// Returns the key of an owner's list. The contract id 0 is a placeholder, because this tree is not
+/// part of the ledger's state.
 fn list_key(owner: &str) -> Option<StateKey> {
     StateKey::new(0).component(owner.as_bytes()).ok()
 }

@@ -106,7 +106,8 @@ impl Action {
                 // If the parameter defines a quorum, changing it requires that quorum too.
                 setting.name.parse().into_iter().chain([Quorum::Parameters]).collect()
             }
-            // `CONTRACT` is the name of the governance contract, which enforces every quorum.
+            // `CONTRACT` is the name of the governance contract. That contract enforces every
+            // quorum, so a change to it could bypass any of them.
             Action::SetPolicy { contract: name, .. }
             | Action::InstallContract(Installation { name, .. })
                 if name == CONTRACT =>

@@ -355,7 +355,8 @@ impl Proposal {
     }
 
     /// Returns the members that must vote yes because the proposal registers a node in their name.
-    /// A node signs for its member and receives its member's records.
+    /// Their consent is needed because such a node can sign for the member, and receives the
+    /// member's records.
     pub fn required(&self) -> BTreeSet<&MemberId> {
         let node_owners = self.terms.actions.iter().filter_map(|action| match action {
             Action::AddNode(node) => Some(&node.member),

@@ -49,8 +49,8 @@ pub struct RootStatement {
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 #[non_exhaustive]
 pub enum RootAction {
-    /// Activates protocol version 2 and this version of the governance contract. All members must
-    /// sign.
+    /// Activates protocol version 2, and installs the given module as the governance contract. All
+    /// members must sign.
     #[n(0)]
     Enable(#[n(0)] Installation),
     /// Starts the next epoch with a new Raft group.
@@ -135,8 +135,9 @@ pub struct Recovery {
     /// Raft index of the recovery block: beyond the log of every survivor.
     #[n(1)]
     pub index: u64,
-    /// The nodes that continue, in their new roles. All other nodes are retired. A node from
-    /// `successors` that is also listed here starts with a ledger restored from an archive.
+    /// The nodes that continue, in their new roles. All other nodes are retired. If no node has
+    /// survived, this field lists new nodes from `successors` instead, and they start with a ledger
+    /// restored from an archive.
     #[n(2)]
     pub survivors: Membership,
     /// Nodes that replace lost nodes. Every member that gets such a node must sign the statement.

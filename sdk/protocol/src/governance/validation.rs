@@ -108,8 +108,8 @@ impl Configuration {
     fn parameter_range(&self, name: &str) -> Option<(u64, u64)> {
         Some(match name {
             parameter::ATTEST_MEMBERS => (1, self.members.len() as u64),
-            // With less than the minimum, the governance contract could not undo the change. At the
-            // maximum, one call takes about a second.
+            // Below the minimum, the governance contract would run out of fuel, so members could
+            // never raise the limit again. At the maximum, one call takes about a second.
             parameter::CALL_FUEL => (10_000_000, 2_000_000_000),
             // The minimum is six minutes, because nodes sign calls that expire after five minutes
             // and clocks may differ.

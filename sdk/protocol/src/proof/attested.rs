@@ -73,6 +73,8 @@ impl Verifier {
             else {
                 return Err(ProofError::BadSignature(node).into());
             };
+            // A receipt vouches only for the statement's leaf. It still counts if a recovery
+            // discarded only later leaves, so check the first `index + 1` leaves.
             let is_abandoned = chain.is_abandoned(checkpoint.epoch, index + 1);
             signatures.push(Signature { key, checkpoint, is_abandoned });
         }

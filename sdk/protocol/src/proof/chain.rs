@@ -125,6 +125,8 @@ impl Verifier {
             return Err(ProofError::WrongChannel(block.channel).into());
         }
         let chain = self.build_chain(&bundle.seals, check)?;
+        // A bundle has either no seals, or all seals from the genesis to the set that signed it. In
+        // the second case, the number of seals is the index of that set.
         let set_index = match bundle.seals.len() {
             0 => chain.index_of(block.signer_set_version)?,
             seal_count => seal_count,
@@ -223,13 +225,18 @@ impl Chain<'_> {
     }
 
     /// Whether a recovery discarded any of the first `size` leaves of the log of `epoch`.
+    ///
+    /// A recovery's seal has the new epoch, and its log ends with the recovery block's leaf. The
+    /// recovery therefore kept only the first `seal.head.size - 1` leaves of the old log.
     pub(super) fn is_abandoned(&self, epoch: u64, size: u64) -> bool {
         self.seals
             .iter()
             .any(|seal| u64::from(seal.head.block.epoch) > epoch && seal.head.size <= size)
     }
 
-    /// Whether the pin, if any, allows the set at `index` to sign `checkpoint`.
+    /// Whether the pin, if any, allows the set at `index` to sign `checkpoint`. The pinned signer
+    /// set and its successors are allowed. Any other set may sign only a log that is known to be a
+    /// prefix of the pinned log.
     pub(super) fn is_allowed_by_pin(&self, index: usize, checkpoint: &Checkpoint) -> bool {
         let pin = self.verifier.trust.pin;
         pin.is_none_or(|pin| self.sets[..=index].iter().any(|it| pin.matches_signer_set(it)))

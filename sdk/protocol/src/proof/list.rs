@@ -87,7 +87,8 @@ pub struct ListRow {
     /// The text that the officer entered.
     #[n(0)]
     pub entry: String,
-    /// The value of `match` in the check's response.
+    /// The kind of match that the node reported for the entry, such as `identifier` or `name`. It
+    /// is the field `match` in the API's response.
     #[n(1)]
     pub matched: String,
     /// The lookup tags. Empty if the entry matches no single operator or identifier; the file then

@@ -73,8 +73,8 @@ impl Withholdings {
     }
 
     /// Returns the party's decision on an operator at `as_of`: the last one that was recorded and
-    /// effective by then. If no recorded withholding is in force, an implied withholding takes
-    /// precedence.
+    /// effective by then. A recorded withholding in force comes first, then an implied withholding
+    /// in force, and then the latest decision to lift one.
     pub fn deciding(
         &self,
         operator: &Hash,
