@@ -2,9 +2,12 @@
 //! Receipts (RFC 9942) over RFC9162_SHA256.
 //!
 //! A receipt is a signed [`Checkpoint`] in COSE format. Its protected header has the origin
-//! (channel and epoch) as issuer and the size as subject. The signed payload is the root, which is
-//! detached: the verifier computes it from the proof and the leaf or old root. A receipt therefore
-//! binds its signer only to the checkpoint, and its signature cannot be checked without the proof.
+//! (channel and epoch) as issuer and the log's size as subject. The signed payload is the log's
+//! root. The proof is not signed, so a receipt binds its signer only to the checkpoint.
+//!
+//! The payload is detached, which means that the receipt does not contain the root. The verifier
+//! computes the root from the proof, starting at the leaf (inclusion) or at the older log's root
+//! (consistency). The signature therefore cannot be checked without the proof.
 //!
 //! A statement with receipts of any number of nodes is a [`TransparentStatement`] (RFC 9943).
 

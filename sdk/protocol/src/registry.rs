@@ -1,6 +1,6 @@
 //! The registry: a channel's members, nodes, identities, contracts and parameters, stored in the
-//! governance contract's state. Execution, admission and clients read it. Only the genesis, that
-//! contract and, where noted, execution write it.
+//! governance contract's state. Execution, admission and clients read the registry. The genesis and
+//! the governance contract write it. Execution writes it only where a comment says so.
 
 use alloc::{collections::BTreeSet, string::String, vec::Vec};
 
@@ -290,7 +290,7 @@ impl SignerSet {
         self.signers.iter().filter(|signer| signer.node < FIRST_ROOT_SIGNER)
     }
 
-    /// Returns the digest that identifies the set in block leaves, together with its version:
+    /// Returns the set's digest. A block leaf names the set by this digest and the set's version.
     /// SHA-256(tag "precinto/signer-set", CBOR [parameter `attest-members` or null, [[node id,
     /// member, attestation key], ...]]).
     pub fn digest(&self) -> Hash {
@@ -425,9 +425,9 @@ impl RegistryKey {
         Self::parameters().component(name.as_bytes())
     }
 
-    /// Returns the key of the [`Membership`](crate::membership::Membership) in force. Execution
-    /// writes it: it is the actual Raft group, which may lag behind the roles that members have
-    /// set.
+    /// Returns the key of the [`Membership`](crate::membership::Membership) in force, which
+    /// execution writes. The membership is the actual Raft group. It may lag behind the desired
+    /// roles that members have set in [`Node::role`].
     pub fn membership() -> StateKey {
         Self::top_level_key(MEMBERSHIP)
     }

@@ -14,8 +14,9 @@
 //! empty  = tagged("precinto/state-empty")
 //! ```
 //! Integers are big-endian. Bit 0 is the most significant bit of the key's first byte. Bits past a
-//! key's end are 0. This is injective: a key that continues another ends in `00 01`, hence has a
-//! one bit where the other is all zeros. It also keeps the trie's order equal to byte order.
+//! key's end are 0. This padding never makes two keys equal: if a key extends a shorter key, it
+//! ends in the bytes `00 01`, so it has a 1 where the shorter key has only padding. The padding
+//! also keeps the trie's order equal to byte order.
 //!
 //! # Why the proofs are sound
 //! Every node computes the roots by execution, and several members attest them, so a malicious
@@ -23,22 +24,23 @@
 //! real tree hashes to that root: a leaf cannot pass as a branch, and no bit index, count or child
 //! can be changed.
 //!
-//! * *One key* ([`StateProof::verify_key`]). The path is folded in the directions that the
-//!   **queried** key takes at each branch, never in directions that the prover supplies. If it
-//!   yields the root, the look-up of the queried key ends at the proof's leaf. A look-up ends at
-//!   the key's own leaf if there is one, so a different key in that leaf proves absence. The leaf
-//!   must agree with the queried key at every branch; the two differ only in bits that the trie
-//!   skips.
+//! * *One key* ([`StateProof::verify_key`]). The verifier hashes from the proof's leaf up to the
+//!   root. At each branch, the bit of the **queried** key decides between left and right; the
+//!   prover never does. If the result is the root, the look-up of the queried key ends at the
+//!   proof's leaf. A look-up ends at the key's own leaf if there is one, so a different key in that
+//!   leaf proves absence. The leaf's key must agree with the queried key at the bit of every
+//!   branch; the two may differ only in bits that the trie skips.
 //! * *The number of keys under a prefix* ([`StateProof::verify_count`]). Keys with the prefix take
 //!   its direction at every branch whose bit lies within the prefix, so all of them are below the
 //!   first branch on the path whose bit is at or beyond the prefix's end (or are the leaf itself).
-//!   All keys below that branch agree on all earlier bits, so one witness leaf decides. If it has
-//!   the prefix, they all do, and the result is the branch's leaf count. If it diverges within the
-//!   skipped bits, none does, and the result is 0.
+//!   All keys below that branch agree on all earlier bits, so the proof's one leaf decides for all
+//!   of them. If the leaf has the prefix, they all do, and the result is the branch's leaf count.
+//!   If the leaf differs from the prefix in a skipped bit, none does, and the result is 0.
 //! * *All keys under a prefix* ([`PrefixProof::verify`]). The listed entries determine their
-//!   subtree's hash. Folded with branches whose bits all lie within the prefix, in the prefix's
-//!   directions, it must give the root; then it is that subtree, and a key left out, added or
-//!   changed would have given another hash.
+//!   subtree's hash. The verifier hashes from there up to the root. The bit of every branch on the
+//!   way must lie within the prefix, and the prefix decides between left and right. If the result
+//!   is the root, the subtree holds all keys with the prefix. Omitting, adding or changing a key
+//!   would have given another hash.
 //!
 //! Bit indices must rise strictly along a path, which also bounds its length. Each true claim
 //! has exactly one accepted proof.

@@ -215,9 +215,9 @@ pub enum ProofError {
         /// Number of members that the verifier requires.
         needed: usize,
     },
-    /// Fewer members signed a change of the signer set than the verifier requires. The requirement
-    /// applies to seals too, because the signers of a seal could replace the other members with any
-    /// keys.
+    /// Fewer members signed a seal (a change of the signer set) than the verifier requires. A seal
+    /// needs as many members as a head. Otherwise, a few members could replace the other members'
+    /// keys with their own, and then sign in the name of all.
     #[error(
         "{found} members signed the change to signer set {version}, but {needed} are required: the required \
          number of signatures also applies to every change of the signer set"
@@ -374,7 +374,7 @@ impl Pin {
     }
 
     /// Whether a log is shorter than the pinned one, or has the same size and a different root. A
-    /// longer log cannot be checked without its leaves.
+    /// longer log is never refused: its root alone does not show whether it extends the pinned log.
     fn refuses(&self, checkpoint: &Checkpoint) -> bool {
         let has_different_root = self.root.is_some_and(|root| root != checkpoint.root);
         checkpoint.size < self.size || (checkpoint.size == self.size && has_different_root)

@@ -71,7 +71,8 @@ impl Removals {
         }
     }
 
-    /// Reads the listings of a verified bundle, and assumes that none was omitted.
+    /// Reads the former members from the listings of a verified bundle. Assumes that no listing was
+    /// omitted, so a member without a listing counts as current.
     pub(crate) fn from_listings(bundle: &ProofBundle) -> Removals {
         let listed_members = bundle.listings().filter_map(Removals::read_listing);
         Removals::new(listed_members.filter_map(|(_, former_member)| former_member).collect())

@@ -167,8 +167,8 @@ impl ProofFile {
     /// Reads a file with or without a question. Nothing is verified yet.
     ///
     /// # Errors
-    /// As [`ProofBundle::decode`]; [`ProofError::Mismatch`] for a time that the proof cannot
-    /// answer.
+    /// As [`ProofBundle::decode`]; [`ProofError::Mismatch`] if the question's recorded time is
+    /// later than the proof's head, or its effective time is after the year 9999.
     pub fn decode(bytes: &[u8]) -> Result<ProofFile, ProofError> {
         let decoded = FileFormat::decode_any(&[FORMAT, WITHHOLDING_FORMAT], bytes);
         let (question, bundle, details): (Question, ProofBundle, _) = match decoded {

@@ -34,9 +34,11 @@ named! {
 }
 
 impl ModelStatus {
-    /// Returns the status name to display for `version`. A candidate gets a second version only
-    /// when it is approved or withdrawn. A later version that is not withdrawn is therefore
-    /// displayed as `approved`.
+    /// Returns the status name to display for `version`.
+    ///
+    /// A model that runs outside the nodes is never active: its approval adds a version with the
+    /// status `Candidate`. After version 1, only an approval or a withdrawal gives a version that
+    /// status. Such a version is therefore displayed as `approved`, unless it is withdrawn.
     #[doc(hidden)]
     pub fn name_in<F>(self, version: &Version<F>) -> &'static str {
         let is_approval_version = version.number > 1 && version.withdrawn.is_none();

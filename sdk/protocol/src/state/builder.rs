@@ -83,8 +83,10 @@ pub(super) struct Builder<'t> {
 }
 
 impl<'t> Builder<'t> {
-    /// Records the first bit at which two neighbouring keys differ. When keys are skipped, this
-    /// method is called several times between two additions, and the lowest bit applies.
+    /// Records the first bit at which two neighbouring keys differ.
+    ///
+    /// The caller may record several bits between two additions, for example if it removes the keys
+    /// that lay between them. The lowest of these bits separates the two added pieces.
     pub(super) fn record_separating_bit(&mut self, bit: u16) {
         self.separating_bit = self.separating_bit.min(bit);
     }
@@ -167,8 +169,8 @@ impl<'t> Builder<'t> {
             Piece::Span(span) => Some(*span),
             _ => None,
         });
-        // The common prefix ends at the top branch's bit. Only the first key can be shorter than
-        // that.
+        // All keys share the whole bytes before the top branch's bit. The first key can end
+        // earlier, because bits past a key's end count as 0. That key is then the common prefix.
         self.packer
             .start(&first_key[..first_key.len().min(usize::from(subtree.bit / 8))], old_span);
         let min_leaves_to_store_hash =

@@ -21,7 +21,7 @@ use crate::hash::Hash;
 /// neighbours.
 ///
 /// Bit indices rise along a path, so the depth is at most the number of bits in a key (1,024).
-/// Above the buckets, only dropping the tree is recursive.
+/// This limits recursion when the tree is dropped. No other operation recurses above the buckets.
 #[derive(Clone, Default)]
 pub struct Trie {
     pub(super) root: Option<Node>,

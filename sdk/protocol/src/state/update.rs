@@ -58,8 +58,8 @@ impl Trie {
                     key.borrow().as_bytes(),
                 )?);
             }
-            // The final size is unknown: overestimate it, so that a large tree is packed compactly
-            // from an early stage.
+            // The builder packs more compactly if it expects more keys. The final number is
+            // unknown, so overestimate it: a large tree is then compact from an early stage.
             builder.estimated_key_count = 10 * count;
             builder.add_leaf(key.borrow(), entry);
             last = Some(key);
@@ -201,9 +201,9 @@ impl<'k> Edit<'k> {
         Some(Edit { key, entry, leaf_index, side, differing_bit })
     }
 
-    /// Returns the first bit at which this edit's key differs from the next key in the direction of
-    /// the old leaf. If the edit `neighbour` is between this edit and the leaf, its key is
-    /// compared; otherwise, the leaf's key is.
+    /// Returns the first bit at which this edit's new key differs from the adjacent key on the side
+    /// of its old leaf (`leaf_index`). If the edit `neighbour` inserts a key between this key and
+    /// that leaf, the inserted key is the adjacent one. Otherwise, the leaf's key is.
     fn separating_bit(&self, neighbour: Option<&Edit<'_>>) -> u16 {
         let edit_between = neighbour
             .filter(|other| (other.leaf_index, other.side) == (self.leaf_index, self.side));

@@ -34,12 +34,12 @@ class Outage:
     def mark(self, frame: pd.DataFrame) -> pd.DataFrame:
         """Returns the frame with the start of the outage as a column.
 
-        The start is also stored in `attrs`, because a frame can have no rows.
+        The start is also stored in `attrs`, because the column shows nothing in a frame without rows.
         """
         if self.since is None:
             return frame
         marked_frame = frame.assign(**{COLUMN: self.since}).astype({COLUMN: "datetime64[ms, UTC]"})
-        # Parquet stores `attrs` as JSON.
+        # Store the time as text, because Parquet writes `attrs` as JSON, which has no type for times.
         marked_frame.attrs[COLUMN] = self.fields()[COLUMN]
         return marked_frame
 

@@ -1,4 +1,4 @@
-"""Helpers for the requests to the members' own contracts."""
+"""Helpers for requests to the members' own contracts, which are the contracts that are not built in."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ from precinto.types import Evaluation
 
 def json_text(value: object) -> str:
     """Returns `value` as JSON. Refuses the keys that `json.dumps` would silently turn into text."""
-    # Serialize first, because that refuses a cyclic value.
+    # Serialize first: `json.dumps` refuses a cyclic value, on which the loop below would never end.
     text = json.dumps(value)
     unvisited = [value]
     while unvisited:
@@ -28,7 +28,10 @@ def json_text(value: object) -> str:
 
 
 def send_query(transport: Transport, form: object) -> bytes:
-    """Returns the result of a query with fields that a node of an earlier release refuses."""
+    """Sends the query `form`, and returns its result.
+
+    Raises `node-outdated` if the node is of an earlier release, and does not know a field of `form`.
+    """
     try:
         return read(Evaluation, transport.post("v1", "query", form=form, repeatable=True)).result
     except PrecintoError as error:

@@ -97,9 +97,10 @@ class Amendment:
     follows: int | None = None
     """The expected current version (see `Aeo.versions`). A mismatch raises `not-newest`."""
     overwrite: Sequence[str] | None = None
-    """Names of the terms whose new values may also replace those of amendments that take effect later.
+    """Names of the terms that this amendment may also overwrite in later amendments.
 
-    If a term that is not listed conflicts with a later amendment, the node refuses with `later-amendment`.
+    A later amendment is one that is already recorded, and takes effect after this one. If it conflicts with
+    a term that is not listed here, the node refuses with `later-amendment`.
     """
     renew_from: date | None = None
     """First day (UTC) of a new period under the same number. Earlier days keep their status."""

@@ -73,7 +73,8 @@ class Client:
         self.aeo = Aeo(self._transport)
         """Authorized Economic Operators."""
         self.register = Register(self._transport)
-        """List checks, the sorted register, status changes and the account's watch list."""
+        """Checks of lists of operators, the sorted register, status changes, and the account's watch list.
+        """
         self.control_results = ControlResults(self._transport)
         """Control results: the records of customs inspections and their findings."""
         self.reference_data = Records(self._transport, "reference-data", ReferenceData)
@@ -304,8 +305,10 @@ class Client:
         may read. If `purpose` is set, each record states whether it may be used for that purpose. If
         nothing is new, the node waits up to `wait` seconds (at most 30), and the only page is empty. To get
         later changes, call this method again with the last page's `next`. Raises `node-outdated` if the
-        node is too old to have a feed. Warns of a page that is `incomplete`, and raises `not-caught-up` if
-        the missing records keep the node from completing a listing.
+        node is too old to have a feed.
+
+        If the node lacks records, a page names their owners in `incomplete`, and this method warns. It
+        raises `not-caught-up` if the node cannot finish listing the whole state without those records.
         """
         return feed.pages(
             self._transport, after=after, types=types, purpose=purpose, limit=limit, wait=wait
@@ -329,9 +332,9 @@ class Client:
         node refuses or stays unreachable. To handle each event exactly once, store its cursor in the same
         database transaction as its effects.
 
-        After a failure, the stream makes all attempts of the client's `Retries`, and continues until
-        `reconnect_for` seconds have passed (`math.inf`: without a limit). The default is 300 seconds, or 0
-        for a client that was created with its own `retries`.
+        After a failure, the stream gives up only when it has used all attempts of the client's `Retries`,
+        and `reconnect_for` seconds have passed (`math.inf`: never). The default of `reconnect_for` is 300
+        seconds, or 0 for a client that was created with its own `retries`.
         """
         if after is not None and since is not None:
             message = "pass `after` or `since`, not both"

@@ -75,7 +75,10 @@ class AuthorizationState:
     whatever the authorization's status.
     """
     released: bool = False
-    """Whether a supervisor of the member has ever released the operator from an extension."""
+    """Whether a supervisor of the member has ever released the operator from an extension.
+
+    An extension withholds this operator's benefits because those of a linked operator are withheld.
+    """
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -130,7 +133,7 @@ class FindingItem:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Gone:
-    """A key to delete. The consumer may never have received this key."""
+    """A key to delete. It can be a key that the consumer has never received."""
 
     key: str
     type: str
@@ -164,7 +167,7 @@ class FeedPage:
     cut_off: CutOff | None = None
     """Present if the node is cut off. The copy may then lack later changes."""
     incomplete: tuple[str, ...] = ()
-    """The owners of records that the node lacks, and that another node of its member may hold."""
+    """The members that own records which this node lacks. Another node of your member may hold them."""
 
 
 def pages(

@@ -21,7 +21,8 @@ fn normalize_entry(entry: &str) -> String {
         '\t' | '/' | ':' | '#' | '°' | 'º' => ' ',
         ',' => '.',
         'ñ' => 'Ñ',
-        // Arabic-Indic, Persian and full-width digits. Each range starts at a multiple of 16.
+        // Arabic-Indic, Persian and full-width digits. Each range starts with its zero at a
+        // multiple of 16, so the code point modulo 16 is the digit's value.
         '\u{660}'..='\u{669}' | '\u{6f0}'..='\u{6f9}' | '\u{ff10}'..='\u{ff19}' => {
             char::from_digit(u32::from(character) % 16, 10).unwrap_or(character)
         }
@@ -72,8 +73,8 @@ pub fn spells(entry: &str, identifier: &PublicIdentifier) -> bool {
     prefix.len() <= MAX_PREFIX_CHARS && consists_of_labels(prefix, &labels, &[])
 }
 
-/// If `entry` is a spelling of the issuer's `identifier`, returns that identifier without its
-/// separators.
+/// Returns `identifier` without its separators, if `entry` is a spelling of it. Unlike in
+/// [`spells`], `identifier` may contain separators, as an issuer wrote them in its record.
 pub fn spelt(entry: &str, identifier: &PublicIdentifier) -> Option<PublicIdentifier> {
     let value = normalize_entry(&identifier.value).replace([' ', '-', '.'], "");
     Some(PublicIdentifier { scheme: identifier.scheme.clone(), value })
@@ -86,8 +87,8 @@ fn country(scheme: Scheme) -> Option<String> {
     Some(country.to_ascii_uppercase())
 }
 
-/// Whether the text looks like a number that has lost its check digit, or to which a spreadsheet
-/// added decimals.
+/// Whether the text looks like a number that has lost its check digit (`12.345.678`, `12345678-`),
+/// or to which a spreadsheet added decimals (`12345678.0`).
 fn may_be_damaged(text: &str) -> bool {
     let ends_in_thousands = match text.as_bytes() {
         [.., before, b' ' | b'.' | b'-', a, b, c] => {

@@ -297,8 +297,9 @@ impl PartInputs {
         if self.has_lookup_key && row.subjects.iter().all(matches_entry) {
             return Some(Tie::LookupKey);
         }
-        // The contract cannot check a published identifier against its tag. So only the identifier
-        // that the deciding authorization itself publishes is trusted.
+        // The contract cannot check that a published identifier belongs to its tag, so another
+        // authorization with the same tag could publish a wrong identifier. Trust only the
+        // identifier that the deciding authorization itself publishes.
         let is_published = |subject: &ListSubject| {
             subject.tag == deciding_authorization.operator
                 && subject.identifier == deciding_authorization.terms.identifier

@@ -99,7 +99,8 @@ class FeatureTable:
     @property
     def csv_options(self) -> dict[str, Any]:
         """Arguments with which `read_csv` of pandas or Dask reads `csv` with the right types."""
-        # A node compares float32 values. With float64, some rows would take another branch of a tree.
+        # A node evaluates a model's decision trees with float32 features. With float64 features, some rows
+        # would take a different branch here than at the node.
         types = _LEADING_COLUMN_TYPES | dict.fromkeys(self.features, "float32")
         return {"dtype": types, "keep_default_na": False, "na_values": [""]}
 

@@ -26,7 +26,10 @@ class Training:
         return _read_job(self._transport.get(*_PATH).get("job"))
 
     def cancel(self) -> TrainingJob | None:
-        """Cancels the running job (role `analyst`), unless it is registering its model, and returns it."""
+        """Cancels the running job (role `analyst`), and returns the job.
+
+        A job that is already registering its model is not cancelled.
+        """
         return _read_job(self._transport.request("DELETE", _PATH, repeatable=False).get("job"))
 
 

@@ -90,7 +90,8 @@ def objects_of(
     can_be_outvoted = root["answers"].value is None
     objects = []
     for image_annotations in annotation_set.by_image():
-        # Only shapes with different author keys can match. With a single annotator, every key is `False`.
+        # Pair each shape with a key for its author: `match_shapes` groups only shapes whose keys differ.
+        # With a single annotator, every key is `False`, so each shape is an object of its own.
         # Otherwise, if a sharing agreement withholds the author, the shape's index serves as a unique key.
         authored_shapes = [
             (annotator_count > 1 and (it.author or index), it) for index, it in enumerate(image_annotations)

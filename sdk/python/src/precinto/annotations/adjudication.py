@@ -87,12 +87,13 @@ def adjudicate(
 def standing(text: str | bytes) -> AnnotationSet:
     """Returns the annotations of a record (JSON), or of an annotation file, that a model should train on.
 
-    The node's rule decides: the listed consensus, or else the accepted annotations, or else the label of
-    more than half of all annotators. Omitted objects are logged, unless a reviewer rejected them. The
-    unreviewed work of a single annotator is returned too, although the node does not count it yet.
-    An image of a record is omitted if it has a contested object, or if it has no object and is not known to
-    be background.
-    `AnnotationError` lists all problems.
+    The rule is the same as the node's. If the document has the field `consensus`, the annotations that it
+    lists are used. Otherwise, an object gets its accepted annotation, or else the label that more than half
+    of all annotators chose. The unreviewed work of a single annotator is returned too, although the node
+    does not count it yet. Omitted objects are logged, unless a reviewer rejected them.
+
+    An image of a record is omitted if it has a contested object. An image without annotations is omitted
+    unless it is known to show no object. `AnnotationError` lists all problems.
     """
     root = read_json(text)
     annotation_set = from_json(text)
@@ -107,7 +108,8 @@ def standing(text: str | bytes) -> AnnotationSet:
         accepted_annotations = scan_object.consensus_annotations(consensus_ids)
         candidates = [it for it in scan_object.members if it.review is not Review.REJECTED]
         if consensus_ids is not None and not is_record:
-            # `compare` writes one agreed shape for each object, so overlapping shapes are distinct objects.
+            # This file comes from `compare --consensus`, which writes one shape for each object. Listed
+            # shapes that overlap are therefore distinct objects, so keep all of them.
             accepted_annotations = [
                 it for it in candidates if it.id in consensus_ids
             ] or accepted_annotations

@@ -65,7 +65,8 @@ def coco_annotation(
 ) -> dict[str, Any]:
     """Returns a COCO annotation.
 
-    With `outline`, a box also gets a `segmentation`, because pycocotools fails if that field is empty.
+    Set `outline` if the data set has any polygon. Every shape then gets a `segmentation`, even a box,
+    because pycocotools fails to build a mask from an empty `segmentation`.
     """
     annotation = it  # The parameter keeps its name for compatibility.
     bounds = annotation.shape.bounds

@@ -33,9 +33,12 @@ def annotate(
     in `digests` must be named after its digest. Names match regardless of directories, case and Unicode
     form.
 
-    Annotations on images outside the record are left out and logged. If the record also has an unmatched
-    image, that is an error unless `partial` is set. With several annotators, their agreement (mean overlap)
-    and consensus are recomputed. `AnnotationError` lists all problems.
+    Annotations on images outside the record are left out and logged. If the record also has an image that
+    matches no annotated image, the omitted annotations may belong to that image. The omission is then an
+    error, unless `partial` is set.
+
+    With several annotators, their agreement (mean overlap) and consensus are recomputed. `AnnotationError`
+    lists all problems.
     """
     root = read_json(record)
     if root["taxonomy"].value is None:

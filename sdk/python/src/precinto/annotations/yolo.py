@@ -135,7 +135,10 @@ def from_yolo(
 
 
 def _without_copied_originals(images: Sequence[Image]) -> list[Image]:
-    """Omits a scanner's original, such as `a.tif`, if the PNG or JPEG copy for the tool is there too."""
+    """Omits an image such as `a.tif` if there is a PNG or JPEG image with the same stem, such as `a.png`.
+
+    The first is taken to be the scanner's original, and the second a copy for the annotation tool.
+    """
     paths = [PureWindowsPath(it.name) for it in images]
     copies = {it.stem: it.name for it in paths if it.suffix.lower() in PNG_AND_JPEG}
     remaining_images = []
@@ -148,7 +151,11 @@ def _without_copied_originals(images: Sequence[Image]) -> list[Image]:
 
 
 def _check_columns(lines: Sequence[Value]) -> None:
-    """Refuses a data set if every line could be a polygon, or a box with a track id or keypoints."""
+    """Refuses a data set whose columns are ambiguous.
+
+    They are ambiguous if every line can be read both as a polygon and as a box that is followed by a track
+    id or by keypoints.
+    """
     rows = [numbers(Value(it, "", []) for it in line.value[1:]) or [] for line in lines]
     if len({len(it) for it in rows}) != 1 or len(rows[0]) < _TRIANGLE_NUMBERS:
         return
@@ -213,7 +220,11 @@ def _read_columns(
 
 
 def _restore_boxes(annotations: list[Annotation]) -> list[Annotation]:
-    """Restores the boxes that `to_yolo` wrote as four corners because of other polygons."""
+    """Converts rectangular polygons back to boxes.
+
+    `to_yolo` writes a box as four corners only if the data set also has a polygon. If every shape is a
+    rectangle, the shapes are therefore left as the files state them.
+    """
     box_flags = [it.shape.points == it.shape.bounds.points for it in annotations]
     if all(box_flags):
         return annotations

@@ -134,7 +134,8 @@ def verify(asked: Namespace) -> None:
     """Checks that the participants' model records have the same weights and counts."""
     run_plan = Plan.read(asked.plan)
     with _client(asked) as client:
-        # This query is linearizable, so it also ensures that the node knows every withdrawal.
+        # This query is linearizable: the node catches up with the ledger before it responds. The check of
+        # the registrations below therefore sees every model that was withdrawn until now.
         if (agreement := ledger.agreement_of(client, run_plan)) is None:
             raise TrainingError(f"the ledger has no agreement {run_plan.name}")
         registrations = ledger.registrations(client, run_plan, asked.proofs)

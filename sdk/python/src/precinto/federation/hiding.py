@@ -2,10 +2,11 @@
 
 In federated training, a member contributes sums of its image features instead of the images.
 
-A receiver can add and subtract the sums of all labels and of all runs. An image therefore belongs to one
+The receiver of the sums can add and subtract the sums of all labels and of all runs. If two sums differed
+by a single scan, their difference would reveal that scan's features. An image therefore belongs to one
 group permanently, and a group is contributed completely or not at all. The scans of a group have the same
-labels, so every combination of sums weighs them equally. Withdrawing a scan removes its group, and affects
-no other group.
+labels, so every sum contains either all of them or none, and no combination of sums separates them.
+Withdrawing a scan removes its group, and affects no other group.
 """
 
 from __future__ import annotations
@@ -139,8 +140,9 @@ def _divide(cases: Sequence[Case], labels: Sequence[str], min_scans: int) -> Ite
 def _reserved_files(contributions: Sequence[Summed], size: int) -> set[str]:
     """Returns the files that must stay out of all groups.
 
-    A receiver can subtract the groups from an earlier contribution that had no groups. The reserved files
-    leave enough scans in that difference to hide each of them.
+    Release 0.4 contributed sums without groups. A receiver can subtract the sums of today's groups from
+    such a contribution, and gets the sums of the scans that are in no group. Reserving files keeps enough
+    scans in that remainder, so that it reveals no single scan.
     """
     files_by_history: dict[object, dict[str, str]] = defaultdict(dict)
     for name in sorted({name for it in contributions for name in it if not name.startswith(_GROUP_PREFIX)}):

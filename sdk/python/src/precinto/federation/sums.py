@@ -36,7 +36,8 @@ These values are fixed, so the coordinator cannot influence the scale.
 _AGGREGATION_STEP = 2.0**-29
 """The smallest value that secure aggregation adds exactly.
 
-Digits are multiplied by this step, so that the total of 16 members stays below 1.
+Each digit is multiplied by this step. A digit is below 2^24, and a run has at most 16 participants, so the
+total stays below 1, which is the limit of the aggregation.
 """
 
 
@@ -142,7 +143,8 @@ def length(plan: Plan) -> int:
 def fit(total: Vector, totals: Totals, width: int) -> Head:
     """Fits a classifier for the labels of `Totals.learnt`.
 
-    `total` is the sum of all participants' vectors, and `width` is the number of features per image.
+    `total` is the sum of all participants' vectors, whereas `totals` has their counts of images. `width` is
+    the number of features per image.
     """
     digits = np.round(total / _AGGREGATION_STEP).reshape(len(_PLACE_VALUES), -1)
     sums = (digits * _PLACE_VALUES).sum(axis=0).reshape(-1, width)

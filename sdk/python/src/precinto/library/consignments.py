@@ -9,10 +9,11 @@ from precinto.library.plan import Entry, split_of
 
 
 def split_by_consignment(entries: Sequence[Entry], validation: Decimal) -> None:
-    """Assigns one split to all records that consignment identifiers link, directly or indirectly.
+    """Groups the records that share a consignment identifier, and assigns one split to each group.
 
-    Identifiers are compared by their lookup tags, which are normalized and cannot be withheld. The split
-    depends on the group's lowest tag, so further scans with the same tags do not change the split.
+    Links are transitive: if A shares an identifier with B, and B shares one with C, all three form a group.
+    Identifiers are compared by their lookup tags, which are normalized and cannot be withheld. A group's
+    split depends only on its lowest tag, so further scans with the same tags do not change the split.
 
     `validation` is the fraction of the groups, from 0 to 1, that goes into the validation split.
     """

@@ -110,7 +110,7 @@ class Entry:
     tags: tuple[str, ...] = ()
     """Lookup tags of the consignment's identifiers."""
     consignment: str | None = None
-    """Name of the group of records that share identifiers."""
+    """Name of this record's group: the lowest tag among the records that consignment identifiers link."""
     views: list[View] = field(default_factory=list)
     omissions: list[Omission] = field(default_factory=list)
 

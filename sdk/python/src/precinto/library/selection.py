@@ -135,7 +135,8 @@ class Selection:
         if self.completed:
             labels = self.completed(labels)
         if table_with_meanings.is_table(labels.table):
-            # If this version lacks a label, only that image is left out later, as `unknown-label`.
+            # The scan uses a version of the set's table. If the set's version lacks a label, do not refuse
+            # the whole scan: `_view` leaves out only the images with that label, as `unknown-label`.
             codes = codes & self.table.classes.keys()
         if cause := table_with_meanings.difference(labels, codes):
             raise LeftOutError(Reason.OTHER_TAXONOMY, cause + remedy(labels.table))

@@ -40,10 +40,11 @@ def answers_of(annotations: Sequence[dict[str, Any]]) -> list[dict[str, str]]:
 
 
 def with_answers(scan: dict[str, Any]) -> dict[str, Any]:
-    """Adds `answers` to a scan that has an unreviewed object which fewer than half of the annotators drew.
+    """Adds `answers` to a scan if fewer than half of its annotators drew one of its unreviewed objects.
 
-    Without that field, the majority would outvote the object. Any other scan is returned unchanged, so that
-    nodes before 0.6 can receive it.
+    In a scan without `answers`, the annotators who saw nothing outvote such an object. With `answers`, the
+    object is contested instead. Any other scan is returned unchanged, because nodes before release 0.6
+    cannot receive a scan that has this field.
     """
     answers = answers_of(scan["annotations"])
     if len(answers) < _MIN_ANNOTATORS_FOR_MINORITY:

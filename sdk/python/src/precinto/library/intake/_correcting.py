@@ -50,8 +50,9 @@ class Merge:
 
     def correction(self) -> Document:
         """Returns the version to submit. Unchanged fields keep their authors and times."""
-        # Always replace `annotations` and `answers`. Annotation ids depend on the irregularities, and
-        # `answers` (the list of everyone who examined the scan) depends on the authors.
+        # Always replace `annotations` and `answers`, because `changed_fields` ignores ids and authors.
+        # Annotation ids contain a digest of the irregularities, and `answers` lists the authors who
+        # examined the scan, so both can have changed.
         replaced_fields = (*self.changed_fields(), "annotations", "answers")
         new_scan = {
             name: it if name in replaced_fields else self._stored_scan[name]

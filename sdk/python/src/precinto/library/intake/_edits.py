@@ -1,7 +1,7 @@
 """Reads the history of a stored scan, to find the facts that were corrected after filing.
 
 An import must not overwrite what a person corrected at the node. A version does not name the client that
-wrote it, so every correction is treated as such a manual edit.
+wrote it, so every correction counts as a person's edit, even if an earlier import made it.
 """
 
 from __future__ import annotations
@@ -68,9 +68,10 @@ def repeats_identifiers(input_scan: Document, earlier_versions: Versions, scheme
 
 
 def had_other_threats(stored_scan: Document, earlier_versions: Versions) -> bool:
-    """Whether the threats of a scan without annotations may have been corrected.
+    """Whether the threats (`goods.irregularities`) of a scan without annotations may have been corrected.
 
-    An annotated scan does not need this check, because its annotation ids reveal such a correction.
+    An annotated scan does not need this check. The import writes a digest of the threats into each
+    annotation id, and that digest no longer matches after such a correction.
     """
     threats = stored_scan["goods"].get("irregularities")
     return any(

@@ -23,8 +23,9 @@ def taxonomy_of(table: LabelTable) -> Document:
 def moved_taxonomy(table: LabelTable, scan: Document) -> Document:
     """Returns the `taxonomy` that moves a scan to a table.
 
-    If the old and the new table have the same name and version, the result uses `OWNER/NAME`. With the
-    short name, the document would be unchanged, and the node would not file it.
+    Tables of two owners can have the same name and version. For a move between such tables, the result
+    names the new table as `OWNER/NAME`. Without the owner, the document would be unchanged, and the node
+    would not file it.
     """
     taxonomy = taxonomy_of(table)
     return taxonomy | {"table": table.path} if taxonomy == scan["taxonomy"] else taxonomy
@@ -33,8 +34,8 @@ def moved_taxonomy(table: LabelTable, scan: Document) -> Document:
 def present_taxonomy(scan: Document, labels: ScanLabels | None) -> Document:
     """Returns the `taxonomy` that denotes a scan's table now.
 
-    The stored name can be outdated: the member may have published its own table with the same name as the
-    common table that the scan uses.
+    The stored name can be outdated. For example, the scan uses a common table, and the member has since
+    published its own table with the same name. The stored name would now denote the member's table.
     """
     if labels is None or labels.table is None:
         return dict(scan["taxonomy"])

@@ -195,7 +195,8 @@ class Collection:
 
 def _has_path_suffix(parts: list[str], item: Item) -> bool:
     item_parts = folded(os.path.abspath(item.path)).split("/")
-    # An image directly in the collection's directory must match that directory's name too.
+    # Compare the last components of `parts` with the image's path below the collection's directory. If the
+    # image is directly in that directory and `parts` has a directory, compare the two directory names too.
     length = min(len(parts), max(item.name.count("/") + 1, 2))
     return item_parts[-length:] == parts[-length:]
 

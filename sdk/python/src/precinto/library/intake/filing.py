@@ -36,7 +36,8 @@ def file_directory(client: Client, asked: Namespace) -> Summary:
     member = client.status().member
     pseudonym = client.library.pseudonym()
     stored_scans = OnRecord(client, member)
-    # With `--correct`, decode the stored images too, to check a new bit depth against the pixels.
+    # `read_images` does not decode the files whose digests it gets. With `--correct`, pass no digests, so
+    # that a new bit depth is checked against the pixels of the stored images too.
     read_images(collection, args.bit_depth, () if args.correct else stored_scans.by_digest)
     read_annotations(collection, args)
     # Decide whether each image without annotated objects is filed, skipped or refused.

@@ -43,7 +43,7 @@ def is_edited(scan: Document) -> bool:
     if "adjudication" in scan:
         return True
     if "annotations" not in scan:
-        # A single accepted answer does not count as an edit.
+        # A single accepted answer is no edit: this command writes one for a clean image with `--reviewed`.
         answers_edited = answers is not None and [it.get("review") for it in answers] != [Review.ACCEPTED]
         return answers_edited or "taxonomy" in scan or bool(scan["goods"].get("irregularities"))
     if answers not in (None, answers_of(scan["annotations"])):

@@ -166,7 +166,8 @@ def _read_yolo(collection: Collection, args: Namespace) -> None:
                     )
     if not labelled_directories:
         raise BuildError(f"{args.yolo}: has no label file of an image below {collection.root}")
-    # An image without objects needs no label file. A directory without any label files is not annotated.
+    # In YOLO, an image without a label file shows no object. Assume that only if another image of the same
+    # directory has a label file. Otherwise, `annotations` stays `None`: the labels do not cover the image.
     for key, items in images.items():
         if key[:-1] in labelled_directories and items[0].annotations is None:
             items[0].annotations = []
