@@ -146,7 +146,8 @@ pub async fn run(command: NetworkCommand, target: &TargetArgs, json: bool) -> an
     }
 }
 
-/// Reports the keys of a network that was created whole on this machine.
+/// Warns that this machine holds every member's root and admin keys in plaintext. That is so when
+/// the whole network was created here.
 fn report_development_keys() {
     output::notice(format_args!(
         "note: this machine now holds every member's root and admin keys in PLAINTEXT files. For production, use \

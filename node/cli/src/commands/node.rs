@@ -296,7 +296,9 @@ async fn replace(
         ));
     }
     let (start, channel_option) = match channel {
-        MAIN_CHANNEL if dir.join(NODE_FILE).exists() => (format!("precinto node run {dir_name}"), String::new()),
+        MAIN_CHANNEL if dir.join(NODE_FILE).exists() => {
+            (format!("precinto node run {dir_name}"), String::new())
+        }
         MAIN_CHANNEL => (format!("start node {new} on its host"), String::new()),
         _ => (format!("start node {new}, or restart it"), format!(" --channel {channel}")),
     };
@@ -316,7 +318,8 @@ async fn replace(
 /// instead.
 async fn preflight(client: &Client, dir: &Path, old: NodeId, force: bool) -> anyhow::Result<()> {
     let mut warnings = match client.preview_replacement(old).await {
-        // No warning is needed, because the contract will refuse the call.
+        // Node `old` is unknown. No warning is needed, because the contract will refuse the
+        // replacement.
         Err(error) if error.code() == Some("unknown-node") => return Ok(()),
         Err(ClientError::Problem(problem)) if problem.status == 404 => {
             output::notice(format_args!(
@@ -330,7 +333,8 @@ async fn preflight(client: &Client, dir: &Path, old: NodeId, force: bool) -> any
     if !force {
         proposal::refuse_warnings(&warnings)?;
     }
-    // Cautions are only printed, so they are added after the check that can refuse.
+    // A caution is a warning that never blocks the replacement, so add the cautions only after
+    // `refuse_warnings`.
     warnings.extend(client.replacement_cautions(old).await?);
     for warning in warnings {
         output::notice(format_args!("warning: {}", output::plain(&warning.message)));

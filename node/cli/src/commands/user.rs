@@ -252,7 +252,8 @@ pub async fn run(command: UserCommand, target: &Target, json: bool) -> anyhow::R
             }
             if created.decode::<additions::NewToken>()?.unshared {
                 unconfirmed::set_change(Change::Unshared);
-                // Restore and monitoring tokens are meant for one node.
+                // Restore and monitoring tokens need no warning, because they are meant for one
+                // node anyway.
                 if !restore && !monitoring {
                     warn_of_unshared_account(&user, "the token works only at this node");
                 }
@@ -263,10 +264,13 @@ pub async fn run(command: UserCommand, target: &Target, json: bool) -> anyhow::R
             client.revoke_user_token(&user, &name).keep_json().await?
         }
     };
-    // Warn that a change of an unshared account stays at this node. A token's revocation needs no
-    // such warning, because it reaches the other nodes even for an unshared account.
+    // An account is *unshared* if this node does not share it with the member's other nodes. Warn
+    // that a change of such an account stays at this node. The revocation of a token needs no such
+    // warning, because it always reaches the other nodes.
     if change != Change::TokenRevoked && user.decode::<additions::User>()?.unshared {
-        // Disabling and enabling reach the account's copies, so an unconfirmed node matters.
+        // A command normally warns of each node that has not confirmed its change.
+        // `Change::Unshared` turns that warning off. Keep the warning for disabling and enabling,
+        // because these changes do reach the copies that `user export` made at other nodes.
         if change != Change::AccountDisabled && !is_enabling {
             unconfirmed::set_change(Change::Unshared);
         }

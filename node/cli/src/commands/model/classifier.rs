@@ -15,7 +15,7 @@ use crate::output::{self, Table, plain, progress::Progress};
 pub(super) struct UsableScans(BTreeMap<(String, RecordId), (u32, Hash)>);
 
 impl UsableScans {
-    /// Lists the scans, without fetching their content.
+    /// Lists the usable scans, without fetching their content.
     pub(super) async fn read(client: &Client, json: bool) -> anyhow::Result<UsableScans> {
         let mut usable = BTreeMap::new();
         let mut cursor = None::<String>;

@@ -33,8 +33,8 @@ use crate::{
     },
 };
 
-/// Selects the records that training needs: all members' control results that may be used for risk
-/// models.
+/// Selects the records that training needs: the control results of any member, if they may be used
+/// for risk models.
 pub(super) const TRAINING_RESULTS: RequiredRecords<'static> = RequiredRecords {
     record_type: "control-result",
     purpose: Some(Purpose::RiskModels),
@@ -72,7 +72,8 @@ fn training_record(result: &TrainingResult) -> anyhow::Result<TrainingRecord> {
     })
 }
 
-/// Reads the results of a query. `expected` only scales the progress bar.
+/// Reads the control results that match a query. `expected` says how many results the node holds,
+/// and only sets the total of the progress bar.
 pub(super) async fn read(
     client: &Client,
     query: ResultsQuery,
@@ -122,7 +123,8 @@ pub(super) async fn read_with(
 /// Maximum number of identifiers in one request for aliases.
 const IDENTIFIERS_PER_REQUEST: usize = 1000;
 
-/// Maps each operator that has an alias to the hash that identifies its firm. The map is empty if
+/// Finds out which identifiers belong to one firm. Maps each identifier that is linked to another
+/// by an alias to a hash, which is the same for all identifiers of the firm. The map is empty if
 /// the node is too old to support this request.
 async fn fetch_aliases(
     client: &Client,
@@ -151,7 +153,8 @@ async fn fetch_aliases(
 }
 
 /// Fetches the node's exchange rates and HS correlations, and the aliases of the operators in
-/// `inputs` and `declarations`. A node of an older release has none of these.
+/// `inputs` and `declarations`. A node of an older release serves none of this data, and the result
+/// is then empty.
 pub(super) async fn fetch_references(
     client: &Client,
     inputs: &[Input],

@@ -103,8 +103,9 @@ fn describe_cases(review: &Review) -> String {
     }
 }
 
-/// Returns a note if the holdout model was evaluated in place of the model itself. The holdout
-/// model was trained without the controls of the model card's test period.
+/// Returns a note if the *holdout model* was evaluated in place of the model itself. That happens
+/// if the model was trained on the controls to be tested. The holdout model is a second model with
+/// the same settings, which was trained without the test period of the model card.
 fn holdout_note(model: &ReviewedModel) -> Option<String> {
     let name = &model.model;
     model.holdout.then(|| {

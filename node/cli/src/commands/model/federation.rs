@@ -1,4 +1,5 @@
-//! Federated classifiers: their participants, and the agreement that approves their run.
+//! Federated classifiers, which several members train together in one *run*. Checks and prints the
+//! participants of a run, and the agreement that approves it.
 
 use anyhow::{Context, bail, ensure};
 use precinto_analytics::classifier::Federation;
@@ -38,8 +39,9 @@ pub(super) async fn check_approved(client: &Client, run: &Federation) -> anyhow:
     Ok(())
 }
 
-/// Refuses a manifest that does not match the member's declared contribution, because proofs of
-/// absence from that manifest would be wrong.
+/// Checks that `records` lists only scans of `member`, and exactly as many as that member declared
+/// for the run. The list becomes the model's manifest. If a scan were missing from it, a proof
+/// could wrongly show that the model was not trained on that scan.
 pub(super) fn check_manifest(
     run: &Federation,
     member: &str,

@@ -180,8 +180,9 @@ fn check_predictions(model: &Model, file: &Path, table: &Path) -> anyhow::Result
     Ok(())
 }
 
-/// Checks the holdout model, which is trained without the test period, and fails if it is
-/// implausible. Otherwise returns a warning that its metrics are unverified.
+/// Checks that `holdout` can plausibly be `model` trained without the test period, and fails if
+/// not. The check proves nothing, so on success it returns a warning that the metrics of `holdout`
+/// are unverified.
 fn check_holdout(
     training_set: &TrainingSet,
     model: &Model,

@@ -10,7 +10,8 @@ const WIDTH: f64 = 720.0;
 const BLUE: &str = "#0072b2";
 const ORANGE: &str = "#d55e00";
 
-/// The methods of the gain chart, each with its colour and dash pattern.
+/// The scoring methods that [`gain_curves`] compares, each with the colour and the dash pattern of
+/// its curve.
 const CURVES: [(Method, &str, &str); 4] = [
     (Method::Pooled, BLUE, "none"),
     (Method::Local, ORANGE, "8 4"),

@@ -262,12 +262,12 @@ pub(super) async fn register_once(
     store: impl AsyncFn() -> anyhow::Result<()>,
     json: bool,
 ) -> anyhow::Result<Option<RegisteredModel<Value>>> {
-    // Look for an existing registration before every attempt: the previous name may have been taken
-    // by a concurrent registration of the same model.
+    // Look for an existing registration before every attempt. An attempt fails if its name is
+    // taken, and a concurrent registration of this same model may have taken the name.
     for (attempt, name) in registry::next_names(client, family).await?.into_iter().enumerate() {
         for model in registry::fetch_all(client).await? {
-            // Compare the records instead of the manifests' digests, which always differ because of
-            // their random seeds.
+            // Compare the lists of records, not the digests of the manifests. Each manifest has its
+            // own random seed, so the digests always differ.
             if is_same(&model.card)
                 && model.status != "withdrawn"
                 && model.manifest(client, json).await?.records == manifest.records
@@ -294,7 +294,8 @@ pub(super) async fn register_once(
     Err(registry::no_free_name_error(family))
 }
 
-/// Checks that each version is on the ledger, and that its record may still be used for training.
+/// Checks that the listed version of each scan is on the ledger, and that the scan may still be
+/// used for training.
 async fn check_records(
     client: &Client,
     records: &[TrainingRecord],

@@ -61,7 +61,8 @@ pub(crate) struct RegisteredModel<C = AnyCard> {
 /// A risk model that is not registered yet.
 pub(super) struct UnregisteredModel {
     pub(super) file: Vec<u8>,
-    /// The feature version, which a model file from other software may not contain.
+    /// The feature version. It is a separate field, because a model file from other software does
+    /// not always state it.
     pub(super) feature_version: u64,
     pub(super) manifest: Manifest,
     pub(super) engine: String,

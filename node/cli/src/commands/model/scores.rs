@@ -68,7 +68,8 @@ pub(super) async fn evaluate(
         .await?;
         candidates.push(description.load(&file)?);
     }
-    // Results from an agreement that shares only findings would inflate every rate.
+    // Some agreements share only the controls that found an irregularity. Leave those results out,
+    // because they would inflate every hit rate.
     inputs.retain(|it| !it.findings_only);
     // These references are published tables, such as exchange rates. They are unrelated to the
     // file's column `reference`.
@@ -82,8 +83,9 @@ pub(super) async fn evaluate(
     Ok(review)
 }
 
-/// Returns a model's file and description for a review. If the scores come from a file, the verdict
-/// covers all controls, including those before the model's registration.
+/// Returns a model's file and description for a review. The file is empty for an external model.
+/// The verdict on an external model normally ignores the controls from before its registration.
+/// With `has_scores_from_file`, those controls count too.
 async fn fetch_for_review(
     client: &Client,
     model: &RegisteredModel,

@@ -62,8 +62,8 @@ pub(super) struct Lineage {
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub(super) warnings: Vec<Warning>,
     manifest_root: String,
-    /// Start of the test period. Rows whose result became known at or after this time have
-    /// `holdout` 1.
+    /// Start of the test period. If a row's control result became known at or after this time, the
+    /// row has the value 1 in the column `holdout`.
     pub(super) test_from_ms: Option<u64>,
     pub(super) data: Data,
     /// A description of the records that were missing when the table was written.

@@ -68,8 +68,9 @@ impl Trace {
         let model = registry::find(client, Some(&self.model)).await?;
         let owner = self.member.as_deref().unwrap_or(&model.member);
         let manifest = model.manifest(client, json).await?;
-        // Refuse to trace a partner's scan in a federated model. The manifest omits partners'
-        // scans, so a proof of absence would be wrong.
+        // Refuse to trace a partner's scan in a federated model. The manifest of such a model lists
+        // only this member's scans, so the proof would say "not in the training set" even for a
+        // scan that the partner contributed.
         if let AnyCard::Classifier(card) = &model.card
             && owner != model.member
             && card.classifier.sources.iter().any(|it| it.member == owner)

@@ -108,13 +108,15 @@ impl Train {
         let truth = self.truth.as_deref().map(|it| read_truth(it, &member)).transpose()?;
         let coverage = TRAINING_RESULTS.wait(client, self.incomplete).await?;
         let mut inputs = data::read(client, ResultsQuery::default(), Some(&coverage), json).await?;
-        // Use the later of the two dates: in a time zone ahead of UTC, a control's local date can
-        // be after the UTC date on which its result became known.
+        // A result has two dates: the UTC date on which it became known, and the local date of its
+        // control. Use the later one. In a time zone ahead of UTC, that can be the date of the
+        // control.
         let known_day =
             |result: ControlResult| Date::of_ms(result.known_ms()).max(result.consignment().day());
         inputs.retain(|it| self.until.is_none_or(|day| known_day(it.result.unpack()) <= day));
-        // Collect the agreements to check after training. Include those that were in force before
-        // the results were read: if an agreement ended during the read, results are missing.
+        // Collect the agreements that must still be in force after training. The agreements of the
+        // results that were read are not enough: if an agreement ended during the read, all its
+        // results may be missing. So also add the agreements that were in force before the read.
         let agreements_before =
             coverage.sources.iter().map(|it| (it.member.clone(), it.agreement.clone()));
         let agreements_read =

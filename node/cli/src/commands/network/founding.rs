@@ -102,7 +102,8 @@ pub fn join(file: &Path, options: &JoinOptions, dir: &Path, json: bool) -> anyho
     Ok(())
 }
 
-/// Reports the root and admin keys that a member without `--root-key` gets in `dir`.
+/// Prints the locations of the member's plaintext root and admin keys. These keys are generated in
+/// `dir` if the member does not specify `--root-key`.
 fn report_plaintext_keys(dir: &Path, member: &str) {
     let files = plaintext_member_keys(dir, member);
     let has_passphrase = false;
@@ -182,8 +183,9 @@ fn describe_request(request: &Request) -> String {
     text
 }
 
-/// Describes the terms that a member signs in a draft, without the default policies. The digest
-/// covers those too, so it is the same with binaries that have other defaults.
+/// Describes the terms that a member signs in a draft, and adds their digest. The text omits each
+/// policy that equals this binary's default. The digest covers all policies, so members get the
+/// same digest even if their binaries have different defaults.
 fn describe_terms(outline: &Genesis) -> String {
     let whole = list_terms(outline, |_| BTreeMap::new());
     format!(
@@ -217,7 +219,8 @@ fn list_terms(outline: &Genesis, defaults_of: fn(&str) -> BTreeMap<String, Strin
     text
 }
 
-/// Lists the methods whose policies differ from `defaults`, including those that a contract omits.
+/// Lists the methods whose policies differ from `defaults`, and the methods of `defaults` that
+/// `contract` omits.
 fn list_departures(contract: &ContractEntry, defaults: &BTreeMap<String, String>) -> String {
     let mut text = String::new();
     for MethodPolicy { method, policy } in &contract.policies {

@@ -104,8 +104,9 @@ pub async fn run(command: ProposalCommand, target: &Target, json: bool) -> anyho
         }
         ProposalCommand::Vote { proposal, vote, force, author } => {
             let approve = vote == Choice::Yes;
-            // Read the cautions first, because the deciding ballot closes the proposal. An error is
-            // ignored here, since the vote itself reports an unknown proposal.
+            // Read the cautions (warnings that do not block a vote) before voting. This ballot may
+            // close the proposal, and a closed proposal has no cautions. An error is ignored here,
+            // since the vote itself reports an unknown proposal.
             let cautions_before_vote = client.proposal_cautions(proposal).await;
             let response = match &author.admin_key {
                 None => client.vote(proposal, approve, force).keep_json().await?,

@@ -139,7 +139,8 @@ impl NewArgs {
         actions.extend(self.remove_member.clone().map(Action::RemoveMember));
         actions.extend(self.set.iter().cloned());
         for BuiltContract { installation, .. } in contracts {
-            // The specified module takes the place of the release's.
+            // If `--upgrade` installs the same contract, drop that action: the module from
+            // `--install` takes its place.
             actions.retain(|action| {
                 !(matches!(action, Action::InstallContract(it) if it.name == installation.name)
                     && upgrade.actions.contains(action))
@@ -196,7 +197,8 @@ pub(super) async fn run(
             let message = difference.to_string();
             cautions.push(ProposalWarning { code: "policy-differs".into(), message });
         }
-        // The node runs this check only for a proposal that it signs.
+        // The node checks the module's methods only when it signs the proposal itself. For a dry
+        // run, or if an admin key signs, check them here.
         if args.preview || args.author.admin_key.is_some() {
             installation::check_methods(&contract.installation, &contract.module)
                 .map_err(explain_error)?;

@@ -1,4 +1,5 @@
-//! Compares the policies that a proposal leaves in force with those of a manifest.
+//! Compares the policies that would be in force after a proposal with the policies in a contract's
+//! manifest.
 
 use precinto_client::types::ProposalChange;
 use precinto_protocol::registry::ContractEntry;

@@ -12,7 +12,8 @@ use serde::Deserialize;
 
 use crate::{exit::Failure, output};
 
-/// The upgrade of a channel to its node's release. The default changes nothing.
+/// The actions that upgrade a channel to the release that the node runs. The default value has no
+/// actions.
 #[derive(Default)]
 pub(super) struct Upgrade {
     pub(super) reason: String,

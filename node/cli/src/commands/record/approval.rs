@@ -124,8 +124,8 @@ impl Decision {
     }
 }
 
-/// Returns this node's pending proposals, and the number of proposals at the member's other nodes.
-/// Prints a warning for each other node that has proposals, or may have some.
+/// Returns this node's pending proposals, and the number of proposals at each other node of the
+/// member. Prints a warning for each other node that has proposals, or may have some.
 async fn fetch_pending(
     client: &Client,
     record_type: RecordType,

@@ -1,4 +1,4 @@
-//! Reads JSON documents from input files, and extracts them from the records that a node returns.
+//! Gets JSON documents from two sources: input files, and the records that a node returns.
 
 use std::path::Path;
 
@@ -21,8 +21,8 @@ pub(crate) struct Document {
 /// The whole file is read, so that all its errors are known before anything is filed.
 ///
 /// # Errors
-/// If the file cannot be read, is a table, has a syntax error outside JSON Lines, or holds no
-/// documents.
+/// If the file cannot be read, is a table, or holds no documents. Also if it has a syntax error,
+/// unless it is JSON Lines: a malformed line is returned like any other document.
 pub(crate) fn read(file: &Path) -> anyhow::Result<Vec<Document>> {
     let name = file.display();
     let bytes =
@@ -36,8 +36,8 @@ pub(crate) fn read(file: &Path) -> anyhow::Result<Vec<Document>> {
     with_positions(file, documents)
 }
 
-/// Converts pairs of line number and text into [`Document`]s. If several documents share a line,
-/// each also gets its ordinal number.
+/// Converts pairs of line number and text into [`Document`]s. If any two documents share a line,
+/// every document also gets its ordinal number in the file.
 ///
 /// # Errors
 /// If there are no documents.

@@ -117,8 +117,9 @@ pub(super) fn check(record_type: RecordType, file: &Path, json: bool) -> anyhow:
     if refused.is_empty() { Ok(()) } else { Err(ProblemsFound.into()) }
 }
 
-/// Replaces each line written by `record find --export` with the document that it wraps. Lines that
-/// `member` is not allowed to submit are removed from `documents` and returned.
+/// Replaces each line written by `record find --export` with the document that it wraps. If
+/// `member` is not allowed to submit a line, removes it from `documents`. Returns the refusals of
+/// the removed lines.
 fn unwrap_exported(
     documents: &mut Vec<documents::Document>,
     member: Option<&str>,
@@ -253,8 +254,9 @@ impl File {
             },
         )
         .await?;
-        // Discard the conflicts that the node reported, and detect conflicts locally. The node sees
-        // only those within one request, and does not know the line numbers.
+        // Two documents conflict if they have the same reference but different content. Discard the
+        // conflicts that the node reported, and detect them locally: the node sees only the
+        // conflicts within one request, and does not know the line numbers.
         refused.retain(|document| {
             !document.faults.iter().any(|it| it.pointer.is_empty() && it.code == "contradiction")
         });

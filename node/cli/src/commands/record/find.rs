@@ -323,7 +323,8 @@ async fn export_line(
         record: &'a KeptRecord,
         #[serde(skip_serializing_if = "Option::is_none")]
         receipt: Option<String>,
-        /// Set here instead of by `cut_off::with_cut_off_column`, which would reformat the
+        /// The time since which the node has been cut off from its quorum, if it is. Other commands
+        /// add this field with `cut_off::with_cut_off_column`, but that function would reformat the
         /// document's JSON.
         #[serde(skip_serializing_if = "Option::is_none")]
         node_cut_off_since: Option<String>,

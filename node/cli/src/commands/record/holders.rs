@@ -1,4 +1,5 @@
-//! Prints the nodes that hold a record, and their access reports.
+//! Prints the nodes that hold a record, and their *access reports*, which say who read the record
+//! at each node.
 
 use std::collections::BTreeSet;
 
@@ -18,8 +19,14 @@ fn replaced_versions_status(holder: &HolderAnswer) -> Option<String> {
 
 /// Prints the nodes that hold a record, and their reads of it.
 pub(super) fn print(holders: &[HolderAnswer]) {
-    let mut holder_table =
-        Table::new(["MEMBER", "NODE", "AGREEMENT", "DELIVERED BY (UTC)", "VERIFIED", "ERASED (UTC)"]);
+    let mut holder_table = Table::new([
+        "MEMBER",
+        "NODE",
+        "AGREEMENT",
+        "DELIVERED BY (UTC)",
+        "VERIFIED",
+        "ERASED (UTC)",
+    ]);
     let mut reader_table = Table::new([
         "MEMBER",
         "READ BY",

@@ -70,9 +70,9 @@ impl Mentions {
                 Failure::usage("bad-file", message, "for JSON, pass --json instead")
             );
         }
-        // Check whether the node is recovering before the search starts. A later check would miss a
-        // recovery that ended during the search, and the result could be incomplete without a
-        // warning.
+        // Before the search starts, check whether the node is still recovering its own records. A
+        // check after the search would miss a recovery that ended during the search, and the result
+        // could be incomplete without a warning.
         if client.exchange_report().await.is_ok_and(|it| it.recovery.is_some()) {
             output::notice(format_args!("{RECOVERING}"));
             incomplete::record_omission("own records that the node is recovering".into());
@@ -267,7 +267,8 @@ fn print(mentions: &[MentionAnswer], rows: &[Vec<String>]) {
         ]);
     }
     let mut holders = Table::new(["RECORD", "", "HOLDERS AND READS"]);
-    // Rows with an empty state describe the holders and reads of a record.
+    // `rows` is the answer to the data subject. A row with an empty `state` cell says who holds a
+    // record or who has read it.
     for row in rows {
         if let [_, _, record, _, state, _, item, value] = &row[..]
             && state.is_empty()

@@ -319,9 +319,9 @@ pub async fn run(command: RecordCommand, target: &TargetArgs, json: bool) -> any
             Ok(())
         }
         RecordCommand::Holders { record_type, id } => {
-            // Check first whether the node is recovering its records. A later check would miss a
-            // recovery that ended between the two requests, and a holder could be missing without a
-            // warning.
+            // Before requesting the holders, check whether the node is still recovering its
+            // records. In the opposite order, a recovery could end between the two requests, and a
+            // holder could be missing without a warning.
             if client()?.exchange_report().await.is_ok_and(|it| it.recovery.is_some()) {
                 output::notice(format_args!("{}", crate::commands::exchange::RECOVERING));
             }

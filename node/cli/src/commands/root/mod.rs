@@ -311,7 +311,8 @@ async fn dispatch(command: RootCommand, target: &TargetArgs, json: bool) -> anyh
             }
             let report = root::apply(&file, &dir, archive.as_deref())?;
             print::recovery_report(&report, json);
-            // The cut is the position at which a recovery truncates the ledger's log.
+            // The *cut* is the position at which a recovery truncates the ledger's log. `BeyondCut`
+            // means that this node has executed transactions after the cut.
             if report.outcome != Outcome::BeyondCut {
                 return Ok(());
             }

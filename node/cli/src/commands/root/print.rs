@@ -11,7 +11,7 @@ use serde_json::json;
 
 use crate::output;
 
-/// Prints text from another member's file, with control characters replaced. They could otherwise
+/// Prints text from another member's file, with control characters replaced. Such characters could
 /// hide part of the decision from the signer.
 fn line(text: &str) {
     output::line(format_args!("{}", text.replace(char::is_control, "\u{fffd}")));

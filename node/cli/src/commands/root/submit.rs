@@ -27,8 +27,8 @@ use crate::{
 
 const CHANNELS_UNFINISHED: &str = "channels-unfinished";
 
-/// The result of `root submit`. A channel's entry is `None` if the change was already in effect
-/// there.
+/// The result of `root submit`. The response for a channel is `None` if the change was already in
+/// effect there.
 #[derive(Serialize)]
 struct SubmitResult {
     /// The response for the target channel.
@@ -182,7 +182,8 @@ async fn submit_unless_in_effect(
         }
         _ => configuration.member(member).is_some_and(|it| it.root_key == *key),
     };
-    // `channel` is the genesis hash of the channel for which the call was signed.
+    // `channel` is the genesis hash of the channel for which the call was signed. A call for
+    // another channel is never skipped, so that the node refuses it.
     if in_effect && checkpoint.genesis == *channel {
         return Ok(None);
     }

@@ -63,7 +63,8 @@ pub async fn load(genesis: &Genesis, nodes: &[Node], dir: &Path) -> anyhow::Resu
     let clients = nodes.iter().map(|node| Target::for_node(dir, node.id)?.client());
     let clients = &clients.collect::<anyhow::Result<Vec<_>>>()?;
 
-    // Agreements come before records, so that each record is delivered once, under its final terms.
+    // Create the agreements before the records. A later agreement could change what a partner may
+    // see of a record, and the record would then be delivered again.
     if has_contract("agreements") {
         agreements::create_sharing_agreements(members)
             .await
@@ -107,8 +108,8 @@ pub async fn load(genesis: &Genesis, nodes: &[Node], dir: &Path) -> anyhow::Resu
         })
         .await?;
     }
-    // Withdraw the duplicate control results only after delivery, so that each one's page in the
-    // explorer lists the partners that received it.
+    // Each member has filed one duplicate control result, to demonstrate a withdrawal. Withdraw it
+    // only after delivery, so that its page in the explorer lists the partners that received it.
     let duplicates = members.iter().zip(&duplicate_result_ids);
     try_join_all(
         duplicates

@@ -44,7 +44,8 @@ struct Grant {
     publish: bool,
 }
 
-/// Additional authorizations, numbered from 51.
+/// Additional authorizations. This file numbers the authorizations by their position, from 1: the
+/// imported ones are 1 to 50, and these follow from 51.
 const ADDITIONAL_GRANTS: [Grant; 11] = [
     Grant { start_day_offset: -730, end_day_offset: Some(-200), publish: true },
     Grant { start_day_offset: -775, end_day_offset: Some(-45), publish: true },
@@ -133,8 +134,8 @@ pub(super) async fn load(member: &Member, with_details: bool) -> anyhow::Result<
     if MEMBERS_WITH_PENDING_REVOCATION.contains(&member.id.as_str()) {
         tx::check_committed(&officer.aeo_revoke(&request, Some(TRANSACTION_TIMEOUT)).await?)?;
     }
-    // Suspend the authorization again on purpose, so that the demo's ledger contains a rejected
-    // transaction.
+    // This authorization is already suspended. Suspend it again on purpose, so that the demo's
+    // ledger contains a rejected transaction.
     match officer.aeo_suspend(&request, Some(TRANSACTION_TIMEOUT)).await {
         Err(error) if error.code() == Some("already-suspended") => Ok(()),
         Err(error) => Err(error.into()),

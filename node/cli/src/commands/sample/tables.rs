@@ -52,8 +52,9 @@ pub(super) async fn publish(members: &[Member]) -> anyhow::Result<()> {
     try_join_all(members.iter().map(async |member| {
         let officer = &member.staff.officer;
         let quiet = true;
-        // Upload the label table to each member's node. The X-ray records that use the labels are
-        // submitted right afterwards, and a busy node may not have fetched the table by then.
+        // Upload the label table to every member's node, although only one member publishes it. The
+        // X-ray records that use the labels are submitted right afterwards, and a busy node may not
+        // have fetched the table from the publisher by then.
         upload(&mut Cursor::new(LABELS), officer, quiet).await?;
         for DutyVersion { label, start_day_offset, csv } in DUTIES {
             upload(&mut Cursor::new(csv), officer, quiet).await?;

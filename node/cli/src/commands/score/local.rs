@@ -122,8 +122,9 @@ impl ScoreArgs {
         {
             let mut score: DetailedScore = serde_json::from_value(serde_json::to_value(score)?)?;
             score.reference = Some(reference.clone());
-            // `later_results` marks a score that used hindsight. In a backtest, that includes a
-            // model whose training period reaches the declaration's day.
+            // `later_results` marks a score that used hindsight: control results that were not yet
+            // known on the declaration's day. In a backtest, also set it if the model was trained
+            // on controls of that day or later.
             score.later_results |=
                 self.backtest && training_end.is_some_and(|it| it >= consignment.day());
             outcomes.push(Outcome::new(document, model_name.clone(), score));

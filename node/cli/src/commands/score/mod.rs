@@ -87,14 +87,14 @@ struct ScoreResults {
     /// Lines that summarize the metrics of a backtest.
     notices: Vec<String>,
     /// Number of declarations that were scored with hindsight but are missing from `outcomes`
-    /// because of `--top`. Hindsight means that the score used control results that were not yet
-    /// known at the time.
+    /// because of `--top`. Hindsight means that the score used controls that took place after the
+    /// declaration's day.
     omitted_hindsight_count: usize,
 }
 
 impl ScoreResults {
-    /// Appends the results for a later part of the file. A new warning replaces an existing one
-    /// with the same code.
+    /// Appends the results of another part of the file. A new warning replaces an existing one with
+    /// the same code.
     fn extend(
         &mut self,
         ScoreResults { outcomes, warnings, performance_since_training, .. }: ScoreResults,
@@ -203,8 +203,9 @@ impl ScoreArgs {
         let omitted_hindsight_count = hindsight_count - count_with_hindsight(&outcomes);
         outcomes.sort_by_key(Outcome::place);
         documents.retain(|it| outcomes.binary_search_by_key(&it.place, Outcome::place).is_ok());
-        // Keep the warnings about the whole file. The top declarations are outliers by definition,
-        // so warnings about them alone would mislead.
+        // Keep the warnings of the first pass, which describe the whole file. The second pass sees
+        // only the top declarations, which are outliers by definition, so its warnings would
+        // mislead.
         Ok(ScoreResults {
             warnings,
             omitted_hindsight_count,
@@ -234,8 +235,9 @@ impl ScoreArgs {
             progress.get_or_insert_with(start_progress).add(results.outcomes.len());
             all_results.extend(results);
         };
-        // All later requests use the model of the first response, even if a supervisor activates
-        // another model meanwhile.
+        // Send one batch at a time until a response names the model. All later requests specify
+        // that model, so the whole file uses one model even if a supervisor activates another
+        // meanwhile.
         for batch in batches.by_ref() {
             let results = score_batch(client, batch, &options).await?;
             let model_in_response = || results.outcomes.iter().find_map(|it| it.model.clone());

@@ -201,8 +201,8 @@ fn compare(mut old: Rows, new: &Rows, mut key: Vec<String>) -> anyhow::Result<Di
     Ok(difference)
 }
 
-/// If a name differs from one of `headings` only in case, accents or spaces, replaces it with that
-/// heading.
+/// Gives each of `names` the spelling that it has in `headings`, if the two differ only in case,
+/// accents or spaces. For example, `CODE` becomes `code`.
 fn match_headings(names: &mut [String], headings: &[String]) {
     let folded: Vec<String> = headings.iter().map(|heading| fold(heading)).collect();
     for index in 0..names.len() {

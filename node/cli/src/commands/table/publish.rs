@@ -129,7 +129,8 @@ impl Publish {
         if self.dry_run {
             return Ok(());
         }
-        // Upload the file first, so that the node can check records as soon as the version exists.
+        // Upload the file before publishing the version, so that the node can validate records
+        // against the table as soon as the version exists.
         let client = target.client()?;
         upload(&mut Cursor::new(bytes), &client, json).await?;
         let request = PublishRequest {

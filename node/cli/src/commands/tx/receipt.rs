@@ -140,8 +140,8 @@ fn signer(node: &Node) -> Option<Signer> {
     Some(Signer { node: node.id, member: node.member.clone(), key })
 }
 
-/// Verifies every receipt that one of `signers` signed. Returns their signers, and the number of
-/// receipts with unknown keys.
+/// Verifies every receipt that one of `signers` signed. Returns the signers of these receipts, and
+/// the number of other receipts, whose keys are unknown.
 fn verify_receipts(
     file: &TransparentStatement,
     signers: &[Signer],

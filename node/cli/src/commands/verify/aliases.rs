@@ -32,8 +32,9 @@ struct ShownDeclaration {
     until_ms: Option<u64>,
 }
 
-/// Decodes the alias declarations for the identifier with the lookup tag `tag`. Returns `None` if a
-/// `Record` (an entry of the ledger's state) is not a declaration.
+/// Decodes the alias declarations for the identifier with the lookup tag `tag`. `records` are
+/// entries of the ledger's state, not private records. Returns `None` if any of them is not a
+/// declaration.
 pub(super) fn interpret(tag: String, records: &[Record], as_of: AsOf) -> Option<ShownAliases> {
     let mut declarations = Vec::new();
     for record in records {

@@ -79,7 +79,8 @@ struct ShownDecision {
     results: Vec<ShownResult>,
 }
 
-/// An operator's eligibility at one party, based on one issuer.
+/// An operator's eligibility for the benefit that one party grants, according to the operator's
+/// authorization from one issuer.
 #[derive(Debug, Serialize)]
 struct ShownResult {
     party: String,
@@ -203,8 +204,8 @@ fn shown_result(eligibility: Eligibility, removals: &Removals) -> ShownResult {
     }
 }
 
-/// Describes the arrangement `id` with the acceptances and departures that were recorded by
-/// `as_of`.
+/// Describes the arrangement `id`. Includes only the acceptances and departures that were recorded
+/// up to `as_of.recorded_ms`.
 pub(super) fn interpret(id: String, mra: Option<Mra>, as_of: AsOf) -> ShownClaim {
     let Some(Mra { terms, proposed_by, mut acceptances, mut departures, .. }) = mra.clone() else {
         let terms = ShownTerms::Absent { id };

@@ -83,7 +83,8 @@ impl<'a> VerifiedFile<'a> {
     /// disclosed that identifier.
     fn tag_of(&self, identifier: &PublicIdentifier) -> Option<Hash> {
         let queried_operator = self.file.question.as_ref().and_then(|it| operator(&it.subject));
-        // A `tie` is evidence that links the queried identifier to the authorization.
+        // `tie` is set if the file proves that the identifier in its stored question belongs to the
+        // authorization.
         if self.proven_answer.tie.is_some()
             && queried_operator.is_some_and(|it| it.identifier == *identifier)
         {
@@ -145,8 +146,8 @@ impl<'a> VerifiedFile<'a> {
         }
         query.options.ensure_unspecified()?;
         if subject.is_none() && shown.iter().any(|it| matches!(it, ShownClaim::Aliases(_))) {
-            // The proof lists all authorizations of an alias's operator. Count only those to which
-            // the alias applies.
+            // If the identifier is an alias, the proof lists all authorizations of the operator to
+            // which the alias refers. Count only the authorizations to which the alias applies.
             let mut authorizations =
                 tags.iter().flat_map(|tag| operators.authorizations(*tag, None, as_of));
             let status =
@@ -216,7 +217,9 @@ impl Verify {
         let stored_answer = file.question.as_ref().map(|it| verified.answer(it)).transpose()?;
         let subject_check = subject.map_or(Ok(()), |subject| subject.check(&shown, has_files));
         let mut warnings = Vec::new();
-        // A name that the bundle proves suffices to show the state, but not to answer a query.
+        // Look for a contract that the bundle uses and the trust file does not list. If the bundle
+        // itself proves that contract's name, its keys and values can still be printed. That is not
+        // enough to answer a query, so with a query the contract counts as unknown.
         let has_query = subject.is_some() || stored_answer.is_some();
         let proven_contracts = contract_state::proven_contracts(bundle);
         let unknown_contract = trust::unlisted_contracts(trusted, bundle)
@@ -265,8 +268,10 @@ impl Verify {
         let is_user_query = subject.is_some() || self.benefit != BenefitArgs::default();
         let mut passes_check = final_answer
             .map_or(in_force, |it| it.yes == Some(true) && (in_force || !is_user_query));
-        // Anyone who holds the file can edit the times in its question. So if the user asks their
-        // own question, check that the answer is still yes when the file's times are ignored.
+        // The times in the file's question are not signed, so anyone who holds the file can edit
+        // them. If the user asks their own question, `--check` must not rely on these times. So
+        // answer again with the time of the proof in their place (`--effective` still applies), and
+        // require another yes.
         if let Some(answer) = final_answer.filter(|_| {
             passes_check && self.known.is_none() && (is_user_query || self.effective.is_some())
         }) {
@@ -345,8 +350,10 @@ impl Verify {
             Some(question) => vec![QueryKind::Stored(question.clone())],
             None => versions.chain([QueryKind::Claims]).collect(),
         };
-        // If an identifier has no aliases, a status proof does not list them. Add the aliases' key
-        // prefix anyway, so that an alias in a newer file is taken into account.
+        // A report answers each query again with the newest data that any file has under the
+        // query's key prefixes. If an identifier has no aliases, the proof of its status lacks the
+        // key prefix of aliases. Add that prefix, so that the report finds an alias in a newer
+        // file.
         let contract = trusted.contracts.get(aeo::CONTRACT);
         let aliases =
             contract.zip(query.tag).and_then(|(id, tag)| operator_state_key(*id, aeo::ALIAS, tag));
@@ -385,7 +392,8 @@ fn with_times(question: &Question, as_of: AsOf) -> Question {
     question
 }
 
-/// Answers a question from listings that are already verified.
+/// Answers a question again, from a bundle whose listings are already verified. A *listing* proves
+/// the entries of the ledger's state under one key prefix.
 pub(super) fn reevaluate(
     query_kind: &QueryKind,
     as_of: AsOf,

@@ -1,4 +1,4 @@
-//! The record, authorization or document that a transaction is about.
+//! Finds the record, authorization or document that a transaction is about.
 
 use minicbor::{Decode, decode};
 use precinto_protocol::{

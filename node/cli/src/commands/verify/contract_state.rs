@@ -1,4 +1,6 @@
-//! The keys and values of a contract that the verifier does not know, in the JSON notation.
+//! Shows the state of a contract that the verifier cannot interpret: its keys and values, in the
+//! JSON notation of CBOR. A *listing* in a proof holds all entries of the state under one key
+//! prefix.
 
 use std::collections::BTreeMap;
 
@@ -26,8 +28,9 @@ pub(super) struct ShownState {
     code_hash: String,
     prefix: Value,
     entries: Vec<ShownEntry>,
-    /// A digest of the keys and values. It makes the answer differ whenever a value does, so that a
-    /// report finds the files that are overtaken.
+    /// A digest of the keys and values. It is part of the answer, so the answer changes whenever a
+    /// value changes. A report compares answers to find the files that newer data has made
+    /// outdated.
     #[serde(skip)]
     fingerprint: String,
 }
@@ -47,7 +50,8 @@ struct ShownLogEntry {
     value: Value,
 }
 
-/// Returns the contract's entry in the registry, if the listing is of exactly that key.
+/// If `listing` proves exactly one contract's entry in the registry, returns that entry. Returns
+/// `None` for the governance contract.
 pub(super) fn registry_entry(listing: &Listing) -> Option<ContractEntry> {
     let [Record { value: RecordValue::Plain(value), .. }] = listing.records() else { return None };
     let entry: ContractEntry = cbor::decode(value).ok()?;
@@ -55,7 +59,8 @@ pub(super) fn registry_entry(listing: &Listing) -> Option<ContractEntry> {
     (is_registry_key && entry.id != GOVERNANCE_CONTRACT).then_some(entry)
 }
 
-/// Returns the contracts of which the bundle proves both the name and some state, by id.
+/// Returns contracts by id. A contract is included if the bundle proves both its entry in the
+/// registry, which has its name, and some of its state.
 pub(super) fn proven_contracts(bundle: &ProofBundle) -> BTreeMap<u32, ContractEntry> {
     let has_state = |id: u32| bundle.listings().any(|it| it.prefix.contract() == id);
     let entries = bundle.listings().filter_map(registry_entry);

@@ -2,7 +2,8 @@
 //! one.
 //!
 //! A trust file can have a *pin*: a checkpoint that the user verified earlier. The verifier then
-//! refuses proofs that contradict the pin, and older proofs that are not linked to it.
+//! refuses proofs that contradict the pin. It also refuses a proof that is older than the pin,
+//! unless `--link` has checked that the pinned log extends the log of that proof.
 
 use std::{
     mem,
@@ -114,7 +115,7 @@ impl TrustArgs {
 }
 
 /// Fetches the node's current trust file. Discards any pin or required number of members in it,
-/// because only the verifier may choose those.
+/// because the user must choose these settings, not the node.
 pub(crate) async fn fetch(client: &Client) -> anyhow::Result<TrustFile> {
     let served: TrustFile = serde_json::from_slice(&client.trust_file().await?)
         .context("cannot read the node's trust file")?;

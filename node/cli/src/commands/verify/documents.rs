@@ -94,7 +94,8 @@ impl ShownDocument {
     }
 }
 
-/// Interprets a listing; `None` if it is neither a document's history nor a carnet's movements.
+/// Interprets a listing: the proven entries of the ledger's state under one key prefix. Returns
+/// `None` if they are neither a document's history nor a carnet's movements.
 pub(super) fn interpret(listing: &Listing, removals: &Removals, as_of: AsOf) -> Option<ShownClaim> {
     let parts: Vec<Vec<u8>> = listing.prefix.components().collect();
     let [kind, digest] = parts.as_slice() else { return None };
@@ -166,7 +167,8 @@ fn document_state(answer: &DocumentAnswer, removals: &Removals, as_of: AsOf) -> 
 }
 
 fn shown_change(entry: &RecordLogEntry, change: DocumentChange) -> ShownChange {
-    // `ISSUER` is a placeholder key for the time before the first holder and after the last.
+    // Before the first holder and after the last, the document has the placeholder key `ISSUER` as
+    // its holder. Show no holder then.
     let holder = change.document.title.map(|title| title.holder).filter(|it| *it != ISSUER);
     ShownChange {
         action: change.action.name(),

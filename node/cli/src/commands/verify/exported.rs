@@ -98,8 +98,8 @@ pub(super) fn compare(
     let secret = Secret::new(*keyfile::parse(&exported.secret).map_err(invalid)?);
     let fields = disclosure.fields.into_iter().map(|it| it.field).collect();
     let notarized = Record::new(record_type, disclosure.schema, fields).map_err(invalid)?;
-    // Recompute the commitment from exactly these fields. This proves that no field is omitted,
-    // which the disclosure's Merkle path cannot prove.
+    // Recompute the commitment from exactly the disclosed fields. If it equals the commitment on
+    // the ledger, no field is omitted. The disclosure's Merkle path alone cannot prove that.
     let commitment = notarized.commit(&secret).to_hex();
 
     // Accept only versions from the record type's own contract. An owner could otherwise hide a

@@ -97,7 +97,8 @@ impl Verify {
         let results = list
             .results(verify_part, contract, details_contract, key)
             .map_err(chain_or_lookup_key_failure)?;
-        // The part with the earliest signed block determines the time of the whole proof.
+        // A list proof has parts, each with its own signed block. The earliest of these blocks
+        // determines the time of the whole proof.
         let bundle = &list.parts[results.earliest].bundle;
         let proven = &results.proven;
         let shown = ShownList {

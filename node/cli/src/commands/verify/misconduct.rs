@@ -89,8 +89,9 @@ pub(super) fn verify_evidence(
     Ok(Description { conclusion, json, ..Description::default() })
 }
 
-/// Verifies evidence against the signer sets that contain the accused key. If no set contains the
-/// key, uses the newest set. A key that signs blocks is never in a signer set.
+/// Verifies evidence against the signer sets that contain the accused key, and returns the key's
+/// owner. If no set contains the key, uses the newest set and returns no owner. That is always so
+/// for evidence about a block, because nodes sign blocks with a key that is in no signer set.
 fn verify_with_chain(evidence: &Evidence, verifier: &Verifier) -> Result<Option<Owner>, Failure> {
     let sets = verifier.signer_sets().map_err(chain_failure)?;
     let verify = |set: &SignerSet| evidence.verify_key(&verifier.trust.channel, set);
@@ -131,8 +132,8 @@ fn verify_with_genesis(
         .or(root_key_owner.map(|it| Owner::RootKey(it.id.clone()))))
 }
 
-/// Removes the cosignatures of nodes that the genesis does not list, and returns how many were
-/// removed. The remaining ones may still form a majority.
+/// Removes the cosignatures of nodes that joined after the genesis, because the genesis lacks their
+/// keys. Returns how many were removed. The remaining cosignatures may still form a majority.
 fn remove_later_cosigners(misconduct: &mut Misconduct, genesis: &Genesis) -> usize {
     let Misconduct::Outvoted { cosignatures, .. } = misconduct else { return 0 };
     let is_in_genesis = |id: NodeId| genesis.nodes.iter().any(|node| node.id == id);

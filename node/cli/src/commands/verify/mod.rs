@@ -243,9 +243,9 @@ impl Verify {
             self.find_local_lookup_key(target, verifier.trust.channel)
                 .filter(|it| keyfile::read(it).is_ok())
         };
-        // With --operator, ignore --lookup-key here. That key is read when the operator's lookup
-        // tag is computed, so that a later error can say that the key may belong to another
-        // channel.
+        // With --operator, ignore --lookup-key here: `subject` reads that key instead, to compute
+        // the operator's lookup tag. If the proof lacks the tag, the error can then say that the
+        // key may belong to another channel.
         let lookup_key_file =
             self.lookup_key.clone().filter(|_| self.operator.is_none()).or_else(default_key_file);
         Ok(VerifyContext {
@@ -445,7 +445,8 @@ impl Verify {
         }
         let stored =
             stored.unwrap_or(AsOf { effective_ms: proof_time_ms, recorded_ms: proof_time_ms });
-        // If the question has no separate effective time, `--known` sets the effective time too.
+        // If the two default times are equal, they stay equal: `--known` then sets the effective
+        // time too, unless `--effective` is specified.
         let implied_effective = known_ms.filter(|_| stored.effective_ms == stored.recorded_ms);
         Ok(AsOf {
             effective_ms: effective_ms.or(implied_effective).unwrap_or(stored.effective_ms),
@@ -464,8 +465,9 @@ fn read(file: &Path) -> anyhow::Result<Vec<u8>> {
     Ok(qr::decode_if_scanned(bytes)?)
 }
 
-/// Builds the failure for a file of unknown format. A format label from a later release is reported
-/// as unsupported, because it does not indicate forgery.
+/// Builds the failure for a file of unknown format. If the file has a label such as
+/// `precinto/NAME/2`, a later release may have written it. The failure then says that the format is
+/// unsupported, and does not suggest forgery.
 fn unknown_format_failure(file: &[u8]) -> Failure {
     let mut decoder = minicbor::Decoder::new(file);
     let label = decoder.array().and_then(|_| decoder.str()).ok();

@@ -77,12 +77,13 @@ pub(super) struct NewestData {
     listings: BTreeMap<StateKey, FileListing>,
     /// The prefixes of the listings of removed members. A removal can affect any answer.
     removals: BTreeSet<StateKey>,
-    /// The newest head in any file, and a merged signer set. That set has a signer for every member
-    /// that is a signer in any file.
+    /// The newest head (the signed block that a proof refers to) of all files, and a signer set
+    /// that is merged from all files. If a member has a signer in any file, it has one in the
+    /// merged set.
     head: Option<(Head, Proven)>,
 }
 
-/// Returns a head's epoch and height. The pair of a newer head compares greater.
+/// Returns a head's epoch and height. A newer head has the greater pair.
 fn recency(head: &Head) -> (u32, u64) {
     (head.block.epoch, head.block.height)
 }
@@ -92,9 +93,9 @@ pub(super) fn operator_state_key(contract: u32, kind: &[u8], tag: Hash) -> Optio
     StateKey::new(contract).component(kind).ok()?.component(tag.as_bytes()).ok()
 }
 
-/// Returns a warning if any answer would change when all data in the file counts. Normally, a
-/// question ignores the data that was recorded after its *cut-off* time, `as_of.recorded_ms`. This
-/// is unrelated to a node that is cut off.
+/// Returns a warning if a question would have another answer without its *cut-off*. The cut-off is
+/// the time `as_of.recorded_ms`: the question ignores data that was recorded later, even if the
+/// file contains that data. The term is unrelated to a node that is cut off.
 pub(super) fn cut_off_warning(
     mut parts: Vec<VerifiedPart>,
     ctx: &VerifyContext<'_>,
@@ -110,7 +111,8 @@ pub(super) fn cut_off_warning(
 }
 
 impl NewestData {
-    /// Adds the listings of a file, and returns its questions.
+    /// Adds the listings of a file. Returns the file's questions, each with the answer that this
+    /// file alone gives.
     pub(super) fn add(
         &mut self,
         file: &str,
@@ -131,7 +133,8 @@ impl NewestData {
         part.queries.into_iter().filter_map(answer_query).collect()
     }
 
-    /// Returns a note with the answer that the newest data gives, if that differs.
+    /// Answers the question of `original` again with the newest data. Returns a note with the new
+    /// answer, if it differs from the original answer.
     pub(super) fn describe_changed_answer(
         &self,
         original: &AnsweredQuery,
@@ -197,7 +200,8 @@ impl NewestData {
         Some((records, overlapping.last()?.1.file.clone()))
     }
 
-    /// If `prefix` lists aliases, returns the history prefix of each operator to which they refer.
+    /// If the records under `prefix` are aliases, finds the operators to which they refer. Returns
+    /// the key prefix of each such operator's authorization histories.
     fn alias_targets(&self, prefix: &StateKey) -> Vec<StateKey> {
         let is_alias_prefix = prefix.components().next().is_some_and(|it| it == aeo::ALIAS);
         let records = is_alias_prefix.then(|| self.records(prefix)).flatten();

@@ -42,9 +42,9 @@ pub(super) fn authorization_title(issuer: &str, number: &str, name: Option<&str>
     plain(&format!("{number} of {issuer}{}", name.map(|it| format!(" ({it})")).unwrap_or_default()))
 }
 
-/// Returns the clause ", according to data recorded by ..." if the question ignores data that was
-/// recorded after some time before the proof. Otherwise returns an empty string. This cut-off time
-/// is unrelated to a node that is cut off.
+/// Returns the clause ", according to data recorded by ..." if the question's *cut-off* is before
+/// the time of the proof. Otherwise returns an empty string. The cut-off is `recorded_ms`: the
+/// question ignores data that was recorded later. The term is unrelated to a node that is cut off.
 pub(super) fn cut_off_clause(AsOf { recorded_ms, .. }: AsOf, proof_time_ms: u64) -> String {
     match recorded_ms < proof_time_ms {
         true => format!(", according to data recorded by {} UTC", output::time(recorded_ms)),

@@ -1,4 +1,5 @@
-//! Output of the claims of a verified bundle, as text and as JSON.
+//! Output of the claims of a verified bundle, as text and as JSON. A claim is a transaction or a
+//! *listing*, which proves all entries of the ledger's state under one key prefix.
 
 use std::collections::BTreeMap;
 
@@ -212,7 +213,8 @@ impl ShownClaim {
             Some(contract) => ShownClaim::ContractState(ShownState::new(listing, contract)),
             None => uninterpreted_records(listing),
         };
-        // A contract's entry in the registry is shown as a part of its state.
+        // A claim may only prove a contract's name, with the contract's entry in the registry. Such
+        // a claim is not shown separately, because `ContractState` includes that entry.
         let names_contract = |claim: &Claim| {
             let Claim::Listing(listing) = claim else { return false };
             registry_entry(listing).is_some_and(|it| proven_contracts.contains_key(&it.id))
@@ -321,8 +323,8 @@ fn interpret_aeo(listing: &Listing, removals: &Removals, as_of: AsOf) -> Option<
     let parts: Vec<Vec<u8>> = listing.prefix.components().collect();
     let text =
         |index: usize| parts.get(index).map(|part| String::from_utf8_lossy(part).into_owned());
-    // Limit the prefix's length: a longer prefix matches only some of the entries, or none, and so
-    // cannot prove absence.
+    // Refuse a prefix with more than `max_parts` components. Such a prefix matches only some
+    // entries of that kind, or none, so an empty listing would look like a proof of absence.
     let is_prefix_of_kind =
         |kind: &[u8], max_parts: usize| (2..=max_parts).contains(&parts.len()) && parts[0] == kind;
     if is_prefix_of_kind(aeo::HISTORY, 4) {
@@ -365,7 +367,7 @@ where
 }
 
 /// Derives an authorization's status at `as_of` from its history. Returns `None` if `value` is not
-/// a history, and `Some(None)` if nothing was recorded by that time.
+/// a history, and `Some(None)` if the authorization was not yet recorded at that time.
 fn interpret_history(
     value: &RecordValue,
     removals: &Removals,

@@ -22,7 +22,7 @@ pub(super) struct Comparisons {
     /// Maps each warning to the first line that caused it.
     warnings: BTreeMap<String, u64>,
     /// The positions of the records, by verdict. They are counted only when the check ends, because
-    /// a later row can still invalidate a record.
+    /// a record becomes invalid if its reference appears again further down in the table.
     #[serde(skip)]
     places: BTreeMap<String, Vec<Place>>,
 }

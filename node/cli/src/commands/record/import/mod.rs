@@ -91,8 +91,8 @@ struct Batch {
     refused: Vec<RefusedRecord>,
 }
 
-/// Pairs each record's position in the file with the version that the first pass found on the
-/// ledger. Sorted by position.
+/// For each record: its position in the file, and the number of its newest version on the ledger
+/// during the first pass (0 for a new record). Sorted by position.
 type LedgerVersions = Vec<(Place, u32)>;
 
 impl Import {
@@ -181,8 +181,8 @@ impl Import {
         let mapping = mapping.clone();
         let record_type = self.record_type;
         input.rewind()?;
-        // Errors in the file can be found without a node, so a failure of this request is reported
-        // only after the file is read.
+        // If this request fails, report the failure only after the file is read. The user then sees
+        // an error in the file even when no node is reachable.
         let status = client.status().await;
         let member = status.as_ref().map(|it| it.member.clone()).unwrap_or_default();
         let reader = spawn_blocking(move || {

@@ -168,7 +168,9 @@ impl Report {
         Ok(())
     }
 
-    /// Ends the check. Returns the positions of the records that must not be filed.
+    /// Ends the check. Returns the positions of the records that must not be filed: the invalid
+    /// records, and those in `summary.incomplete`, whose reference appears again further down in
+    /// the table.
     pub(super) fn finish_check(&mut self, summary: Summary) -> BTreeSet<Place> {
         self.valid -= summary.incomplete.difference(&self.invalid_places).count();
         self.understood.retain(|it| !summary.incomplete.contains(&it.place));

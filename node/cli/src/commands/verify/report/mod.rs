@@ -1,5 +1,5 @@
-//! The auditor's working paper: which files were checked, by whom, when, against which network, and
-//! with which result.
+//! The report of `precinto verify`, which an auditor keeps as a working paper. It says which files
+//! were checked, by whom, when, against which network, and with which result.
 
 mod page;
 mod rows;

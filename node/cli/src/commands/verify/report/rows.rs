@@ -62,7 +62,8 @@ pub(super) struct Row {
     /// note describes the change.
     #[serde(rename = "overtaken")]
     pub(super) is_overtaken: bool,
-    /// Whether the file is unrelated to proofs. Such a file does not make the run fail.
+    /// Whether the file does not claim to be a proof: it is not a file of Precinto, or it is an
+    /// unsigned audit summary. Such a file does not make the run fail.
     #[serde(skip)]
     pub(super) is_unrelated: bool,
     #[serde(flatten)]
