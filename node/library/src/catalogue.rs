@@ -205,8 +205,9 @@ pub(crate) struct LabelUse {
 
 /// A scan in the catalogue.
 pub(crate) struct Scan {
-    /// The outline, with bare label codes. Class names are resolved on demand, because publishing a
-    /// table can change them.
+    /// The outline, with bare label codes. Users see a label's *class name* instead: the code,
+    /// followed by a table's name if the code alone is ambiguous. Class names are computed on
+    /// demand, because publishing a table can change them.
     pub(crate) outline: ScanOutline,
     pub(crate) labelling: Labelling,
     /// Pseudonyms of the annotators.

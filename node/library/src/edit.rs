@@ -96,13 +96,15 @@ pub fn annotate(
     if !is_new_annotator && annotations.iter().eq(old_annotations.iter().copied()) {
         return Ok(document);
     }
-    // The id's prefix marks a shape as the adjudicator's. Give those shapes ordinary ids.
+    // The adjudicator's shapes now become an ordinary answer. Give them new ids, because
+    // `FINAL_PREFIX` in an id marks a shape as final.
     let mut ids = unused_ids(&Vec::from_iter(&annotations), "a");
     for annotation in annotations.iter_mut().filter(|it| is_final(source, it)) {
         annotation["id"] = ids.next().into();
     }
-    // Take the larger count instead of adding one. A record without an `answers` list does not
-    // identify the annotators who saw nothing, so the new author may already be counted.
+    // Do not simply add one to the stated count for a new author. A record without an `answers`
+    // list counts the annotators who saw nothing, but does not name them, and the author may be one
+    // of those.
     let count = annotators.len().max(stated_annotator_count(source));
     set_answers(&mut document, annotations, &annotators, count)?;
     Ok(document)
@@ -202,8 +204,9 @@ pub(crate) fn set_answers(
         document["annotations"] = annotations.into();
         needs_answers_list |= count > 1 && add_agreement_and_consensus(document, count)?;
     }
-    // Add the `answers` list only when it is needed. Without it, the record fits an older schema,
-    // so nodes of earlier releases can receive it.
+    // Add the `answers` list only if an annotator drew nothing, or if only a minority drew some
+    // object. Without the list, the record fits an older schema, so nodes of earlier releases can
+    // receive it.
     if needs_answers_list {
         let answer = |author| json!({ "author": author, "review": "proposed" });
         document["answers"] = annotators.iter().map(answer).collect();

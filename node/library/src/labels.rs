@@ -323,8 +323,8 @@ impl LabelTables {
             .take_while(move |index| self.tables[*index].key() == key)
     }
 
-    /// Whether new records can use this version. Among versions with the same name, only the newest
-    /// that is not withdrawn is usable.
+    /// Whether new records can use this version. Several publications can have the same owner, name
+    /// and version label. Only the newest of them that is not withdrawn is usable.
     fn is_usable(&self, index: usize) -> bool {
         let mut same_name_versions = self.positions_by_key(self.tables[index].key());
         same_name_versions.find(|it| self.tables[*it].version.withdrawn.is_none()) == Some(index)
@@ -370,8 +370,9 @@ impl LabelTables {
 /// Returns the fallback meaning for a table's labels that have no description.
 ///
 /// Tables with the same digest get the same meaning. So do all versions of one table, if the node
-/// has their files. The member's own tables and the common tables come first in `all_tables`, so a
-/// partner's publication cannot make two of them equivalent.
+/// has their files. The meaning comes from the first table in `all_tables` that has the same
+/// digest. The member's own tables and the common tables come before those of partners, so a
+/// partner's publication cannot give two of these tables the same meaning.
 fn fallback_meaning(all_tables: &[PublishedLabels], table: &PublishedLabels) -> String {
     let digest = table.version.edition.digest;
     let first = all_tables.iter().find(|it| it.version.edition.digest == digest).unwrap_or(table);

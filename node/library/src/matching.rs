@@ -24,7 +24,7 @@ const STEPS_PER_MATCH: usize = 500;
 /// The id prefix of an adjudicator's shapes.
 pub(crate) const FINAL_PREFIX: &str = "final:";
 
-/// An annotation of a document. An agreement may have withheld any of its fields.
+/// An annotation of a document. A sharing agreement may have withheld any of its fields.
 pub(crate) struct Annotation<'a> {
     pub(crate) id: &'a str,
     pub(crate) image: Option<u64>,
@@ -63,8 +63,9 @@ pub(crate) struct Matching<'a> {
     pub(crate) annotations: Vec<Annotation<'a>>,
     /// Number of annotators, including those who drew nothing.
     pub(crate) annotator_count: usize,
-    /// Whether the document lists its annotators in `answers`. If it does, only an adjudicator can
-    /// discard an object.
+    /// Whether the document lists its annotators in `answers`. Without that list, an object that
+    /// only a minority drew is discarded automatically. With the list, only an adjudicator can
+    /// discard such an object.
     pub(crate) has_answers: bool,
     pub(crate) objects: Vec<Object>,
     /// Whether the work budget ran out before all pairs were compared.
@@ -182,7 +183,9 @@ fn find_matching_pairs(annotations: &[Annotation<'_>], matches: &mut Matches) ->
     Some(())
 }
 
-/// Merges the best matches first, as long as all pairs within a group match.
+/// Groups the indexes of `count` annotations, one group for each object. Takes the matching pairs
+/// in order of falling overlap, and merges the two groups of a pair if every annotation of one
+/// group matches every annotation of the other.
 fn group(count: usize, matches: &Matches) -> impl Iterator<Item = Vec<usize>> + use<> {
     let mut groups: Vec<Vec<usize>> = (0..count).map(|it| vec![it]).collect();
     let mut group_of: Vec<usize> = (0..count).collect();

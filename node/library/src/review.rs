@@ -192,8 +192,8 @@ fn accepted_annotations<'m, 'a>(
     stated_consensus: Option<&BTreeSet<&str>>,
 ) -> Option<Vec<&'m Annotation<'a>>> {
     let mut candidates = matching.annotations_of(object);
-    // A record without an `answers` list follows the older rule: an object that only a minority
-    // drew is discarded.
+    // If only a minority drew the object, a record without an `answers` list discards it. In a
+    // record with that list, the object stays undecided until an adjudicator rules.
     let is_outvoted = !matching.has_answers && matching.is_drawn_by_minority(object);
     candidates.retain(|it| it.review != Some("rejected"));
     if candidates.is_empty() {

@@ -120,8 +120,9 @@ impl NetworkHandle {
         }
     }
 
-    /// Returns the peers from which bulk data arrived within the last `period`, counted as the
-    /// bytes arrive. Heartbeats, keep-alives and ordinary gossip are too small to count.
+    /// Returns the peers from which bulk data arrived within the last `period`. Bytes count as soon
+    /// as they arrive, even if their frame is incomplete. Heartbeats, keep-alives and ordinary
+    /// gossip are too small to count.
     pub fn peers_sending_bulk_data(&self, period: Duration) -> BTreeSet<NodeId> {
         let peers = self.shared.peers().into_iter();
         peers

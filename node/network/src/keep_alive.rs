@@ -23,8 +23,8 @@ const INTERVAL: Duration = Duration::from_secs(1);
 pub const SILENCE_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// While bulk data arrives from the peer, a late keep-alive is tolerated for up to this many
-/// [`SILENCE_TIMEOUT`] periods. The limit is needed because that data may be arriving on another
-/// connection.
+/// [`SILENCE_TIMEOUT`] periods. There must be a limit, because the data may be arriving on another
+/// connection to the same peer while this connection is dead.
 const MAX_MISSED_PERIODS: u32 = 6;
 
 /// Sends keep-alives until the stream breaks.

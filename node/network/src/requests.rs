@@ -134,8 +134,8 @@ pub struct Request {
     pub responder: Responder,
 }
 
-/// Replies to one request. Until then, the request counts against the requesting peer's budget of
-/// received bytes on this lane.
+/// The handle for replying to one request. Until the handle is used or dropped, the request counts
+/// against the requesting peer's budget of received bytes on this lane.
 pub struct Responder {
     peer: Arc<PeerState>,
     lane: Lane,
@@ -179,9 +179,9 @@ impl std::fmt::Debug for Responder {
     }
 }
 
-/// Handles a frame that arrived on a request lane, and returns `None` if it is malformed. If there
-/// is no capacity for a request, it is refused immediately, because waiting would delay the replies
-/// behind it.
+/// Handles a frame that arrived on a request lane, and returns `None` if it is malformed. A request
+/// for which there is no capacity is refused immediately. Waiting for capacity would delay the
+/// peer's replies, which arrive on the same stream.
 pub(crate) fn receive(
     inbox: &InboxSenders,
     peer: &Arc<PeerState>,

@@ -125,7 +125,8 @@ pub struct PeerStatus {
     pub connects: u64,
     /// The reason why the peer's last hello was refused, or `None` if it was accepted.
     pub refusal: Option<Refusal>,
-    /// The storage id that the peer must present: the committed one, or else the first one seen.
+    /// The storage id that the peer must present: the id in the channel's membership, or else the
+    /// first id that the peer presented.
     pub storage_id: Option<StorageId>,
     /// Whether the peer's contract engine differs from this node's.
     pub engine_differs: bool,

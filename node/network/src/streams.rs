@@ -2,8 +2,8 @@
 //! that owns all connections.
 //!
 //! The crate `libp2p-stream` is not used, for three reasons. First, the driver must know the
-//! connection of each stream, so that it can close a silent connection. Second, the crate drops
-//! incoming streams that are not polled in time. Third, the crate never frees its entry for a
+//! connection of each stream, so that it can close a silent connection. Second, `libp2p-stream`
+//! drops incoming streams that are not polled in time. Third, it never frees its entry for a
 //! connection.
 
 use std::{

@@ -30,8 +30,9 @@ struct Author {
     _pseudonym: IgnoredAny,
 }
 
-/// Adds `/entered` and `/author/pseudonym` where a control result omits them, and `/hs_edition` if
-/// the result has no HS code. `entered` and `pseudonym` must not need escaping in JSON.
+/// Adds `/entered`, `/author/pseudonym` and `/hs_edition` where a control result omits them. The
+/// edition is not added to a result with an HS code, because only the author knows the edition of
+/// that code. `entered` and `pseudonym` must not need escaping in JSON.
 pub fn complete_control_result(document: &str, entered: &str, pseudonym: &str) -> String {
     if serde_json::from_str::<CompleteControlResult>(document).is_ok() {
         return document.to_owned();
@@ -65,7 +66,7 @@ fn default_edition(document: &str) -> Option<&'static str> {
             HS_EDITIONS.into_iter().rfind(|edition| *edition <= &control_time[..4])
         }
         // Validation will refuse the invalid time. Fill in an arbitrary edition, so that the author
-        // does not get a second error about `hs_edition`, which is optional for them.
+        // does not get a second error about `hs_edition`, a field that the author may omit.
         None => Some(HS_EDITIONS[0]),
     }
 }

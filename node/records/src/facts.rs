@@ -146,8 +146,8 @@ fn categories<'r>(types: impl Iterator<Item = &'r str>) -> Vec<Category> {
     unique.into_iter().collect()
 }
 
-/// Returns the annotation level of a record. It is never a consensus, because a consensus needs
-/// another member to confirm the annotations on the ledger.
+/// Returns the annotation level of a record. The level is never `Annotation::Agreed`, which a
+/// record reaches only when another member confirms the annotations on the ledger.
 fn annotation(record: &JsonNode<'_>) -> Annotation {
     let mut reviews = record.entries("annotations").filter_map(|it| it.text("review")).peekable();
     if reviews.peek().is_none() {

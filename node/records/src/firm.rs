@@ -6,8 +6,8 @@ use precinto_protocol::aeo::{Scheme, establishment::head_office};
 use crate::terms::equivalent_identifier;
 
 /// Returns all identifiers of the same firm that can be derived from a normalized `identifier`.
-/// These are the identifier itself, the equivalent TIN or national tax number and, for a branch,
-/// the identifiers of its head office.
+/// These are the identifier itself, the equivalent trader identification number (TIN) or national
+/// tax number and, for a branch, the identifiers of its head office.
 pub fn equivalent_identifiers(scheme: Scheme, identifier: &str) -> Vec<(Scheme, String)> {
     let mut identifiers = vec![(scheme, identifier.to_owned())];
     identifiers.extend(equivalent_identifier(scheme, identifier));

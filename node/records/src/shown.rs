@@ -51,7 +51,8 @@ fn to_json(value: &commitment::Value) -> Value {
     }
 }
 
-/// Converts objects whose keys are all numbers into arrays. No schema has numeric field names.
+/// Converts objects whose keys are all numbers into arrays. Such keys must be array indexes,
+/// because no schema has numeric field names.
 fn restore_arrays(value: Value) -> Value {
     let Value::Object(fields) = value else { return value };
     let indexes: Option<Vec<u64>> = fields.keys().map(|name| name.parse().ok()).collect();

@@ -235,7 +235,8 @@ impl Terms {
                 lookups = cross_product(&lookups, &alternative_lookups);
             }
         }
-        // The vault scans the records of the first term, so the least selective kinds go last.
+        // The vault scans all records that are indexed under a lookup's first term. Put the kinds
+        // that match many records last, so that the scan is short.
         for terms in &mut lookups {
             terms.sort_by_key(|it| matches!(kind(it), "member" | "mode" | "place"));
         }
@@ -302,8 +303,8 @@ fn cross_product(first: &[Vec<String>], second: &[Vec<String>]) -> Vec<Vec<Strin
 /// Converts a trader identification number (TIN) to the national tax number that it contains, or
 /// the reverse.
 pub fn equivalent_identifier(scheme: Scheme, identifier: &str) -> Option<(Scheme, String)> {
-    // The name of a national scheme begins with its country. Exclude the US manufacturer id (MID),
-    // which is not a tax number.
+    // The name of a national scheme begins with its country, as in `uy-rut`. Exclude the US
+    // manufacturer id (MID), which is not a tax number.
     let country = |candidate: Scheme| {
         candidate.name().split_once('-').filter(|_| candidate != Scheme::UsMid).map(|it| it.0)
     };

@@ -41,7 +41,8 @@ pub(crate) struct Hit {
     /// Whether a check digit was added to find this hit. The original digits may be a complete
     /// identifier in another scheme.
     has_added_check_digit: bool,
-    /// See [`CheckedEntry::linking_identifiers`].
+    /// The identifiers which show that two lookup tags belong to one firm. They become
+    /// [`CheckedEntry::linking_identifiers`].
     revealing: Vec<(Scheme, String)>,
 }
 
@@ -51,8 +52,9 @@ impl Hit {
     }
 
     fn is_among(&self, hits: &[Hit]) -> bool {
-        // Also match a successor: a firm may still use the number of an authorization that was
-        // annulled because of a mistyped identifier.
+        // Also match a successor, which is the authorization that replaces an annulled one. If an
+        // authorization was annulled only because of a mistyped identifier, the firm may still use
+        // the old number.
         let has_successor = |old| has_successor(old, &self.authorizations);
         hits.iter().any(|hit| {
             !hit.operators().is_disjoint(&self.operators())
@@ -388,11 +390,13 @@ impl Checker<'_> {
         if !candidates.is_empty() {
             return CheckedEntry::without_verdict(Match::Similar, candidates);
         }
-        // Any nine digits may be a valid DUNS number, which has no check digit.
+        // Without a stated scheme, do not report nine digits as invalid. They may be a DUNS number,
+        // which has no check digit.
         let may_be_valid = scheme.is_none() && Scheme::Duns.normalize(text).is_ok();
         let matched =
             if readings.flaw.is_some() && !may_be_valid { Match::Invalid } else { Match::None };
-        // To show that a branch has no authorization, the result must also cover its head office.
+        // A branch can use its head office's authorization. To show that a branch has none, the
+        // result must therefore list the head office as a subject too.
         let head_office_identifier = readings
             .likely_identifier
             .as_ref()
@@ -441,8 +445,9 @@ impl Checker<'_> {
         };
         other_authorizations
             .retain(|it| verdict.as_ref().is_none_or(|verdict| verdict.authorization != *it));
-        // Give no verdict if the deciding authorization has a different name. The entry may have
-        // matched an ended authorization, whose holder now uses another name.
+        // Give no verdict if the authorization that decides the verdict has a different name than
+        // the entry. The entry may have matched an ended authorization, whose holder now uses
+        // another name.
         if let (Some((names, query)), Some(deciding)) =
             (self.names.zip(name), verdict.as_ref().map(|it| &it.authorization))
             && let Some(details) =

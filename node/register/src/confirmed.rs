@@ -42,8 +42,9 @@ impl Checker<'_> {
     }
 
     /// Resolves an undecided name to the holder of the authorization `number` that `member` issued.
-    /// Returns `None` if that holder is not among the entry's candidates, is outside the entry's
-    /// country, or has a different name in the authorization that decides the verdict.
+    /// Returns `None` if that holder is not among the entry's candidates, or is outside the entry's
+    /// country. Also returns `None` if another authorization of the holder decides the verdict, and
+    /// has a different legal name than the authorization `number`.
     pub fn apply_confirmation(
         &self,
         unresolved: &CheckedEntry,

@@ -75,8 +75,8 @@ impl Rows {
         let decision_times = view.removals.withholdings().recorded();
         let decision_count = decision_times.partition_point(|it| *it <= view.now.recorded_ms);
         let former_members = view.removals.former();
-        // Include the grounds of each decision in the fingerprint, because a supervisor can erase
-        // them without a transaction.
+        // Include the grounds of each decision in the fingerprint. A supervisor can erase them
+        // without a transaction, so `decision_count` would not show that change.
         let entries = view.removals.withholdings().logs().flatten();
         let grounds = Vec::from_iter(entries.map(|it| &it.decision.reference));
         let implied = view.removals.withholdings().implied().flatten();
@@ -149,7 +149,9 @@ impl<'a> View<'a> {
         ))
     }
 
-    /// Whether a supervisor of the member has ever released the verdict's operator.
+    /// Whether a supervisor of the member has ever released the verdict's operator. A *release*
+    /// ends a withholding that applied to the operator only because of its link to another
+    /// operator.
     pub fn is_released(&self, verdict: &Verdict) -> bool {
         let operator = &verdict.authorization.authorization.operator;
         let mut releases = self.removals.withholdings().releases(operator, self.party);

@@ -90,9 +90,9 @@ impl Extensions {
         is_current.then(|| cached.extended.clone())
     }
 
-    /// Learns links from the identifiers in the results of a check. The ledger may have these
-    /// identifiers only as unrelated tags. Returns whether any link is new, in which case the
-    /// results may be out of date.
+    /// Learns links between lookup tags from the identifiers in the results of a check. The ledger
+    /// may hold only the tags, which are hashes and do not show that two identifiers belong to one
+    /// firm. Returns whether any link is new, in which case the results may be out of date.
     pub fn learn<'a>(
         &mut self,
         checker: &Checker<'_>,
@@ -160,7 +160,8 @@ impl Extensions {
     }
 }
 
-/// Returns the id of an arrangement that `party` has accepted with an issuer of an operator.
+/// Returns the id of an arrangement between `party` and a member that has authorized `operator`.
+/// Only an arrangement that `party` has accepted counts.
 fn accepted_arrangement_id<'a>(
     register: &'a Register,
     party: &str,

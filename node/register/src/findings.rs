@@ -155,11 +155,12 @@ pub struct Revision {
     pub replaced_findings: Vec<(Arc<Finding>, u64)>,
 }
 
-/// The reason why a node lacks a finding that a client of the feed may have received from another
-/// node of the member.
+/// The reason why this node lacks a finding. The feed needs the reason, because a client may have
+/// received the finding from another node of the same member.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Absence {
-    /// The other node may hold the finding's newest version.
+    /// This node still waits for the finding's newest version, which the other node may already
+    /// hold.
     Awaited,
     /// The member may no longer use the finding.
     Ended,

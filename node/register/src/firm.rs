@@ -9,8 +9,9 @@
 //!   operator claims the identifiers in its `aeo` records, and its authorization numbers (scheme
 //!   `aeo`).
 //!
-//! A lookup for eligibility never uses a [`Firm`], because verifiers follow only one alias, in one
-//! direction. A withholding reaches the rest of a firm through [`Extensions`](crate::Extensions).
+//! A lookup for eligibility never uses a [`Firm`]. Verifiers of proofs must reach the same verdict
+//! as the node, and they follow only one alias, in one direction. A withholding reaches the rest of
+//! a firm through [`Extensions`](crate::Extensions).
 
 use std::collections::BTreeSet;
 
@@ -43,8 +44,8 @@ impl Firm {
         !self.tags.is_subset(&self.identified_tags)
     }
 
-    /// Adds the text of an identifier that the firm already has by its tag, as
-    /// [`Firm::has_identifier`] shows.
+    /// Adds the text of an identifier whose tag the firm already has. The caller checks that with
+    /// [`Firm::has_identifier`].
     pub(crate) fn add_identifier(
         &mut self,
         (scheme, identifier): &Identifier,
@@ -195,8 +196,9 @@ impl Checker<'_> {
             let records = self.records_with_identifier(scheme, &identifier).into_iter();
             claimants.extend(records.filter_map(|it| self.register.holder(&it.member, &it.number)));
         }
-        // If an operator is certified under exactly this identifier, do not link it with the
-        // holders of similar authorization numbers.
+        // An identifier of the scheme `aeo` is also claimed by the holders of authorizations with
+        // that number, ignoring hyphens. Skip them if the ledger already knows the identifier as an
+        // operator or an alias.
         if *scheme == Scheme::Aeo && !self.register.is_known_tag(&(self.tag)(*scheme, identifier)) {
             claimants.extend(self.register.holders_of(identifier));
         }

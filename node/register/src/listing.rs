@@ -123,8 +123,8 @@ impl Order<'_> {
         a.is_unnamed.cmp(&b.is_unnamed).then(self.apply_direction(ascending))
     }
 
-    /// Compares a name with a row, using only the name's sort prefix. `Equal` means that the prefix
-    /// is not enough to decide.
+    /// Compares a name with a row, using only the name's first 16 bytes (its [`sort_prefix`]).
+    /// `Equal` means that the prefix is not enough to decide.
     fn compare_prefix(&self, prefix: u128, row: &Row<'_>) -> Ordering {
         match row.is_unnamed {
             true => Ordering::Less,
@@ -163,7 +163,8 @@ impl Register {
                 continue;
             }
             total += 1;
-            // Rule out rows by their prefix first, because looking up every full name is slow.
+            // First rule out rows by the cached start of their name, because looking up every full
+            // name is slow.
             if let Some(prefix) = sorting_names.and_then(|it| it.cached_sort_prefix(entry.name_key))
                 && (after.is_some_and(|cursor| order.compare_prefix(prefix, &cursor).is_lt())
                     || upper_bound

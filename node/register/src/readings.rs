@@ -204,8 +204,8 @@ fn completed_nit(text: &str) -> Option<String> {
     is_body.then(|| (0..10).find_map(complete))?
 }
 
-/// If `text` is the root of a CNPJ, optionally followed by a branch number, returns the complete
-/// CNPJ of the head office.
+/// If `text` is the root of a CNPJ (the part that all of a company's branches share), optionally
+/// followed by a branch number, returns the complete CNPJ of the head office.
 fn head_office_cnpj(text: &str) -> Option<String> {
     let (root, branch) = text.split_once('/').unwrap_or((text, "0001"));
     let root = root.replace('.', "").to_ascii_uppercase();

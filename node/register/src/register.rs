@@ -22,13 +22,15 @@ use crate::{NameIndex, names::authorization_key};
 
 /// An authorization with its history.
 pub(crate) struct Entry {
-    /// For each transition, the part that determines the status.
+    /// One item for each *transition*, which is a recorded step of the history, such as the grant
+    /// or a suspension. An item has only the data that determines the status.
     pub(crate) moments: Vec<Moment>,
     /// The authorization as each transition recorded it.
     versions: Box<[Authorization]>,
     /// The status at the register's time.
     pub(crate) current: StandingAuthorization,
-    /// `current` applies if both the effective time and the recorded time are in this range.
+    /// The *stable period*: `current` applies if both the effective time and the recorded time are
+    /// in this range.
     stable_ms: Range<u64>,
     /// The key of the operator's name in the [`NameIndex`], from [`authorization_key`].
     pub(crate) name_key: u64,
@@ -158,7 +160,7 @@ pub struct Register {
     by_operator: HashMap<Hash, Vec<usize>>,
     by_number: HashMap<String, Vec<usize>>,
     /// Indexes the entries by authorization number without hyphens, the form that the scheme `aeo`
-    /// uses. A successor is also indexed under its predecessor's number.
+    /// uses. A successor such as `T-1-R2` is also indexed under the original number, `T-1`.
     by_bare_number: HashMap<String, Vec<usize>>,
     /// The aliases that were ever declared for each operator.
     aliases_of: HashMap<Hash, BTreeSet<Hash>>,
@@ -252,7 +254,8 @@ impl Register {
     }
 
     /// Updates the cached statuses to `now_ms`. Time may also move backwards: a node that is cut
-    /// off runs ahead of its newest block, and returns to ledger time when it catches up.
+    /// off uses a time later than that of its newest block, and returns to ledger time when it
+    /// catches up.
     pub fn refresh_statuses(&mut self, now_ms: u64) {
         if self.needs_status_refresh(now_ms) {
             self.entries
@@ -325,8 +328,8 @@ impl Register {
         self.has_operator(tag) || self.aliases.contains_key(tag)
     }
 
-    /// Returns the operator of an authorization. Returns `None` if it is annulled, because a
-    /// mistyped identifier may belong to an unrelated firm.
+    /// Returns the operator of an authorization. Returns `None` if the authorization is annulled:
+    /// it may have been granted under a mistyped identifier, which may belong to an unrelated firm.
     pub(crate) fn holder(&self, member: &str, number: &str) -> Option<Hash> {
         let entry = &self.entries[self.position(member, number)?];
         (!entry.is_annulled()).then_some(entry.newest().operator)

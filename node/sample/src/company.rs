@@ -12,7 +12,8 @@ pub struct Company {
     pub scheme: &'static str,
     /// Identifier in the national tax or company register of the member's country.
     pub identifier: String,
-    /// D-U-N-S number. Only companies outside [`Sample::authorizations`] have one.
+    /// D-U-N-S number. Only the additional companies have one, not those that
+    /// [`Sample::authorizations`] lists.
     pub duns: Option<String>,
     /// Authorization number.
     pub number: String,
@@ -120,8 +121,8 @@ pub(crate) fn companies(sample: &Sample, additional: usize) -> Vec<Company> {
         let identifier = generate(&mut rng, template, |candidate| {
             scheme.normalize(candidate).is_ok() && is_unused(candidate)
         });
-        // The prefix 98 avoids collisions with the shared operators, whose D-U-N-S numbers start
-        // with 99.
+        // The prefix 98 avoids collisions with the operators of `sample.world`, whose D-U-N-S
+        // numbers start with 99.
         let duns = generate(&mut rng, "98#######", |it| Scheme::Duns.normalize(it).is_ok());
         companies.push(company(sample, index, identifier, Some(duns), false));
     }

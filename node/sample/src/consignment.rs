@@ -135,7 +135,7 @@ fn direction(member: &Country, from: &Country, to: &Country) -> &'static str {
 /// Draws the country of transit, if any. Some consignments are transshipped in Panama, more often
 /// if they cross an ocean.
 fn draw_transit_country(from: &Country, to: &Country, rng: &mut Rng) -> Option<&'static str> {
-    // Only Latin American countries have offices in the table. All others count as overseas.
+    // Only Latin American countries have offices in `COUNTRIES`. All others count as overseas.
     let crosses_ocean = from.offices.is_empty() != to.offices.is_empty();
     rng.chance_per_mille(if crosses_ocean { 300 } else { 60 }).then_some("PA")
 }

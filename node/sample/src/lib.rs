@@ -53,9 +53,10 @@
 //! must never be adjusted to suit a model. No shape changes which declarations are irregular.
 //!
 //! * `unequal-hit-rates`: Bolivia, Chile, Guatemala, Paraguay and Uruguay select no better than
-//!   chance. For a third of their targeted controls, Brazil, Colombia and Mexico know which of ten
-//!   declarations are irregular. With ten declarations for each control, the hit rates are about
-//!   2 % and 8 %; the other members keep their 4 %. Random controls stay random.
+//!   chance. Brazil, Colombia and Mexico get a tip-off for a third of their targeted controls,
+//!   which tells them which of ten declarations are irregular. In a sample with ten declarations
+//!   for each control, the hit rate is about 2 % in the first group and 8 % in the second; the
+//!   other members keep their 4 %. Random controls stay random.
 //! * `national-currencies`: Amounts are in the member's currency, at the fixed rates of
 //!   [`Sample::exchange_rates`]. Every finding on value, origin, HS code or mass states the amount
 //!   `recovered`: a fifth of the line's value, or a twentieth if the finding is minor. Plain

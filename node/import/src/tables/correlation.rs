@@ -51,7 +51,8 @@ impl Correlation {
                     .extend(Some(to_code).filter(|code| !code.is_empty()));
             }
         }
-        // Count skipped bad rows as unread too, because they could concern any unlisted code.
+        // Count skipped bad rows as unread too. A code that seems to be absent from the table may
+        // be in one of those rows.
         let skipped_lines = table.skipped_bad_rows.iter().map(|it| it.line);
         let mut unread: Vec<u64> =
             table.errors.iter().map(|error| error.line).chain(skipped_lines).collect();

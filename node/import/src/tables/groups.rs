@@ -56,7 +56,8 @@ impl Groups {
         true
     }
 
-    /// Returns an error for each deferred code that is not a group.
+    /// Returns an error for each deferred code that is not a group, and for each four-digit number
+    /// that may have lost its decimals.
     pub(super) fn errors(self, column: &str) -> impl Iterator<Item = RowError> {
         let Groups { mut complete_codes, mut candidates, mut four_digit_numbers, has_decimals } =
             self;
@@ -69,8 +70,9 @@ impl Groups {
         });
         complete_codes.sort_unstable();
         let has_leading_zeros = complete_codes.first().is_some_and(|it| it.starts_with('0'));
-        // A longer code elsewhere in the table confirms a group only if no leading zero can be
-        // missing: 70200 may be 0702.00, although 7020.00 exists.
+        // A candidate is also a group if any other code in the table begins with its digits, unless
+        // the candidate may have lost a leading zero. For example, 7020.00 begins with 70200, but
+        // 70200 may be a damaged 0702.00.
         candidates.retain(|Candidate { cell, digits, .. }| {
             let cannot_lack_leading_zero =
                 cell.text() != digits || (has_leading_zeros && matches!(cell, Cell::Text(_)));

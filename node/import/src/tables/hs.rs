@@ -74,8 +74,8 @@ pub(super) fn subheading(digits: &str) -> String {
     digits.chars().take(SUBHEADING_DIGITS).collect()
 }
 
-/// Returns the possible codes of a cell, cut to six digits, from before a spreadsheet dropped its
-/// leading or trailing zeros.
+/// Guesses which codes a cell may have held before a spreadsheet dropped a leading or trailing
+/// zero. Each guess is cut to six digits.
 pub(super) fn guess_original_codes(text: &str) -> Vec<String> {
     let (integer_part, fraction) = text.split_once('.').unwrap_or((text, ""));
     let padding = |part: &str| if part.len() % 2 == 1 { "0" } else { "" };

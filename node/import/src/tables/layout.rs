@@ -10,7 +10,7 @@ use serde::{Deserialize, Serialize};
 
 use super::{List, format_line_numbers, list::HEADINGS};
 
-/// The text that starts the layout in `source`. Its last character is the first of the JSON.
+/// The text that starts the layout in `source`. Its `{` is also the opening brace of the JSON.
 const MARKER: &str = "layout={";
 
 /// The contract's limit on the length of `source`.

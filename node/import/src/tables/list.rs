@@ -86,7 +86,7 @@ impl List {
             // The HS list of UN Comtrade ends with a row whose code is `TOTAL`.
             List::Hs if fold(text) == "total" => Ok(Vec::new()),
             List::Hs => Ok(vec![hs::subheading(&hs::parse_digits(text)?)]),
-            // Lists by country have all currencies of a country in one cell.
+            // A table with one row per country has all of that country's currencies in one cell.
             List::Currencies => text.split(',').map(|code| self.normalize_code(code)).collect(),
             _ => Ok(vec![self.normalize_code(text)?]),
         }

@@ -169,8 +169,8 @@ fn is_relationship(heading: &str) -> bool {
     fold(heading) == "relationship"
 }
 
-/// Describes what a node that ignores layouts does with a table, and refuses a table that such a
-/// node would misread.
+/// Checks how nodes of earlier releases, which ignore layouts, would read a table. Fails if they
+/// would misread it. Returns a warning if they cannot read it, or would accept additional codes.
 fn check_earlier_releases(
     bytes: &[u8],
     list: List,
@@ -199,8 +199,8 @@ fn ambiguous_table_error() -> Error {
     )
 }
 
-/// Finds the headings and the code columns. If the file is valid without a layout, the default
-/// headings take precedence.
+/// Finds the headings and the code columns. If the file is valid without a layout, prefers the
+/// headings that are recognized without one, such as `code`.
 fn detect(
     bytes: &[u8],
     usage: Usage,

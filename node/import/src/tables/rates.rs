@@ -17,7 +17,8 @@ use crate::{
 };
 
 /// Accepted headings of the currency code column, normalized with [`fold`], in order of preference.
-/// If a table has both `Code` and `Currency`, the latter holds names.
+/// `code` comes before `currency`, because a table with both columns has the currencies' names in
+/// `Currency`.
 const CURRENCY_HEADINGS: &str = "iso4217 iso isocode codigoiso codeiso currencycode code codigo currency moneda divisa moeda devise monnaie";
 
 /// Normalized headings of the units column, which says whether a rate is for 1 unit or, for
@@ -108,8 +109,8 @@ fn no_rates_error(message: impl Into<String>, hint: impl Into<String>) -> Error 
 /// The meaning of the column of rates.
 struct Quotation {
     base: &'static str,
-    /// True if a rate is the amount that one unit of the base currency buys (`per USD`). False if
-    /// it is the value of one unit in the base currency (`in USD`).
+    /// True for a heading such as `per USD`, where 40 in the row of UYU means that 1 USD is 40 UYU.
+    /// False for a heading such as `in USD`, where the same row has 0.025.
     is_per_base: bool,
 }
 

@@ -34,8 +34,8 @@ pub(super) fn check(record: &JsonNode<'_>, now_ms: u64, problems: &mut Problems)
 }
 
 /// Checks the optional `answers` list, which has one entry per annotator. No annotator may appear
-/// twice, because the review counts the entries. The author of every annotation must be listed,
-/// unless the author is the adjudicator.
+/// twice, because the number of entries is used as the number of annotators. The author of every
+/// annotation must be listed, unless the author is the adjudicator.
 fn check_answers(record: &JsonNode<'_>, problems: &mut Problems) {
     if record.field("answers").is_none() {
         return;

@@ -55,7 +55,8 @@ fn check_goods(goods: &JsonNode<'_>, problems: &mut Problems) {
     }
 }
 
-/// Checks that a length or a weight, if present, is not 0. Decimals in records have no sign.
+/// Checks that a length or a weight, if present, is not 0. It cannot be negative, because decimals
+/// in records have no sign.
 pub(super) fn check_positive(node: &JsonNode<'_>, name: &str, problems: &mut Problems) {
     if decimal_field(node, name) == Some(0) {
         problems.add(node.pointer_to(name), Fault::OutOfRange, "must be greater than 0");

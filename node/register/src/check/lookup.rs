@@ -36,12 +36,14 @@ impl Checker<'_> {
             let head_offices = group
                 .iter()
                 .filter_map(|(scheme, value)| Some((*scheme, head_office(*scheme, value)?)));
-            // An identifier links two lookup tags only if the ledger knows a second form of it, or
-            // if it belongs to a branch with a head office.
+            // Keep the known identifiers only if they show that two lookup tags belong to one firm.
+            // They do if the ledger knows two forms of the identifier, such as a tax number and its
+            // TIN, or if the identifier is that of a branch, which implies a head office.
             if linking_identifiers.len() == 1 && head_offices.clone().next().is_none() {
                 linking_identifiers.clear();
             }
-            // A branch's own valid or suspended authorization takes precedence (`decides_alone`).
+            // A branch's own valid or suspended authorization takes precedence over the
+            // authorizations of its head office (`decides_alone`).
             let skips_head_office = direct_hit.as_ref().is_some_and(|it| {
                 decides_alone(&it.authorizations) || self.is_withheld(it, inquiry)
             });
@@ -91,8 +93,9 @@ impl Checker<'_> {
         decisions.any(|it| it.decision.is_withheld)
     }
 
-    /// Looks up the identifiers of one company. Returns their combined hit, if any has an
-    /// authorization, and the identifiers that the ledger knows.
+    /// Looks up the identifiers of one company. Returns one hit with the authorizations of all
+    /// these identifiers, or `None` if there are no authorizations. Also returns the identifiers
+    /// that the ledger knows.
     fn lookup_identifiers(
         &self,
         part: Part,
@@ -133,8 +136,9 @@ impl Checker<'_> {
         let authorization_for =
             |it: &OperatorDetails| self.register.authorization(&it.member, &it.number, *as_of);
         let authorizations: Vec<_> = records.filter_map(authorization_for).collect();
-        // Drop annulled authorizations that have a successor. After a mistyped identifier is
-        // corrected, both records have the same name.
+        // Drop annulled authorizations that have a successor. To correct a mistyped identifier, an
+        // issuer annuls the authorization and grants a successor. Both records then have the same
+        // name, which would seem to match two operators.
         let current = authorizations.iter().filter(|it| !has_successor(it, &authorizations));
         let operators: BTreeSet<Hash> = current.map(|it| it.authorization.operator).collect();
         let hit = |tag| Hit {

@@ -86,7 +86,8 @@ fn tag_prefix(tag: &Hash) -> u64 {
 
 impl Spellings {
     /// Stores the tags of the spellings of a queried identifier, and returns whether any is new.
-    /// The identifier's tag must be on the ledger, which bounds the memory that queries can use.
+    /// The caller must pass only identifiers whose tag is on the ledger, so that queries cannot
+    /// fill the memory with arbitrary identifiers.
     pub(super) fn learn(&mut self, checker: &Checker<'_>, identifier: &(Scheme, String)) -> bool {
         let tags = spellings(checker, identifier);
         let queried_tag = tags[0].0;

@@ -27,7 +27,8 @@ struct Correction {
 }
 
 /// Returns the next call for each operator whose log differs from its implied periods. Each call
-/// includes the expected length of the log, so only one call per operator can be pending.
+/// states the length that it expects the log to have, and then makes the log longer. Only one call
+/// per operator can therefore be pending.
 pub(super) fn calls(
     withholdings: &Withholdings,
     register: &Register,

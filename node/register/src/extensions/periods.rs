@@ -1,7 +1,9 @@
 //! Converts a party's log of decisions about one operator into periods of withholding.
 //!
 //! A *lifting* is a decision that ends a withholding. An *extension* is a withholding that the node
-//! recorded automatically, because the operator is linked to a withheld operator, the *source*.
+//! recorded automatically, because the operator is linked to a withheld operator, the *source*. An
+//! *implied* period is a copy of the source's period that the node computes for a linked operator,
+//! whether or not the ledger has the extension yet.
 
 use precinto_protocol::{
     aeo::withholding::{RecordedWithholding, Withholding, Withholdings},
@@ -11,8 +13,8 @@ use precinto_protocol::{
 /// One withholding or extension, with the liftings that end it.
 pub(super) struct Period<'a> {
     pub(super) start: &'a RecordedWithholding,
-    /// The liftings that end the period, in the order of their recording. Each has an earlier
-    /// effective time than the previous one.
+    /// The liftings that end the period, in the order of their recording. A further lifting counts
+    /// only if it moves the end to an earlier time, so the last one sets the end.
     liftings: Vec<&'a RecordedWithholding>,
     /// The operator whose benefits a supervisor originally withheld.
     pub(super) source: Hash,
@@ -27,8 +29,8 @@ pub(super) fn is_direct_withholding(entry: &RecordedWithholding) -> bool {
 }
 
 /// Returns the original of the entry at position `index`, if that entry is a repetition. After a
-/// lifting or an extension, the contract repeats the operator's other withholdings, and such a
-/// repetition is not a new decision.
+/// lifting or an extension, the contract writes the operator's other withholdings to the log again.
+/// Such a repetition is not a new decision.
 fn repeated_original(log: &[RecordedWithholding], index: usize) -> Option<&RecordedWithholding> {
     let recorded_with_previous =
         |index: usize| index > 0 && log[index - 1].recorded_ms == log[index].recorded_ms;

@@ -95,7 +95,8 @@ impl Shipment {
     }
 }
 
-/// A revision, with the operators mentioned in its earlier findings.
+/// A partner's correction or withdrawal of a result, with the findings that it replaced and the
+/// operators that those findings mention.
 #[derive(Debug)]
 pub(super) struct LinkedRevision {
     pub(super) revision: Arc<Revision>,
@@ -204,7 +205,8 @@ impl FindingLinks {
         self.journal.last_sequence()
     }
 
-    /// Whether a result has changed only once since the node started.
+    /// Whether a partner's result has not changed since it first entered this index. The index
+    /// starts empty when the node starts.
     pub fn is_new(&self, key: &FindingKey) -> bool {
         self.journal.is_new(key)
     }

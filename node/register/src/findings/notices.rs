@@ -148,8 +148,10 @@ pub struct Notice<'a> {
 }
 
 impl Notice<'_> {
-    /// Returns the value that a dismissal stores. It is lower while a correction's document has not
-    /// arrived, so that the correction is announced again on arrival.
+    /// Returns the value that a dismissal stores. A notice stays dismissed until its stamp exceeds
+    /// the stored one. The stamp is `recorded_ms`, minus 1 while a correction's document is
+    /// awaited. The document's arrival therefore raises the stamp, and the correction is announced
+    /// again.
     pub fn dismissal_stamp(recorded_ms: u64, is_awaited: bool) -> u64 {
         recorded_ms.saturating_sub(u64::from(is_awaited))
     }
@@ -186,9 +188,10 @@ impl Notice<'_> {
         readable.or(self.replaced_findings.first()).map(|it| &it.finding)
     }
 
-    /// Returns the measures that may be based on a replaced finding whose firms this node cannot
-    /// read. The list is empty if all firms are readable, because [`Notice::holders`] then reports
-    /// the measures.
+    /// Returns all measures that the member has taken since the result's first version, if this
+    /// node cannot read the firms of a replaced finding. Any of those measures may be based on that
+    /// finding. The list is empty if all firms are readable, because [`Notice::holders`] then
+    /// reports the measures.
     pub fn unlinked_measures<'m>(&self, view: &View<'_>, audience: &'m Audience) -> &'m [Measure] {
         let hides_firms = self.replaced_findings.iter().any(|it| it.finding.hides_firms);
         let revision = self.revision.filter(|_| hides_firms);
@@ -275,8 +278,9 @@ impl View<'_> {
         named.member == self.party && authorization().is_some_and(|it| has_not_ended(it.standing))
     }
 
-    /// Returns the time at which the member recorded the last status of its authorization, if that
-    /// status is a sanction.
+    /// Returns the time at which the member recorded a suspension, revocation or annulment of the
+    /// authorization. Returns `None` unless the member is the issuer, and that is the last status
+    /// that it recorded.
     fn suspended_ms(&self, member: &str, number: &str) -> Option<u64> {
         let position = self.register.position(member, number)?;
         self.sanctioned_ms(&self.register.entries[position])
@@ -311,9 +315,9 @@ impl View<'_> {
 }
 
 impl FindingLinks {
-    /// Returns an account's notices in order of priority. Notices that have or may have a
-    /// [`Concern`] come first. Ties are broken in favour of replaced findings, then serious
-    /// findings, then newer ones.
+    /// Returns an account's notices in order of priority. Notices that have a [`Concern`] or
+    /// [`Notice::unlinked_measures`] come first. Ties are broken in favour of replaced findings,
+    /// then serious findings, then newer ones.
     pub fn notices<'a>(&'a self, view: &View<'_>, audience: &Audience) -> Vec<Notice<'a>> {
         let from_ms = view.now.recorded_ms.saturating_sub(NOTIFICATION_PERIOD_MS);
         let first = (from_ms, (String::new(), RecordId([0; 16])));
@@ -351,9 +355,9 @@ impl FindingLinks {
         let revised = self.revised.get(key);
         let revision = revised.map(|it| &*it.revision);
         let newest = usable_finding.map(|it| &it.finding).or(revision.map(|it| &it.newest))?;
-        // An officer may have acted on an erased finding without getting a notice. If the member
-        // took any measure while the finding was current, all accounts are notified of its
-        // replacement.
+        // An officer may have acted on a finding without getting a notice of it. Once the finding
+        // is erased, the node cannot see which firms it mentioned. All accounts are then notified
+        // of its replacement, if the member took any measure while it was current.
         let took_measure_meanwhile = |revision: &Revision| {
             let last_replaced_ms =
                 revision.replaced_findings.last().map(|(_, replaced_ms)| *replaced_ms);

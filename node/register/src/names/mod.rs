@@ -133,8 +133,8 @@ pub struct NameIndex {
     names: Vec<Option<Name>>,
     /// A compact summary of each slot's name. The search for misspelt names scans these first.
     sketches: Vec<Sketch>,
-    /// The [`sort_prefix`] of each record's primary name, by [`authorization_key`]. A key is
-    /// removed if it collides with another.
+    /// The [`sort_prefix`] of each record's primary name, by [`authorization_key`]. If two records
+    /// have the same key, the map has no prefix for that key.
     sort_prefixes: HashMap<u64, u128>,
     free_slots: Vec<u32>,
     /// Pairs of a word prefix ([`Name::word_prefixes`]) and the slot of a name that has the word.
@@ -272,7 +272,8 @@ impl NameIndex {
         let mut full_matches: Vec<_> = self.with_same_core_name(query).collect();
         full_matches.sort_by_key(|(_, grade)| *grade);
         let entries = |word: &str| self.with_prefix(word);
-        // `core` joins initials and `folded` does not, so each spelling has its own rarest word.
+        // `core` joins initials (`jp morgan`) and `folded` does not (`j p morgan`). If their words
+        // differ, look up the rarest word of each.
         let Spelling { folded, core, .. } = &query.spelling;
         let spellings =
             [core, folded].into_iter().take(if folded.starts_with(&**core) { 1 } else { 2 });
@@ -356,7 +357,8 @@ fn digest(value: impl Hash) -> u64 {
     BuildHasherDefault::<DefaultHasher>::default().hash_one(value)
 }
 
-/// Returns the first eight bytes of a word as a number that sorts like the word.
+/// Returns the first eight bytes of a word as a number that sorts like the word. A shorter word is
+/// filled up with the byte `padding`.
 fn word_prefix(word: &str, padding: u8) -> u64 {
     let mut bytes = [padding; 8];
     let length = word.len().min(8);

@@ -121,6 +121,7 @@ impl Annotations {
         rng: &mut Rng,
     ) -> Annotations {
         // Any dispute is about the first mark that is not a pallet, or else about the first mark.
+        // Only a pallet's mark has no `object`.
         let disputed_index = marks(views).position(|(_, mark)| mark.object.is_some()).unwrap_or(0);
         let object_count = self.annotations.len() as u64;
         let mut overlap_sum = 0;
