@@ -31,8 +31,8 @@ pub struct Options {
     pub member: String,
     /// The first day of the period in which goods are declared. Records are not valid before 1990.
     pub from: Date,
-    /// The day after the last day of the period. Nothing is entered later, so a node accepts all
-    /// records if this is today.
+    /// The day after the last day of the period. No record is entered after the start of this day.
+    /// So if this day is today, no record is dated in the future, and a node accepts every record.
     pub until: Date,
     /// Number of declarations.
     pub declarations: u64,

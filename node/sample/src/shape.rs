@@ -13,7 +13,8 @@ use crate::{
 /// [`Sample::with_shapes`].
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Shape {
-    /// Members select differently, so their hit rates differ severalfold for the same goods.
+    /// Members choose the declarations to control by different methods, so their hit rates differ
+    /// severalfold for the same goods.
     UnequalHitRates,
     /// Each member states amounts in its own currency.
     NationalCurrencies,
@@ -51,7 +52,7 @@ impl Shape {
     }
 }
 
-/// At members that receive tip-offs, this many of 1,000 targeted controls act on one.
+/// At a member that receives tip-offs, this many of 1,000 targeted controls are based on a tip-off.
 const TIPS_PER_MILLE: u64 = 333;
 
 /// For the goods that [`Shape::DocumentaryChecks`] affects, this many of 1,000 inspections and

@@ -1,7 +1,8 @@
 //! The contracts of this release, and their comparison with those that a channel has installed.
 //!
-//! A built-in module states its revision in a custom section, which execution ignores. Hashes
-//! cannot replace the revision, because they also differ between compilers.
+//! A built-in module states its revision in a custom section, which execution ignores. A module's
+//! hash cannot serve as its revision, because different compilers build different bytes from the
+//! same source.
 
 use anyhow::{Context, anyhow, ensure};
 use precinto_api::ContractUpgrades;
@@ -39,8 +40,9 @@ struct BuiltIn {
     manifest: Manifest,
 }
 
-/// Returns a module's revision, which is 0 if the module states none. Returns `None` if the module
-/// states anything but a number, which marks a member's adaptation.
+/// Returns a module's revision, which is 0 if the module states none. Returns `None` if the stated
+/// revision is not a number. A member that adapts a built-in contract marks it in this way, with
+/// the word `own`.
 fn revision(module: &[u8]) -> Option<u32> {
     match precinto_vm::custom_section(module, REVISION_SECTION) {
         Some(text) => str::from_utf8(text).ok()?.parse().ok(),
@@ -73,7 +75,8 @@ impl BuiltInContracts {
         self.0.iter().find(|it| it.code_hash == *hash).map(|it| it.module.to_vec())
     }
 
-    /// Whether `installation` has a built-in module, and only methods of that module's manifest.
+    /// Whether `installation` names a built-in module, and that module's manifest lists every
+    /// method of the installation.
     pub(crate) fn implements(&self, installation: &Installation) -> bool {
         let built_in = self.0.iter().find(|it| it.code_hash == installation.code_hash);
         built_in.is_some_and(|BuiltIn { manifest, .. }| {
@@ -112,8 +115,9 @@ impl BuiltInContracts {
 }
 
 impl BuiltIn {
-    /// Whether `installed` may be an earlier revision. No release changes a contract's id, or
-    /// removes a method.
+    /// Whether `installed` could be an earlier revision of this contract. No release changes a
+    /// contract's id or removes a method, so an earlier revision has the same id, and only methods
+    /// that this contract still has.
     fn can_replace(&self, installed: &ContractEntry) -> bool {
         installed.id == self.manifest.id
             && installed.policies.iter().all(|it| self.manifest.policies.contains_key(&it.method))

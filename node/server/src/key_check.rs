@@ -1,8 +1,10 @@
-//! Checks that `key_source` opens a node's keys, and passes a command's failure to that node.
+//! Checks that the key from the setting `key_source` decrypts a node's key files. If a command
+//! fails this check, the command reports the failure to the running node.
 //!
-//! A running node has the variables and systemd credentials from its start, so only a newer process
-//! can notice that they changed. That process leaves a file in the node's data directory. The node
-//! lists the problem `key-source` until a later process opens the keys, and removes the file.
+//! A running node keeps the environment variables and systemd credentials with which it started, so
+//! only a newer process can notice that they changed. If such a process cannot open the keys, it
+//! leaves a file in the node's data directory. The node lists the problem `key-source` while the
+//! file exists. A later process that opens the keys removes the file.
 
 use std::{
     fs::{self, File, Permissions},
@@ -28,8 +30,9 @@ const MAX_CAUSE_BYTES: u64 = 8 * 1024;
 pub(crate) enum Caller {
     /// A process without a terminal, such as the daily backup.
     Service,
-    /// A person's command. Its shell may be older than a change of the key, so its success does not
-    /// disprove the failure of a service.
+    /// A person's command. The person's shell may still have the old, working key after the
+    /// services were given a wrong one. A success of this command therefore does not clear the
+    /// failure of a service.
     Terminal,
 }
 
@@ -58,8 +61,9 @@ impl KeyCheck {
     /// Records whether the fetched key opens the node's keys, and returns that key.
     ///
     /// # Errors
-    /// If the key opens none of them, so that no command encrypts a new file with a wrong key. A
-    /// single damaged file is only recorded, because it must not prevent a backup.
+    /// If `fetched` is an error, or the key opens none of the encrypted key files. The error stops
+    /// the command from encrypting a new file with a wrong key. If the key opens some of the files,
+    /// the failure is only recorded, because one damaged file must not prevent a backup.
     pub(crate) fn accept(
         &self,
         fetched: anyhow::Result<Option<FileKey>>,
@@ -116,13 +120,15 @@ impl KeyCheck {
     fn record_failure(&self, caller: Caller, error: &anyhow::Error) {
         let path = self.failure_file(caller);
         let write = || -> io::Result<()> {
-            // The command may run as root. A new file follows no link, and the node must read it.
+            // The command may run as root. Create the file again, so that the write cannot follow a
+            // symbolic link. Make it world-readable, because the node may run as another user.
             let _ = fs::remove_file(&path);
             let mut file = File::create_new(&path)?;
             file.set_permissions(Permissions::from_mode(0o644))?;
             file.write_all(format!("{error:#}").as_bytes())
         };
-        // A node that is not complete has no data directory, and another user cannot write to it.
+        // Ignore a failed write. The data directory may not exist yet because the node is still
+        // being set up, or the command's user may have no permission to write there.
         let _ = write();
     }
 

@@ -99,8 +99,9 @@ pub(crate) fn has_terminal() -> bool {
 fn run_program(command_line: &[String], timeout: Duration) -> anyhow::Result<String> {
     let mut program = Command::new(&command_line[0]);
     program.args(&command_line[1..]).stdin(Stdio::null()).stdout(Stdio::piped());
-    // A node runs the program repeatedly, so the children of a script that hangs must end with it.
-    // On a terminal, the program stays in this process's group, where it can ask for a PIN.
+    // Give the program its own process group, so that a timeout also kills its child processes.
+    // They would otherwise pile up, because a node runs the program repeatedly. On a terminal, the
+    // program must stay in this process's group instead, so that it can ask for a PIN.
     let has_own_group = !has_terminal();
     if has_own_group {
         program.process_group(0);
@@ -117,8 +118,9 @@ fn run_program(command_line: &[String], timeout: Duration) -> anyhow::Result<Str
     output
 }
 
-/// Reads a program's output until the program ends. An agent that the program started may keep the
-/// pipe open, so a whole key suffices.
+/// Reads a program's output until the program ends. The program may have started a background agent
+/// that keeps the pipe open. The output therefore also counts as complete once it is as long as a
+/// key.
 fn read_output(child: &mut Child, timeout: Duration) -> anyhow::Result<String> {
     let pipe = child.stdout.take().context("cannot read the program's output")?;
     rustix::io::ioctl_fionbio(&pipe, true)?;

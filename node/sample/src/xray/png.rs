@@ -1,5 +1,6 @@
-//! Writes greyscale images as uncompressed PNG (ISO/IEC 15948). Noise compresses poorly, and a
-//! compression library's output for the same pixels changes between versions.
+//! Writes greyscale images as uncompressed PNG (ISO/IEC 15948). Compression would save little,
+//! because the images are noisy. It would also make the files depend on the version of the
+//! compression library.
 
 /// Maximum size of an uncompressed deflate block (RFC 1951), in bytes.
 const MAX_BLOCK_BYTES: usize = 65_535;

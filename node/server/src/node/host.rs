@@ -60,9 +60,9 @@ use crate::{
     },
 };
 
-/// Maximum number of additional channels. Each channel has a thread that executes blocks. These
-/// threads share the engine's slots for contract calls with clients, and must never wait for a
-/// slot.
+/// Maximum number of additional channels. Each channel has a thread that executes blocks. The
+/// contract engine has a fixed number of slots for concurrent calls. These threads and the clients'
+/// requests use the same slots, and the threads must never wait for one.
 const MAX_ADDITIONAL_CHANNELS: usize = 7;
 
 /// Worker threads for the tasks of an additional channel.
@@ -211,8 +211,8 @@ impl Host {
 }
 
 /// Runs the node whose directory is `dir` until SIGINT or SIGTERM, or until the node is retired.
-/// `log_format` overrides the configured format. `pages` are the explorer's files, and
-/// `contracts` are those of the built-in contracts.
+/// `log_format` overrides the configured format. `pages` are the explorer's files, and `contracts`
+/// are the files of the built-in contracts.
 ///
 /// The future is boxed, so that the node's tasks are compiled in this crate and at its optimization
 /// level, and not in the crate that polls the future.
@@ -287,7 +287,9 @@ async fn run_node(
         unopened_names: BTreeSet::new(),
         running: Vec::new(),
     };
-    // Even the first request must not find a channel of this node unknown.
+    // Announce the additional channels before the server starts. An early request for one of them
+    // then gets the retryable error "still opening", instead of being told that the channel is
+    // unknown.
     manager.announce_new_channels();
     let serve_result = HttpServer::serve(config.api, tls, router, stop).await;
     if serve_result.is_err() {
@@ -337,7 +339,8 @@ struct AdditionalChannels {
     apis: Arc<Channels>,
     /// Names of the channels that are announced, open, or failed to open.
     known_names: BTreeSet<String>,
-    /// Names of the announced channels that the node has not tried to open yet.
+    /// Names of the channels that are only *announced*: the API lists them as opening, but the node
+    /// has not tried to open them yet.
     unopened_names: BTreeSet<String>,
     running: Vec<OpenChannel>,
 }

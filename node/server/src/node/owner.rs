@@ -1,6 +1,6 @@
 //! Owner threads: each one owns some mutable state, which no other thread accesses. The term is
-//! unrelated to the owner of a record. A panic leaves that state unreliable, so it ends the process
-//! immediately. Everything that was acknowledged is already on disk.
+//! unrelated to the owner of a record. A panic in such a thread leaves its state unreliable, so the
+//! process ends immediately. Everything that was acknowledged is already on disk.
 
 use std::{
     any::Any,

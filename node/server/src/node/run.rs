@@ -127,7 +127,8 @@ impl RunningChannel {
             tokio::task::spawn_blocking(move || boot::open(&data, &genesis, node, &tools)).await??
         };
         let Channel { directory, raft_log, ledger, executor } = opened;
-        // The ledger is locked now, so no process of an earlier release still uses the old files.
+        // `open_siblings` moves the files of an earlier release into the member store. That is safe
+        // only now: this process holds the ledger's lock, so no older node process still uses them.
         let siblings = member::open_siblings(&host, &config)?;
         let origin = origin(&config, &executor)?;
         let head = ledger.head().expect("an opened channel has a genesis");

@@ -44,7 +44,8 @@ pub(in crate::node) fn wall_clock_ms() -> u64 {
 const REPLY_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// Longest round trip that gives a usable measurement. On a busy link, all the delay may be in one
-/// direction. The offset is then wrong by half of this, a small part of [`MAX_OFFSET_MS`].
+/// direction. The measured offset is then wrong by half of the round trip, which is a small part of
+/// [`MAX_OFFSET_MS`].
 const MAX_ROUND_TRIP: Duration = Duration::from_secs(4);
 
 /// The reply to [`PeerRequest::Clock`].

@@ -191,8 +191,8 @@ impl Halt {
         }
     }
 
-    /// Replaces the reason of a halt with [`LOST_BLOCKS`]. That cause may become known only a few
-    /// seconds after the halt.
+    /// Replaces the reason of a halt with [`LOST_BLOCKS`]. The node may halt first, and learn a few
+    /// seconds later that lost blocks were the cause.
     pub(in crate::node) fn set_reason_to_lost_blocks(&self) {
         tracing::error!(reason = LOST_BLOCKS, "halted");
         self.persist_reason(LOST_BLOCKS);

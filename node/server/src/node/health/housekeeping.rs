@@ -155,8 +155,8 @@ impl Housekeeping {
     }
 
     /// Checks the disk periodically, and notifies the replica whenever [`Halt::fitness`] changes.
-    /// Only this task sends these notifications, so they arrive in order. That includes changes
-    /// caused by [`super::clock`].
+    /// This task also reports the changes that [`super::clock`] causes, so that all notifications
+    /// have one sender and arrive in order.
     async fn watch_disk(self) {
         let mut timer = interval(DISK_CHECK_INTERVAL);
         let mut last_sent = None;

@@ -13,14 +13,15 @@ use crate::{
     secrets::Secrets,
 };
 
-/// Pause between two checks of the source. With a program's timeout, it is less than a minute.
+/// Pause between two checks of the source. If the source is a program that hangs, this pause and
+/// the program's timeout together still take less than a minute.
 const CHECK_INTERVAL: Duration = Duration::from_secs(20);
 
 /// Time after the last successful check during which a failure is tolerated. It allows for one
 /// quick failure of a key service.
 const FAILURE_GRACE: Duration = Duration::from_secs(30);
 
-/// The source of the problem `key-source`.
+/// The monitor that decides whether the node lists the problem `key-source`.
 #[derive(Clone)]
 pub(in crate::node) struct KeyMonitor {
     check: KeyCheck,

@@ -38,7 +38,8 @@ const MIN_VALIDITY: Duration = Duration::from_secs(5);
 /// then only means that the node or a connection is busy.
 const BUSY_EXTENSION: Duration = Duration::from_secs(25);
 
-/// The connection of one channel to its quorum. Clones share the state.
+/// Tracks, for one channel, whether a quorum has recently confirmed this node's ledger. Clones
+/// share the state.
 #[derive(Clone)]
 pub(in crate::node) struct Link {
     state: Arc<Mutex<State>>,

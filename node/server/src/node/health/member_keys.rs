@@ -83,7 +83,8 @@ impl<'a> Layout<'a> {
     }
 
     /// Returns the public key of each file that could be a plaintext signing key. The search
-    /// includes the parent of the network directory, because operators run their commands there.
+    /// includes the parent of the network directory, because node operators run their commands
+    /// there.
     fn plaintext_keys(&self) -> BTreeMap<PathBuf, [u8; 32]> {
         let members = self.network.join("members");
         let trees = BTreeSet::from([self.channel, self.node, members.as_path()]);

@@ -46,7 +46,7 @@ const MAX_STORED_MODULES: usize = 1024;
 /// Maximum time that an upload waits while another module is being compiled.
 const COMPILER_WAIT: Duration = Duration::from_secs(10);
 
-/// Limits the process to one compilation for clients at a time.
+/// Ensures that the node compiles only one client's module at a time, across all channels.
 static COMPILER: Semaphore = Semaphore::const_new(1);
 
 /// The installed contracts, and the result of their comparison with this release.
@@ -65,7 +65,8 @@ pub(in crate::node) struct Governance {
     pub ledger: LedgerCell,
     /// Stores contract modules, and queries peers for their protocol versions.
     pub modules: Modules,
-    /// The last comparison. Every request for the metrics needs one, and it reads all modules.
+    /// The last comparison. It is cached because every request for the metrics needs a comparison,
+    /// and a new comparison reads all installed modules.
     pub last_comparison: Arc<Mutex<Option<Comparison>>>,
     /// The states that members have signed.
     pub provable: Provable,
@@ -215,7 +216,8 @@ impl GovernancePort for Governance {
     }
 
     fn check_methods(&self, installation: Installation) -> PortFuture<'_, ()> {
-        // Compiling all modules of a release would take longer than a client waits.
+        // Skip the full check for a built-in module. That check compiles the module, and compiling
+        // all modules of a release would take longer than a client waits.
         if self.modules.built_in.implements(&installation) {
             return ready(Ok(())).boxed();
         }

@@ -134,8 +134,8 @@ impl History {
             )
             .await;
             for (peer, result) in peers.iter().zip(results) {
-                // Back off only if there is no earlier report. A peer that has replied before
-                // supports the poll, and is only busy.
+                // A refusal removes the peer's last report. If there was a report, the peer
+                // supports the poll and is only busy, so poll it again. Otherwise, back off.
                 if matches!(result, Ok(Err(RequestError::Refused)))
                     && self.reports.lock().remove(&peer.node).is_none()
                 {
@@ -280,7 +280,8 @@ impl Fetcher {
             return Ok(Step::Waiting("the node is busy with new blocks"));
         }
         let peer_histories = self.history.peer_histories();
-        // Stopping the channel also aborts the copying of a large state.
+        // The backfill calls `has_space` while it copies a large state. Return `false` once the
+        // channel stops, so that a shutdown aborts the copy.
         let has_space = || self.disk.has_spare_space() && sleep_while_running(Duration::ZERO);
         loop {
             let step = self.backfill.step(&ledger, &peer_histories, &has_space)?;

@@ -26,7 +26,8 @@ use crate::node::{health::clock::wall_clock_ms, owner};
 /// cannot deadlock.
 const MAX_QUEUED: usize = 16_384;
 
-/// Maximum number of inputs handled before the outputs are forwarded, to batch Raft's `Ready`s.
+/// Maximum number of inputs handled before the outputs are forwarded. Handling several inputs first
+/// lets Raft combine their writes and messages.
 const MAX_BATCH: usize = 256;
 
 /// Maximum number of missed ticks that are delivered after the process was paused. More ticks could

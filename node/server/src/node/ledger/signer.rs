@@ -12,9 +12,9 @@ use precinto_protocol::{
 
 use crate::{keyfile, node::health::clock::wall_clock_ms};
 
-/// Lifetime of a signed call. It is half of the default `max-expiry-ms`, and one minute less than
-/// the lowest value allowed for that parameter. The margin keeps calls from being refused when this
-/// node's clock is ahead.
+/// Lifetime of a signed call. A call is refused if its expiry is more than `max-expiry-ms` in the
+/// future. This lifetime is half of that parameter's default, and one minute less than its lowest
+/// allowed value. The margin keeps calls from being refused when this node's clock is ahead.
 const EXPIRES_AFTER_MS: u64 = 5 * 60 * 1000;
 
 /// The node's identity key.

@@ -30,8 +30,8 @@ const FORWARD_TIMEOUT: Duration = Duration::from_secs(2);
 const RESEND_EVERY: Duration = Duration::from_millis(250);
 
 /// While a link is slow, each check postpones the pending resends by this much, because the first
-/// copy is probably still in transit. It is 90% of [`RESEND_EVERY`], so a resend waits ten times as
-/// long.
+/// copy is probably still in transit. The value is 90% of [`RESEND_EVERY`]. Only 10% of the passing
+/// time then counts towards a resend, so the resend comes after ten times the usual wait.
 const POSTPONE_BY: Duration = Duration::from_millis(225);
 
 /// The reason why a transaction was not accepted.
@@ -138,8 +138,9 @@ impl Submitter {
 
     /// Serves a peer's forwarded transactions.
     pub(in crate::node) fn accept_forwarded(&self, transactions: Vec<ByteVec>) -> ForwardReply {
-        // Drop the transactions that this node must refuse; the peer resends them. This shifts the
-        // indices in the reply, which affects only the timing of resends.
+        // Drop the transactions that this node must refuse; the peer resends them. The reply's
+        // indices then refer to the shortened list, so the peer may match them to the wrong
+        // transactions. That is harmless, because the peer uses them only to time its resends.
         let acceptable =
             transactions.into_iter().filter(|it| self.inner.halt.refusal(it).is_none());
         let transactions: Vec<Vec<u8>> = acceptable.map(Vec::from).collect();

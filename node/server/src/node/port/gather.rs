@@ -67,8 +67,9 @@ impl<R: Send + 'static> Batcher<R> {
     /// limits for a group, or `None` if the load is too low for batching.
     ///
     /// A group stays open for half of the block `interval`, so the wait adapts to the machine's
-    /// speed. It closes earlier once it holds half of the peak load: clients wait for their
-    /// responses, so few further requests would arrive.
+    /// speed. It closes earlier once it holds half as many transactions as the peak load. Waiting
+    /// longer would add few requests, because a client sends its next request only after it has a
+    /// response.
     pub(super) fn limits(&self, now: Instant, load: usize, interval: Duration) -> Option<Limits> {
         let mut state = self.0.lock();
         let age = now.saturating_duration_since(state.window_start);

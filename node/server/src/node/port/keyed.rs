@@ -139,7 +139,7 @@ impl KeyIndex {
         }
     }
 
-    /// Returns the calls whose nonces start with a key.
+    /// Returns the calls whose nonces start with `key`, which is derived from an idempotency key.
     pub(super) fn find(&self, key: [u8; KEY_BYTES]) -> KeyedCalls {
         let first: Nonce = std::array::from_fn(|position| key.get(position).copied().unwrap_or(0));
         let calls = self.calls.range(first..).take_while(|(nonce, _)| nonce.starts_with(&key));

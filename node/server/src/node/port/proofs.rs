@@ -23,8 +23,9 @@ impl Port {
     /// Returns an encoded proof bundle for all `subjects`. The proven values are at least as recent
     /// as this node's state at the time of the call.
     pub(super) async fn prove(&self, subjects: &[ProofOf]) -> Result<Vec<u8>, NodeError> {
-        // Read the newest state once, before waiting. Otherwise a state entry that changes in
-        // every block could never be proven.
+        // Read the newest state once, before waiting. The signatures always lag behind the newest
+        // state. If each attempt read the newest state again, an entry that changes in every block
+        // could never be proven.
         let state_at_request = self.provable.newest().ok_or_else(not_attested)?;
         let proof_queries = proof_queries(&state_at_request, subjects)?;
         let mut signature_progress = self.signature_progress.clone();

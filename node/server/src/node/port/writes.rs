@@ -66,9 +66,9 @@ impl Port {
         }
     }
 
-    /// Submits the requests that need no further endorsement, so that no partner delays them.
-    /// Returns the transactions of the other requests. Each is paired with `true` if it is missing
-    /// endorsements.
+    /// Immediately submits the requests that need no further endorsement, so that they do not wait
+    /// while other requests are endorsed. Returns the transactions of the other requests. Each is
+    /// paired with `true` if it is missing endorsements.
     fn submit_endorsed(&self, writes: Vec<Write>) -> Batch<(Vec<u8>, bool)> {
         let to_check = writes.iter().flat_map(|it| &it.transactions);
         let mut needs_endorsements = self.collector.needs_endorsements(to_check).into_iter();
@@ -90,8 +90,9 @@ impl Port {
 }
 
 impl SharedPort {
-    /// Returns the error for a write that cannot reach a quorum, or would get a wrong expiry. A
-    /// halt or a full disk causes its own error at a later step.
+    /// Returns an error if the node is cut off, or if its clock is wrong and would give the write a
+    /// wrong expiry. Returns `None` if writes are stopped, for example by a halt or a full disk,
+    /// because a later step returns the specific error for that.
     fn write_refusal(&self) -> Option<NodeError> {
         if self.0.halt.writes_stopped().is_some() {
             return None;

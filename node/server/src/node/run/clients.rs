@@ -164,8 +164,9 @@ impl Shared {
     }
 }
 
-/// Forwards `heights`, which may also be arrival numbers, until the node stops. The streams that
-/// watch the returned receiver then end with a final message, instead of breaking off.
+/// Returns a receiver that mirrors `heights`, and closes when the node stops. The values are block
+/// heights, or the numbers of records' arrivals. When the receiver closes, the event streams that
+/// watch it end with a final message, instead of breaking off.
 fn until_stopped(
     mut heights: watch::Receiver<u64>,
     mut stopping: watch::Receiver<bool>,

@@ -31,9 +31,9 @@ pub(super) fn open_siblings(host: &Host, config: &NodeConfig) -> anyhow::Result<
     Ok(Siblings::new(config.node, store, replicated_accounts(host), host.audit_trail.clone()))
 }
 
-/// Returns the siblings for which a starting node waits. A joining node's ledger is not current
-/// yet, so that node takes them from its initial contacts. An additional channel does not wait
-/// again for a sibling that `main` has awaited in vain.
+/// Returns the siblings for which a starting node waits. A joining node takes them from its initial
+/// contacts, because its ledger is not current yet. An additional channel skips the siblings that
+/// the channel `main` has already failed to reach.
 pub(super) fn expected_siblings(
     host: &Host,
     KnownNodes { node, nodes, contacts }: &KnownNodes<'_>,

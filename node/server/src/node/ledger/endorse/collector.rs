@@ -36,8 +36,8 @@ use crate::node::{
 /// block, and then runs at most [`MAX_TRANSACTIONS`] calls of a few milliseconds each.
 const REPLY_TIMEOUT: Duration = Duration::from_secs(3);
 
-/// Time limit of a whole collection. A client waits longer, so it learns which members did not
-/// reply.
+/// Time limit of a whole collection. It is shorter than a client's own timeout, so the client still
+/// receives the error. That error names the members that did not reply.
 const COLLECTION_TIMEOUT: Duration = Duration::from_secs(9);
 
 /// If a link is busy with bulk data, a request may exceed [`COLLECTION_TIMEOUT`] by this much.
@@ -77,8 +77,9 @@ impl From<ViewError> for CollectError {
 /// Collects endorsements for this node's officers and clients.
 pub(in crate::node) struct Collector {
     parts: CollectorParts,
-    /// Decides which member is asked first. It advances once for every `MAX_TRANSACTIONS`
-    /// transactions (rounded up), so that the members share the work and each gets few requests.
+    /// Decides which member is asked first. It advances so that the members share the work. It
+    /// advances only once for every `MAX_TRANSACTIONS` transactions (rounded up), so that the
+    /// transactions for one member fill whole requests.
     rotation: AtomicUsize,
 }
 
@@ -89,8 +90,9 @@ type CollectResult = Result<Vec<u8>, CollectError>;
 /// call.
 type LocalCheck = fn(&mut Simulation<'_>, &[u8]) -> Result<SimulatedTransaction, SimulationError>;
 const FULL_SIMULATION: LocalCheck = |simulation, bytes| match simulation.run(bytes) {
-    // A transaction that meets a shorter alternative of its policy needs no endorsement. Execution
-    // decides its outcome, which can depend on transactions that are still pending.
+    // A policy can have several alternatives (`A or B`). If the transaction's signatures already
+    // meet one of them, it needs no endorsement, so ignore the failed simulation. The call may
+    // still succeed in its block, after transactions that are now pending.
     Err(rejection @ SimulationError::Rejected(_)) => {
         simulation.check(bytes).ok().filter(|it| it.policy.is_met_by(&it.signers)).ok_or(rejection)
     }
@@ -188,7 +190,7 @@ impl Collector {
         let mut results =
             self.run_collections(self.prepare(transactions.clone(), local_check).await).await;
         if is_bulk {
-            // The collection either failed, or returned the transaction unchanged.
+            // A transaction is still unendorsed if its collection failed or added no endorsement.
             let is_still_unendorsed =
                 |(bytes, lacks_endorsements): &(Vec<u8>, bool), result: &CollectResult| {
                     *lacks_endorsements && !result.as_ref().is_ok_and(|endorsed| endorsed != bytes)
@@ -225,8 +227,8 @@ impl Collector {
         let selected = indices.iter().map(|index| transactions[*index].clone()).collect();
         for (index, state) in indices.into_iter().zip(self.prepare(selected, FULL_SIMULATION).await)
         {
-            // An unchanged transaction, such as one that is already committed, is left for
-            // admission to report on.
+            // `Ok` holds the unchanged transaction, for example one that is already committed. The
+            // caller submits it, and admission then reports its status.
             if let CollectionState::Done(
                 local_result @ (Ok(_) | Err(CollectError::Rejected { .. })),
             ) = state

@@ -23,8 +23,8 @@ use crate::node::{
 pub(super) const MAX_TRANSACTIONS: usize = 64;
 
 /// Maximum number of concurrent simulations, for peers' requests and this node's own transactions
-/// together. The contract engine allows 32 concurrent calls. Half of them are for queries, and the
-/// apply thread must never wait for a slot.
+/// together. The contract engine allows 32 concurrent calls. Queries may use 16 of them.
+/// Simulations must not use all the rest, because the apply thread must never wait to run a call.
 pub(super) const SIMULATION_SLOTS: usize = 8;
 
 /// Maximum time that a request waits for a simulation slot, and for this node to reach the

@@ -101,8 +101,9 @@ impl SnapshotServer {
                 Ok(ChunkLookup::Chunk { bytes, last })
             }
             Ok(None) => Ok(ChunkLookup::Gone),
-            // The guard stops serving the snapshot after any error. If the snapshot was already
-            // unlisted, a newer one replaced it during the read, and its files were removed.
+            // After any error, the `remove` below stops serving the snapshot. If `remove` finds
+            // nothing, a newer snapshot replaced this one during the read and deleted its files.
+            // That explains the error, so report only that the snapshot is gone.
             Err(_) if self.0.lock().remove(&index).is_none() => Ok(ChunkLookup::Gone),
             Err(error) => Err(error),
         }

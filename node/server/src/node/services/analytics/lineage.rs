@@ -49,8 +49,9 @@ struct Comparison {
 impl Lineage {
     pub(super) fn health(&self, rates: &Rates) -> Health {
         let mut last_comparison = self.last_comparison.lock();
-        // Reuse the last comparison if no control result was removed. An added result matters only
-        // if a training record was uncovered.
+        // Compare again if a control result was removed, because it may be a training record. Also
+        // compare again if a result was added while some training record was uncovered, because the
+        // added result may be that record.
         let still_valid = last_comparison.take().filter(|last| {
             last.removed_count == rates.removed
                 && (last.added_count == rates.added

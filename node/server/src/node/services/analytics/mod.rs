@@ -68,8 +68,9 @@ const WAIT_TIMEOUT: Duration = Duration::from_secs(15);
 /// starve consensus.
 const CONCURRENT_REQUESTS: usize = 4;
 
-/// Limits the work of a request that asks for reasons to a few seconds. Work is measured as the
-/// number of declarations times the number of tree nodes that compute the overall score.
+/// Maximum work for a request that asks for reasons. This much work takes a few seconds. Work is
+/// measured as the number of declarations times the number of tree nodes that compute the overall
+/// score.
 const MAX_EXPLAINED_NODES: usize = 10_000_000;
 
 const NO_REGISTRY_HINT: &str =
@@ -145,8 +146,9 @@ impl Analytics {
             if !needs_rates || self.exchange.check_caught_up().await.is_err() {
                 continue;
             }
-            // Enable the rates first. Otherwise a request for the counters could start a pass over
-            // all records that does not build the rates.
+            // Enable the rates first. One pass over all records builds both the rates and the
+            // counters of control results. If a request for the counters started that pass while
+            // the rates were disabled, the rates would need a second pass.
             if let Err(error) = self.enable_rates().await {
                 tracing::error!(%error, "failed to read the tables for scoring");
                 continue;

@@ -33,7 +33,7 @@ use crate::{
     table_cache::{CORRELATIONS, Cache, EXCHANGE_RATES, ReadCorrelation, ReadExchangeRates},
 };
 
-/// Exchange rates are loaded for each of this many most recent effective dates.
+/// Number of recent effective dates for which every date's exchange rates are loaded.
 const DAILY_VERSIONS: usize = 100;
 
 /// For dates older than the last [`DAILY_VERSIONS`], only the first exchange rates of each month
@@ -203,7 +203,7 @@ fn editions(table: &Table) -> Option<[u16; 2]> {
 type SelectedVersion = (TableVersion, Option<[u16; 2]>);
 
 /// Returns the versions to load. If two tables have the same name, uses the first that has a
-/// version.
+/// version. The member's own tables come before the common ones in `tables`.
 fn versions(ledger: &LedgerState, tables: &[Table]) -> Result<Vec<SelectedVersion>, NodeError> {
     let mut selected: Vec<SelectedVersion> = Vec::new();
     for table in tables {
@@ -229,7 +229,8 @@ fn versions(ledger: &LedgerState, tables: &[Table]) -> Result<Vec<SelectedVersio
             // its newest version.
             editions.is_none() && months.len() <= MONTHLY_VERSIONS
         })?;
-        // A month is complete only once a version of an earlier month has been seen.
+        // The scan reads into one month more than it needs, because only then does it know that it
+        // has seen the earliest day of the last month it needs. Drop that extra month.
         if months.len() > MONTHLY_VERSIONS {
             months.pop_first();
         }

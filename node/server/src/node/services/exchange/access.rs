@@ -71,8 +71,9 @@ impl Exchange {
         if purpose.is_some() && basis.is_none() {
             return Ok(None);
         }
-        // Fall back to the last signed agreement if it replaced another one. Its withheld fields
-        // must stay hidden even after a party suspends or leaves it.
+        // If no agreement covers the copy, apply the agreement that the owner signed last, but only
+        // if that agreement replaced an older one. The fields that it withholds must stay hidden
+        // even after a party suspends or leaves it.
         let basis = basis.or_else(|| {
             let last_signed = agreement_view.last_signed_with(&version.member, record_type)?;
             let agreement = agreements.iter().find(|agreement| {
@@ -101,8 +102,8 @@ impl Exchange {
         let CopyTerms { state, mut grants, mut ends_ms } =
             agreement_view.copy_terms(&self.member, subject, Some(&entry))?;
         let is_allowed = if purpose.is_some() { state.is_usable() } else { state.is_readable() };
-        // Check the owner too, because any member can notarize the commitment of another member's
-        // record.
+        // Check that the stored copy and the version have the same owner. Copies are found by their
+        // commitment, and any member can notarize the commitment of another member's record.
         if !is_allowed || entry.member != version.member {
             return Ok(None);
         }
@@ -124,9 +125,10 @@ impl Exchange {
             return Ok(None);
         };
         terms.basis.map_or(Ok(()), |basis| basis.restrict(&mut entry))?;
-        // Compute until when the reader may keep the record. An expired copy is fetched again while
-        // another agreement shares the same fields, so the longest retention applies. If the read
-        // has a purpose, only agreements with that purpose are considered.
+        // Compute until when the reader may keep the record. If the copy expires under one
+        // agreement while another still shares the same fields, the node fetches it again. The
+        // longest retention period therefore applies. If the read has a purpose, only agreements
+        // with that purpose are considered.
         if state.is_usable() && (ends_ms.is_some() || purpose.is_some()) {
             let filed_ms = agreement_view.ledger.filing_of(record_type, version)?.recorded_ms;
             let all_terms = terms.grants.iter().map(|it| &it.agreement.terms);

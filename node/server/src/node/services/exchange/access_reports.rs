@@ -134,8 +134,9 @@ impl Exchange {
             let reporter = (&*node.member, node.id);
             let Some(mut old_report_count) = ledger.report_count(reporter)? else { continue };
             let Some(progress) = self.vault.report_progress(node.id).map_err(vault_error)? else {
-                // The partner node is new to this node. Count only its reports from before the
-                // start.
+                // This node sees the partner node for the first time. Count the partner's reports
+                // from before `started_ms`, and record them as done, so that only the newer ones
+                // are requested.
                 while let Some(newest) = old_report_count.checked_sub(1)
                     && ledger
                         .notarized_report(reporter, newest)?

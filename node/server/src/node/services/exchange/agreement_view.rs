@@ -95,9 +95,10 @@ impl AgreementView {
         self.agreements.iter().any(|it| is_limited_by_authorization(it) || is_for_recognition(it))
     }
 
-    /// Whether `receiver` must neither use nor retain a copy. That is the case if the operator does
-    /// not consent, and no agreement for another purpose shares all fields of the copy. `withheld`
-    /// lists the fields that the copy lacks.
+    /// Whether `receiver` must neither use nor retain a copy. That is the case if sharing for
+    /// mutual recognition needs the operator's consent, that consent is missing, and no agreement
+    /// for a different purpose shares all fields of the copy. `withheld` lists the fields that the
+    /// copy lacks.
     pub(in crate::node) fn forbids_copy(
         &self,
         receiver: &str,

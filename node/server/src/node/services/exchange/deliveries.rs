@@ -49,8 +49,9 @@ enum State {
     Missing,
 }
 
-/// The deliveries that the records of one class have in common. Every record stores this pointer,
-/// so it points to a `Vec`: a pointer to a slice would be twice as large.
+/// The deliveries that the records of one class have in common. Every record stores one such
+/// pointer, so its size matters: an `Arc<[Delivery]>` would be twice as large as this
+/// `Arc<Vec<_>>`.
 type Class = Arc<Vec<Delivery>>;
 
 /// The key of a record among the records of one owner.
