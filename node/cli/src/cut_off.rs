@@ -32,7 +32,8 @@ fn last_status() -> Option<CutOff> {
 }
 
 /// Awaits client calls, and records whether their responses report that the node is cut off or
-/// lacks records. A spawned task must wrap its own calls.
+/// lacks records. Calls in a spawned task are not tracked, so the task must call this function
+/// itself.
 pub(crate) fn track_status<F: Future>(calls: F) -> impl Future<Output = F::Output> {
     on_cut_off(|it| *LAST_STATUS.lock() = Some(it), on_incomplete(incomplete::record_header, calls))
 }

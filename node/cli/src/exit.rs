@@ -116,7 +116,8 @@ struct ErrorReport {
 
 /// Prints an error on standard error, as text or as one line of JSON, and returns the exit code.
 pub fn report(error: &anyhow::Error, json: bool) -> ExitCode {
-    // A connection to the node can also end in a broken pipe, and that is a failure.
+    // Look for a broken pipe in the output only. A broken pipe inside a `ClientError` comes from
+    // the connection to the node, and is a real failure.
     if error.chain().take_while(|cause| !cause.is::<ClientError>()).any(is_closed_pipe) {
         // The reading process, such as `head`, closed the pipe, which is not an error.
         return ExitCode::SUCCESS;

@@ -6,10 +6,12 @@ use parking_lot::Mutex;
 
 use crate::output;
 
-/// The owners that the response header `Precinto-Incomplete` has named during this command.
+/// The members whose records may be missing from this command's responses. The node lists these
+/// members in the response header `Precinto-Incomplete`.
 static OWNERS: Mutex<BTreeSet<String>> = Mutex::new(BTreeSet::new());
 
-/// Other data that the result may lack, and of which the command itself warns.
+/// Descriptions of other data that the result may lack. The function `warn` ignores them, because
+/// the command prints its own warning.
 static OMISSIONS: Mutex<Vec<String>> = Mutex::new(Vec::new());
 
 pub(crate) fn record_header(header: &str) {

@@ -21,7 +21,7 @@ static CLIENT: OnceLock<Client> = OnceLock::new();
 /// Sets this process up as a job, if a node started it. Lowers the process's priority, reads an API
 /// token from standard input, and arranges to exit when the node does.
 ///
-/// Call this before any thread starts: on Linux, only later threads inherit the priority.
+/// Call this before any thread starts: on Linux, threads that already run keep their old priority.
 ///
 /// # Errors
 /// If a system call fails, or standard input has no token.

@@ -41,8 +41,9 @@ pub struct ProofArgs {
 }
 
 impl ProofArgs {
-    /// Returns the current ledger time, or 0 if no proof is requested. Call this before a query
-    /// whose response does not include the ledger time.
+    /// Returns the current ledger time, or 0 if no proof is requested. If a query's response does
+    /// not include the ledger time, call this before the query, and pass the value to
+    /// [`Self::write`] as `answered_ms`.
     pub async fn ledger_time_ms(&self, client: &Client) -> anyhow::Result<u64> {
         Ok(if self.proof.is_some() { client.status().await?.as_of.time_ms } else { 0 })
     }
@@ -181,7 +182,8 @@ pub async fn fetch_present<F: Future<Output = Result<Vec<u8>, ClientError>>>(
     client: &Client,
     request: impl Fn() -> F,
 ) -> anyhow::Result<ProofFile> {
-    // The result was read earlier, so a proof at the current height covers it.
+    // The command read its result before this call, so at this height or a lower one. A proof at
+    // this height is therefore not older than the result.
     let result_height = client.status().await?.as_of.height;
     let deadline = Instant::now() + SIGNING_TIMEOUT;
     let older_proof = loop {
@@ -214,8 +216,8 @@ pub async fn fetch_present<F: Future<Output = Result<Vec<u8>, ClientError>>>(
     Ok(older_proof)
 }
 
-/// Whether the node is known to refuse outdated proofs. Every node that serves the current trust
-/// file does, because one release added both features.
+/// Whether the node is known to refuse outdated proofs. The test is whether the node serves the
+/// current trust file, because the same release added both features.
 async fn refuses_outdated_proofs(client: &Client) -> bool {
     current::fetch(client).await.is_ok()
 }

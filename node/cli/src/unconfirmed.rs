@@ -12,7 +12,8 @@ pub(crate) enum Change {
     AccountDisabled,
     /// A withholding or its lifting. The ledger carries the decision, but not its grounds.
     Grounds,
-    /// A change of an unshared account, which no other node will ever receive.
+    /// A change of an unshared account, which belongs to the target node alone. No other node will
+    /// ever receive the change.
     Unshared,
     Other,
 }
@@ -50,7 +51,8 @@ fn warnings(header: &str, change: Change) -> Vec<String> {
             Change::TokenRevoked => {
                 ("the token still works", "revoke it there too, or upgrade that node")
             }
-            // An upgrade is not enough, because the node then keeps its own version of the account.
+            // Do not suggest an upgrade: the outdated node would keep its own, still enabled,
+            // version of the account.
             Change::AccountDisabled => ("the account still works", "disable it there too"),
             Change::Grounds => {
                 ("only the grounds of the decision are missing", "upgrade that node")

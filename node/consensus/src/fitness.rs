@@ -19,8 +19,9 @@ pub enum Fitness {
     Serve,
     /// The clock is wrong. The node follows and votes, but does not lead.
     Follow,
-    /// Execution has halted. The node follows and votes, but does not lead. This level ranks above
-    /// `Follow` only because the node's clock can be trusted.
+    /// Execution has halted. The node follows and votes, but does not lead. The only difference
+    /// from `Follow` is that the node can still rely on its clock when it checks the time of a
+    /// block.
     Halted,
     /// The node can do all work, including leading.
     #[default]
@@ -71,8 +72,10 @@ impl<L: LogStore> Replica<L> {
         2 * self.timing.election_ticks() - 1
     }
 
-    /// Returns whether the election clock is stopped. For a voter that must not campaign, the clock
-    /// stops after the leader's lease has ended, one tick before the voter would campaign.
+    /// Returns whether the election clock (the count of ticks without a leader) is stopped. For a
+    /// voter that must not campaign, the clock stops one tick before the voter would campaign. It
+    /// must run until then, because raft-rs ignores vote requests until the leader's lease has
+    /// ended.
     pub(crate) fn is_election_clock_stopped(&self) -> bool {
         let is_follower_or_candidate =
             matches!(self.role(), RaftRole::Follower | RaftRole::Candidate);

@@ -238,8 +238,10 @@ impl<L: LogStore> Replica<L> {
             return Ok(Vec::new());
         }
         // The commit index in the message is only the leader's claim that a quorum accepted the
-        // blocks. A node trusts it only if its own clock is known to be wrong. For any other node,
-        // the blocks of an honest quorum are never far ahead of its clock.
+        // blocks. A node trusts the claim only if its own clock is known to be wrong
+        // (`Fitness::Follow`), because it could otherwise refuse valid blocks. A node with a
+        // correct clock does not need the claim: an honest quorum never accepts a block that is far
+        // ahead of that clock.
         let claimed_commit = if self.fitness == Fitness::Follow { message.commit } else { 0 };
         let verifier = Verifier {
             origin: self.origin,

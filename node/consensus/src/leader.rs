@@ -47,8 +47,8 @@ pub(crate) struct StallDetector {
 
 impl<L: LogStore> Replica<L> {
     /// Proposes as many blocks as the adaptive batching rule allows. A partial batch is held back
-    /// while the apply thread or a link is busy, because its block would only wait there. A leader
-    /// under load therefore creates few, large entries.
+    /// while the apply thread or a link is busy, because a new block would only wait behind the
+    /// earlier blocks. A leader under load therefore creates few, large entries.
     pub(crate) fn propose(&mut self) {
         while self.may_propose() {
             let transactions = self.queue.take_batch();
@@ -116,8 +116,8 @@ impl<L: LogStore> Replica<L> {
     ///
     /// raft-rs abandons a failed transfer after an election timeout. The next attempt picks the
     /// next voter, because the first may also be unfit to lead. Unless a majority replies and has
-    /// free disk space, this node remains the leader: a successor could commit nothing, and so
-    /// could serve no reads.
+    /// free disk space, this node remains the leader. A successor could commit nothing, and a new
+    /// leader serves no reads until it has committed an entry.
     pub(crate) fn transfer_leadership(&mut self) {
         if !self.majority_has_disk_space() {
             return;
@@ -180,8 +180,9 @@ impl<L: LogStore> Replica<L> {
     /// down.
     ///
     /// The leader stays unless a majority has free disk space, because a successor could commit
-    /// nothing either, and so could serve no reads. Time during which entries are in transit over a
-    /// slow link to a voter is not counted, up to [`SLOW_LINK_TICKS`].
+    /// nothing either, and a new leader serves no reads until it has committed an entry. Time
+    /// during which entries are in transit over a slow link to a voter is not counted, up to
+    /// [`SLOW_LINK_TICKS`].
     pub(crate) fn check_stall(&mut self) {
         let is_delayed_by_slow_link = self.raw_node.raft.prs().iter().any(|(node, progress)| {
             progress.matched <= self.raw_node.raft.raft_log.committed

@@ -85,8 +85,8 @@ pub(crate) fn membership_of(state: &ConfState) -> Option<Membership> {
 
 impl<L: LogStore> Replica<L> {
     /// Proposes the next change towards the membership that the registry requires, if this node is
-    /// the leader and no change is pending. A leader that was retired or demoted transfers
-    /// leadership instead, and its successor proposes that change.
+    /// the leader and no change is pending. If the next change would remove the leader itself, the
+    /// leader transfers leadership instead, and its successor proposes the change.
     pub(crate) fn propose_change(&mut self) {
         let raft = &self.raw_node.raft;
         // A leader knows which changes are committed only after it has committed in its own term.

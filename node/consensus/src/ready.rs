@@ -121,8 +121,8 @@ impl<L: LogStore> Replica<L> {
         let log_entries = log_entries.collect();
         let truncate_from = self.raw_node.mut_store().append(number, entries);
         // The commit index is written with the entries. A node that has a membership change on disk
-        // must know after a crash that the previous change is committed. Otherwise it would
-        // campaign with an outdated membership.
+        // must know after a crash that the membership change before it is committed. Otherwise it
+        // would campaign with an outdated membership.
         let state = self.raw_node.raft.hard_state();
         let state = HardState { term: state.term, vote: state.vote, commit: state.commit };
         let hard_state = (state != self.written_hard_state).then_some(state);

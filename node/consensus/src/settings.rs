@@ -7,7 +7,7 @@ pub const TICK_MS: u64 = 50;
 
 /// A slow link can delay an election, a leader's step-down or the failure of a read round by at
 /// most this many ticks (30 s). A limit is needed because a node whose Raft thread hangs may still
-/// send bulk data.
+/// send bulk data, and then looks like a working node on a slow link.
 pub const SLOW_LINK_TICKS: u64 = 30_000 / TICK_MS;
 
 /// Maximum bytes of entries in one append message. A larger entry is sent alone. With this limit, a
@@ -57,7 +57,8 @@ pub const MAX_BATCH_WAIT_MS: u64 = 250;
 pub const MAX_BYTES_IN_FLIGHT: usize = 8 * BATCH_BYTES;
 
 /// While a block is in flight, the leader waits at least this many milliseconds before it proposes
-/// a partial batch. A local network commits sooner than this, so its blocks stay large.
+/// a partial batch. On a local network, the block in flight is committed before this time ends.
+/// Partial batches are therefore not pipelined there, and blocks stay large.
 pub const PIPELINE_GAP_MS: u64 = 12;
 
 /// Milliseconds added to [`PIPELINE_GAP_MS`] for each block in flight. With a round trip of 200 ms,

@@ -169,8 +169,9 @@ impl<L: LogStore> Replica<L> {
     pub(crate) fn on_snapshot_delivered(&mut self, node: NodeId, is_complete: bool) {
         self.snapshots.waiting_since.remove(&node);
         if let Some(catch_up) = self.snapshots.catch_ups.get_mut(&node).filter(|_| is_complete) {
-            // Shorten the retention: the follower may be unable to use this snapshot, and need a
-            // newer one.
+            // Shorten the retention, because the follower may be unable to use this snapshot. The
+            // leader requests a newer snapshot only after the log is compacted past this one, and
+            // the retention delays that.
             catch_up.until_tick = catch_up.until_tick.min(self.ticks + INSTALL_TICKS);
         }
         let status = if is_complete { SnapshotStatus::Finish } else { SnapshotStatus::Failure };

@@ -114,7 +114,8 @@ pub enum ApplyError {
 /// The result of a job whose effects are now in the ledger. Call `remove_finished_from` first, then
 /// pass `inputs` to the replica, and only then publish `nodes` and `height`.
 pub struct JobResult {
-    /// The registry's nodes, if the job may have changed them. The replica receives them first.
+    /// The registry's nodes, if the job may have changed them. In [`JobResult::inputs`], they come
+    /// before the input that reports the entry as applied.
     pub nodes: Option<Vec<Node>>,
     /// The active protocol version, if the job may have changed it.
     protocol: Option<u32>,

@@ -4,10 +4,11 @@
 //! A checkpoint is at a block boundary. All nodes choose the same boundaries without coordination,
 //! so that one proof can carry many signatures. Ledger time is divided into slots of [`SLOT_MS`]. A
 //! node signs the first block of each slot, and the newest block if no other follows. An idle
-//! network thus signs every block immediately, and a loaded network one block per slot. A signed
-//! block is committed and executed, and therefore synced in this node's Raft log. A [`Draft`]
-//! releases the signature only after the checkpoint itself is synced. Storage refuses a checkpoint
-//! that is smaller than one signed before, or that conflicts with it.
+//! network thus signs every block immediately, and a loaded network one block per slot. A node
+//! signs only blocks that it has executed, and it executes only blocks that are committed and
+//! synced in its own Raft log. A [`Draft`] releases the signature only after the checkpoint itself
+//! is synced. Storage refuses a checkpoint that is smaller than one signed before, or that
+//! conflicts with it.
 //!
 //! If a peer's checkpoint contradicts this node's log, the node stores the checkpoint and raises an
 //! alarm. The node also forwards the checkpoint, because the peer may have sent a different
@@ -21,7 +22,8 @@
 //!   of a node leaves fewer than half that contradict it.
 //! * More than half: the node halts.
 //!
-//! A majority is not evidence against a node that executed different blocks: see [`Dispute`].
+//! A majority's checkpoints are not evidence against a node that executed different blocks: see
+//! [`Dispute`].
 
 mod dispute;
 mod store;

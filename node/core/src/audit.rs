@@ -90,8 +90,8 @@ pub enum CheckpointComparison {
 pub struct Audit {
     replay: Replay,
     ledger: Ledger,
-    /// Cache of the current and retired nodes, by the id of their block-signing key. A missing node
-    /// may have been registered since the cache was filled.
+    /// Cache of the current and retired nodes, by the id of their block-signing key. An unknown key
+    /// causes a refill, because its node may have been registered since the cache was filled.
     leaders: BTreeMap<KeyId, Node>,
 }
 
@@ -175,8 +175,8 @@ impl Audit {
         self.replay.commit(executed, bytes)
     }
 
-    /// Returns the node that signs blocks with this key. A node's keys never change, and a retired
-    /// node stays in the registry.
+    /// Returns the node that signs blocks with this key. A cached result stays valid, because a
+    /// node's keys never change, and a retired node stays in the registry.
     ///
     /// # Errors
     /// If the registry cannot be read.

@@ -12,8 +12,8 @@
 //! the end of a replaced ledger, so it computes the outcomes and events itself. Nothing is copied
 //! to the ledger in use until the replay reaches that ledger's log root.
 //!
-//! A registered node can sign a false history. The backfill detects that only at the end of the
-//! replay, or when no source continues the history. The replay then starts again with other
+//! A registered node can sign a false history. The backfill detects the false history only at the
+//! end of the replay, or when no source continues it. The replay then starts again with other
 //! sources. All progress is stored in the segments, so a restart loses only the order of sources.
 
 use std::{
@@ -43,7 +43,8 @@ use crate::{
 /// replay that no source can continue, or stops using a replaced ledger.
 const DISTRUST_AFTER_FAILURES: u32 = 3;
 
-/// The reachable peers, each with its [`LedgerView::history_start_height`].
+/// The reachable peers, each with the height of its first stored block, or 0 if it has the whole
+/// history ([`LedgerView::history_start_height`]).
 pub type PeerHistories = BTreeMap<NodeId, u64>;
 
 /// A supplier of blocks.
@@ -127,7 +128,8 @@ struct Attempt {
     blocks: VecDeque<ExecutedBlock>,
     /// Sources of the executed blocks, in order.
     suppliers: Vec<Source>,
-    /// Sources that failed to supply the next block in this round.
+    /// Sources that failed to supply the next block. Once all sources have failed, the set is
+    /// cleared, so that they are tried again.
     failed_sources: BTreeSet<Source>,
     /// Number of well-formed blocks that were refused at the next height.
     refused_blocks: u32,
@@ -392,8 +394,9 @@ impl Backfill {
         if let Source::Peer(peer) = source {
             return Ok(Step::Fetch { peer, from });
         }
-        // Read one block at a time, so that a peer can take over when the archive reaches blocks
-        // that a recovery discarded. A limit of 0 bytes still returns the first block.
+        // Read one block at a time, so that the source is chosen again for each block. A peer can
+        // then take over from the archive, whose last blocks may have been discarded by a recovery.
+        // A limit of 0 bytes still returns the first block.
         match archive.map(|view| read_block_range(&view, from, 0)).transpose() {
             Ok(Some(BlockRead::Available(range))) if !range.blocks.is_empty() => {
                 self.receive(range.blocks);

@@ -69,7 +69,7 @@ pub(crate) struct PeerComparison {
     /// Checkpoints whose root differs from this node's, by node and size.
     contradictions: BTreeMap<NodeId, BTreeMap<u64, SignedCheckpoint>>,
     /// Maps a node to the smallest size at which its log is known to differ from this node's.
-    /// Contains only nodes that have proved the difference.
+    /// Contains only nodes that sent a proof of the difference (`Dispute::Differs`).
     diverged_at: BTreeMap<NodeId, u64>,
     /// The strength of the evidence against each node that ever contradicted this node. The
     /// signatures of these nodes no longer count.

@@ -217,8 +217,8 @@ fn store_once(ledger: &Ledger, evidence: &Evidence) -> Result<(), StorageError> 
     ledger.save_evidence(&evidence.encode()).map(drop)
 }
 
-/// Builds evidence that a leader included an invalid item in a block. Returns `None` if the proof
-/// would also need the registry, or if the leader is unknown.
+/// Builds evidence that a leader included an invalid item in a block. Returns `None` if a verifier
+/// would need the registry to see that the item is invalid, or if the leader is unknown.
 fn bad_item_evidence(
     view: &LedgerView,
     (height, item): (u64, usize),

@@ -297,7 +297,8 @@ impl RequestContext<'_> {
         };
         let id = transaction.id();
         // Use the same view for `outcome` and `may_be_before_snapshot`, because the backfill may
-        // add the transaction's block between the two calls.
+        // add the transaction's block between the two calls. With two views, both calls could miss
+        // the block, and an executed transaction would be reported as expired.
         let is_pending = pending.contains(&id);
         let view = ledger.view();
         if is_pending || view.outcome(&id.0).is_ok_and(|outcome| outcome.is_some()) {
@@ -317,7 +318,8 @@ impl RequestContext<'_> {
 
 /// Whether a transaction with this expiry may have been executed in a block that this node skipped
 /// by installing a snapshot. No block executes a transaction that expires more than `max-expiry-ms`
-/// after the block's time.
+/// after the block's time. The snapshot therefore cannot cover a transaction that expires more than
+/// `max-expiry-ms` after the snapshot's time.
 fn may_be_before_snapshot(view: LedgerView, expires_ms: u64) -> Result<bool, ViewError> {
     let to_view_error = |error: StorageError| ViewError::Io(error.to_string());
     // A snapshot has the summary of its newest block, but not the block itself.

@@ -10,7 +10,8 @@
 //!
 //! ```text
 //!  Output.writes      --> log::GroupCommit::write (1 fsync) --> Input::Persisted
-//!  Output.committed   --> apply::prepare --> apply::Applier --> Input::Applied, Changed, Members
+//!  Output.committed   --> apply::prepare --> apply::Applier --> Input::Applied, MembershipChanged,
+//!                                                               RegisteredNodes
 //!  a client's request --> intake::Intake, pending::Pending  --> Input::Submit, or forwarded to
 //!                                                               the leader
 //!  a new height       --> attest::Attestation               --> saved, then sent by gossip

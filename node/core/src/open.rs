@@ -60,6 +60,7 @@ pub fn open(ledger: &Ledger, genesis: &Genesis, tools: &Tools) -> Result<Executo
 /// Converts a ledger's head to the applied position that consensus uses.
 pub fn applied_position(head: &Head) -> Applied {
     Applied {
+        // `mutated` is true only in mutation tests, so normally nothing is subtracted.
         index: head.applied.index - u64::from(mutated("apply-twice") && head.applied.index > 0),
         term: head.applied.term,
         content: head.block.content_hash,

@@ -186,6 +186,7 @@ impl Versions {
         }
         let size = signed.checkpoint.size;
         match self.newest.clone() {
+            // Nodes also sign the newest block if no other follows, even in mid-slot.
             Some(newest) if newest.block.log_size == size => self.add_waiting(&newest),
             Some(newest) if newest.block.log_size < size => {
                 self.early_signatures.insert(signed.node, *signed);

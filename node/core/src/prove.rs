@@ -141,8 +141,9 @@ impl SignedVersion {
         }
         let (bundle, encoded) = self.build_bundle(queries, live_view)?;
         let signers = self.version.signers()?;
-        // Refuse the proof while a removed member is still a signer. The bundle's holder could omit
-        // the listing that shows the removal, and a verifier would not notice.
+        // Refuse the proof while a removed member is still a signer. A verifier assumes that a
+        // signer is a current member, unless the bundle has a listing that shows its removal. The
+        // bundle's holder could therefore omit that listing, and the verifier would not notice.
         let has_unsealed_removal = |(member, key): (MemberId, StateKey)| {
             has_changed(&key) || (trie.prefix_count(&key) > 0 && is_signer(signers, &member))
         };
@@ -173,7 +174,8 @@ impl SignedVersion {
             });
         }
         let mut bundle = ProofBundle::new(self.seals()?, self.head()?, claims);
-        // For each member that is no signer or has been removed, prove whether it was removed.
+        // If a member that the bundle names is not a signer, or has been removed, add the listing
+        // that shows whether it was removed.
         for (member, key) in member_removal_keys(&bundle) {
             if !is_signer(self.version.signers()?, &member)
                 || self.version.trie.prefix_count(&key) > 0

@@ -22,9 +22,9 @@ const DEFAULT_BYTES_PER_SECOND: u64 = 32 * 1024 * 1024;
 /// can fill it.
 const DEFAULT_MAX_PENDING: u64 = crate::pending::MAX_PENDING as u64 / 2;
 
-/// A burst may use up the member's allowance for this much time. It is two seconds because
-/// forwarded transactions reach the leader in bursts, up to one second after the forwarding node
-/// counted them.
+/// The capacity of a token bucket, as a time: with a limit of 10 per second, a member may send a
+/// burst of 20. The time is two seconds because forwarded transactions reach the leader in bursts,
+/// up to one second after the forwarding node counted them.
 const BURST: Duration = Duration::from_secs(2);
 
 /// The limits for each member, from the channel's parameters.

@@ -151,7 +151,9 @@ impl StatementFile {
         let next_signers =
             SignerSet::of(seal.next.version, seal.next.attest_members, &new_configuration.nodes);
         let proven = seal.proof.verify_key(&leaf.state_root, &RegistryKey::next_signer_set());
-        // The last leaf's inclusion path consists of the roots of the subtrees before it.
+        // The last leaf's inclusion path consists of the roots of the subtrees before that leaf.
+        // Together they give the log's root before the recovery block, which must be the cut's
+        // root.
         let subtree_roots: Vec<Hash> = seal.head.path.iter().rev().copied().collect();
         let is_consistent = block.is_some_and(|block| {
             (block.header.content, block.header.origin.epoch) == (leaf.content, leaf.epoch)
@@ -329,7 +331,7 @@ impl Survivor<'_> {
             .into());
         }
         // A survivor may hold the last blocks before the cut without knowing that they were
-        // committed.
+        // committed. They are then only in its Raft log, so execute them from there.
         let mut blocks = Vec::new();
         let mut last = head.block;
         let mut applied = head.applied.index;

@@ -92,8 +92,8 @@ fn apply_limits(limits: Limits) -> io::Result<()> {
         // Make this process the first that the kernel kills when memory runs out. Ignore errors,
         // because some containers forbid the write.
         let _ = std::fs::write("/proc/self/oom_score_adj", "1000");
-        // A limit of zero is not enough to prevent core dumps: the kernel still starts a handler
-        // such as systemd-coredump.
+        // The `Resource::Core` limit of zero is not enough to prevent core dumps: the kernel still
+        // starts a handler such as systemd-coredump.
         process::set_dumpable_behavior(process::DumpableBehavior::NotDumpable)?;
         process::set_parent_process_death_signal(Some(process::Signal::KILL))?;
     }

@@ -3,7 +3,7 @@
 //!
 //! A member usually has one key. Nodes of earlier releases each had their own, so the keys form a
 //! set that only grows. Merging is commutative and idempotent, so nodes that exchange their sets
-//! agree on the first key.
+//! agree on which key comes first. New records and notes use that key.
 
 use hmac::Mac;
 use minicbor::{Decode, Encode};

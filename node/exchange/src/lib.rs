@@ -29,8 +29,9 @@
 //! * No content of a record is on the disk in plaintext, not even its search terms.
 //! * Sender and receiver both check a delivery against the agreements, each in its own copy of the
 //!   ledger.
-//! * A member's nodes pass a copy on to each other only while it is readable at both, and with its
-//!   withheld fields and its retention period ([`CopiesRequest`]).
+//! * A member's nodes pass a copy on to each other only while it is readable at both nodes
+//!   ([`CopiesRequest`]). The copy keeps its retention period, and its list of the fields that the
+//!   owner withheld.
 //! * After [`Vault::erase_all`] and [`Vault::wipe`], no vault file contains the record's key or
 //!   its entries in the search index.
 //!

@@ -9,8 +9,9 @@ use precinto_protocol::{
     records::RecordId,
 };
 
-/// Maximum number of records in one request. This many records of the usual size fit into one
-/// reply, and each reply costs both the owner and the receiver a disk write.
+/// Maximum number of records in one request. Large requests are cheaper, because each reply costs
+/// both the owner and the receiver a disk write. This many records of the usual size still fit into
+/// one reply.
 pub const MAX_REQUESTED: usize = 256;
 
 /// Maximum size of an encoded [`RecordReply`], in bytes: all fields of the largest record with
@@ -31,11 +32,12 @@ pub(crate) const SUPERSEDED: &str = "superseded";
 /// Error code of a [`DeliveryAck`]: the delivered fields do not match the commitment.
 pub(crate) const WRONG_COMMITMENT: &str = "wrong-commitment";
 
-/// Identifies one version of a record. The owner is the member that receives the request.
+/// Identifies one version of a record. It does not name the record's owner: in a [`FetchRequest`],
+/// the owner is the member that receives the request.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Encode, Decode)]
 pub struct VersionRef {
-    /// The record's type. It comes first in the sort order, so operator details sort before control
-    /// results.
+    /// The record's type. It is the first field, so versions sort by type first: operator details
+    /// come before control results.
     #[n(0)]
     pub record_type: RecordType,
     /// The record's id.
@@ -181,7 +183,8 @@ impl DeliveryEntry {
     /// Raises `delivered_ms` to the time of the last delivery of this version to any node of the
     /// same member. A node that acknowledges a version again may have erased it, and then copied it
     /// from the sibling that got that delivery. The node's earlier declaration of erasure must not
-    /// count for the new copy.
+    /// count for the new copy. Raising the time ensures that, because a declaration counts only if
+    /// it is not older than `delivered_ms`.
     pub(crate) fn renew_from(&mut self, deliveries: &[DeliveryEntry]) {
         let same =
             deliveries.iter().filter(|it| it.member == self.member && it.record == self.record);

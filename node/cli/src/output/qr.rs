@@ -18,8 +18,8 @@ const MIN_SIDE_PIXELS: u32 = 600;
 /// Largest proof that fits in a QR code, in bytes.
 const MAX_BYTES: usize = 2_858;
 
-/// Writes a proof as a QR code. If the proof is too large, first omits the issuer's details, and
-/// then the seals.
+/// Writes a proof as a QR code. If the proof is too large, first omits the operator's details, such
+/// as its name. If it is still too large, also omits the seals, which gives the short proof.
 ///
 /// # Errors
 /// If the shortened proof is still too large.

@@ -352,7 +352,8 @@ impl Attestation {
 }
 
 /// Whether `node` signed one of this ledger's blocks that has the same Raft term as the newest
-/// block. The term matters because acknowledged blocks can be lost only in an election.
+/// block. Acknowledged blocks can be lost only in an election, which starts a new term. A node that
+/// agreed in this term is therefore assumed to have executed the same blocks as this node.
 fn agreed_in_this_term(view: &LedgerView, node: NodeId) -> Result<bool, StorageError> {
     let (Some(agreed), Some(head)) = (view.last_checkpoint(node)?, view.head()?) else {
         return Ok(false);

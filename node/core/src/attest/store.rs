@@ -65,7 +65,8 @@ pub(super) fn load_stored(
 
 /// Returns the result of a write, or `None` if the ledger no longer accepts writes. Both possible
 /// causes are handled elsewhere:
-/// * A snapshot is replacing the ledger. The snapshot's height is reported next.
+/// * A snapshot is replacing the ledger. Attestation resumes on the new ledger when the snapshot's
+///   height is reported.
 /// * An earlier write failed. The caller of that write stops the node.
 pub(super) fn unless_writes_disabled<T>(
     result: Result<T, StorageError>,

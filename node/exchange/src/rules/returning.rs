@@ -1,4 +1,4 @@
-//! Sends copies of records back to their owner. No agreement is needed for this.
+//! Sends copies of records back to an owner that has lost them. No agreement is needed for this.
 
 use minicbor::{Decode, Encode};
 use precinto_protocol::{agreements::RecordRef, hash::Hash, identity::MemberId};

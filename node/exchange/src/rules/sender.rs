@@ -16,8 +16,8 @@ use crate::{
     RecordReply, Store, VaultError, VersionRef, messages::OVER_QUOTA,
 };
 
-/// A node delivers records only if its view of the agreements is newer than this. A suspension may
-/// therefore take this long to apply on every node.
+/// A node delivers records only if its view of the agreements was confirmed as current less than
+/// this long ago. A suspension may therefore take this long to apply on every node.
 const MAX_CONFIRMATION_AGE: Duration = Duration::from_secs(1);
 
 /// Size in bytes at which a reply accepts no more records. The reply then still fits into a frame,
@@ -35,8 +35,10 @@ const LINKED_MEMBER: &str = "/prompted_by/member";
 /// The field of a scan that no partner receives.
 const FILE_NAME: &str = "/file_name";
 
-/// Returns the field whose withholding also withholds `pointer`. A scan's `/answers` tell who
-/// annotated it and whether that was reviewed, and older agreements cannot name them.
+/// Returns the field that `pointer` depends on: if an agreement withholds that field, `pointer` is
+/// withheld too. This applies to a scan's `/answers`, which show who annotated the scan and whether
+/// the work was reviewed. Older agreements cannot name `/answers`, so the terms for `/annotations`
+/// cover it.
 fn governing_field(pointer: &str) -> Option<&'static str> {
     let is_author = pointer.strip_prefix("/answers/")?.ends_with("/author");
     Some(if is_author { "/annotations/0/author" } else { "/annotations" })
@@ -151,7 +153,9 @@ impl<'a, L: Ledger, S: Store> ExchangeRules<'a, L, S> {
                 Ok(grant) if self.is_sole_node => self
                     .entry_for_copy_from_sibling(record, (member, node))?
                     .or_else(|| Some(self.delivery_entry(record, (member, node), grant))),
-                // Another node of the owner may have delivered just now, after an erasure.
+                // Use the current time, not that of an earlier delivery. The receiver may have
+                // erased the record, and then fetched it again from another node of the owner. Its
+                // earlier declaration of erasure must not count for that new copy.
                 Ok(grant) => Some(self.delivery_entry(record, (member, node), grant)),
                 Err(_) => self.entry_for_copy_from_sibling(record, (member, node))?,
             };
@@ -162,8 +166,9 @@ impl<'a, L: Ledger, S: Store> ExchangeRules<'a, L, S> {
     }
 
     /// Builds the log entry for a copy that came from another node of the receiver's member. The
-    /// entry has the time of the original delivery, because the receiver may have declared an
-    /// erasure before its acknowledgement arrives, and only a declaration after that time counts.
+    /// entry has the time of the original delivery, not the current time. The reason is that a
+    /// declaration of erasure counts only if it is not older than the entry's time, and the
+    /// receiver may declare an erasure before its acknowledgement arrives.
     fn entry_for_copy_from_sibling(
         &self,
         record: VersionRef,

@@ -66,7 +66,8 @@ pub enum CopyReply {
 pub struct CopiesOutcome {
     /// The verdict on each checked copy: stored, or rejected with an error code.
     pub check_results: Vec<DeliveryAck>,
-    /// The versions of which the sibling has no copy that this node may hold.
+    /// The versions that this sibling cannot supply: it has no copy, or this node is not allowed to
+    /// hold the copy.
     pub denied: Vec<VersionRef>,
 }
 
@@ -180,8 +181,9 @@ impl<L: Ledger, S: Store> ExchangeRules<'_, L, S> {
         Ok(outcome)
     }
 
-    /// Drops an owner's deliveries that add no field to a stored copy, so that a record that a
-    /// sibling has supplied meanwhile does not arrive twice.
+    /// Drops each record in an owner's replies that adds no field to a stored copy. A sibling may
+    /// have supplied the record while the request was under way, and the record would then arrive
+    /// twice.
     ///
     /// # Errors
     /// Any error of the store.

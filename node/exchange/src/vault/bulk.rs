@@ -23,7 +23,8 @@ pub(super) fn uncached_read_options() -> ReadOptions {
 }
 
 impl Vault {
-    /// Returns the records at the positions that [`Vault::positions`] found, in order. A record
+    /// Returns the records at the positions that [`Vault::positions`] found, in order. A position
+    /// holds only a prefix of a commitment, so in rare cases several records share one. A record
     /// that cannot be read yields the error of [`Vault::get`].
     pub fn entries_at(&self, positions: &[IndexPosition]) -> Vec<Result<Entry, VaultError>> {
         let options = uncached_read_options();

@@ -102,8 +102,8 @@ impl Vault {
             PENDING_ACKS => decode::<DeliveryAck>(table, value).map(drop),
             UNDECLARED_ERASURES => decode::<(RecordRef, Option<u64>)>(table, value).map(drop),
             READS => decode::<UnreportedReads>(table, value).map(drop),
-            // A key of 8 bytes is the end time of a period, and its value is the root hash of that
-            // period. A longer key holds the access report for one owner.
+            // A key of 8 bytes is the end time of a reporting period, and its value is the root
+            // hash of that period. A longer key holds the access report for one owner.
             REPORTS if key.len() == 8 => decode::<Hash>(table, value).map(drop),
             REPORTS => decode::<ProvenAccessReport>(table, value).map(drop),
             REPORT_PROGRESS => decode::<ReportProgress>(table, value).map(drop),

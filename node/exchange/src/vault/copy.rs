@@ -73,8 +73,8 @@ impl Vault {
         let file = File::options().write(true).create(true).truncate(false).open(path)?;
         let directory_uid = fs::metadata(directory)?.uid();
         if is_new && file.metadata()?.uid() != directory_uid {
-            // The caller is root. Hand the file to the directory's owner, so that the node can open
-            // it later.
+            // The caller, normally root, has just created the file, but does not own the directory.
+            // Hand the file to the directory's owner, so that the node can open it later.
             fchown(&file, Some(directory_uid), None)?;
         }
         match fcntl_lock(&file, FlockOperation::NonBlockingLockExclusive) {

@@ -63,7 +63,8 @@ impl Vault {
                 unmatched_acks.push(DeliveryAck { record, error_code });
                 continue;
             };
-            // A repeated acknowledgement may be for a new copy, so update the time of delivery.
+            // A node that acknowledges a version again may have erased it, and then copied it from
+            // a sibling. Update the time of delivery for that new copy.
             if delivery.ack.is_some() {
                 delivery.renew_from(&self.deliveries_of(record.record_type, &record.id)?);
             }
@@ -182,9 +183,10 @@ impl Vault {
         Ok(self.db.write(batch)?)
     }
 
-    /// Records erasures that must be declared to the owners. A record can be delivered and erased
-    /// more than once, so each item includes the time at which the previous erasure was declared,
-    /// if any.
+    /// Records erasures that must be declared to the owners. Each item includes the time at which
+    /// the previous erasure of the record was declared, if any. A record can be delivered and
+    /// erased more than once, and that time distinguishes the old declaration on the ledger from
+    /// the new one.
     ///
     /// # Errors
     /// [`VaultError::Storage`].

@@ -143,8 +143,8 @@ pub(super) fn signatures_failure(error: ChainError) -> Failure {
     Failure::failed("proof-refused", format!("PROVES NOTHING: {error}"), hint)
 }
 
-/// Builds the description of a verified bundle. Warns about each issuer or party that has since
-/// stopped being a signer, according to the trust file.
+/// Builds the description of a verified bundle. Warns about each issuer or party that was a signer
+/// when the proof was signed, but is no longer a signer according to the trust file.
 pub(super) fn describe_proven(
     conclusion: Conclusion,
     verifier: &Verifier,
@@ -155,7 +155,8 @@ pub(super) fn describe_proven(
     let mut warnings = Vec::new();
     for member in bundle.named_members() {
         let is_signer_in = |set: &SignerSet| set.signers.iter().any(|it| it.member == member);
-        // The seals are visited newest first, so `last` below is the earliest of them.
+        // Walk back from the newest seal while its signer set lacks the member. The last seal of
+        // this walk is the one that removed the member.
         let seals_without_member = verifier.seals.iter().rev().take_while(|dated_seal| {
             dated_seal.seal.next.version > proof_signers.version
                 && !is_signer_in(&dated_seal.seal.next)

@@ -10,14 +10,14 @@ use crate::exit::Failure;
 /// The operator or document that the user asks about.
 ///
 /// Every claim of a bundle is proven, but anyone can add claims about other subjects, and a member
-/// can declare an identifier an alias of another operator. Therefore, only claims about the subject
-/// itself count as the answer.
+/// can declare that an identifier is an alias of another operator. Therefore, only claims about the
+/// subject itself count as the answer.
 pub(super) enum Subject {
     /// An operator.
     Operator {
         /// Its lookup tag, hexadecimal.
         tag: String,
-        /// The tag and the identifier, in the format that a stored question uses.
+        /// The tag and the identifier, in the format in which a proof file stores its question.
         named: Box<Named>,
         /// Its identifier, with the scheme.
         name: String,

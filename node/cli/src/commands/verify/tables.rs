@@ -22,7 +22,7 @@ pub(super) struct ShownTable {
     /// Number of the version that was in force on that day; absent if there was none.
     #[serde(skip_serializing_if = "Option::is_none")]
     in_force: Option<u64>,
-    /// All versions that were published by the query's recorded time.
+    /// All versions that were published at or before the query's recorded time.
     versions: Vec<ShownVersion>,
 }
 

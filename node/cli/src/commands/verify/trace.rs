@@ -1,4 +1,5 @@
-//! Verifying a proof of whether a control result or a scan is in a model's training set.
+//! Verifies a *trace*: a proof that a control result or a scan is, or is not, in a model's training
+//! set. The model's *manifest* is the Merkle tree that lists the records of that set.
 
 use precinto_protocol::{
     proof::{Claim, ProofBundle, ProofError, Proven, Verifier, trace::Trace},
