@@ -60,7 +60,8 @@ impl Secrets {
         Secrets { source, key: Arc::default(), check: None }
     }
 
-    /// Makes the first use of the key check it against a node's keys, and record the result.
+    /// Adds a check that runs when the encryption key is first used. The check tests whether that
+    /// key decrypts the node's key files, and records the result.
     pub(crate) fn with_key_check(self, check: KeyCheck) -> Secrets {
         Secrets { check: Some(Arc::new(check)), ..self }
     }

@@ -164,8 +164,9 @@ impl VaultKey {
         }
     }
 
-    /// Returns the key that the vault should use. If the source is a file, generates the key for a
-    /// new vault, or for a vault that still has the external key of `key_before`.
+    /// Returns the key that the vault should use. If the source is a file that does not exist,
+    /// generates the key in two cases: the vault is new, or it is still encrypted with the external
+    /// key that the setting `key_before` names.
     fn current_key(&self, vault: &Path) -> anyhow::Result<Zeroizing<[u8; 32]>> {
         let [file, previous_file] = [FILE, PREVIOUS_KEY_FILE].map(|name| self.keys.join(name));
         if self.source == KeySource::File && !file.exists() {

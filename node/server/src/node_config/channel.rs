@@ -33,8 +33,8 @@ pub fn read_layered_settings(file: &Path) -> Result<Layered, Problems> {
     let dir = file.parent().unwrap_or(Path::new("."));
     let node = parent_node_dir(dir).map(|it| read(&it.join(NODE_FILE))).transpose()?;
     let mut settings = Layered::new(read(file)?, node.as_ref());
-    // If the channel has its own vault key file, do not inherit the node's key source: that key
-    // would not open the vault.
+    // If the channel has its own vault key file, do not inherit the node's key source: the node's
+    // key would not open the channel's vault.
     if settings.text("keys").is_some_and(|it| dir.join(it).join(vault_key::FILE).exists()) {
         settings.reset_if_inherited("vault.key");
     }

@@ -17,8 +17,8 @@ const BLOCK_CACHE_BYTES: usize = 32 * 1024 * 1024;
 /// Maximum size of a ledger's unflushed writes, summed over all its tables.
 const WRITE_BUFFER_BYTES: usize = 32 * 1024 * 1024;
 
-/// Maximum size of a Raft log's unflushed writes. The log's keys ascend, so small files cause no
-/// extra compaction.
+/// Maximum size of a Raft log's unflushed writes. A small buffer is flushed into small files. They
+/// cause no extra compaction, because the log's keys ascend, so the files do not overlap.
 pub(crate) const RAFT_WRITE_BUFFER_BYTES: usize = 8 * 1024 * 1024;
 
 /// Size of a memtable's Bloom filter, relative to [`WRITE_BUFFER_BYTES`]: 160 KiB, or 10 bits for

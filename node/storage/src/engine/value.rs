@@ -2,8 +2,8 @@
 //!
 //! RocksDB's block checksums detect corruption on disk. They cannot detect a value stored under the
 //! wrong key, or a value corrupted in memory before RocksDB wrote it or after RocksDB checked it.
-//! The ledger may serve as evidence years later, which justifies the cost of eight bytes and about
-//! 0.2 us.
+//! The ledger may serve as evidence years later, which justifies a second checksum. It costs eight
+//! bytes and about 0.2 us for each value.
 
 use precinto_protocol::hash::sha256;
 

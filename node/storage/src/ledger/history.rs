@@ -123,6 +123,7 @@ impl Ledger {
             let block =
                 source.block(height)?.ok_or_else(|| missing_row_error(Table::Blocks, height))?;
             batch.put(Table::Blocks, keys::number(height), &block);
+            // `mutated` is true only in mutation tests, where it enables a deliberate bug.
             if !mutated("backfill-without-index") {
                 put_positions(&mut batch, height, reindex::transaction_ids(source, &new_base)?);
             }

@@ -193,6 +193,7 @@ impl Ledger {
         if let Some(batch) = batch {
             self.shared.current.write(batch, None)?;
         }
+        // `mutated` is true only in mutation tests, where it enables a deliberate bug.
         if !mutated("skip-ledger-fsync") {
             self.shared.store.sync()?;
         }

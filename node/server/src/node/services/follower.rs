@@ -40,8 +40,8 @@ use crate::node::{health::clock::wall_clock_ms, owner, port::internal};
 /// Maximum number of records that one step handles for each kind of work.
 const STEP_SIZE: usize = 2000;
 
-/// A recheck is scheduled at most this far ahead, in milliseconds. A later recheck is dropped, and
-/// a daily pass schedules it again in time.
+/// A recheck is scheduled at most this far ahead, in milliseconds. A recheck beyond that limit is
+/// dropped. The daily pass schedules it once it is within the limit.
 const HORIZON_MS: u64 = 2 * DAY_MS;
 
 /// Maximum time that a request waits for a current value before it uses an incomplete one.
@@ -74,8 +74,9 @@ pub(in crate::node) type Schedule = Vec<(usize, Recheck)>;
 pub(in crate::node) enum Recheck {
     /// Unix time in milliseconds.
     At(u64),
-    /// The next delivery to this node. The arrival log cannot be used for this, because records
-    /// from another node of the same member have no arrival number.
+    /// The next delivery to this node. The vault lists each received record of a partner as an
+    /// *arrival*, but not this member's own records that come from a sibling. Such a record
+    /// therefore needs this recheck.
     OnDelivery,
 }
 
@@ -204,8 +205,8 @@ impl<T: Tracker> Follower<T> {
         let now_ms = wall_clock_ms();
         self.last_pass_day == Some(Date::of_ms(now_ms))
             && !self.has_work(now_ms)
-            // Use the ledger's head, not the announced height: a client can learn of a commit
-            // before it is announced.
+            // Use the ledger's head, not `exchange.heights`: a client can learn of a commit before
+            // the new height is announced there.
             && end_position(&exchange.ledger.view()).is_ok_and(|end| self.next_event >= end)
             && self.next_arrival > exchange.vault.newest_arrival()
             && self.deliveries.has_changed().is_ok_and(|changed| !changed)
@@ -340,8 +341,9 @@ impl<T: Tracker> Follower<T> {
         if self.next_event >= end {
             return Ok(true);
         }
-        // Start a pass if an installed snapshot has left a gap in the events. The snapshot's own
-        // block has a summary but no events, so check the summary of the previous block.
+        // Start a pass if an installed snapshot has left a gap in the events. A missing block
+        // summary shows such a gap. Check the block before `next_event`, because the snapshot's own
+        // block has a summary although its events are missing.
         let previous_summary = view
             .summary(self.next_event.height.saturating_sub(1))
             .map_err(|error| internal(&error.into()))?;

@@ -1,5 +1,6 @@
 //! Carries the updates of the member store between the member's nodes. Also keeps this node's
-//! *profile* in that store current: its safeguards, its settings and its counts of proposals.
+//! *profile* in that store current: its settings, its counts of proposals, and its *safeguards*
+//! (the record types that need approval, and the calls that it refuses to endorse).
 //! [`precinto_api::member`] has the rules.
 
 use std::{
@@ -50,7 +51,7 @@ pub(in crate::node) struct MemberService {
 impl MemberService {
     /// Starts the tasks. The siblings are known and the profile is published when this returns.
     pub(in crate::node) fn start(self) {
-        // A failure is logged when the task repeats this step.
+        // Ignore a failure here: `run` repeats this step, and logs the failure.
         self.refresh().ok();
         owner::spawn_task("member store", Arc::new(self).run());
     }

@@ -106,7 +106,8 @@ impl<T> IncludedRecord<T> {
 }
 
 /// Returns a digest of the version, the fields that the copy lacks, and the restrictions of the
-/// basis. The digest has only 64 bits, so a secret key prevents deliberate collisions.
+/// basis. The digest has only 64 bits, so a partner could search for a collision. The hash uses a
+/// secret key to prevent that.
 fn content_digest(version: &Version<Facts>, absent_fields: &[String], basis: Basis<'_>) -> u64 {
     static KEY: LazyLock<RandomState> = LazyLock::new(RandomState::new);
     KEY.hash_one((

@@ -1,5 +1,5 @@
-//! An index from each authorization to the records with its operator's details. When an
-//! authorization changes, the affected records can be found without a full scan.
+//! An index that maps each authorization to the private `aeo` records that hold its operator's
+//! *details*. When an authorization changes, the affected records can be found without a full scan.
 
 use std::collections::BTreeSet;
 

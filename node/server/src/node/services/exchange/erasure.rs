@@ -35,7 +35,8 @@ use crate::{
 /// Interval at which the node checks for erasures to declare, or to declare again.
 const DECLARE_EVERY: Duration = Duration::from_secs(3);
 
-/// Pause after a round, as a multiple of its duration: a wipe rewrites the whole search index.
+/// Pause after a round of erasing, wiping and declaring, as a multiple of the round's duration. A
+/// round can be slow, because a wipe rewrites the whole search index.
 const PAUSE_FACTOR: u32 = 4;
 
 /// Maximum number of declarations in one round. Many records may expire on the same day.
@@ -129,8 +130,9 @@ impl Exchange {
             let previous_declared_ms = self.declared_ms(ledger, &record)?;
             erasures.push((record, previous_declared_ms));
         }
-        // Persist the erasure first. If the node stops between the two writes, it erases the
-        // remaining versions before it declares anything.
+        // First persist the list of these records, then erase their versions. If the node stops
+        // between the two writes, `erase_and_declare` finds the records in that list, and erases
+        // their remaining versions before it declares anything.
         self.vault.record_erasures(&erasures).map_err(vault_error)?;
         self.vault.erase_all(versions).map_err(vault_error)?;
         self.notify_changed(erasures.iter().map(|(record, _)| record.clone()).collect());
@@ -205,8 +207,9 @@ impl Exchange {
         orders.into_iter().for_each(|it| self.declare_replaced(it));
         for (record, previous_declared_ms) in undeclared {
             let declared_ms = self.declared_ms(&ledger, &record)?;
-            // A record can be erased more than once. Only a declaration with a new time belongs to
-            // this erasure.
+            // A record can be erased more than once, so the ledger may still hold the declaration
+            // of an earlier erasure. Its time is `previous_declared_ms`. Only a declaration with
+            // another time belongs to this erasure.
             if declared_ms.is_some() && declared_ms != previous_declared_ms {
                 self.vault.remove_declared_erasure(&record).map_err(vault_error)?;
             } else {

@@ -55,8 +55,9 @@ impl EventPage {
 /// irrelevant, the other tasks skip that range.
 #[derive(Default)]
 pub(in crate::node) struct EventReader {
-    /// The newest known range without a relevant event. Unless the range is empty, it ends directly
-    /// after an event.
+    /// The newest known range without a relevant event. Unless the range is empty, its end is the
+    /// position of its last event with 1 added to the index. `read_with` subtracts that 1 to find
+    /// the event again.
     irrelevant: Mutex<Range<Position>>,
 }
 
@@ -99,15 +100,17 @@ impl EventReader {
     }
 }
 
-/// Whether an event may change which records are shared. Erasure events do not count, because many
-/// of them can occur together.
+/// Whether an event may change which records are shared. After such an event, the tasks scan all
+/// records. Erasure events do not count, because many of them can occur together, and each would
+/// cause such a scan.
 fn changes_agreements(event: &Event) -> bool {
     if event.contract == governance::CONTRACT && event.topic == "governance.proposal" {
         // An enacted proposal may have removed a member, which ends its agreements.
         let proposal = cbor::decode::<ProposalEvent>(&event.payload);
         return proposal.is_ok_and(|it| it.status == ProposalStatus::Enacted);
     }
-    // An arrangement decides whether operators' details need consent.
+    // A mutual recognition arrangement (MRA) decides whether sharing an operator's details needs
+    // the operator's consent.
     (event.contract == aeo::CONTRACT && event.topic.starts_with("aeo.mra-"))
         || (event.contract == agreements::CONTRACT && matches!(decode_erasure(event), Ok(None)))
 }

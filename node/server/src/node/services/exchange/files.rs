@@ -232,7 +232,8 @@ impl Exchange {
                         self.chunk_rejection_error(error)
                     });
                 }
-                // A null reply from a partner that owns the record means that the file is lost.
+                // The node replies that it does not have the file. For a partner's record, that
+                // node belongs to the owner, and replies so only if the file is lost.
                 Some(None) => is_lost |= !is_own,
                 // A holder that did not reply may still have the file.
                 None => is_lost &= !is_reclaim,
@@ -286,7 +287,7 @@ impl Exchange {
         {
             let access =
                 self.access(&agreement_view, (record.record_type, version).into(), copy, None)?;
-            // `stands` is true while the owner still asserts the document.
+            // `stands` is false once the document is replaced, withdrawn, expired or erased.
             entry = access
                 .filter(|access| access.state.stands() && access.entry.files.contains(&file))
                 .map(|it| it.entry);

@@ -1,6 +1,7 @@
 //! Finds the vault's [gaps](super::gaps) as the ledger changes, and fills them from the member's
-//! other nodes. A *sweep* asks those siblings for every open gap. A sibling *denies* a version
-//! by replying that it does not have it.
+//! other nodes, its *siblings*. A *gap* is a record's newest version that this node is allowed to
+//! hold, but lacks. A *sweep* requests every open gap from the siblings. A sibling *denies* a
+//! version by replying that it does not have it.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -65,9 +66,10 @@ impl Tracker for GapFinder {
 pub(in crate::node) struct GapFiller {
     exchange: Arc<Exchange>,
     finder: Live<GapFinder>,
-    /// The siblings to which the recorded denials refer.
+    /// The siblings that the sweeps query. A denial is recorded only if all of them denied the
+    /// version, so all denials are discarded when this list changes.
     asked_siblings: Mutex<Vec<NodeId>>,
-    /// The siblings at the time of the finder's last complete pass.
+    /// The siblings that this node had when `finder` last finished looking for gaps.
     reviewed_siblings: Mutex<Vec<NodeId>>,
     sweep_needed: Notify,
 }
@@ -86,7 +88,9 @@ impl GapFiller {
         filler
     }
 
-    /// Returns the owners of the awaited records; `None` while the node is still finding its gaps.
+    /// Returns the owners of the *awaited* records: this node lacks them, but a consumer of the
+    /// feed may have them, so the feed waits for the siblings' copies. Returns `None` while the
+    /// node is still finding its gaps.
     pub(in crate::node) async fn awaited_owners(
         &self,
         query: AwaitedQuery,
@@ -171,7 +175,8 @@ impl GapFiller {
             self.asked_siblings.lock().clone_from(&siblings);
         }
         if siblings.is_empty() {
-            // The last sibling may have left during a pass of the finder.
+            // Clear the finder's progress report. If the last sibling left while the finder was
+            // scanning the records, that scan is never finished.
             self.exchange.loading.set(GapFinder::NAME, None);
             sleep(OWNER_HEAD_START).await;
             return Ok(Duration::ZERO);

@@ -1,10 +1,14 @@
-//! The *gaps* of a vault: the newest versions that this node may hold and lacks, and that a sibling
-//! may have. There is at most one entry per record, and none at a member with one node.
+//! The *gaps* of a vault: the newest versions of records that this node is allowed to hold but
+//! lacks, and that a sibling may have. There is at most one entry per record, and none at a member
+//! with one node.
 //!
 //! A sibling *denies* a version by replying that it does not have it. The sibling may still receive
 //! it from the owner a moment later, so a denial is final only if the owner no longer delivers the
 //! version. Any other gap stays open. A *sweep* is one pass that requests the open gaps from the
-//! siblings. A listing of the feed relies only on a sweep that began after the listing did.
+//! siblings.
+//!
+//! A *listing* is the phase in which the feed sends a consumer the full list of records. If there
+//! are open gaps, the listing waits for a sweep that began after the listing began.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -37,8 +41,8 @@ struct Gap {
     noticed: Instant,
     /// Whether the owner may still deliver the version to a sibling.
     is_deliverable: bool,
-    /// Whether a consumer of this node's feed may have the record: the version is a correction, or
-    /// the stored copy is damaged.
+    /// Whether the missing document *replaces* one that a consumer of this node's feed may already
+    /// have. That is the case if the version is a correction, or if the stored copy is damaged.
     is_replacement: bool,
 }
 
@@ -50,7 +54,7 @@ pub(in crate::node) struct GapGroup {
     undenied: BTreeSet<RecordId>,
     /// Whether the last sweep left a gap neither filled nor denied.
     pub(super) has_unfinished_sweep: bool,
-    /// The open replacements that not all siblings have denied.
+    /// The gaps in `undenied` that are replacements; see [`Gap::is_replacement`].
     awaited_replacements: BTreeSet<RecordId>,
     /// For each record with a final denial, the version number that was denied.
     finally_denied: RecordMap<u32>,
@@ -64,7 +68,8 @@ impl GapGroup {
             return;
         }
         let known = self.open.get(&id).copied();
-        // The callers read different states of the ledger, so a report can be outdated.
+        // The callers read different states of the ledger, so `gap` can refer to an older version
+        // than the known gap.
         if known.is_some_and(|it| it.version > gap.version) {
             return;
         }
@@ -76,7 +81,8 @@ impl GapGroup {
         self.open.insert(id, Gap { noticed: known.unwrap_or(gap).noticed, ..gap });
     }
 
-    /// Closes a record's gap, unless it is that of a later version. Returns whether it did.
+    /// Closes a record's gap, unless the missing version is newer than `version`. Returns whether a
+    /// gap was closed.
     fn close(&mut self, id: RecordId, version: u32) -> bool {
         let closes_gap = self.open.get(&id).is_some_and(|it| it.version <= version);
         if closes_gap {
@@ -123,7 +129,8 @@ impl GapGroup {
 }
 
 impl Exchange {
-    /// Returns the member's other active nodes whose release supplies copies.
+    /// Returns the member's other active nodes. Omits a node that runs an old release of the
+    /// binary, because it cannot supply copies.
     pub(in crate::node) fn supplying_siblings(&self) -> Vec<NodeId> {
         let mut siblings: Vec<NodeId> = {
             let nodes = self.nodes.borrow();
@@ -159,8 +166,9 @@ impl Exchange {
         }
         let mut gaps = self.gaps.lock();
         let closes_gap = gaps.get_mut(&key).is_some_and(|it| it.close(version.id, version.number));
-        // An own record has no arrival number. Signal it before the lock is released, so that a
-        // feed that sees no gap also lists the record.
+        // The in-memory indexes learn of a partner's record from the vault's list of arrivals. This
+        // member's own records are not in that list, so wake the indexes here. Do so while the lock
+        // is held. Otherwise the feed could see no gap, and still omit the record.
         if closes_gap && version.member == self.member {
             self.wake_followers();
         }
@@ -173,8 +181,8 @@ impl Exchange {
     }
 
     /// Whether consumers of the feed must keep a record that this node cannot show, because a
-    /// sibling may have its newest version. An order to erase the previous version takes
-    /// precedence.
+    /// sibling may have its newest version. Returns false if the owner has ordered the erasure of
+    /// the previous version, because consumers must then delete their copy of it.
     pub(in crate::node) fn awaits_replacement(
         &self,
         agreement_view: &AgreementView,

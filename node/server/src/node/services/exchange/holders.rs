@@ -17,8 +17,9 @@ use crate::node::services::ledger_state::LedgerState;
 /// Returns the time at which a node declared the erasure of a delivered copy. A declaration made
 /// before the delivery is ignored, because it concerns an earlier copy.
 ///
-/// The delivery time comes from this node's clock, which may be ahead. Nothing is delivered after
-/// `deliveries_end_ms`, so a declaration from then on always counts.
+/// The delivery time comes from this node's clock, which may be ahead of ledger time. A valid
+/// declaration can therefore seem older than the delivery. But nothing is delivered after the
+/// ledger time `deliveries_end_ms`, so a declaration at or after that time always counts.
 fn declared_ms(
     destructions: &[Destruction],
     delivery: &DeliveryEntry,
@@ -37,8 +38,9 @@ pub(super) fn erased_ms(destructions: &[Destruction], delivery: &DeliveryEntry) 
     declared_ms(destructions, delivery, u64::MAX)
 }
 
-/// Returns the delivery from which an erased copy stems, if the node that erased it has no delivery
-/// of its own. That node had the copy from a backup or from another node of its member.
+/// Finds the origin of a copy that a node has erased, although no delivery to that node is
+/// recorded. The node had the copy from a backup or from another node of its member. Returns the
+/// last delivery to that member before the declaration.
 fn original_delivery<'a>(
     deliveries: &'a [DeliveryEntry],
     declaration: &Destruction,
@@ -192,7 +194,8 @@ impl Exchange {
             }
         }
         deliveries.sort_by(|a, b| (&a.member, a.node).cmp(&(&b.member, b.node)));
-        // The newest version has the time of the first filing only if it is the first version.
+        // Only version 1 has the time at which the record was first filed. If the newest version is
+        // a later one, use 0, so that every retired node counts as a possible holder.
         let first_version = agreement_view.version(&record)?.filter(|it| it.number == 1);
         let filed_ms = first_version.map_or(0, |it| it.recorded_ms);
         let partner_nodes: Vec<Node> =

@@ -20,9 +20,9 @@ const RATED_FIELDS: [&str; 4] =
     ["/selection/reason", "/selection/model", "/lines/0/hs", "/lines/0/origin"];
 
 impl Exchange {
-    /// Returns the basis for counting the newest version of a control result. If `purpose` is
-    /// `None`, any purpose is accepted. The result counts towards a rate unless
-    /// [`Basis::findings_only`] is set.
+    /// Returns the basis (ownership or an agreement) on which the newest version of a control
+    /// result may be counted. If `purpose` is `None`, any purpose is accepted. The result counts
+    /// towards a rate unless [`Basis::findings_only`] is set.
     pub(in crate::node) fn rate_basis<'a>(
         &self,
         agreement_view: &'a AgreementView,
@@ -47,8 +47,9 @@ impl Exchange {
                 hides_rated_field_in_findings(agreements, &query, &all_category_grants, share)
             };
             // If the rates would be biased, set `findings_only`, which excludes the result from
-            // them. Check a second time as if no agreement withheld photos. That variant applies to
-            // a result if any agreement that covers the result shares photos.
+            // them. Check twice, because photos can change which agreement withholds the fewest
+            // fields. If any agreement that covers a result shares photos, then no agreement counts
+            // as withholding them. `with_photos` returns the agreements for that case.
             let findings_only = shares.any(|share| !share.categories.is_empty())
                 && (biases_rates(&agreement_view.agreements[..])
                     || biases_rates(agreement_view.agreements.with_photos()));

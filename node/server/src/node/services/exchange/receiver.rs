@@ -244,8 +244,9 @@ impl Exchange {
         let view = ledger.view();
         let head = view.head().map_err(|error| internal(&error.into()))?;
         let height = head.map_or(0, |head| head.block.height);
-        // Scan everything if an installed snapshot has left a gap in the events. The snapshot's own
-        // block has a summary but no events, so check the summary of the previous block.
+        // Scan everything if an installed snapshot has left a gap in the events. A missing block
+        // summary shows such a gap. Check the block before `next`, because the snapshot's own block
+        // has a summary although its events are missing.
         is_full_scan |= next.height <= height
             && view
                 .summary(next.height.saturating_sub(1))
@@ -314,8 +315,8 @@ impl Exchange {
             for (owner, first) in refills {
                 each_version_from(&agreement_view.ledger, owner, first, |record_type, version| {
                     plan_fetch_or_erasure(record_type, version, &mut missing)?;
-                    // Collect one record more than the queue holds, so that it remembers where to
-                    // resume.
+                    // Collect one record more than the queue can hold. The queue drops that record,
+                    // and the next refill starts at it.
                     Ok(missing.get(owner).is_some_and(|it| it.len() <= MAX_QUEUED))
                 })?;
             }
@@ -371,8 +372,9 @@ impl Exchange {
         (missing, to_erase): (&mut MissingRecords, &mut Vec<RecordRef>),
     ) -> Result<(), NodeError> {
         self.clear_stale_lost_mark(record_type, version);
-        // This member's records can only be fetched from another of its nodes. Without one, a first
-        // version needs no action.
+        // This member's records can only be fetched from another of its nodes. If the member has no
+        // other node, a record at version 1 needs no action: it cannot be fetched, and it has no
+        // replaced version to erase.
         let is_own = version.member == self.member;
         if is_own && version.number == 1 && !missing.contains_key(&self.member) {
             return Ok(());
@@ -429,7 +431,8 @@ impl Exchange {
     async fn fetch(self: Arc<Self>, owner: MemberId, queue: Arc<OwnerQueue>) {
         let mut pause = FIRST_PAUSE;
         // Caches all pending acknowledgements for the owner, once they are known. Reading them from
-        // the vault is slow, because the scan must skip the recently confirmed acknowledgements.
+        // the vault is slow, because the vault must skip over the acknowledgements that the owner
+        // recently confirmed.
         let mut pending_acks = None;
         let mut acks_queued = self.acks_queued.subscribe();
         loop {

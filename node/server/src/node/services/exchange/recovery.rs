@@ -68,7 +68,8 @@ struct OwnVersion {
 /// The state of one of this member's records during a pass.
 struct OwnRecord {
     record_type: RecordType,
-    /// The versions with different documents, the newest first.
+    /// The record's versions, the newest first. Of consecutive versions with the same document,
+    /// only the newest is listed.
     versions: Vec<OwnVersion>,
     /// The nodes with a recorded delivery of the newest version.
     known_holders: Vec<NodeId>,
@@ -400,8 +401,8 @@ impl Exchange {
         Ok(page)
     }
 
-    /// Returns the delivery to record for a partner's copy; `None` if it would replace the delivery
-    /// of a newer version.
+    /// Returns the delivery entry to store when a partner's node reports a copy. Returns `None` if
+    /// that entry would overwrite the delivery of a newer version.
     fn delivery_for_copy(
         &self,
         agreement_view: &AgreementView,

@@ -3,8 +3,9 @@
 //!
 //! A node declares that it has carried out an erasure order even if it held no replaced version.
 //! This applies to the owner's nodes, and to the nodes of every member that ever had an agreement
-//! for the record's type. A node therefore stores nothing about an order: after a restart or a
-//! restore, its first scan of the ledger finishes the outstanding erasures and declarations.
+//! for the record's type. The ledger alone therefore shows which declarations are outstanding, and
+//! a node stores nothing about an order. After a restart or a restore, the node's first scan of the
+//! ledger finishes the outstanding erasures and declarations.
 
 use std::collections::{BTreeSet, VecDeque};
 
@@ -47,7 +48,9 @@ pub(in crate::node) struct ReplacedVersions {
 }
 
 impl ReplacedVersions {
-    /// Protects a correction from erasure. Call this before the vault stores its document.
+    /// Protects a correction from erasure. Until the correction is on the ledger, its document
+    /// would otherwise look like an abandoned draft. Call this before the vault stores the
+    /// document.
     pub(in crate::node) fn protect_correction(&self, commitment: Hash, replaces_version: u32) {
         let mut corrections = self.corrections.lock();
         let drafted_ms = wall_clock_ms();
@@ -113,7 +116,8 @@ impl Exchange {
         Ok(false)
     }
 
-    /// Erases a record's drafts that can never become a version. Returns whether there were any.
+    /// Erases a record's *abandoned drafts*: stored documents that are not on the ledger, and can
+    /// never become a version. Returns whether there were any.
     pub(in crate::node) fn erase_abandoned_drafts(
         &self,
         record: &RecordRef,

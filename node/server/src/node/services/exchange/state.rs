@@ -52,7 +52,9 @@ impl AgreementView {
         if facts.is_replaced {
             let erasure_order =
                 ledger.erase_replaced_order(&RecordKey::of(newest).into_record_ref(record_type))?;
-            // A copy is barred if its erasure was ordered, or if a required consent is missing.
+            // A *barred* copy must be erased. Here the reason is the owner's order. For a partner's
+            // copy, two more reasons are checked below: the holder's own order, and a missing
+            // consent.
             facts.is_barred = erasure_order.is_some_and(|it| version.number < it.before);
         }
         if newest.member == holder {

@@ -265,7 +265,7 @@ impl Exchange {
             let basis = self.basis(&agreement_view, (record_type, &version), purpose)?;
             let terms =
                 || agreement_view.copy_terms(&self.member, (record_type, &version).into(), None);
-            // Skip an unusable record whose document the owner no longer asserts.
+            // Skip a record that is withdrawn, expired or erased.
             if basis.is_none() && !terms()?.state.stands() {
                 return Ok(true);
             }

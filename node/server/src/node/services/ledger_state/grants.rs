@@ -186,8 +186,7 @@ impl LedgerState {
             return Ok(CurrentAuthorization::default());
         };
         // Use a time no earlier than the last recorded change: an immediate amendment is dated by
-        // the leader's clock, which may be ahead of this node's. An amendment never takes effect
-        // before the authorization's first day of validity.
+        // the leader's clock, which may be ahead of this node's.
         let now_ms = wall_clock_ms().max(latest.recorded_ms);
         if latest.is_settled(AsOf { effective_ms: now_ms, recorded_ms: u64::MAX }) {
             return Ok(CurrentAuthorization { authorization: Some(latest), next_ms: None });
@@ -205,6 +204,8 @@ impl LedgerState {
             history.push(Recorded { recorded_ms: entry.time_ms, transition });
         }
         let times = history.iter().map(|it| it.transition.effective_ms);
+        // If the authorization is not valid yet, use the first time in its history instead of now.
+        // An amendment never takes effect before the authorization's first day of validity.
         let effective_ms = now_ms.max(times.clone().min().unwrap_or(0));
         let as_of = AsOf { effective_ms, recorded_ms: u64::MAX };
         Ok(CurrentAuthorization {
@@ -266,7 +267,8 @@ fn needs_consent_since(arrangements: &[Mra], mut pair: [&str; 2], now_ms: u64) -
             (Some(_), true) => {}
         }
     }
-    // Consent is needed by default: without a waiver in force, since the last waiver ended.
+    // Consent is needed by default. If no waiver is in force, consent has been needed since the
+    // last waiver ended, or since time 0 if there never was a waiver.
     if has_waiver_in_force { required_since_ms } else { Some(waived_until_ms) }
 }
 

@@ -74,10 +74,12 @@ impl Inner {
         let step = if self.needs_approval(record_type)? {
             let _guard = self.proposal_lock.lock();
             self.check_no_approval_in_flight(&ledger, record_type, &id)?;
-            // Only a request with `follows` is checked against another person's proposal.
+            // A request with `follows` must not replace another person's proposal. Without
+            // `follows`, no officer is passed to `check_replaceable`, which then protects only a
+            // proposed erasure.
             let replacing_officer = Some(officer).filter(|_| follows.is_some());
-            // A withdrawal for `Rights` without `follows` replaces any other proposal, because it
-            // erases the whole record.
+            // Skip the check for a withdrawal for `Rights` without `follows`. It erases the whole
+            // record, so it may replace any other proposal.
             if Some(reason) != rights || replacing_officer.is_some() {
                 self.check_replaceable(&ledger, record_type, &id, replacing_officer)?;
             }
@@ -315,8 +317,9 @@ impl Inner {
         }
         let Some(filed) = self.stored_document(&newest.commitment)? else { return Ok(false) };
         let Some(proposed) = self.stored_document(&commitment)? else { return Ok(false) };
-        // Each node fills in these fields itself. They count if the base version is unknown,
-        // because the proposal may then be a correction of just these fields.
+        // Each node fills in these fields itself, so two equal proposals can differ in them. Ignore
+        // such a difference, unless the base version is unknown: the proposal may then be a
+        // correction of just these fields.
         let is_filled_in = |pointer: &str| {
             record_type == RecordType::ControlResult
                 && proposal.base_version.is_some()

@@ -22,7 +22,8 @@ use crate::node::{
     },
 };
 
-/// Placeholder fingerprint of a record whose replacement may still come from a sibling.
+/// Placeholder fingerprint of a record whose newest version this node lacks, but may still get from
+/// a sibling.
 const AWAITED: Fingerprint = [0; 16];
 
 /// Placeholder fingerprint of an erased or expired record that a consumer of the feed may have read
@@ -64,8 +65,9 @@ impl Exchange {
         self.access(agreement_view, newest.into(), entry, purpose)
     }
 
-    /// Returns the journal's content for a record that this node does not show, and the time at
-    /// which the record expires. Both matter only if a sibling may have shown the record.
+    /// Returns the fingerprint that the journal stores for a record that this node does not show,
+    /// and the time at which the record expires. Both matter only if a sibling may have shown the
+    /// record.
     fn absent_state(
         &self,
         agreement_view: &AgreementView,
@@ -164,8 +166,10 @@ impl Inner {
         let mut page = RecordChanges { next_after: query.after, is_current, changes: Vec::new() };
         let mut records = Vec::new();
         let journal = changes.journal.lock();
-        // Skip a record that was already erased or expired when it entered the journal. This node
-        // has never listed it, so a consumer normally deletes it at the feed's marker `synced`.
+        // Skip a record that was already erased or expired when it entered the journal. A consumer
+        // normally needs no notice of it: at the feed's marker `synced`, the consumer deletes every
+        // record that this node has not listed. The feed sets `lists_removed` while that marker is
+        // delayed.
         let is_skipped_removal = |record: &RecordRef| {
             !query.lists_removed
                 && journal.is_new(record)
@@ -198,7 +202,8 @@ impl Inner {
             // record later reverts to its earlier state, that then counts as a change.
             changes.journal.lock().set(record.clone(), content);
             if content == Some(AWAITED) {
-                // The record may arrive at any moment, so this page must not end a listing.
+                // The record may arrive at any moment, so this page must not tell the consumer that
+                // it has all records.
                 page.is_current = false;
                 continue;
             }

@@ -154,7 +154,8 @@ impl Inner {
         let mut has_uncompared_versions = first > 1;
         for number in (first..current.number).rev() {
             let stored = match ledger.version_by_number(record, number)? {
-                // A partner that agrees with the annotations adds a version with the same document.
+                // Skip a version with the current document. A partner adds such a version when it
+                // agrees with the annotations of an X-ray scan.
                 Some((version, _)) if version.commitment == current.commitment => continue,
                 Some((version, _)) => self.stored_document(&version.commitment)?,
                 None => None,

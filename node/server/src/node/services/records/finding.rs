@@ -289,8 +289,9 @@ impl PageBuilder<'_> {
         match next {
             Some(next) => Ok(Some(next.to_string())),
             None => {
-                // A number beyond the next arrival comes from a vault that was lost, so all
-                // arrivals are new.
+                // If `since.arrival` is above the next arrival number, the client got it from an
+                // earlier vault that was lost. All arrivals in this vault are then new to the
+                // client.
                 let next_arrival = self.inner.exchange.vault.newest_arrival() + 1;
                 self.fill_from_arrivals(
                     since,

@@ -49,8 +49,8 @@ impl Fields<'_> {
         {
             return Received::Yes;
         }
-        // If the replaced versions were ordered erased, consider all earlier deliveries: those
-        // versions may have had the same fields.
+        // After an order to erase the replaced versions, this node can no longer read them. They
+        // may have had the same fields, so consider all earlier deliveries too.
         let has_erasure_order = holder.replaced_erasure.is_some();
         if !has_erasure_order && delivered_version.is_some_and(|it| it < self.version) {
             return Received::No;

@@ -33,8 +33,8 @@ use crate::{
     },
 };
 
-/// Maximum number of loaded versions of one table. Records may be filed years late, but not
-/// decades.
+/// Maximum number of loaded versions of one table. Old versions are needed for records that are
+/// filed late. A limit is acceptable, because a record may be years late, but not decades.
 const MAX_VERSIONS: usize = 12;
 
 /// Maximum number of versions loaded for each taxonomy that is common or belongs to this member.
@@ -205,8 +205,8 @@ impl PublishedTables {
 
 impl Inner {
     /// Returns the newest published schema that is in force and known to this binary. Unknown
-    /// schemas are skipped. Otherwise the few people who are needed to publish a common table could
-    /// block filing on all nodes.
+    /// schemas are skipped. Otherwise a few people could block filing on all nodes, by publishing a
+    /// common table with a schema that no binary knows.
     pub(super) fn schema(
         &self,
         record_type: RecordType,

@@ -15,9 +15,10 @@ use crate::node::{
     services::exchange::{AgreementView, Exchange},
 };
 
-/// Discloses the operator's legal name, and each identifier that matches one of `list_entries`.
-/// These are the entries of the checked list of operators that the proof covers. Omits the fields
-/// that the member may not use now.
+/// Discloses the legal name of the operator that holds an authorization, and each of its
+/// identifiers that matches one of `list_entries`. The proof covers the check of a list of
+/// operators, and `list_entries` are entries of that list. Omits the fields that the member may not
+/// use now.
 pub(super) fn disclose_holder(
     exchange: &Exchange,
     agreements: &AgreementView,
