@@ -37,8 +37,8 @@ use crate::{
 /// transaction id as executed.
 ///
 /// The limit bounds the work of the first block after a pause. It is four times the number of
-/// entries that a block can add, so pruning always catches up. Late removal is harmless, because
-/// the expiry check runs before the duplicate check.
+/// entries that a block can add, so pruning always catches up. Late removal is harmless: validation
+/// checks a transaction's expiry first, so it never reads an expired replay entry.
 const MAX_PRUNED: usize = 4 * MAX_BLOCK_ITEMS;
 
 /// Digest of an empty list of endorsements. It is computed once, because most transactions have no
@@ -344,8 +344,9 @@ impl<'a> BlockRun<'a> {
         Ok(())
     }
 
-    /// Updates the next signer set, and returns the signer set in force. If the registry requires a
-    /// different set, that set is stored as the next signer set, which then awaits its seal.
+    /// Updates the next signer set, and returns the signer set in force. If the registry's nodes
+    /// and members require a different set, that set is stored as the next signer set. It comes
+    /// into force only with a seal, the proof that the current signers hand over to it.
     fn update_next_signer_set(&mut self) -> Result<SignerSet, ViewError> {
         let current_key = RegistryKey::signer_set();
         let next_key = RegistryKey::next_signer_set();

@@ -21,9 +21,10 @@ use sha2::{Digest, Sha512};
 /// including [`BASE`].
 const MAX_TABLES: usize = 19;
 
-/// Number of verifications after which the tables are reassigned. Building a table costs as much as
-/// ten plain verifications, and a period builds at most [`MAX_TABLES`] tables, so constantly
-/// changing keys add at most 5 % to the cost.
+/// Number of verifications in a period. After each period, the tables go to its most used keys.
+/// Building a table costs as much as ten plain verifications, and a period builds at most
+/// [`MAX_TABLES`] tables. So even if the keys change constantly, building adds at most 5 % to the
+/// cost.
 const VERIFICATIONS_PER_PERIOD: usize = 4096;
 
 /// A key qualifies for a table after this many verifications within one period.
@@ -87,7 +88,8 @@ impl KeyTable {
         KeyTable { key, negated: Multiples::new(-point) }
     }
 
-    /// Verifies with the strict Ed25519 rules. Parsing the key has already rejected a weak A.
+    /// Verifies with the strict Ed25519 rules. The key A needs no check here, because [`PublicKey`]
+    /// refuses a weak key when it is parsed.
     fn verify(&self, message: &[u8], signature: &Signature) -> bool {
         let (r, s) = signature.split_at(32);
         let s = s.try_into().expect("a signature has two halves of 32 bytes");
@@ -299,7 +301,8 @@ mod tests {
     fn keys_in_rotation_build_few_tables_and_yield_to_a_frequent_key() {
         let mut usage = Usage::default();
         for _ in 0..3 {
-            // Holding the slots keeps their addresses distinct.
+            // `used` counts the slots by address. It also holds each slot, so that a new slot
+            // cannot reuse the address of a freed one.
             let mut used = BTreeMap::new();
             for n in 0..VERIFICATIONS_PER_PERIOD {
                 let slot = usage.record_use([(n / MIN_USES) as u8; 32]);

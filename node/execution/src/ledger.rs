@@ -242,8 +242,8 @@ impl Ledger {
         Ok(effects)
     }
 
-    /// Returns the statement of a recovery block, or `None` for any other block. Fails unless the
-    /// statement's checkpoint matches this ledger's last block exactly.
+    /// Returns the statement of a recovery block, or `None` for any other block. Fails for a
+    /// recovery block whose statement's checkpoint does not match this ledger's last block exactly.
     fn recovery_statement(&self, prepared: &PreparedBlock) -> Result<Option<RootStatement>, Fatal> {
         if !prepared.block.header.is_recovery() {
             return Ok(None);
@@ -268,8 +268,9 @@ impl Ledger {
             .ok_or(Fatal::Discontinuous("it is not a recovery of the ledger's last block"))
     }
 
-    /// Checks that a block continues this ledger, and returns its position. Consensus has already
-    /// checked this, so a failure means that this node is faulty, or that all nodes are.
+    /// Checks that a block continues this ledger, and returns its position. Consensus made the same
+    /// checks before it committed the block, so a failure means that this node is faulty, or that
+    /// all nodes are.
     fn check_position(&self, prepared: &PreparedBlock) -> Result<BlockPosition, Fatal> {
         let header = &prepared.block.header;
         let content = &prepared.content;

@@ -25,8 +25,9 @@
 //!   or without prechecks, and after a restart. The state root covers all inputs.
 //! * **A failed call leaves an outcome and no writes.** A void, expired or duplicate item leaves
 //!   nothing.
-//! * **Only the author's own signature consumes a transaction id**, and at most once: the id's
-//!   replay entry is retained at least until ledger time passes the transaction's expiry.
+//! * **Only the author's own signature consumes a transaction id**, and at most once. A *replay
+//!   entry* in the state marks the id as consumed, at least until ledger time passes the
+//!   transaction's expiry.
 //! * **A contract writes only under its own id.**
 //! * **[`Fatal`] is never an outcome.** It stops the node and leaves the ledger unchanged.
 //!

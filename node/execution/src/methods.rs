@@ -27,7 +27,8 @@ impl Runtime {
     /// it with `unknown-method`.
     ///
     /// A trap alone does not mark a method as missing, because a method may trap on bad arguments.
-    /// However, if no call succeeds or is rejected with another code, all methods count as missing.
+    /// However, the module must recognize at least one method: that call must succeed, or be
+    /// rejected with a code other than `unknown-method`. Otherwise, all methods count as missing.
     ///
     /// # Errors
     /// The module is not stored, or fails the VM's checks of a module.

@@ -47,7 +47,8 @@ impl TreePart {
     }
 }
 
-/// Builds all parts, and returns them in any order. The iterator reads the store.
+/// A function that builds all parts, and returns them in any order. Each step of the iterator reads
+/// one part from the store.
 pub type BuildParts = fn(&mut dyn Iterator<Item = TreePart>) -> Vec<BuiltPart>;
 
 /// Builds the parts sequentially on the calling thread. Usable as a [`BuildParts`] function.

@@ -29,7 +29,8 @@ use crate::key_tables::KeyTables;
 pub const MAX_CACHED_KEYS: usize = 16_384;
 
 /// Minimum number of recent valid signatures that the cache retains: one for each item that may be
-/// pending at one node. The cache holds up to twice as many 32-byte digests, in about 6 MB.
+/// pending at one node. The cache has two generations of this size, and stores each signature as a
+/// 32-byte digest. That takes about 6 MB.
 const MIN_KNOWN_SIGNATURES: usize = 65_536;
 
 /// A cache of parsed public keys by id, precomputed tables for the most used keys, and verified

@@ -170,14 +170,15 @@ impl<'a> Registry<'a> {
         self.entry(&key)?.ok_or(ViewError::Corrupt(key))
     }
 
-    /// Returns the signer set that awaits its seal.
+    /// Returns the signer set that comes into force once the current signers have handed over to it
+    /// with a seal.
     pub fn next_signer_set(&self) -> Result<Option<SignerSet>, ViewError> {
         self.entry(&RegistryKey::next_signer_set())
     }
 
     /// Returns the members that are not signers yet, because none of their nodes has run.
     pub fn awaited_members(&self) -> Result<Vec<MemberId>, ViewError> {
-        // Before this protocol version, a new member becomes a signer even if no node of it has
+        // Before `REPAIRABLE_VERSION`, a new member becomes a signer even if none of its nodes has
         // run.
         if self.protocol()? < REPAIRABLE_VERSION {
             return Ok(Vec::new());

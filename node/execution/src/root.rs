@@ -30,8 +30,8 @@ pub struct VerifiedStatement {
     writes: Vec<(StateKey, Option<Vec<u8>>)>,
 }
 
-/// Whether the call submits a root statement. This is not the governance contract's method
-/// `root-call`, which carries a request of a single member's root key.
+/// Whether the call submits a root statement. Despite its name, this function does not test for the
+/// governance contract's method `root-call`, with which a single member changes its own keys.
 pub(crate) fn is_root_call(call: &Call) -> bool {
     call.contract == CONTRACT && call.method == ROOT_STATEMENT
 }
@@ -102,8 +102,9 @@ pub fn verify_root_statement(
         signed.verify(&configuration, &verify_signature)?;
         Ok(VerifiedStatement { signed, writes })
     };
-    // An older binary cannot decode a repair, and all nodes must return the same code. So until
-    // `REPAIRABLE_VERSION` is active, an invalid repair gets the code of an undecodable statement.
+    // Until `REPAIRABLE_VERSION` is active, some nodes may run an older binary, which cannot decode
+    // a repair. All nodes must return the same rejection code, so until then this binary also
+    // rejects a repair with the code for an undecodable statement.
     let is_premature_repair = is_repair && configuration.protocol < REPAIRABLE_VERSION;
     Ok(verify().map_err(|objection| {
         if is_premature_repair { bad_statement(&objection.message) } else { objection }
@@ -147,8 +148,8 @@ impl VerifiedStatement {
 }
 
 /// Writes the changes of a recovery block: the nodes, their identities and the epoch. New record
-/// log entries are built from `entry_template`. Returns `false` if a successor's identity key is
-/// already enrolled.
+/// log entries are built from `entry_template`. Returns `false` if the recovery adds a node whose
+/// identity key is already enrolled.
 pub(crate) fn recover(
     state: &mut Overlay<'_>,
     statement: &RootStatement,

@@ -26,18 +26,21 @@
 //!
 //! Between checks 10 and 11, execution accepts a valid root statement without a policy (`root.rs`).
 //! Under protocol version 1, an invalid root statement continues with check 11, as in releases
-//! without root statements. Later versions reject it with its own code. While a recovery awaits its
-//! signatures, every other call is rejected with `recovery-pending`.
+//! without root statements. Later versions reject it with the code of the failed verification.
+//! While a recovery awaits its signatures, every call except a root statement is rejected with
+//! `recovery-pending`.
 //!
 //! Reasons for this order:
 //! * Before check 4 passes, nothing proves that the author created the item, so the author's
 //!   transaction id must not be consumed. A statement copied under another key has a different id.
 //!   The author's statement with a forged signature, or with the wrong key, fails check 4.
-//! * Endorsements are outside the signed statement, so any relay can remove or add some. A failure
-//!   of check 14 is therefore void too, and the earlier checks depend only on the statement:
-//!   tampering with endorsements cannot select the outcome. An outcome leaf records an item's
-//!   endorsements only if the item passed check 14.
-//! * Check 5 precedes check 7, so the replay entries of expired transactions can be deleted.
+//! * Endorsements are outside the signed statement, so any relay can remove or add some. An item
+//!   that fails check 14 is therefore void too, so that a relay cannot consume the author's
+//!   transaction id. The earlier checks depend only on the statement, so tampering with
+//!   endorsements cannot select the outcome. An outcome leaf records an item's endorsements only if
+//!   the item passed check 14.
+//! * Check 5 precedes check 7, so an expired transaction never reaches the check of its replay
+//!   entry. That entry can therefore be deleted.
 
 use std::{collections::BTreeMap, sync::Arc};
 

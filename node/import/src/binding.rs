@@ -177,7 +177,8 @@ impl Mapping {
             {
                 continue;
             }
-            // The mapping takes precedence over a column that happens to have a field's name.
+            // The mapping takes precedence over a column that happens to have a field's name. The
+            // first `mapped_count` fields come from the mapping.
             match field(heading)
                 .filter(|name| field_indexes.get(name).is_none_or(|it| *it >= mapped_count))
             {
@@ -343,7 +344,7 @@ impl BoundField {
         self.steps.rule.scale
     }
 
-    /// Returns a rule that reads this field's source, for reuse by another field.
+    /// Returns a rule with which another field can read the same source as this field.
     pub(crate) fn rule(&self) -> Rule {
         match self.columns() {
             [index] if self.is_matched_by_heading() => {
@@ -367,7 +368,7 @@ impl Binding {
         Place { line: row.line, position: self.shares_lines.then_some(row.position as u32) }
     }
 
-    /// Whether the mapping skips this row, because it is hidden, struck through, or a harmless
+    /// Whether the mapping skips this row, because the row is hidden, struck through, or a harmless
     /// remark.
     pub(crate) fn skips(&self, row: &Row) -> bool {
         (row.hidden && self.mapping.hidden_rows == Some(Decision::Skip))

@@ -3,16 +3,17 @@
 //!
 //! # Mental model
 //! `precinto-tabular` turns a file into headings and rows of cells. A [`Mapping`] binds the columns
-//! to the fields of an import, and reports all problems with columns once. [`aeo`], [`records`] and
-//! [`tables`] then give each cell the meaning of its field. Files of authorizations and records are
-//! read twice. The first pass detects conventions that a single cell cannot reveal, such as the
-//! decimal sign. [`entries`] reads lists of operators to check, which need no mapping. [`draft`]
-//! proposes a mapping for an unknown file.
+//! to the fields of an import, and reports all problems with columns in one error. [`aeo`],
+//! [`records`] and [`tables`] then give each cell the meaning of its field. Files of authorizations
+//! and records are read twice. The first pass detects conventions that a single cell cannot reveal,
+//! such as the decimal sign. [`entries`] reads lists of operators to check, which need no mapping.
+//! [`draft`] proposes a mapping for an unknown file.
 //!
 //! # Invariants
 //! * An ambiguous value is refused, with the option that resolves it.
 //! * No row is dropped silently: each row is part of a result, a [`RowError`] or a [`Notice`].
-//! * A [`Place`] identifies a row. A line number alone does not.
+//! * A [`Place`] identifies a row. A line number alone does not, because a JSON or XML file may
+//!   have several rows on one line.
 //! * No hint names a CLI flag. A [`Remedy`] names the option, and each client shows it in its own
 //!   way.
 //! * Time is linear in the size of the file.

@@ -224,8 +224,8 @@ pub(crate) fn eq_folded(one: &str, other: &str) -> bool {
     one == other || (!folded.is_empty() && folded == fold(other))
 }
 
-/// Normalizes a code for comparison. Punctuation in numbers is significant, so `4.0` equals `4` and
-/// not `40`.
+/// Normalizes a code for comparison. Punctuation is ignored in words, but not in numbers: `4.0`
+/// equals `4`, and differs from `40`.
 pub(crate) fn code_key(text: &str) -> String {
     let text = &*normalize_to_ascii(text);
     let integer_part = text.strip_suffix(".0").unwrap_or(text);

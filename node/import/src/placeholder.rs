@@ -6,7 +6,8 @@ use precinto_tabular::fold;
 const NULLS: [&str; 11] =
     ["NULL", "null", "Null", "(null)", "<null>", "[NULL]", "\\N", "NaN", "nan", "NaT", "<NA>"];
 
-/// Spreadsheet errors that end without `!` or `?`, in several languages.
+/// Spreadsheet errors in several languages. Errors that end with `!` or `?`, such as `#REF!`, are
+/// not listed, because `is_marker` recognizes them by their form.
 const ERRORS: [&str; 10] =
     ["#N/A", "#N/D", "#NV", "#N/B", "#Н/Д", "#YOK", "#N/DISP", "#GETTING_DATA", "#Error", "#ERROR"];
 

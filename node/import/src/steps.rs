@@ -27,8 +27,9 @@ pub(crate) const RESTORE_DECIMALS_HINT: &str =
 /// The kind of value in a field, which determines how its column is read.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Class {
-    /// A value whose placeholders, such as `n/a`, are left to the caller. They are refused here
-    /// only if the rule pads, truncates or prefixes the value.
+    /// A value that may be a placeholder, such as `n/a`, because the caller handles placeholders
+    /// itself. A placeholder is refused here only if the rule pads, truncates or prefixes the
+    /// value.
     Unchecked,
     /// Free text, in which a word such as `pending` is a real value and not a placeholder.
     Text,
@@ -66,11 +67,12 @@ impl Class {
 pub(crate) struct Steps {
     pub rule: Rule,
     pub class: Class,
-    /// Translations, indexed by the result of [`code_key`]. An entry is `None` if codes with
-    /// different translations share its key.
+    /// Translations, indexed by the result of [`code_key`]. An entry is `None` if it is ambiguous:
+    /// two codes have that key, but different translations.
     translations_by_key: BTreeMap<String, Option<String>>,
-    /// The lengths of the column's codes. They are collected only if a step would conceal a lost
-    /// leading zero.
+    /// The lengths of the column's codes, which reveal a code that has lost a leading zero. They
+    /// are collected only if a step would conceal that loss: after `take`, for example, all codes
+    /// have the same length.
     lengths: Option<Lengths>,
 }
 

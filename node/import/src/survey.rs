@@ -70,7 +70,7 @@ impl<R: Read + Seek> Table<'_, R> {
         Ok((head, columns, notices))
     }
 
-    /// Passes every row to `on_row`, including those that the survey reported as skipped.
+    /// Passes every row to `on_row`, including those that the first pass reported as skipped.
     pub(crate) fn for_each_row<E: From<Error>>(
         &mut self,
         head: &Head,

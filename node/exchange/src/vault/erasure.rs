@@ -31,8 +31,9 @@ use super::{
 /// from the database files.
 const WIPED: &[u8] = b"wiped";
 
-/// A key in the default table, which does not mark a wipe in progress. It is written only to make
-/// the next flush start a new write-ahead log and a new manifest.
+/// A key in the default table. Despite its name, it does not mark a wipe in progress. It gives the
+/// next flush something to write, so that the flush starts a new write-ahead log and a new
+/// manifest.
 const WIPING: &[u8] = b"wiping";
 
 /// Tables with secrets: the key ring, the wrapped keys and the search tokens.
@@ -163,9 +164,10 @@ impl Vault {
         let mut obsolete_files = self.files_named(|name| name.ends_with(".log"))?;
         self.flush()?;
         self.rewrite_secret_tables()?;
-        // A new manifest starts with a copy of the previous state, so the current one may still
-        // contain erased keys. A second flush replaces it. `obsolete_files` also gets the table
-        // files that are still in use, which `wait_until_deleted` skips.
+        // A new manifest starts with a copy of the previous state, so the manifest that the first
+        // flush started may still contain erased keys. A second flush replaces that manifest.
+        // `obsolete_files` also gets the table files that are still in use, which
+        // `wait_until_deleted` skips.
         obsolete_files
             .extend(self.files_named(|it| it.ends_with(".sst") || it.starts_with("MANIFEST"))?);
         self.flush()?;
@@ -190,8 +192,8 @@ impl Vault {
             let (key, _) = row?;
             let position = index::position(&key)?;
             if commitment_prefixes.binary_search(&position.commitment_prefix).is_err() {
-                // Check again under the lock: the record may have arrived since the keys were
-                // listed.
+                // Check again under the lock: the record may have arrived since
+                // `commitment_prefixes` was filled.
                 let _ring = self.ring.write();
                 if self.commitments_at(position)?.is_empty() {
                     self.db.delete_cf(self.table(TERMS), key)?;

@@ -265,8 +265,8 @@ impl Vault {
         Ok(self.row(digest)?.is_some_and(|it| it.complete && it.origin.as_deref() == Some(owner)))
     }
 
-    /// Records that another node delivered the whole file as a common table, so that this node may
-    /// pass the file on.
+    /// Marks a file as a common table (a reference table published to all members) that another
+    /// node delivered whole. This node may then pass the file on.
     ///
     /// # Errors
     /// [`VaultError::Storage`].
@@ -330,7 +330,8 @@ impl Vault {
         })
     }
 
-    /// Removes the content of a file whose row is deleted. A concurrent writer must start again.
+    /// Removes the content of a file whose row is deleted. If the file is still being written, its
+    /// sender must start again from the first chunk.
     pub(super) fn remove_content(&self, digest: &Hash) -> Result<(), VaultError> {
         let writer = self.open_writers.0.lock().remove(digest);
         let mut writer = writer.as_ref().map(|it| it.lock());

@@ -15,8 +15,9 @@ use super::{
     ring::RING,
 };
 
-/// Format that this release writes. Formats 2 to 4 added search terms. An earlier release must not
-/// write to such a vault, because it would omit those terms from new records.
+/// Format that this release writes. Each of the formats 2 to 4 added search terms. A release must
+/// not write to a vault of a newer format than its own, because it would omit the added terms from
+/// new records.
 pub const VERSION: u32 = 4;
 
 /// The key under which the format version is stored.

@@ -14,8 +14,9 @@ use crate::IdKeys;
 pub(super) const ID_KEYS: &[u8] = b"id-keys";
 
 impl Vault {
-    /// Returns the id key that is derived from the key with which the vault was created. `node` and
-    /// `now_ms` record which node introduced the id key, and when.
+    /// Returns this vault's own id key. It was derived from the vault key when the vault was
+    /// created, and a rotation of the vault key does not change it. `node` and `now_ms` record
+    /// which node introduced the id key, and when.
     pub fn own_id_key(&self, node: NodeId, now_ms: u64) -> IdKeys {
         IdKeys::new(node, now_ms, *self.ring.read().id_key)
     }

@@ -2,8 +2,9 @@
 //!
 //! A keyed hash turns a term into an 8-byte token. An index row is a key without a value: the
 //! token, then the record's [`IndexPosition`] (its sort position, newest first). A record has the
-//! same position under all of its terms, so testing for another term takes one lookup. A record has
-//! a dozen terms or more, and one row for each term, so rows are kept as short as possible.
+//! same position under all of its terms, so once a search has found a record under one term, a
+//! single lookup shows whether the record also has a second term. A record has a dozen terms or
+//! more, and one row for each term, so rows are kept as short as possible.
 
 use std::collections::HashMap;
 

@@ -1,6 +1,8 @@
-//! Tracks lost records. A record is marked as lost when no node can deliver its newest version. The
-//! marks are persisted. Otherwise, a lost record would block exports again after a restart, for as
-//! long as its owner or a partner is offline.
+//! Tracks lost records. A record is marked as lost when no node can deliver its newest version.
+//!
+//! A missing record blocks exports until it arrives or is marked as lost. The marks are therefore
+//! persisted: without them, a restarted node could not export for as long as the record's owner or
+//! a partner is offline.
 
 use precinto_protocol::{agreements::RecordRef, cbor, hash::Hash, identity::MemberId};
 use rocksdb::{DEFAULT_COLUMN_FAMILY_NAME, Direction, IteratorMode, WriteBatch};

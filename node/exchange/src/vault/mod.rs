@@ -76,7 +76,7 @@ const RECORDS: &str = "records";
 const TERMS: &str = "terms";
 /// [`crate::DeliveryEntry`]s by record and member.
 const DELIVERIES: &str = "releases";
-/// [`crate::DeliveryAck`]s that the owners have not received yet.
+/// [`crate::DeliveryAck`]s that the owners of the delivered records have not received yet.
 const PENDING_ACKS: &str = "receipts";
 /// Erased records whose erasure is not declared to their owners yet.
 const UNDECLARED_ERASURES: &str = "destroyed";

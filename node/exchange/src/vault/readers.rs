@@ -32,8 +32,9 @@ const MAX_USUAL_TRAINING_RUNS: u32 = 50;
 /// Progress in collecting access reports from one node of another member.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Encode, Decode)]
 pub struct ReportProgress {
-    /// Number of the node's notarized periods whose reports were already requested. Periods from
-    /// before tracking started count as requested, so that they are skipped.
+    /// Number of periods whose reports were already requested from the partner node. The periods
+    /// that it notarized before this node began to track it also count, so their reports are never
+    /// requested.
     #[n(0)]
     pub requested_periods: u64,
     /// Number of requested periods for which the node had no report, or a report that differs from
@@ -50,8 +51,8 @@ pub struct ReportProgress {
 }
 
 impl ReportProgress {
-    /// Starts tracking a node that has already notarized `notarized` periods. Only the reports of
-    /// later periods are requested.
+    /// Starts tracking a node that has already notarized `notarized` periods. The reports of those
+    /// periods are never requested.
     pub fn new(notarized: u64) -> ReportProgress {
         ReportProgress { requested_periods: notarized, ..ReportProgress::default() }
     }

@@ -1,11 +1,11 @@
 //! Adds the search terms of the current format to the records that an earlier release stored.
 //! A *token* is the keyed hash under which the search index stores a term.
 //!
-//! Each step writes its records, their tokens and its position in one batch, so a crash only
-//! repeats steps. The new terms are also stored in the encrypted record, because an erasure uses
-//! them to find the tokens that it must delete. A new kind of term needs a new pass: raise
-//! `format::VERSION`, give `POSITION_KEY` a new value, and list the old and the new key in
-//! `POSITION_KEYS`.
+//! Indexing runs in steps of a few records. Each step writes its records, their tokens and the
+//! position of the next step in one batch, so after a crash the last steps are simply repeated. The
+//! new terms are also stored in the encrypted record, because an erasure uses them to find the
+//! tokens that it must delete. A new kind of term needs a new pass: raise `format::VERSION`, give
+//! `POSITION_KEY` a new value, and list the old and the new key in `POSITION_KEYS`.
 
 use rocksdb::{Direction, IteratorMode, WriteBatch};
 

@@ -62,8 +62,8 @@ impl Vault {
         let mut versions = Vec::new();
         for item in self.scan(&token, &token) {
             for commitment in self.commitments_at(index::position(&item?.0)?)? {
-                // Skip other records that share the position: the caller may be about to erase the
-                // results.
+                // Skip other records that share the position: the caller may be about to erase
+                // every version that this function returns.
                 match self.get(&commitment) {
                     Ok(Some(entry)) if (&*entry.member, &entry.id) != (member, id) => {}
                     Ok(_) | Err(VaultError::Damaged(_)) => versions.push(commitment),

@@ -11,7 +11,7 @@ use rocksdb::{Direction, IteratorMode, WriteBatch};
 
 use super::{FILES, KEYS, Synced, Vault, VaultError};
 
-/// The key, in RocksDB's default column family, of the time when upload expiry was enabled.
+/// A key in the default table. Its value is the time when upload expiry was enabled.
 const EXPIRING_SINCE: &[u8] = b"uploads-since";
 
 impl Vault {

@@ -280,9 +280,10 @@ impl<'a> Fields<'a> {
         tag.or_else(|| self.reject(OPERATOR, "wrong-form", "is not a valid lookup tag", hint))
     }
 
-    /// Reads the identifier. An XML message or a row with a lookup tag may come from an export, so
-    /// an irregular RFC is accepted here. The comparison with the ledger later refuses a new grant
-    /// for such an RFC.
+    /// Reads the identifier. An XML message or a row with a lookup tag may come from an export, and
+    /// an export contains the irregular RFCs that a user accepted earlier. An irregular RFC is
+    /// therefore accepted here. The comparison with the ledger later refuses a new grant for it,
+    /// unless the user accepts it.
     fn identifier(&mut self, has_tag: bool) -> Option<(Scheme, String)> {
         if self.get("scheme").or(self.get("identifier")).is_none() && self.get(OPERATOR).is_some() {
             return None;
@@ -381,7 +382,8 @@ impl<'a> Fields<'a> {
             }
             None => {
                 let full_identifier = format!("{}-{digit}", without_zero_decimals(written));
-                // An identifier of full length already ends with its check digit.
+                // The identifier already includes its check digit if it ends with that digit, and
+                // if appending the digit again would make it too long.
                 let is_complete = written.to_uppercase().ends_with(&digit.to_uppercase())
                     && matches!(
                         scheme.normalize(&full_identifier),
@@ -508,8 +510,8 @@ fn is_digits(text: &str) -> bool {
     text.bytes().all(|it| it.is_ascii_digit())
 }
 
-/// Removes the `.0` or `,00` that a spreadsheet appends to a whole number. In `805.000` the point
-/// separates thousands.
+/// Removes the `.0` or `,00` that a spreadsheet appends to a whole number. `805.000` stays
+/// unchanged, because its point separates thousands.
 fn without_zero_decimals(text: &str) -> &str {
     match text.split_once(['.', ',']) {
         Some((whole, "0" | "00")) if is_digits(whole) => whole,

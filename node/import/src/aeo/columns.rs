@@ -35,9 +35,9 @@ pub const STATUS_COLUMNS: [&str; 2] = ["status", "status_since"];
 /// The last columns of an export: the operator's name and address.
 pub const DETAIL_COLUMNS: [&str; 3] = ["name", "city", "country"];
 
-/// Extra columns in an export of a former member's authorizations. There, `status` shows
-/// `issuer-left`, so these columns hold the authorization's underlying status and the time when it
-/// began.
+/// Extra columns in an export of a former member's authorizations. In such an export, `status`
+/// shows only `issuer-left`. These columns hold the authorization's underlying status, and the time
+/// when that status began.
 pub const OWN_STATUS_COLUMNS: [&str; 2] = ["own_status", "own_status_since"];
 
 /// An extra column in an export of another member's authorizations. It shows when the exporting
@@ -206,8 +206,8 @@ impl Columns {
             .iter()
             .enumerate()
             .filter(|(index, _)| !mapping.ignores(&head.headings, *index));
-        // Collect the fields that have a standard heading. The explorer's labels are only a
-        // fallback for the remaining fields.
+        // Collect the fields that have a standard heading. A heading that is one of the explorer's
+        // labels (see `labels`) matches only a field that has no standard heading.
         let standard_fields =
             headings.clone().filter(|(_, heading)| labels::column(heading).is_none());
         let standard_fields: BTreeSet<String> =
@@ -335,8 +335,8 @@ impl Columns {
     }
 
     /// Refuses a former member's row that lacks `own_status`, because the authorization may be
-    /// suspended. A mapping cannot supply the missing status, so the check finds `issuer-left` even
-    /// in an ignored or translated cell.
+    /// suspended. The status `issuer-left` marks such a row. The check looks for it in the file's
+    /// original cells, so that a mapping cannot hide it by ignoring or translating the column.
     pub(super) fn check_former_member_row(
         &self,
         row: &Row,

@@ -238,8 +238,9 @@ impl Verdict {
             });
         }
         let (latest_from, latest_terms) = recorded.latest_version();
-        // A withdrawal of consent applies immediately, even if a future period is recorded. The
-        // next import applies the row's other changes.
+        // A withdrawal of consent applies immediately, even if a future period is recorded. In that
+        // case this import only withdraws the consent, and the next import applies the row's other
+        // changes.
         if let Some(consent_withdrawal) =
             consent_withdrawal().filter(|_| latest_from != recorded.valid_from)
         {
@@ -270,8 +271,8 @@ impl Verdict {
         };
         let amendment = match (row.valid_from.cmp(&latest_from), first_day_choice) {
             (Ordering::Equal, _) if latest_from != recorded.valid_from => Amendment::FuturePeriod,
-            // An amendment made now would replace the pending amendment, so a renewal would be
-            // lost.
+            // Refuse the row: an amendment made now would replace the pending amendment, which may
+            // be a scheduled renewal.
             (Ordering::Equal, _) if recorded.pending_amendment.is_some() => {
                 return later_amendment();
             }
@@ -286,8 +287,8 @@ impl Verdict {
                 ));
             }
             _ if row.valid_from == recorded.valid_from => return later_amendment(),
-            // The row has an earlier version's first day, so the file is outdated. The
-            // `earlier-terms` check below refuses the row.
+            // The row has an earlier version's first day, so the file is outdated. This correction
+            // is never applied: the `earlier-terms` check below refuses the row.
             _ if reverting_changes.iter().any(|it| it.field == "valid_from") => {
                 Amendment::Correction
             }
@@ -324,7 +325,8 @@ impl Verdict {
                 );
             }
         };
-        // A renewal may repeat earlier terms, but must not restore a consent that was withdrawn.
+        // Keep only the forbidden returns to earlier values. A renewal may repeat earlier terms,
+        // but must not restore a consent that was withdrawn.
         reverting_changes.retain(|change| {
             amendment != Amendment::Renewal || (change.field == "consent" && change.to == "yes")
         });

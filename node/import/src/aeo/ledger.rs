@@ -24,7 +24,7 @@ impl Ledger {
 
     /// Adds an authorization.
     pub fn insert(&mut self, number: String, recorded: RecordedAuthorization) {
-        // The result is owned only if zeros were removed.
+        // `without_leading_zeros` returns `Cow::Owned` only if it removed zeros.
         if let Cow::Owned(unpadded) = without_leading_zeros(&number) {
             self.zero_padded_numbers.insert((recorded.operator, unpadded), number.clone());
         }
@@ -66,7 +66,8 @@ impl FromIterator<(String, RecordedAuthorization)> for Ledger {
     }
 }
 
-/// Removes the leading zeros of each run of digits. The result is borrowed if there are none.
+/// Removes the leading zeros of each run of digits. Returns `Cow::Borrowed` if there are no such
+/// zeros.
 pub(super) fn without_leading_zeros(number: &str) -> Cow<'_, str> {
     let mut unpadded = String::new();
     let mut rest = number.chars().peekable();

@@ -226,8 +226,8 @@ fn check_error_limit(errors: &[RowError]) -> Result<(), Error> {
 /// Removes the rows that repeat an earlier row's number. For the same operator, numbers that differ
 /// only by leading zeros count as equal.
 ///
-/// An exact duplicate is dropped with a notice. Any other repetition is an error, and so is the
-/// earlier row if their other values differ.
+/// An exact duplicate is dropped with a notice. Any other repeating row is an error. If the two
+/// rows differ in more than the spelling of the number, the earlier row becomes an error too.
 fn remove_repeated(
     rows: &mut Vec<Row>,
     errors: &mut Vec<RowError>,

@@ -15,7 +15,8 @@ use super::{
 /// lists the authorization again reinstates it.
 pub(super) const NOT_LISTED: &str = "not-listed";
 
-/// Up to this many missing authorizations are exempt from the [`MISSING_SHARE_DIVISOR`] check.
+/// The [`MISSING_SHARE_DIVISOR`] check applies only if more than this many authorizations are
+/// missing.
 const MAX_MISSING_UNCHECKED: usize = 3;
 
 /// A file is suspected to be incomplete if it lacks more than `1 / MISSING_SHARE_DIVISOR` of the
@@ -74,9 +75,9 @@ impl MissingAuthorizations {
                 absent.push((current, version_count));
             }
         }
-        // A row for an authorization that is no longer in force also covers its successor, so the
-        // successor is not missing. A successor replaces a mistyped operator, and has a number such
-        // as `T-1-R1` for `T-1`.
+        // If `T-1` was granted to a mistyped operator, its successor `T-1-R1` is granted to the
+        // right operator, while the file still lists `T-1`. So if a listed authorization is no
+        // longer in force, its successor counts as listed too.
         while let Some(StandingAuthorization { authorization: old, .. }) = may_have_successor.pop()
         {
             let next = successor(&old.number).and_then(|it| unlisted.get(it.as_str()).copied());
@@ -87,7 +88,7 @@ impl MissingAuthorizations {
         }
         absent.retain(|(missing, _)| unlisted.contains_key(missing.authorization.number.as_str()));
         // Do not suspend an authorization whose number matches a row except for leading zeros. A
-        // spreadsheet may have dropped the zeros, and only the user can confirm that.
+        // spreadsheet may have dropped the zeros, and only the user knows whether it did.
         let unpadded: BTreeSet<_> =
             unmatched_numbers.into_iter().map(without_leading_zeros).collect();
         let should_suspend = |missing: &StandingAuthorization| {

@@ -38,8 +38,8 @@ pub enum Naming {
         /// The record with the row's name.
         document: Value,
     },
-    /// This document replaces the record. It keeps the name, and adds the identifiers of a merged
-    /// operator.
+    /// This document replaces the record. It keeps the name, and adds the identifiers that the
+    /// operator has after a merger.
     Merged(Value),
 }
 
@@ -83,8 +83,8 @@ impl Naming {
                 Ok(renamed.map_or(Naming::Unchanged, |document| Naming::Renamed { from, document }))
             }
             // Refuse until the node has caught up: one of the records that it lacks may be this
-            // operator's. This check precedes the identifier check, because only a new record needs
-            // an identifier.
+            // operator's. This check precedes the `no-identifier` check, because the row needs no
+            // identifier if that record exists.
             (DetailsRecordState::Absent { is_behind: true }, _) => refuse(
                 "not-caught-up",
                 "this node does not have all of your administration's aeo records",
@@ -99,7 +99,8 @@ impl Naming {
         }
     }
 
-    /// Adds `identifiers` to the record of a merged operator, if the record lacks them.
+    /// Adds `identifiers` to the operator's record, if the record lacks them. This is for an
+    /// operator that has a new identifier after a merger.
     #[must_use]
     pub fn with_merged_identifiers(
         mut self,

@@ -43,17 +43,17 @@ pub struct PlanOptions {
 #[derive(Debug)]
 pub struct Facts {
     /// The number of the authorization that the row applies to. This is the number in the row,
-    /// unless a successor has replaced that authorization.
+    /// unless a successor has replaced that authorization, as `T-1-R1` replaces an annulled `T-1`.
     pub number: String,
     /// The operator of the authorization with that number.
     pub operator: Option<Hash>,
     /// The identifier of `operator`, if it differs from the row's identifier and the caller may see
     /// it.
     pub identifier: Option<(Scheme, String)>,
-    /// The operators for which the member has declared the row's identifier as an alias.
+    /// The operators of which the row's identifier is an alias, as this member has declared.
     pub(super) aliased_operators: Vec<Hash>,
     /// Whether the authorization was annulled as a correction, and had no manual suspension at that
-    /// time.
+    /// time. Only then may the import grant a successor with the row's identifier.
     pub(super) was_mistyped: bool,
     /// The lookup tag of the row's identifier.
     pub tag: Option<Hash>,
@@ -140,7 +140,8 @@ impl Facts {
     }
 
     /// Simulates an amendment, made now, that ends the validity on `last_day`. Returns the periods
-    /// after that day whose status would stay unchanged, because backdating is limited.
+    /// after that day that would keep their old status, because the amendment cannot be backdated
+    /// that far.
     fn unchanged_periods_after(&self, last_day: Date) -> Vec<KeptStatus> {
         let Some(Timeline { moments, now_ms, .. }) = &self.timeline else { return Vec::new() };
         let max_backdating_ms = if self.supports_renewals { MAX_EFFECTIVE_DISTANCE_MS } else { 0 };
@@ -177,7 +178,8 @@ impl Facts {
     }
 
     /// Converts an authorization for comparison with a row. If the row identifies the operator by
-    /// an alias, the result has the alias's lookup tag.
+    /// an alias, the result has the alias's lookup tag, so that the comparison sees the same
+    /// operator on both sides.
     fn to_recorded(
         &self,
         row: &Row,
@@ -192,8 +194,8 @@ impl Facts {
 }
 
 /// Returns the start of the latest manual suspension, meaning one that no import made. A suspension
-/// counts if it is in effect at `now_ms`, is scheduled for later, or was replaced without a
-/// reinstatement.
+/// counts if it is in effect at `now_ms`, is scheduled for later, or was replaced by another status
+/// change and no reinstatement has ended it since.
 fn manual_suspension_ms(history: &[standing::Recorded], now_ms: u64) -> Option<u64> {
     let moments: Vec<Moment> = history.iter().map(Moment::of).collect();
     let at_ms = now_ms.max(moments.first()?.effective_ms);
@@ -394,7 +396,8 @@ impl Plan {
                 let (reason, hint) = facts.explain_operator_mismatch(row);
                 return Err(conflict("number-taken", reason, &hint));
             }
-            // Only special kinds of amendment, such as a renewal, have a name.
+            // A contract without renewals supports only ordinary changes of terms. `name()` returns
+            // `None` for such amendments.
             Verdict::Amend(..)
                 if !supports_renewals
                     && applied_amendment.is_some_and(|it| it.name().is_some()) =>

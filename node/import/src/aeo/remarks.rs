@@ -61,9 +61,9 @@ impl<'a> Remarks<'a> {
         }
     }
 
-    /// Adds a remark. For a cell comment, `number` is the row's authorization number. It becomes
-    /// part of the entry with which the user declares the remark harmless, because the same text
-    /// may later appear on another row.
+    /// Adds a remark. For a cell comment, `number` is the row's authorization number. The error
+    /// then asks the user to declare `NUMBER: text` harmless, not the text alone, because the same
+    /// text may later appear on another row and state a real status there.
     pub(super) fn add(&mut self, kind: &str, line: Option<u64>, text: &str, number: Option<&str>) {
         let text = text.split_whitespace().collect::<Vec<_>>().join(" ");
         let name = number.map_or(text.clone(), |it| format!("{it}: {text}"));

@@ -32,8 +32,8 @@ pub struct ListedTerms {
     pub publish: bool,
 }
 
-/// The values that a file's format cannot express. An existing authorization keeps its recorded
-/// values for them.
+/// The values that a file's format cannot express. When a row amends an authorization, these values
+/// stay as they are recorded.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
 pub struct Omissions {
     /// Whether the format has no `consent` field. If so, `consent` is `false` in the row's terms.

@@ -2,8 +2,9 @@
 //! identifier.
 //!
 //! An authorization never changes its operator. After a merger, the issuer declares the new
-//! identifier as an alias. After a typing error, the issuer annuls the authorization, and the
-//! *successor* `NUMBER-R1` takes its place in every import file.
+//! identifier as an alias. After a typing error, the issuer annuls the authorization, and grants a
+//! *successor* with the number `NUMBER-R1`. Import files may still list `NUMBER`: the import
+//! applies such a row to the successor.
 
 use std::borrow::Cow;
 

@@ -18,7 +18,8 @@ use super::{
 };
 use crate::RowError;
 
-/// The [`StatusChange::code`] of a row for a new authorization that has already ended.
+/// The [`StatusChange::code`] of a row that lists an authorization as ended, if the ledger does not
+/// have that authorization.
 const NOT_GRANTED: &str = "not-granted";
 
 /// The reference that marks a status change as made by an import. A row without a date is allowed
@@ -120,7 +121,8 @@ impl StatusChange {
     }
 }
 
-/// Returns the earliest time to which a change can be backdated, even if its request is sent as
+/// Returns the earliest time to which an import backdates a change. The contract's own limit moves
+/// forward with the ledger time, so this one has a margin: it still holds if the request is sent as
 /// late as the end of tomorrow.
 pub(super) fn backdating_limit_ms(today: Date) -> u64 {
     (today.end_ms() + DAY_MS).saturating_sub(MAX_EFFECTIVE_DISTANCE_MS)
@@ -208,9 +210,9 @@ impl StatusRules {
     /// Decides the status change for an existing authorization. Returns `None` if no change leads
     /// to the listed status.
     ///
-    /// The decision uses the timeline, because [`RecordedAuthorization::standing`] may be older.
-    /// The request's `follows` field makes the contract refuse the request if the timeline has
-    /// changed since.
+    /// The decision uses the timeline, because [`RecordedAuthorization::standing`] may be less
+    /// recent than the timeline. The request's `follows` field makes the contract refuse the
+    /// request if the timeline has changed since.
     fn decide_existing(
         self,
         row: &Row,
@@ -252,9 +254,10 @@ impl StatusRules {
             }
             _ => {}
         }
-        // The time of the status change that the row would undo. An older row is refused, unless
-        // the authorization was suspended only for being missing from a file.
-        // `deciding_at(..).status` is an index into `moments`, where 0 is the grant.
+        // The time of the status change that the row would undo. A row whose status dates from
+        // before that time is refused, unless the authorization was suspended only for being
+        // missing from a file. `deciding_at(..).status` is an index into `moments`, where 0 is the
+        // grant.
         let undone_ms = (listed != StatedStatus::Ended
             && deciding_at(moments, as_of_ms).status > 0)
             .then_some(current_status_since_ms);

@@ -86,7 +86,7 @@ impl UnreadColumn {
                 StatedStatus::read(text) != Some(StatedStatus::Valid)
                     && spelling.boolean(cell) != Ok(true)
             }
-            // A marker is a null or error text that software writes in place of a value.
+            // `is_marker` matches the null or error texts that software writes in place of a value.
             ColumnKind::Flag => {
                 spelling.boolean(cell) != Ok(false) && text != "-" && !is_marker(text)
             }

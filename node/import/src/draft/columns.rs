@@ -118,8 +118,8 @@ impl Column {
     }
 }
 
-/// Returns default parsing rules. The zone is set to UTC, so that a time without an offset is
-/// accepted.
+/// Returns the default rules for parsing dates, times and numbers. The zone is set to UTC, so that
+/// a time without an offset is accepted.
 pub(crate) fn spelling(decimal: Option<DecimalSign>) -> Spelling {
     Spelling::new(Format::default(), DayOrder::default(), None, Some("UTC"), decimal)
         .expect("UTC is a zone")

@@ -63,7 +63,8 @@ impl Labels {
         LISTS.get(name)
     }
 
-    /// Returns the longest list whose codes are all in `codes`.
+    /// Finds the code list that has the labels for `codes`: the longest list whose codes are all in
+    /// `codes`.
     pub(crate) fn for_codes(codes: &[&str]) -> Option<&'static Labels> {
         let matching_lists =
             LISTS.values().filter(|list| list.codes.iter().all(|it| codes.contains(&it.0)));

@@ -126,8 +126,8 @@ pub struct DraftField {
     /// The condition under which this field is required: another field, and its values that trigger
     /// the requirement.
     pub condition: Option<(String, Vec<String>)>,
-    /// A related field that is empty in some rows. If the user sets this field to a constant, use
-    /// the related field as its [`Rule::when`].
+    /// A related field that is empty in some rows. If the user sets this field to a constant, name
+    /// the related field in [`Rule::when`], so that the constant is left out in those rows.
     pub when: Option<String>,
     /// Suggested sources for a field that has none, the most likely first.
     pub suggested_sources: Vec<Rule>,
@@ -432,8 +432,8 @@ impl Draft {
             open: Vec::new(),
             answers: Mapping { draft: false, ..user_mapping.clone() },
         };
-        // If an error raises a new question, `add` answers it provisionally, and the file is read
-        // again with that answer.
+        // If an error raises a new question, `questions.add` answers it provisionally, and the file
+        // is read again with that answer.
         let (head, columns) = loop {
             match columns::read(&mut input, &questions.answers, &|it| target.field(it)) {
                 Err(error)
@@ -520,8 +520,8 @@ impl Draft {
         Ok(Draft { mapping, columns, fields, optional, adds_sources, questions: questions.open })
     }
 
-    /// Whether the draft offers more than the single option that the import's error already
-    /// suggests.
+    /// Whether the draft is worth showing after a failed import. The import's error already
+    /// suggests one option, so the draft must offer more than that.
     pub fn is_useful(&self) -> bool {
         let translates = |field: &DraftField| {
             field.codes.iter().any(|(value, to)| to.as_ref().is_some_and(|it| it != value))

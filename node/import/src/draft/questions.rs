@@ -15,11 +15,12 @@ use crate::{Mapping, Notice, RowError, Rule, Source};
 /// Maximum number of trial imports. Each settles at least one option or one column.
 const MAX_TRIALS: usize = 24;
 
-/// Maximum number of values in a question whose option takes a list.
+/// Maximum number of values in one question, for an option that takes a list of values, such as
+/// `ignore`.
 const MAX_ENTRIES: usize = 50;
 
-/// Codes of the row errors that always need a decision. For other errors, a missing option is only
-/// one possible cause.
+/// Codes of the row errors that become questions, because they always need a decision. Other errors
+/// may also suggest an option, but their cause may simply be a wrong value.
 const CODES_NEEDING_DECISION: [&str; 12] = [
     "ambiguous-date",
     "ambiguous-number",
@@ -135,8 +136,8 @@ impl Questions {
         let empty_value_source = Source(Rule { value: Some("".into()), ..Rule::default() });
         for name in unmapped_required_fields {
             self.answers.fields.insert(name.into(), empty_value_source.clone());
-            // Ask for the time zone now. The time of the control has no column yet, so no trial
-            // import would raise this question.
+            // Ask for the time zone now. The field `controlled`, the time of a customs control, has
+            // no column yet. No trial import would therefore read a time and raise this question.
             if name == "controlled" && self.answers.zone.is_none() {
                 self.add(Question {
                     code: "no-zone".into(),

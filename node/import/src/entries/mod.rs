@@ -364,7 +364,8 @@ impl Sheet {
         }
         if !columns.values().any(|column_index| *column_index == column) {
             // Guess which part `column` holds. The guess matters only if other columns are read
-            // too, because a single value is matched against every part.
+            // too: if an entry has a single value, the list check tries it as an identifier, a
+            // number and a name.
             let guessed_part = part_of(column).filter(|it| *it != "country");
             let guessed_part = guessed_part
                 .or_else(|| self.values(column).next().filter(|it| !is_code(it)).map(|_| "name"));
@@ -420,8 +421,8 @@ impl Sheet {
         }
         let mut columns: Vec<_> =
             PARTS.into_iter().filter_map(|it| Some((it, *columns.get(it)?))).collect();
-        // A single column is always passed as the identifier, so that a requested scheme applies to
-        // it.
+        // If only one column is read, always call its part `identifier`. The list check applies the
+        // identifier scheme that the user requested only to that part.
         if let [only] = &mut columns[..] {
             only.0 = PARTS[0];
         }
@@ -509,14 +510,14 @@ fn used_columns(lines: &[Line]) -> Vec<usize> {
 }
 
 /// Finds the heading row: the line that contains a known heading, or the `requested` heading. Any
-/// lines above it must have fewer values, as titles do.
+/// lines above it must look like titles, which have fewer values than the heading row.
 fn heading_row(lines: &[Line], requested: Option<&str>) -> Option<usize> {
     let requested = requested.filter(|it| position(it).is_none());
     let has_headings = |index: usize| {
         let line = &lines[index];
         let next = lines.get(index + 1);
-        // Count a known word as a heading only if the cell below is not one too. A column of roles
-        // has words such as "importer" in every row.
+        // Count a known word as a heading only if the cell below holds no known word. Otherwise it
+        // may be a value: a column of roles has words such as "importer" in every row.
         let is_known = |column_index: usize| {
             content(line.cell(column_index)).is_some()
                 && next.is_none_or(|it| content(it.cell(column_index)).is_none())

@@ -11,8 +11,8 @@ use super::{
 };
 use crate::{aeo, problem::shortened};
 
-/// A stand-in party for columns whose headings mention no party. It is used when a file has, for
-/// example, both `Name` and `Shipper name`.
+/// A stand-in party for columns whose headings mention no party. For example, a file with both
+/// `Name` and `Shipper name` describes two parties: this one, and the shipper.
 const UNNAMED_PARTY: &str = "operator";
 
 /// A number with up to this many digits can be a valid identifier both with and without its check
@@ -60,8 +60,8 @@ impl Sheet {
                 .is_some_and(|(left, right)| column_parties[left] != column_parties[*right])
         };
         if without_party.iter().any(is_between_parties) {
-            // The columns are grouped by party. Assign each unlabelled column to the nearest party
-            // on its left.
+            // The columns are grouped by party. If a column's heading mentions no party, assign the
+            // column to the nearest party on its left.
             for index in 0..column_parties.len() {
                 column_parties[index] =
                     column_parties[index].or_else(|| column_parties[previous_with_party(index)?]);

@@ -41,8 +41,8 @@ pub(super) fn check(binding: &Binding, headings: &[String]) -> Option<String> {
     (!omitted_columns.is_empty()).then_some(problem)
 }
 
-/// Warns about digest columns that are not imported. This is not an error, because removing them
-/// from an existing mapping would change its references.
+/// Warns about columns that are hashed into the reference, but are not imported. This is not an
+/// error, because removing them from an existing mapping would change its references.
 pub(super) fn notice(binding: &Binding, headings: &[String]) -> Option<Notice> {
     let hashed_columns = binding.fields.iter().find_map(|it| it.hashed_columns())?;
     let mut not_imported = Examples::default();

@@ -1,5 +1,5 @@
-//! Exports records as a table that can be imported again without changes. docs/using/EXPORT.md
-//! defines the layout.
+//! Exports records as a table. Importing that table gives exactly the same records.
+//! docs/using/EXPORT.md defines the layout.
 
 use std::collections::BTreeMap;
 
@@ -129,8 +129,8 @@ fn path(name: &str) -> Vec<Step> {
     name.split('/').map(step).collect()
 }
 
-/// Whether an export's values can be taken verbatim. A separator other than the comma shows that a
-/// spreadsheet saved the file in its own locale.
+/// Whether an export's values can be taken verbatim. They cannot if the separator is not a comma: a
+/// spreadsheet has then saved the file again, in its own locale.
 pub(super) fn is_exact(head: &Head, mapping: &Mapping) -> bool {
     !matches!(head.format, Format::Delimited(separator) if separator != b',')
         && mapping.fields.is_empty()

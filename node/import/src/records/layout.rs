@@ -66,9 +66,9 @@ pub(super) fn missing(record_type: RecordType, shape: &Shape, present: &[&[Step]
     let may_be_absent = |name: &str| match name {
         "entered" | "author/pseudonym" => true,
         "hs_edition" => !has_hs,
-        // Do not require this column of a table: a control result of the kind `dismissal` has no
-        // controls. The field is reported only if `present` is empty, as when the caller lists the
-        // required fields of the record type.
+        // A table may lack this column, because a control result of the kind `dismissal` has no
+        // controls. But if `present` is empty, the caller is not checking a table: it lists the
+        // required fields of the record type, and that list includes this field.
         "controls/0" => !present.is_empty(),
         _ => name.starts_with("lines/") && name.ends_with("/line"),
     };
@@ -82,8 +82,8 @@ pub(super) fn class(shape: &Shape, key: &str, name: &str) -> Class {
     shape.find(name).filter(|_| name != key).map_or(Class::Key, |it| it.1.class())
 }
 
-/// Returns the field that `name` depends on: the amount for a currency or a unit, and the
-/// identifier for a scheme or a role. Without that field, `name` has no meaning.
+/// Returns the field without which `name` has no meaning. A currency or a unit needs its amount,
+/// and a scheme or a role needs its identifier.
 pub(super) fn required_field_of(name: &str) -> Option<String> {
     match name.rsplit_once('/')? {
         (parent, "currency" | "unit") => Some(format!("{parent}/amount")),
@@ -105,7 +105,8 @@ impl Layout {
         mut binding: Binding,
         key_index: usize,
     ) -> Layout {
-        // Give each unread column a label, because `tree` refuses values under an empty heading.
+        // Replace each empty heading with the column's position, such as `#7`, because
+        // `Layout::tree` refuses values under an empty heading.
         binding.unread.iter_mut().for_each(|(index, heading)| *heading = label(*index, heading));
         Layout {
             fields: paths(shape, &binding),

@@ -100,7 +100,7 @@ pub(super) fn documents(
     json_documents(&read(MAX_FILE_BYTES + 1)?).map(Some)
 }
 
-/// Passes each document of an export to `visit`, as it was filed.
+/// Passes each document of an export to `visit`, unchanged.
 pub(super) fn read<E>(
     lines: &[(u64, String)],
     record_type: RecordType,

@@ -22,7 +22,8 @@ const MAX_ROWS: usize = 2_000;
 pub(super) struct Repeats {
     /// Rows whose repeated values count once.
     pub counted_once: Examples,
-    /// Rows that were counted as an additional declaration line by default.
+    /// Rows that repeat a declaration line. Each counts as an additional line, because the user has
+    /// not set `equal_rows`.
     pub additional_lines: Examples,
 }
 
@@ -161,16 +162,17 @@ impl Group {
         }
     }
 
-    /// Assigns a line number to each declaration line that lacks one. If the table has one row per
-    /// line, also links each irregularity to the line in the same row.
+    /// Assigns a line number to each declaration line that lacks one. If the record has several
+    /// rows, and a row has exactly one declaration line, also links that row's irregularities to
+    /// that line.
     fn number_lines(&mut self, equal_rows: Option<Decision>, additional_lines: &mut Examples) {
         let path = [Step::Name("line".into())];
         let has_several_rows = self.trees.len() > 1;
         let mut lines_by_number: BTreeMap<String, (Value, Place)> = BTreeMap::new();
         // The declaration lines of the most recent row.
         let mut row_lines: Vec<NumberedLine> = Vec::new();
-        // For each distinct line that has no number in the file: its assigned number and its first
-        // row.
+        // For each distinct declaration line that the file does not number: its assigned number and
+        // its first row.
         let mut first_occurrences: BTreeMap<String, (Value, Place)> = BTreeMap::new();
         for tree in &mut self.trees {
             let has_finding = tree.entries("irregularities").next().is_some();
@@ -194,7 +196,7 @@ impl Group {
                         Some(Decision::Read) => {}
                         Some(Decision::Skip) => number = first_number.clone(),
                         // Let the user decide: a database export repeats a line once per finding,
-                        // so this may be the same line again.
+                        // so this row may be the same declaration line with another finding.
                         None if has_finding && entry.find_origin(&|it| it.is_amount).is_some() => {
                             let reason = format!(
                                 "the row repeats an amount of the declaration line on line {place}"

@@ -27,8 +27,9 @@ const IRREGULARITY: &str = "irregularities/0/type";
 const DRUG: &str = "irregularities/0/drug/type";
 
 /// Conditional requirements of a control result, as `(field, values, required fields)`. If `field`
-/// has one of the `values`, the listed fields become required. Order matters: a condition that
-/// requires a field must come before that field's own condition.
+/// has one of the `values`, the listed fields become required. Order matters: if one condition
+/// requires a field, and a second condition tests that field, the second must come later in this
+/// list.
 pub(super) const CONDITIONS: [(&str, &[&str], &[&str]); 5] = [
     ("kind", &["dismissal"], &["selection/suspicions/0/type", "selection/suspicions/0/verdict"]),
     ("selection/reason", &["risk-rule"], &["selection/rule"]),
@@ -286,8 +287,9 @@ impl RecordTarget {
 }
 
 /// Chooses the `when` condition for a `field` that is set to a constant. Finds a related field in
-/// the same object or list entry, and returns it if its column has empty cells. The constant is
-/// then omitted in the rows where that column is empty.
+/// the same object or list entry, and returns its name if its column has empty cells. The constant
+/// is then omitted in the rows where that column is empty. For example, the constant irregularity
+/// type `drugs` is omitted in the rows that name no drug.
 fn when_condition(sources: &Sources<'_>, field: &str) -> Option<String> {
     let is_optional = |parent: &&str| !["selection", "author", "controls"].contains(parent);
     let parents = field.rmatch_indices('/').map(|it| &field[..it.0]).filter(is_optional);

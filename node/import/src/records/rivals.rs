@@ -19,8 +19,8 @@ struct HashedDocument<Position> {
 /// Maps the position of each conflicting JSON document to the position of one document that it
 /// conflicts with.
 ///
-/// If both were filed, chance would decide which becomes the newest version. The node checks the
-/// documents of one request, and a client checks a whole file.
+/// If two conflicting documents were filed, chance would decide which becomes the newest version.
+/// The node runs this check on the documents of one request, and a client runs it on a whole file.
 pub fn find_conflicts<'a, Position: Copy + Ord>(
     record_type: RecordType,
     documents: impl Iterator<Item = (Position, &'a str)>,
@@ -42,8 +42,8 @@ pub fn find_conflicts<'a, Position: Copy + Ord>(
     hashed_documents.sort_unstable();
     let mut conflicts = BTreeMap::new();
     for same_reference in hashed_documents.chunk_by(|a, b| a.reference_hash == b.reference_hash) {
-        // The group is sorted by content hash, so its ends differ unless all its documents are
-        // equal.
+        // The group is sorted by content hash, so its first and last documents differ unless all
+        // its documents are equal.
         if let [first, .., last] = same_reference
             && first.content_hash != last.content_hash
         {

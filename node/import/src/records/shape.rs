@@ -95,9 +95,9 @@ impl Shape {
         })
     }
 
-    /// Makes the property `found` (the value that the control found) numeric text, if this object
-    /// is a numeric field such as `quantity`. `name` is the name of this object. The schema states
-    /// this rule only in prose.
+    /// Changes the kind of this object's property `found` to [`Kind::NumericText`], if the object
+    /// describes a number, as `quantity` does. `name` is the name of this object, and `found` is
+    /// the value that the control found. The schema says only in prose that this value is numeric.
     fn with_numeric_found_property(mut self, name: &str) -> Shape {
         if let (Shape::Object(properties), "value" | "quantity" | "duty_rate" | "tax_rate") =
             (&mut self, name)

@@ -30,8 +30,8 @@ pub(super) enum Source {
     Constant,
 }
 
-/// The name of the list of declaration lines. Only this list has numbered entries, so an identical
-/// entry always means the same line.
+/// The name of the list of declaration lines. Its entries carry their own line numbers, so two
+/// identical entries are always the same line. In any other list, they may be two separate things.
 pub(super) const LINES: &str = "lines";
 
 /// The options and the results of merging one row into its record.
@@ -97,7 +97,8 @@ impl Tree {
     /// agree. `is_lines_list` is true if this tree is the list [`LINES`].
     pub(super) fn merge(&mut self, other: Tree, is_lines_list: bool, merge: &mut Merge) {
         match (self, other) {
-            // An export's empty list or object is replaced when a later row has values for it.
+            // An empty list or object from an export is stored as a leaf. Replace it when a later
+            // row has values for it.
             (existing @ Tree::Leaf(..), other @ Tree::Branch(_)) => {
                 *existing = other;
                 merge.has_added_value = true;

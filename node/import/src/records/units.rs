@@ -117,7 +117,7 @@ pub(super) fn check(
         return Ok(());
     };
     // An extra word may be a multiplier, as in the Spanish `(miles USD)`, "thousands of USD". `FOB`
-    // and `CIF` are not multipliers.
+    // and `CIF` are not multipliers: `declarations::field` knows them as headings of amounts.
     match words.iter().find(|word| unit_of(word).is_none() && declarations::field(word).is_none()) {
         Some(word) if field.scale().is_none() => Err(misread(
             format!("has a heading in which {word:?} may multiply the unit"),

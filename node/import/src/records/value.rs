@@ -101,8 +101,8 @@ impl Kind {
 }
 
 /// Reads a text that usually holds a number. A bare number is normalized. A number with a unit or a
-/// currency is rewritten only if the file uses decimal commas, which would be misread later. Any
-/// other text is unchanged.
+/// currency is rewritten only if the file uses decimal commas: `1,5 kg` becomes `1.5 kg`, because a
+/// reader of the record would misread the comma. Any other text is unchanged.
 fn read_numeric_text(cell: &Cell, spelling: &Spelling) -> Result<String, Misread> {
     let Cell::Text(text) = cell else { return Ok(cell.text().into()) };
     let number = text.trim_matches(|it: char| !it.is_numeric());

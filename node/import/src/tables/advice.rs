@@ -1,4 +1,5 @@
-//! Finds, in one run, all options that are needed to publish a refused file.
+//! Helps to publish a reference table whose file was refused: finds all the missing options in one
+//! run.
 
 use std::io::Cursor;
 

@@ -1,4 +1,4 @@
-//! All cells of a published version, as text.
+//! All cells of one published version of a reference table, as text.
 
 use precinto_protocol::tables::TableKind;
 use precinto_tabular::{Cell, Error, Head, RowKind};
@@ -14,7 +14,8 @@ use super::{
 pub struct Contents {
     /// The headings, which may be empty or repeated.
     pub headings: Vec<String>,
-    /// Positions of the code columns, from 0. A correlation table has the older edition first.
+    /// Positions of the code columns, from 0. In a correlation table, which maps codes between two
+    /// editions, the older edition's column comes first.
     pub code_columns: Vec<usize>,
     /// Positions, in ascending order, of the rows that hold no data: subtitles, notes, and bad rows
     /// that the publisher chose to skip.
@@ -26,7 +27,8 @@ pub struct Contents {
 }
 
 impl Contents {
-    /// Reads the file of a version of the table `name`, with the layout in the version's `source`.
+    /// Reads one version of the table `name`. `bytes` is the version's file, and `source` is the
+    /// version's field of that name, which may include the file's layout.
     ///
     /// # Errors
     /// If the file or the layout is unreadable, or a row does not fit the headings (`bad-rows`).

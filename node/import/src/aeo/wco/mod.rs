@@ -3,7 +3,7 @@
 //! This module is untested against messages from other systems, so it claims no conformance.
 //! docs/using/IMPORT.md describes the elements and the codes, which are those of UN/EDIFACT D.24A.
 //! A *party* (`MasterDataParty`) is an operator in one role, and one `AdditionalDocument` is one
-//! authorization. The message has no elements for consent and publication.
+//! authorization. The message has no elements for the fields `consent` and `publish`.
 
 mod read;
 mod write;

@@ -16,8 +16,8 @@ use crate::{
     problem::{Examples, misread, shortened},
 };
 
-/// The columns of the rows. The status is last, because a message without statuses has no such
-/// column.
+/// The columns of the rows. The status is last, so that its column is easy to drop if the message
+/// has no statuses.
 const HEADINGS: [&str; 11] = [
     "scheme",
     "identifier",
@@ -351,8 +351,9 @@ impl MessageParser<'_> {
         }
     }
 
-    /// Adds an authorization. If one with the same key exists, adds only this party's role to it;
-    /// the party need not repeat the name and the address.
+    /// Adds an authorization. `key` is its scheme, identifier and number. If a pending row has the
+    /// same key, this party's role is added to that row. The party's other values must equal the
+    /// row's, but it need not repeat the name and the address.
     fn add_pending_row(
         &mut self,
         key: Option<[String; 3]>,

@@ -116,8 +116,9 @@ const CODE_WORDS: [(&str, &str, &str); 8] = [
     ("transport_mode", "5", "postal"),
 ];
 
-/// The declaration schema, extended with one object per operator role, such as `importer`. All rows
-/// of a declaration must agree on these objects, whereas a list would collect the differing values.
+/// The declaration schema, extended with one object per operator role, such as `importer`. When the
+/// rows of a declaration are merged, they must agree on an object, so two different importers are
+/// an error. The schema's list `operators` would silently collect both.
 pub(super) static SHAPE: LazyLock<Shape> = LazyLock::new(|| {
     let mut schema: Value =
         serde_json::from_str(DECLARATION_SCHEMA).expect("the built-in schema is valid JSON");

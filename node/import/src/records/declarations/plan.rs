@@ -94,7 +94,8 @@ impl Plan {
             plan.notices
                 .push(Notice { value: Some(key.clone()), ..Notice::new("unused-default", detail) });
         }
-        // Ignore a field that has no meaning alone, such as a currency without its amount.
+        // When looking for missing fields, ignore a supplied field that has no meaning alone, such
+        // as a currency without its amount.
         let has_prerequisite =
             |name: &&String| required_field_of(name).is_none_or(|it| supplied_fields.contains(&it));
         plan.missing =

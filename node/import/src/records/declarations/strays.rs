@@ -63,7 +63,8 @@ impl StrayRowDetector {
                 // reference.
                 (Some(_), _) => stray.cells.iter().any(|it| it.text() == neighbour_reference),
                 (None, Some(_)) => false,
-                // A row that omits all common fields continues the row above.
+                // A row without a reference may belong to its neighbour if their common fields
+                // agree. If it omits all common fields, it can continue only the row above it.
                 (None, None) => {
                     !lower_row_is_line_one
                         && filled_columns()
