@@ -21,8 +21,8 @@
 //! * Blocks are committed in order, and the ledger's Merkle log and the record logs (the histories
 //!   of single state keys) are append-only. A caller that violates this rule or the previous one
 //!   has an unrecoverable bug, so assertions enforce both.
-//! * A node never stores a checkpoint of its own that is smaller than one it has signed, or that
-//!   conflicts with it.
+//! * After a node has signed a checkpoint, it never stores a checkpoint of its own that covers
+//!   fewer leaves, or that conflicts with the signed checkpoint.
 //! * The caller compacts the Raft log only as far as the ledger is synced ([`Ledger::last_synced`],
 //!   [`RaftLog::compact_to`]).
 //! * After a failed write, no write succeeds until a restart. Corrupt data is reported as an error,

@@ -2,8 +2,9 @@
 //!
 //! A database put costs about 3 us regardless of its size, and a block appends hundreds of leaves,
 //! node hashes, outcomes and events. Consecutive items therefore share one value, a *page*, whose
-//! key is the run's prefix and the index of the page's first item. Pages are immutable. An item is
-//! in the page with the greatest key that is not above the item's key.
+//! key is the run's prefix and the index of the page's first item. Pages are immutable. To find an
+//! item, take the last page that starts at or before the item's index: if pages start at 0, 40 and
+//! 75, then item 50 is in the page that starts at 40.
 //!
 //! A page is a CBOR sequence (RFC 8742) of byte strings.
 

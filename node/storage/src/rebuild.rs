@@ -2,8 +2,8 @@
 //!
 //! The Raft log is unchanged, so no vote or acknowledged entry is lost. The node's local data is
 //! copied from the damaged ledger: the last checkpoint that the node signed, the stored checkpoints
-//! and the evidence. A rebuilt ledger that contradicts what was signed never replaces the old
-//! ledger.
+//! and the evidence. A rebuilt ledger that contradicts the node's last signed checkpoint never
+//! replaces the old ledger.
 
 use std::path::PathBuf;
 

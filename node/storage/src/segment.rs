@@ -1,5 +1,6 @@
-//! A *segment* is an additional ledger that holds blocks from before the current ledger's snapshot.
-//! This node has executed every block in a segment itself.
+//! A ledger that started from a snapshot lacks the blocks before that snapshot. A *segment* is an
+//! additional ledger that holds such blocks. This node has executed every block in a segment
+//! itself.
 
 use std::mem;
 
@@ -43,7 +44,7 @@ impl ChannelDirectory {
     }
 
     /// Writes a keep marker for the current ledger, so that the ledger is retained after a snapshot
-    /// replaces it. That ledger may hold the only copy of its blocks.
+    /// replaces it. The replaced ledger may hold the only copy of its blocks.
     pub(crate) fn retain_current(&self, ledger: &Ledger) -> Result<(), StorageError> {
         let base = ledger.view().base_height()?;
         let end = ledger.head().map_or(0, |head| head.block.height);
@@ -70,7 +71,7 @@ impl ChannelDirectory {
                     .split_once(' ')
                     .and_then(|(base, end)| base.parse().ok().zip(end.parse().ok()));
                 // Treat a damaged marker as an empty range. The segment is then not used, but stays
-                // on disk until the history is complete.
+                // on disk until the current ledger has all blocks since the genesis.
                 let (base_height, end) = range.unwrap_or((0, 0));
                 segments.push(Segment { name, base_height, end_height: Some(end) });
             }

@@ -114,8 +114,9 @@ fn detect_layout(
         }
     }
     match (best, first_error) {
-        // Report the error instead of a poor match. If the heading row is malformed, a wrong
-        // separator may still parse it as a single unknown heading.
+        // If the heading row is malformed, the right separator gives an error, while a wrong
+        // separator may still parse the row as a single unknown heading. Report the error instead
+        // of such a poor match.
         (Some((_, headings)), Some(error))
             if headings.recognized_count == 0 && headings.same_width_lines == 0 =>
         {

@@ -91,8 +91,9 @@ impl ModuleCache {
         let module = Arc::new(module);
         let mut modules = self.modules.lock();
         if modules.len() >= MAX_CACHED_MODULES {
-            // Clear the in-memory cache, because it holds more versions than can be active at a
-            // time. The cache files remain.
+            // The limit is enough for all active contract versions, so a full cache also holds
+            // versions that are no longer used. Clear it. The active versions are loaded again from
+            // their cache files.
             modules.clear();
         }
         modules.insert(code_hash, Arc::clone(&module));

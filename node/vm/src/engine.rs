@@ -184,10 +184,10 @@ impl Engine {
         store.set_fuel(fuel::INSTANTIATION).map_err(fatal)?;
         // Admission has checked the segments, so an error here is caused by the machine.
         let instance = module.instance_pre.instantiate(&mut store).map_err(fatal)?;
-        // The engine checks fuel at function entries and loops, not at every instruction, so a
-        // call can use more fuel than it has. The engine then reports zero remaining fuel. Grant
-        // one unit more than the limit, so that zero remaining fuel means that the limit was
-        // exceeded.
+        // The engine checks fuel at function entries and loops, not at every instruction, so a call
+        // can use more fuel than it has. The engine then reports zero remaining fuel, as it would
+        // for a call that used exactly all its fuel. Grant one unit more than the limit, so that
+        // zero remaining fuel always means that the limit was exceeded.
         let granted_fuel = fuel.saturating_add(1);
         store.set_fuel(granted_fuel).map_err(fatal)?;
         let mut call = RunningCall { store, instance, exports: &module.exports };
@@ -375,7 +375,8 @@ const METER_VERSION: u32 = 1;
 fn fingerprint(engine: &wasmtime::Engine) -> Hash {
     let mut compatibility = ByteCollector(Vec::new());
     engine.precompile_compatibility_hash().hash(&mut compatibility);
-    // `PROTOCOL_VERSION` is the first version. Later versions share its limits and fuel table.
+    // `PROTOCOL_VERSION` is the first protocol version, not the active one. Later versions share
+    // its limits and fuel table, so the same compiled code serves all of them.
     tagged(
         "precinto/engine",
         &[&PROTOCOL_VERSION.to_be_bytes(), &METER_VERSION.to_be_bytes(), &compatibility.0],

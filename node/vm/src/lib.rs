@@ -17,10 +17,10 @@
 //!   on the machine, an unknown trap). [`Fatal`] stops the node and is never an outcome.
 //! * **Fuel is charged before the work is done**: by the engine for every WASM instruction, and
 //!   according to the table in [`fuel`] for every host call.
-//! * **The native stack cannot be exhausted.** The metered stack (at most [`limits::STACK_BYTES`])
-//!   is charged more than the native frames use, and the native limit
-//!   ([`limits::NATIVE_STACK_BYTES`]) is twice as large. Threads that call contracts need a stack
-//!   of [`limits::THREAD_STACK_BYTES`].
+//! * **The native stack cannot be exhausted.** Each frame counts for more bytes on the metered
+//!   stack than it uses on the native stack. The native limit ([`limits::NATIVE_STACK_BYTES`]) is
+//!   also twice the metered limit ([`limits::STACK_BYTES`]), so a call reaches the metered limit
+//!   first. Threads that call contracts need a stack of [`limits::THREAD_STACK_BYTES`].
 //! * **The host never calls back into a module.** The result of a host call is buffered until the
 //!   module fetches it.
 //!

@@ -72,8 +72,9 @@ pub const NATIVE_STACK_BYTES: usize = 2 * STACK_BYTES as usize;
 /// the same amount for the host. It equals the default for Rust and Tokio threads.
 pub const THREAD_STACK_BYTES: usize = 2 * NATIVE_STACK_BYTES;
 
-/// Maximum number of live instances. Further calls wait, because each instance reserves address
-/// space, and more concurrency would not be faster on any machine.
+/// Maximum number of live instances. Further calls wait for a free instance. The number is limited
+/// because each instance reserves address space, and more concurrency would not be faster on any
+/// machine.
 pub const MAX_INSTANCES: u32 = 32;
 
 /// Maximum number of compiled modules in memory: enough for every active version of every contract

@@ -1,8 +1,9 @@
 //! Fields that responses gained after the Rust client's types were frozen.
 //!
 //! Each type is a partial view of a response that `precinto-api` defines. The CLI decodes the same
-//! JSON into the client's type and into the view, so their lists have the same order. Every field
-//! has a default, because an older node omits it.
+//! JSON into the client's type and into the view. Item `n` of a list in the view therefore belongs
+//! to item `n` of the same list in the client's type. Every field has a default, because an older
+//! node omits it.
 //!
 //! Add each view to the test in the CLI's `output::received`, which compares the names of the
 //! fields with the OpenAPI document.
@@ -182,9 +183,11 @@ pub struct WatchList {
 #[derive(Debug, Default, Serialize, Deserialize)]
 #[serde(default)]
 pub struct RecordPage {
-    /// Whether the firm has an unpublished identifier that the node does not know.
+    /// Whether the searched firm has an unpublished identifier that the node does not know. Records
+    /// that contain only that identifier are missing from the results.
     pub unknown_identifiers: bool,
-    /// The owners of records that this node lacks and that another node of the member may hold.
+    /// The members whose records are incomplete at this node. Another node of this member may hold
+    /// the missing records.
     pub incomplete: Vec<String>,
 }
 
@@ -196,7 +199,8 @@ pub struct Record {
     pub state: Option<String>,
     /// The owner's reference, in a response without the document.
     pub reference: Option<String>,
-    /// If the node lacks this correction: the earlier version that it still holds.
+    /// Number of the last version that the node holds. Present only if the owner has corrected the
+    /// record, and the node lacks the corrected document.
     pub replaces_held: Option<u32>,
     /// The fields that the owner does not share.
     pub withheld: Vec<String>,
@@ -252,7 +256,8 @@ pub struct User {
     pub sso: bool,
     /// Time of the last recorded use, Unix time in milliseconds.
     pub last_used_ms: Option<u64>,
-    /// Whether the member has other nodes, with which the account is not shared.
+    /// Whether the account is not shared with the member's other nodes. False if the member has no
+    /// other node.
     pub unshared: bool,
 }
 
@@ -260,7 +265,8 @@ pub struct User {
 #[derive(Debug, Default, Serialize, Deserialize)]
 #[serde(default)]
 pub struct NewToken {
-    /// Whether the member has other nodes, with which the token's account is not shared.
+    /// Whether the token's account is not shared with the member's other nodes. False if the member
+    /// has no other node.
     pub unshared: bool,
 }
 

@@ -26,7 +26,8 @@ pub struct TermChange {
     #[serde(default)]
     #[schema(example = json!(["/photos"]))]
     pub values: Vec<String>,
-    /// The parts of added fields that stay withheld.
+    /// The nested fields that stay withheld, although the agreement adds the field that contains
+    /// them.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub staying: Vec<String>,
     /// If true, the agreement adds or removes all entries except `values`.

@@ -85,8 +85,8 @@ pub struct ChangesAnswer {
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schema(required = false)]
     pub loading: Vec<LoadProgress>,
-    /// The next time at which any authorization changes without a transaction, Unix time in
-    /// milliseconds.
+    /// The next time at which any authorization changes without a transaction, for example because
+    /// it expires, Unix time in milliseconds.
     pub changes_ms: Option<u64>,
     /// The ledger state on which the response is based.
     #[serde(flatten)]
@@ -129,9 +129,10 @@ pub struct StatusChange {
     /// between this time and `changed_ms` still found the authorization valid, so review those
     /// consignments.
     pub backdated_ms: Option<u64>,
-    /// Other past periods in which the authorization retroactively lost its validity or benefits,
-    /// oldest first. Dismissed periods are omitted. Review the consignments of these periods,
-    /// because earlier checks gave a more favourable result.
+    /// The past periods in which the authorization retroactively lost its validity or benefits,
+    /// oldest first. Dismissed periods are omitted, and so is the period that starts at
+    /// `backdated_ms`. Review the consignments of these periods, because earlier checks gave a more
+    /// favourable result.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schema(required = false)]
     pub past_losses: Vec<PastLossAnswer>,

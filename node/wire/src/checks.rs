@@ -21,8 +21,8 @@ pub struct CheckAnswer {
     /// The role that was checked; absent for any role.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub role: Option<String>,
-    /// Whether the caller may read names. If not, no entry matches by name or by another
-    /// identifier.
+    /// Whether the caller may read names. If not, no entry matches by name, or by an identifier
+    /// that only the issuer's private record lists.
     pub names: bool,
     /// Number of authorizations on the ledger whose holder's name is not available to the caller at
     /// this node. An entry cannot match them by name.
@@ -72,7 +72,8 @@ pub struct CheckedAnswer {
     /// The eligibility, with its reason.
     #[serde(flatten)]
     pub decision: DecisionAnswer,
-    /// Always absent, because a withholding extends to the firm's other identifiers.
+    /// Always absent. A withholding extends to the firm's other identifiers, so `withheld` already
+    /// reports it.
     #[schema(deprecated)]
     pub firm_withheld: Option<WithholdingAnswer>,
     /// With a decision, the parts of the entry that fit the operator: `identifier`, `branch` (the

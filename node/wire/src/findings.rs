@@ -87,8 +87,8 @@ pub struct Measures {
     #[schema(required = false)]
     pub former: bool,
     /// Time at which this member suspended, revoked or annulled the authorization, Unix time in
-    /// milliseconds. Present only if the finding was replaced, and the decision was taken after the
-    /// result was first recorded and is still in force.
+    /// milliseconds. Present only if three conditions hold: the finding was replaced, this member
+    /// decided after the result was first recorded, and the decision is still in force.
     pub suspended_ms: Option<u64>,
     /// Like `suspended_ms`, for this member's withholding of the holder's benefits.
     pub withheld_ms: Option<u64>,

@@ -27,14 +27,14 @@ pub struct HolderAnswer {
     /// Time at which the member declared on the ledger that the node has erased the record; absent
     /// until then.
     pub destroyed_ms: Option<u64>,
-    /// The order to erase the record's replaced versions, with the node's declaration; absent
-    /// without an order.
+    /// The owner's order to erase the record's replaced versions, and whether the node has declared
+    /// that erasure; absent without an order.
     pub replaced: Option<ReplacedErasure>,
     /// Reads of the record at the receiving node, newest first. They come from the access reports
     /// that the node notarized and delivered.
     pub readers: Vec<ReadByAnswer>,
-    /// The member's other nodes that may have copied the record from this holder, and that have
-    /// reported neither a copy nor an erasure. Retired nodes are included.
+    /// The receiving member's other nodes that may have copied the record from this holder, and
+    /// that have reported neither a copy nor an erasure. Retired nodes are included.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schema(required = false)]
     pub possible_copies: Vec<u64>,

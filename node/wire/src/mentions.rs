@@ -61,13 +61,14 @@ pub struct MentionsAnswer {
     /// Number of damaged documents that this page could not examine. If it is not 0, the result may
     /// be incomplete.
     pub damaged: u64,
-    /// The owners of records that this node lacks and that another node of the member may hold.
-    /// The result omits those records. Absent if there are none.
+    /// The members whose records are incomplete at this node. Another node of this member may hold
+    /// the missing records. The result omits those records. Absent if there are none.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schema(required = false)]
     pub incomplete: Vec<String>,
-    /// The member's other nodes that hold proposals, or whose proposals are unknown. A search finds
-    /// only the drafts at its own node, so repeat it at these nodes. Absent if there are none.
+    /// The member's other nodes that hold drafts awaiting approval (proposals), or for which this
+    /// is unknown. A search finds only the drafts at its own node, so repeat it at these nodes.
+    /// Absent if there are none.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schema(required = false)]
     pub nodes_with_drafts: Vec<u64>,

@@ -58,9 +58,10 @@ pub struct WithholdingAnswer {
     /// begins with `not-published`. Absent if they are on the ledger, where release 0.5 put them.
     #[serde(default)]
     pub grounds: Option<String>,
-    /// Lookup tag of the linked operator whose benefits a supervisor originally withheld. Present
-    /// if this entry extends that operator's withholding, or ends the extension because that
-    /// withholding was lifted. Such an entry has no grounds of its own.
+    /// A withholding also applies to the linked operators of the same firm, which is called an
+    /// extension. This field is the lookup tag of the operator whose benefits a supervisor
+    /// originally withheld. Present if this entry starts an extension, or ends it because the
+    /// original withholding was lifted. Such an entry has no grounds of its own.
     #[serde(default)]
     pub extends: Option<String>,
     /// Whether only this node knows the extension, because the ledger had no entry for it at the
@@ -125,7 +126,8 @@ pub struct WithholdingRow {
     /// An authorization of the operator that `extends` refers to.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub source: Option<WithheldAuthorization>,
-    /// Always empty, because a withholding extends to the firm's other identifiers.
+    /// Always empty. A withholding extends to the firm's other identifiers, so it leaves none of
+    /// the firm's authorizations uncovered.
     #[schema(deprecated)]
     pub uncovered: Vec<WithheldAuthorization>,
 }

@@ -137,8 +137,9 @@ impl Client {
         fetch_json(request.body(transaction)).await
     }
 
-    /// Like [`Client::submit`], but also makes a node before release 0.6 collect the endorsements
-    /// that the method's policy requires. Later nodes always collect them.
+    /// Like [`Client::submit`], but also asks the node to collect the endorsements that the
+    /// method's policy requires. Only a node before release 0.6 needs this request: newer nodes
+    /// always collect them.
     ///
     /// # Errors
     /// As [`Client::submit`]. `endorsement-failed` lists the members that refused or did not reply.

@@ -75,7 +75,8 @@ pub fn on_incomplete<F: Future>(observer: fn(&str), calls: F) -> impl Future<Out
     INCOMPLETE_OBSERVER.scope(observer, calls)
 }
 
-/// Passes the owners of missing records to the observer, if the caller is within [`on_incomplete`].
+/// Passes the header `Precinto-Incomplete` to the observer, if the caller is within
+/// [`on_incomplete`]. The header lists the members whose records are incomplete at the node.
 pub(crate) fn report_if_incomplete(headers: &HeaderMap) {
     if let Some(owners) = headers.get("precinto-incomplete").and_then(|it| it.to_str().ok()) {
         let _ = INCOMPLETE_OBSERVER.try_with(|observer| observer(owners));
@@ -89,8 +90,9 @@ pub async fn on_unconfirmed_nodes<F: Future>(observer: fn(&str), calls: F) -> F:
     UNCONFIRMED_OBSERVER.scope(observer, calls).await
 }
 
-/// Passes the member's nodes that have not confirmed a change to the observer, if the caller is
-/// within [`on_unconfirmed_nodes`].
+/// Passes the header `Precinto-Unconfirmed-Nodes` to the observer, if the caller is within
+/// [`on_unconfirmed_nodes`]. The header lists the member's nodes that have not confirmed the
+/// request's change.
 pub(crate) fn report_unconfirmed_nodes(headers: &HeaderMap) {
     if let Some(nodes) = headers.get("precinto-unconfirmed-nodes").and_then(|it| it.to_str().ok()) {
         let _ = UNCONFIRMED_OBSERVER.try_with(|observer| observer(nodes));
@@ -98,8 +100,8 @@ pub(crate) fn report_unconfirmed_nodes(headers: &HeaderMap) {
 }
 
 impl Client {
-    /// Makes this client's record reads fail with `cut-off` once the node has been cut off for the
-    /// duration `age`.
+    /// Makes this client's reads of the ledger fail with `cut-off` once the node has been cut off
+    /// for the duration `age`.
     pub fn with_max_age(mut self, age: Duration) -> Client {
         self.max_age = Some(age);
         self

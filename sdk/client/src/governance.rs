@@ -221,8 +221,8 @@ impl Client {
         decode_base64_cbor("seal", &response.seal)
     }
 
-    /// Submits a seal whose missing signatures members have supplied with their root keys, and
-    /// waits for the commit.
+    /// Submits a seal, and waits for the commit. Use it after members have added the missing
+    /// signatures with their root keys.
     ///
     /// # Errors
     /// `not-to-be-sealed` and `bad-seal`.

@@ -63,7 +63,8 @@ impl Client {
     }
 
     /// Returns the library's counts. A label is reported as a gap if the member has fewer than
-    /// `few` images of it (default 20), and its partners have more.
+    /// `few` images of it (default 20), and its partners together have more images of it than the
+    /// member.
     ///
     /// # Errors
     /// See [`ClientError`].

@@ -44,8 +44,8 @@ impl Client {
     }
 
     /// Like [`Client::file_records`], for control results. The node fills in these fields if they
-    /// are omitted: `entered`, the account's pseudonym, and `hs_edition` if the result has no HS
-    /// code.
+    /// are omitted: `entered` (the time of entry), `author.pseudonym` and, if the result has no HS
+    /// code, `hs_edition`.
     ///
     /// # Errors
     /// See [`Client::file_records`].

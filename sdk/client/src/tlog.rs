@@ -88,7 +88,8 @@ impl Client {
     /// leaves: an encoded [`Receipt`](precinto_protocol::receipt::Receipt).
     ///
     /// # Errors
-    /// `no-checkpoint` until the node has a newer checkpoint; `history-not-held`.
+    /// `no-checkpoint` until the node has a checkpoint that covers more than `from` leaves;
+    /// `history-not-held`.
     pub async fn consistency(&self, from: u64) -> Result<Vec<u8>, ClientError> {
         self.get_bytes(&["v1", "consistency"], &[("from", &from.to_string())]).await
     }

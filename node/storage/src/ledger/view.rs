@@ -214,8 +214,9 @@ impl LedgerView {
         Ok(pages::consecutive(items, index).collect())
     }
 
-    /// Returns the log's frontier at `size` leaves, or `None` if the needed hashes are not stored,
-    /// as in a ledger that started from a later snapshot.
+    /// Returns the log's frontier at `size` leaves, or `None` if the needed hashes are not stored.
+    /// That happens if the ledger started from a snapshot that was taken when the log was already
+    /// longer.
     pub(crate) fn frontier(&self, size: u64) -> Result<Option<Frontier>, StorageError> {
         let mut read_error = None;
         let nodes = log::subtrees(size, |level, index| {
@@ -236,8 +237,8 @@ impl LedgerView {
         bytes.map(|bytes| decode_node_hash(&bytes, level, index)).transpose()
     }
 
-    /// Returns a complete node within this view's log, for a proof. Reads through a cache, so that
-    /// the nodes of one path need few disk reads.
+    /// Like [`LedgerView::log_node`], for building a proof. The node must be within this view's
+    /// log. Reads through a cache, so that the nodes of one path need few disk reads.
     pub fn path_node(&self, level: u8, index: u64) -> Result<Option<Hash>, StorageError> {
         let read = |level: u8, first: u64| {
             let hashes =

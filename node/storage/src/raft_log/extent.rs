@@ -3,7 +3,7 @@
 use super::{HardState, SnapshotMark};
 
 /// The bounds and terms of the log. Terms never decrease and change only with elections, so a short
-/// list of these changes gives the term of every entry without a disk read.
+/// list of the indexes at which a term starts gives the term of every entry without a disk read.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Extent {
     /// The index and term of the entry just before the log's first entry.

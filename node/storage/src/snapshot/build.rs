@@ -50,7 +50,8 @@ pub fn build(
     for kind in Kind::ALL {
         for pair in view.tables().scan_all(kind.table()) {
             let (key, value) = pair?;
-            // A deliberate bug for mutation tests: omit the state entries that prevent replays.
+            // A deliberate bug for mutation tests: omit the state entries that prevent a
+            // transaction from being executed twice.
             if mutated("lose-replay-entries") && key.starts_with(b"\0\0\0\0replay") {
                 continue;
             }

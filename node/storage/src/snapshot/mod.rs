@@ -4,8 +4,8 @@
 //! same Raft entry, regardless of release and disk. It holds the plain state, the record logs, and
 //! the newest block's leaf with its proof. It holds no blocks, other leaves or outcomes. The
 //! manifest lists the hashes of the chunks. The receiving node builds the state tree and the record
-//! logs from the snapshot, and compares their root with the manifest's root, which attested
-//! checkpoints confirm.
+//! logs from the snapshot, and compares the resulting state root with the state root in the
+//! manifest. Attested checkpoints confirm that the manifest is authentic.
 
 mod build;
 mod load;

@@ -87,8 +87,8 @@ impl<'a> TreeScan<'a> {
         let ledger = context.ledger;
         let mut nodes: Vec<_> =
             levels.map(|level| PageScan::new(ledger, Table::LogNodes, &[level])).collect();
-        // Start one leaf before the end of the first block: a snapshot includes only that last
-        // leaf.
+        // Start at the last leaf of the ledger's first block. If the ledger started from a
+        // snapshot, no earlier leaf is stored.
         let size = first_summary.log_size.saturating_sub(1);
         // The frontier has one complete subtree for each bit that is set in `size`.
         let mut subtrees = Vec::new();
@@ -154,7 +154,8 @@ impl<'a> TreeScan<'a> {
             };
             let hash = match &last_leaf {
                 Some(leaf) => leaf_hash(leaf),
-                // Continue with the stored hash of the leaf.
+                // The leaf is missing or unreadable. Continue with its hash, which is stored as a
+                // tree node of level 0.
                 None => stored_leaf_hash(context, index)?,
             };
             self.append(context, hash)?;

@@ -220,9 +220,10 @@ impl Examination {
         keys::parse_number(&summaries.map_while(Result::ok).last()?.key)
     }
 
-    /// Returns the committed block at `height`. The block must link to the content hash `previous`.
-    /// Tries the ledger first, and then the first block in the Raft log after `after_index`.
-    /// Returns `None` if neither matches. Run [`Check::RaftLog`] first.
+    /// Returns the committed block at `height`. The block must link to `previous`, the content hash
+    /// of the block before it. Tries the ledger's copy first, and then the first block that follows
+    /// the Raft index `after_index` in the Raft log. Returns `None` if neither links to `previous`.
+    /// Run [`Check::RaftLog`] first.
     ///
     /// # Errors
     /// I/O errors.

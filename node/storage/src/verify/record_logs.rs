@@ -1,6 +1,6 @@
-//! Checks each record log against its *head*, the stored row that summarizes the log: the entries
-//! must match both the count and the Merkle frontier, which the head stores in its field
-//! `commitment`.
+//! Checks each record log against its *head*, the stored row that summarizes the log. The head
+//! holds the number of entries and, in its field `commitment`, their Merkle frontier. The entries
+//! must match both.
 
 use precinto_protocol::{
     cbor,

@@ -69,8 +69,8 @@ impl Words {
     /// Returns the detector's `guess`, unless another encoding gives more plausible words.
     pub(super) fn refine_guess(mut self, guess: Charset) -> Charset {
         self.feed(b' ');
-        // Keep the guess for other scripts, which have long or frequent runs of non-ASCII bytes,
-        // and for Vietnamese, which uses combining accents.
+        // Keep the guess if the text is not in the Latin alphabet: such text has long or frequent
+        // runs of non-ASCII bytes. Also keep it for Vietnamese, which uses combining accents.
         let runs = || self.words.iter().flat_map(|it| it.split(u8::is_ascii)).map(<[u8]>::len);
         let non_ascii_bytes = runs().sum::<usize>();
         let isolated_bytes = runs().filter(|it| *it == 1).count();
@@ -95,8 +95,8 @@ impl Words {
         // Reversed so that the earlier candidate wins a tie: `max_by_key` returns the last maximum.
         let scored =
             candidates.into_iter().rev().map(|charset| (self.score(charset, false), charset));
-        // Most Western words also look plausible in windows-1250, so that encoding wins only if all
-        // its plausible words fit one language.
+        // Most Western words also look plausible in windows-1250. Therefore windows-1250 wins only
+        // if all its plausible words fit one language.
         let better = scored.filter(|(score, charset)| {
             score.plausible_words > plausible_words_in_guess
                 && score.plausible_words * 5 >= word_count * 4

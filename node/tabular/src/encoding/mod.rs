@@ -158,8 +158,9 @@ fn detect(input: &mut dyn Input, as_stored: bool) -> Result<Charset, Error> {
     let is_western = runs.western_count > 0 && runs.western_count * 4 >= runs.legacy_count * 3;
     let encoding =
         if is_western { WINDOWS_1252 } else { detector.guess(None, Utf8Detection::Deny) };
-    // Refuse a file that mixes UTF-8 with another encoding. With a multi-byte encoding, require
-    // more evidence, because its short words are sometimes valid UTF-8 by accident.
+    // Refuse a file that mixes UTF-8 with another encoding. If the other encoding is a multi-byte
+    // one, a single run of valid UTF-8 is usually not enough: short words in such an encoding are
+    // sometimes valid UTF-8 by accident.
     if runs.utf8_count > 0
         && (encoding.is_single_byte() || runs.utf8_count >= runs.legacy_count || runs.has_long_utf8)
     {

@@ -168,8 +168,8 @@ impl Body {
         let mut kind = RowKind::Data;
         line.cells.resize(expected, Cell::Empty);
         for span in &line.merged_spans {
-            // Mark the other columns of a merged cell as errors. It is unclear whether the value
-            // applies to all columns or only to the first.
+            // A merged cell has its value in its first column. Mark its other columns as errors,
+            // because it is unclear whether the value applies to them too.
             for column in span
                 .columns()
                 .skip(1)

@@ -63,7 +63,8 @@ pub(super) fn extend_headings(
     headings.line = lines[last].number;
 }
 
-/// Maximum length, in bytes, of a heading that spans several columns. Each column gets a copy.
+/// Maximum length, in bytes, of a heading that spans several columns. The limit bounds memory,
+/// because each of these columns gets a copy of the heading.
 const MAX_GROUP_BYTES: usize = 256;
 
 /// Returns, for each column, the index of the column whose heading spans it. In a line without
@@ -130,8 +131,9 @@ fn is_subheading_row(upper: &Line, lower: &Line, is_known: &dyn Fn(&str) -> bool
             || (ungrouped_count > 0 && subheading_columns.iter().any(is_heading)))
 }
 
-/// Whether `upper` holds captions: merged cells that group some of the headings in `lower`. A
-/// merged cell must start to the right of the first heading; otherwise it may be the table's title.
+/// Whether `upper` holds captions: merged cells that group some of the headings in `lower`. At
+/// least one merged cell must start to the right of the first heading. A merged cell that starts
+/// further left may be the table's title.
 fn has_captions(upper: &Line, lower: &Line) -> bool {
     let first = lower.cells.iter().position(|it| !it.is_empty()).unwrap_or(0);
     upper.number + 1 == lower.number && upper.merged_spans.iter().any(|it| it.left as usize > first)

@@ -67,7 +67,8 @@ impl Scanner<'_> {
             false
         })?;
         match serde_json::from_slice::<IgnoredAny>(&bytes) {
-            // A value over the limit was cut short above, so its early end is not a syntax error.
+            // Report a syntax error, unless the value only ends early because `read_until` stopped
+            // at the size limit. The next arm reports that case.
             Err(error) if !error.is_eof() || bytes.len() <= self.max_value_bytes => {
                 // Convert the error's position to a byte offset and count the lines again, because
                 // serde_json treats only LF as a line end. Its column points to the last byte that

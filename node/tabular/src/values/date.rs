@@ -98,7 +98,8 @@ pub(super) fn read(text: &str, order: DayOrder) -> Result<Date, Misread> {
         {
             (DayOrder::DayFirst, None, Some(_)) => return wrong_order_error("day"),
             (DayOrder::MonthFirst, Some(_), None) => return wrong_order_error("month"),
-            // `YearFirst` means that no order of day and month is specified. Here the year is last.
+            // Despite its name, `YearFirst` also applies to a date that ends with the year, as
+            // here. It means that no order of day and month is specified.
             (DayOrder::YearFirst, Some(one), Some(other)) if one != other => {
                 return Err(Misread::new(
                     "is ambiguous: the day or the month can come first",
@@ -174,7 +175,8 @@ pub(crate) fn serial_date(days: f64, is_1904: bool) -> Option<DateTime> {
     epoch.at(0, 0, 0, 0).checked_add(elapsed).ok()
 }
 
-/// Checks that `pattern` describes a complete date, and returns its order of day and month.
+/// Checks that `pattern` describes a complete date, and returns its order of day and month. Returns
+/// `YearFirst`, which stands for no order, unless the year follows both.
 pub(super) fn order_of_pattern(pattern: &str) -> Result<DayOrder, Error> {
     if pattern == SERIAL {
         return Ok(DayOrder::YearFirst);

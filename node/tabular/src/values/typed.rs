@@ -45,10 +45,13 @@ pub struct ConversionEvidence {
     typed: Option<Example>,
     /// A typed whole number, which may have been `12.000` or `1,250`.
     typed_integer: Option<Example>,
-    /// Whether a text cell has a date that a spreadsheet could have converted.
+    /// Whether a text cell has a date that any spreadsheet could have converted, such as
+    /// `04/05/2026`. Since that date stayed text, the column's text is no evidence that other
+    /// columns were converted.
     has_convertible_text: bool,
-    /// Whether a typed date has a day above 12. A swap cannot produce such a date, so a person
-    /// entered it. The column may then hold other correct dates, and must not be swapped.
+    /// Whether a typed date has a day above 12. A swap cannot produce such a date, because its day
+    /// would have been the month. So a person entered the date. The column may then hold other
+    /// correct dates, and must not be swapped.
     has_day_above_12: bool,
     /// Whether the column holds dates.
     has_dates: bool,

@@ -35,9 +35,9 @@ use crate::{
 const MAX_SHEETS: usize = 256;
 
 /// Limits how far shared strings may expand when many cells refer to them. The expanded text may
-/// take [`MAX_SHARED_STRINGS_BYTES`] plus this factor times the workbook's uncompressed size. A
-/// cell takes about 35 bytes of XML, so a table of any length can average 140 bytes of text per
-/// cell.
+/// take [`MAX_SHARED_STRINGS_BYTES`] plus this factor times the workbook's uncompressed size. Each
+/// cell adds about 35 bytes of XML to that size, and thus 4 * 35 = 140 bytes to the limit. A table
+/// of any length can therefore average 140 bytes of text per cell.
 const MAX_EXPANSION: u64 = 4;
 
 /// If a shared string is longer than this, a first pass checks the size limits before the caller

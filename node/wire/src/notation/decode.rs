@@ -1,4 +1,4 @@
-//! Converts CBOR to the notation.
+//! Converts CBOR to its JSON notation (docs/assurance/FORMATS.md).
 
 use std::collections::BTreeSet;
 
@@ -9,8 +9,9 @@ use super::{
     UNSIGNED, argument_width, to_line,
 };
 
-/// Maximum number of arrays, maps and tags around an item. A `$map` takes three levels of JSON, and
-/// some JSON parsers stop at 128 levels.
+/// Maximum number of arrays, maps and tags around an item. One level of CBOR takes up to three
+/// levels of JSON, as in `{"$map": [[key, value]]}`. The JSON thus stays below 128 levels, at which
+/// some JSON parsers stop.
 const MAX_DEPTH: usize = 32;
 
 const MALFORMED: &str = "the value is not one CBOR item in its shortest encoding";

@@ -1,4 +1,4 @@
-//! Converts the notation to CBOR.
+//! Converts the JSON notation of CBOR (docs/assurance/FORMATS.md) back to CBOR.
 
 use super::{
     ARRAY, BYTES, MAP, NEGATIVE, NotationError, SIMPLE, TAG, TEXT, UNSIGNED, argument_width,

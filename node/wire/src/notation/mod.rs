@@ -42,7 +42,8 @@ pub fn to_json(cbor: &[u8]) -> Value {
     decode::decode(cbor).unwrap_or_else(|_| json!({ "$raw": hex::encode(cbor) }))
 }
 
-/// Converts JSON to CBOR. It takes text, because a parsed value has already lost repeated keys.
+/// Converts JSON to CBOR. The argument is text, so that repeated keys can be refused: a parsed
+/// [`Value`] retains only one of them.
 ///
 /// # Errors
 /// If the text is not in the notation, or exceeds its limits.

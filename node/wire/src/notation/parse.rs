@@ -7,7 +7,8 @@ use serde::de::{DeserializeSeed, Deserializer, Error, MapAccess, SeqAccess, Visi
 use super::{MAX_ITEMS, MAX_SAFE_INTEGER, NotationError};
 
 const MAX_TEXT_BYTES: usize = 8 * 1024 * 1024;
-/// The bound on the parser's memory. No CBOR item takes more than five JSON values.
+/// Maximum number of JSON values, which bounds the parser's memory. No CBOR item takes more than
+/// five JSON values, so this limit never refuses a value that is within `MAX_ITEMS`.
 const MAX_VALUES: usize = 5 * MAX_ITEMS;
 
 const NUMBER_RULE: &str = "a number must be an integer between -2^53 and 2^53, without a fraction \

@@ -83,8 +83,9 @@ impl Styles {
                 if let Some((_, style)) = &mut self.open_named {
                     let strike_attributes =
                         tag.get_many(["text-line-through-style", "text-line-through-type"]);
-                    // The text is struck through unless one of the attributes is `none`. If both
-                    // are absent, `min` gives `None`, and the parent style decides.
+                    // If either attribute is present, the text is struck through, unless one of
+                    // them has the value `none`. If both are absent, `min` gives `None`, and the
+                    // parent style decides.
                     style.struck = strike_attributes.iter().flatten().map(|it| it != "none").min();
                 }
             }

@@ -161,7 +161,7 @@ impl Xls {
     }
 
     fn is_struck(&self, font: u32) -> bool {
-        // BIFF8 skips the font index 4.
+        // BIFF8 skips the font index 4, so font 5 is at position 4 of the list.
         self.font_is_struck.get((font - u32::from(font > 4)) as usize) == Some(&true)
     }
 
