@@ -10,8 +10,8 @@ export const DAY_MS = 86_400_000n;
 /** The first key component of an authorization's history, and also of the `WITHHELD` and `JOINED` entries. */
 const HISTORY = "h";
 /**
- * The last key component of a party's withholdings. In the key of an authorization's history, this component is the
- * authorization number.
+ * The last key component of a party's withholdings: ["h", tag, party, "withheld"]. An authorization's history has a key
+ * of the same shape, ["h", tag, issuer, number], so only the last component tells the two apart.
  */
 const WITHHELD = "withheld";
 /**
@@ -255,6 +255,8 @@ function expiredSince(newestFirst: Transition[]): bigint {
     if (terms.validUntil === null) break;
     const endMs = BigInt(terms.validUntil + 1) * DAY_MS;
     if (action === "certify" || endMs > effectiveMs) return endMs < sinceMs ? endMs : sinceMs;
+    // The amendment's end date had already passed when the amendment took effect. So the authorization was expired from
+    // that moment, and the earlier terms decide whether it expired even before.
     sinceMs = effectiveMs;
   }
   return sinceMs;

@@ -146,8 +146,8 @@ export function benefits({ claims, timeMs, removals }: Proven, question: Benefit
 }
 
 /**
- * Indexes listings by lookup tag. Only complete listings are used: all histories and withholdings of an
- * operator, and all aliases of an identifier.
+ * Indexes listings by lookup tag. A listing is used only if it covers one whole tag: all histories and withholdings of
+ * an operator, or all aliases of an identifier. A listing of only one issuer's authorizations is ignored.
  */
 export function indexByLookupTag(listings: ProvenListing[]): {
   histories: Map<string, Authorization[]>;
@@ -229,6 +229,8 @@ export function aliasResolvesTo(
     (it) => it.fromMs <= knownMs && (it.untilMs === null || knownMs < it.untilMs),
   );
   if (!period || alias.operator !== target.operator) return false;
+  // An alias in the mode "receiver" applies only to lookups by the member that declared it. In any other mode, it
+  // applies for every party, but only to authorizations that this member issued.
   return alias.member === (period.mode === "receiver" ? (party ?? alias.member) : target.member);
 }
 
@@ -340,6 +342,7 @@ function arrangementStart(mra: Arrangement, pair: PartyAndIssuer, query: Resolve
     .map((it) => query.removals.get(it))
     .filter((it) => hasLeft(it, query.effectiveMs, query.knownMs));
   if (ends.some((it) => it <= query.effectiveMs)) return ["mra-ended", earliest(...ends, ...removalTimes)];
+  // If one member left before the other accepted, the two were never bound at the same time.
   if (departureTimes.some((it) => it <= latest(...accepted))) return ["mra-not-accepted", null];
   return removalTimes.length > 0 ? ["mra-ended", earliest(...removalTimes)] : startMs;
 }

@@ -46,8 +46,8 @@ export interface Proven {
   /** The signer set in force at that block. */
   signers: SignerSet;
   /**
-   * Set if the trust file shows that these signers were replaced later. Retired keys could backdate a
-   * proof.
+   * Set if the trust file shows that these signers were replaced after this proof. Anyone who obtains their retired
+   * keys could forge a proof with an old date, so such a proof is less reliable.
    */
   signersReplaced: Replacement | null;
   /** The issuers and parties that have left the network, or whose membership the bundle does not prove. */
@@ -154,7 +154,8 @@ export function checkBundle(bundle: Bundle, details: Disclosure[], trust: Trust)
 }
 
 /**
- * Returns the short form of a proof, which omits the seals. Its verifier needs a current trust file.
+ * Returns the short form of a proof, which omits the seals (the changes of the signer set). A verifier takes the seals
+ * from its trust file instead, so that file must be current.
  *
  * @throws {Refused} if the file is not a proof
  */

@@ -91,11 +91,14 @@ export function checkSigners(
   checkChannel(head, trust);
   const seals = longerSealChain(bundleSeals, trust);
   const signerSets = verifySeals(seals, trust);
-  // Each seal leads to the next signer set. A short proof omits its seals, so the index comes from its block.
+  // Each seal leads to the next signer set, so the index is the bundle's number of seals. A short proof omits its seals
+  // and relies on those of the trust file. For such a proof, derive the index from the version that its block names.
   const signerSetIndex =
     bundleSeals.length || Math.max(0, Number(block.signerSetVersion - trust.signers.version));
   const signers = signerSets[signerSetIndex];
   if (signers === undefined) throw new NeedsSeals(block.signerSetVersion, signerSets.length);
+  // `verifySeals` required at most a majority, but `trust.members` can be higher. The seals that lead to this bundle's
+  // signers must reach that number too.
   seals
     .slice(0, signerSetIndex)
     .forEach((it, index) =>

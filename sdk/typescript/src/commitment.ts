@@ -21,7 +21,7 @@ export interface Disclosure {
   recordType: RecordType;
   /** The hash of the JSON Schema that the owner declares for the record. */
   schema: Uint8Array;
-  /** An upper bound on the record's number of fields. The actual number is more than half of this bound. */
+  /** The record's number of fields, rounded up to a power of two. For example, 8 means 5 to 8 fields. */
   mostFields: number;
   /** The disclosed values, by JSON pointer. */
   fields: Map<string, Scalar>;

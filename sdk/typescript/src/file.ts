@@ -7,8 +7,8 @@ import { BrokenScan, NeedsSeals, Refused } from "./refused.js";
 import type { Trust } from "./trust.js";
 
 /**
- * The size limit for all files except list proofs. It allows for an exported record, which contains a proof of up to 4
- * MiB and two copies of the document.
+ * The size limit for all files except list proofs. The largest such file is an exported record. It contains a proof of
+ * up to 4 MiB, and the document twice: as JSON and as a disclosure.
  */
 export const MAX_MEGABYTES = 20;
 

@@ -71,9 +71,10 @@ export function documentStanding(document: IssuedDocument, timeMs: bigint): Docu
 }
 
 /**
- * Returns a document as it was at `effectiveMs`; null if it was not recorded by `knownMs`. The first entry
- * of the history also applies to earlier times. Every other entry applies from the time of its recording,
- * except that a document revoked for error or fraud was never valid.
+ * Returns a document as it was at `effectiveMs`; null if it was not recorded by `knownMs`.
+ *
+ * An entry of the history applies from the time of its recording, with two exceptions. The first entry also applies
+ * before it was recorded. A revocation for error or fraud applies at all times, because the document was never valid.
  *
  * @throws {Refused} if an entry is not a change of a document
  */

@@ -6,7 +6,7 @@ import { Refused, unlessRefused } from "./refused.js";
 export type Json = string | number | boolean | null | Json[] | { [name: string]: Json };
 
 const MAX_DEPTH = 32;
-/** The deepest JSON that a value needs, because a `$map` takes three levels. */
+/** The depth limit for JSON. One level of CBOR can take three levels of JSON, as in `{"$map": [[key, value]]}`. */
 const MAX_JSON_DEPTH = 3 * (MAX_DEPTH + 1);
 const MAX_ITEMS = 100_000;
 const MAX_TEXT_BYTES = 8 * 1024 * 1024;
@@ -32,7 +32,7 @@ export function jsonToCbor(text: string): Uint8Array {
   const [name, content] = special(value);
   if (name === "$raw") return bytesFromJson(content);
   const cbor = encodeValue(value);
-  // The decoder checks the limits and the keys of each `$map`.
+  // Decode the result only to validate it. The decoder enforces the limits, and refuses repeated `$map` keys.
   new Decoder(cbor).whole();
   return cbor;
 }
@@ -153,7 +153,8 @@ function parse(text: string): Json {
   } catch {
     return refuse("the text is not JSON");
   }
-  // `JSON.parse` rounds numbers and drops repeated keys. The text outside the strings reveals both.
+  // `JSON.parse` rounds numbers and drops repeated keys, so inspect the text itself, with its strings removed. Each key
+  // leaves one colon there. If there are more colons than parsed keys, a key was repeated.
   const syntax = text.replace(/\\./g, "").replace(/"[^"]*"/g, "");
   if (/\d[.eE]|-0/.test(syntax)) refuse(NUMBER_RULE);
   if (syntax.replace(/[^:]+/g, "").length !== countKeys(value, 0)) refuse("a key is repeated");

@@ -103,6 +103,8 @@ const rank = (reason: RowReason): number => REASONS.indexOf(reason as BenefitRea
 /** Orders candidates so that the one closest to eligibility comes last. */
 function compareCandidates(a: Candidate, b: Candidate): number {
   const sortKeys = ({ reason, status }: Candidate): number[] => [
+    // `REASONS` lists first the reasons about the arrangement, then "unknown-operator", then the reasons about the
+    // authorization itself. Only that last group takes precedence over having a valid status.
     rank(reason) > rank("unknown-operator") ? rank(reason) : -1,
     Number(status.standing === "valid"),
     rank(reason),
@@ -139,7 +141,8 @@ export function rowDecider(
   const partyArrangements = arrangements(arrangementListing?.records ?? []).filter((it) =>
     it.parties.includes(party),
   );
-  // The proof shows the party neither as a current member (a signer) nor as a former one.
+  // The party's removal would end its arrangements. Its membership is unproven if it is not in the signer set, and no
+  // listing shows whether it was removed.
   const isPartyUnproven =
     partyArrangements.length > 0 &&
     !signers.signers.some((it) => it.member === party) &&

@@ -28,8 +28,8 @@ export interface Trust {
   contracts: ReadonlyMap<string, number>;
   pin: Pin | null;
   /**
-   * The encoded changes of the signer set, each with the block in which it took effect. Short proofs need
-   * them.
+   * The encoded changes of the signer set, each with the block in which it took effect. A short proof omits these
+   * seals, so it can be verified only if the trust file has them.
    */
   seals?: readonly { seal: Uint8Array; height: bigint; timeMs: bigint }[];
   /**

@@ -23,7 +23,7 @@ _U64_BYTES = 8
 
 _UNSIGNED, _NEGATIVE, _BYTES, _TEXT, _ARRAY, _MAP, _TAG, _SIMPLE = range(8)
 _WIDTHS = {24: 1, 25: 2, 26: 4, 27: 8}
-"""The length of the argument that follows an initial byte, by that byte's low five bits."""
+"""Maps the low five bits of an item's first byte to the length in bytes of the argument that follows."""
 _FLOAT_HEADERS = {2: b"\xf9", 4: b"\xfa", 8: b"\xfb"}
 _CONSTANTS = {20: False, 21: True, 22: None}
 _SIMPLE_VALUES = frozenset((*range(24), *range(32, 256)))
@@ -52,7 +52,7 @@ def from_json(text: str) -> bytes:
     if isinstance(value, dict) and "$raw" in value:
         return _from_hex(value["$raw"])
     cbor = _encode(value, 0)
-    # The decoder checks the number of items and the keys of each `$map`.
+    # Decode the result only to validate it. The decoder refuses too many items, and repeated `$map` keys.
     _Decoder(cbor).whole()
     return cbor
 

@@ -35,8 +35,9 @@ Entry = str | Mapping[str, str]
 class Register:
     """The operators of all members, with their eligibility at the node's member (`Client.register`).
 
-    After a node's start, a request waits up to five minutes for the node's indexes, unless the client has
-    its own `Retries`. The node reports each read of an operator's name to the member that owns the record.
+    A node builds its indexes after it starts, and a request waits up to five minutes for them. If you
+    passed `retries` to the client, only that policy applies. The node reports each read of an operator's
+    name to the member that owns the record.
     """
 
     def __init__(self, transport: Transport) -> None:

@@ -249,9 +249,11 @@ class StatusChange:
     and `backdated` for `past_losses`.
     """
     backdated: datetime | None = None
-    """The start of a loss of validity that was recorded only later."""
+    """For a backdated loss of validity: the time at which it took effect. The ledger recorded the loss
+    later, at the time `changed`.
+    """
     past_losses: tuple[PastLoss, ...] = ()
-    """Further past periods that lost their validity or benefits."""
+    """Other past periods in which the authorization retroactively lost its validity or benefits."""
     valid_instead: AuthorizationRow | None = None
     """After a loss: another authorization of the operator that is valid now, such as a renewal."""
 

@@ -22,8 +22,8 @@ class Message:
 class Parser:
     """An incremental parser of server-sent events. The input can be split at any byte.
 
-    Lines end with a line feed alone: JSON may contain every other character that Python counts as
-    the end of a line.
+    The parser splits lines only at line feeds. `str.splitlines` would also split at characters such as
+    U+2028, which the JSON in a message may contain.
     """
 
     def __init__(self) -> None:

@@ -88,7 +88,9 @@ class TableVersion:
     """SHA-256 of this version's file."""
     rows: int
     source: str
-    """Source and licence, followed by the file's layout if it has one."""
+    """Source and licence, followed by the file's layout if it has one. A layout says how to read the file:
+    its sheet, heading row, encoding, separator and code columns.
+    """
     published: datetime
     withdrawn: str | None
     """The reason for the withdrawal; `None` if the version is not withdrawn."""
@@ -226,10 +228,12 @@ class Tables:
     ) -> dict[str, tuple[str, ...]]:
         """Maps codes from one edition of the Harmonized System to another, such as 2017 to 2022.
 
-        `table` lists every code that changed; for these editions, the default is `common/hs-2017-2022`.
-        Other codes map to themselves, and a discontinued code maps to an empty tuple. Instead of guessing
-        that a code is unchanged, the call raises `bad-code` if the code is malformed, and `bad-codes` if a
-        line of the table is unreadable.
+        `since` is the edition of `codes`, and `to` is the target edition. `table` is the owner and name of
+        a table that lists every changed code. For 2017 and 2022, it defaults to `common/hs-2017-2022`.
+
+        A code that the table does not list maps to itself, and a discontinued code maps to an empty tuple.
+        Instead of guessing that a code is unchanged, the call raises `bad-code` if the code is malformed,
+        and `bad-codes` if a line of the table is unreadable.
         """
         older_edition, newer_edition = sorted((since, to))
         owner, name = table or (COMMON, f"hs-{older_edition}-{newer_edition}")
@@ -286,10 +290,13 @@ class Tables:
     ) -> Transaction:
         """Publishes a file as a version of a table, and shares it with its `receivers`.
 
-        The table belongs to the node's member (role `officer`), or is `common` to all (role `supervisor`,
-        and another member agrees). The node first checks a file of up to 32 MiB as `precinto table publish`
-        does (`bad-file`, `bad-rows`, `bad-codes`). A larger file, or any file at a node of release 0.1, is
-        not checked and must be UTF-8 CSV.
+        By default, the table belongs to the node's member, and the call needs the role `officer`. A
+        `common` table belongs to all members. It needs the role `supervisor`, and another member must
+        agree.
+
+        The node first checks a file of up to 32 MiB as `precinto table publish` does. If the check fails,
+        the call raises `bad-file`, `bad-rows` or `bad-codes`. A larger file, or any file at a node of
+        release 0.1, is not checked and must be UTF-8 CSV.
 
         The node detects the file's layout, and records it for partners. `columns` (the headings of the
         codes) and the arguments after it override the detection. With `skip_bad`, the file is published
@@ -332,9 +339,9 @@ class Tables:
         return read(Transaction, response)
 
     def receivers(self, digest: str, *, common: bool = False) -> TableReceivers:
-        """Returns the members that receive the file `digest`.
+        """Returns the members that receive the file with this digest.
 
-        Set `common` if it is published as a common table.
+        Set `common` if the file is published as a common table.
         """
         query = {"common": "true" if common else None}
         return read(

@@ -37,7 +37,7 @@ or its machine.
 _NOT_SUBMITTED_CODES = frozenset(
     {"overloaded", "queue-full", "no-leader", "budget-exceeded", "clock-wrong", "not-caught-up"}
 )
-"""Codes with which a node refuses before anything is submitted: a command may be sent again."""
+"""Error codes which mean that the node submitted nothing to the ledger, so a write may be sent again."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -95,7 +95,10 @@ class Transport:
         )
 
     def limit_age(self, age: timedelta) -> None:
-        """Makes the node refuse this client's record reads once cut off from its quorum for `age`."""
+        """Limits how outdated the records that this client reads can be.
+
+        After the node has been cut off from its quorum for the duration `age`, it refuses these reads.
+        """
         self._http.headers["precinto-max-age"] = str(int(age.total_seconds()))
 
     def close(self) -> None:
@@ -153,7 +156,8 @@ class Transport:
         A write that may have taken effect is repeated only if the node confirms that it remembers the key.
 
         Raises:
-            PrecintoError: the node's refusal, or the first failure if no repetition determines the outcome.
+            PrecintoError: the node refused the write, or its outcome is still unknown after the retries. If
+                the outcome is unknown, the error is that of the first attempt.
 
         """
         idempotency_key = secrets.token_hex(16)

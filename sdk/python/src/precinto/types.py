@@ -100,7 +100,10 @@ ItemResult = Transaction | PrecintoError
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class PendingSeal:
-    """A change of signers that the current signers have not sealed yet."""
+    """A change of the signer set that awaits its seal.
+
+    A seal is the proof with which the current signers hand over to the next set.
+    """
 
     version: int
     """Version of the next signer set."""
@@ -111,7 +114,7 @@ class PendingSeal:
     offline: tuple[str, ...]
     """Members whose nodes in the current signer set are not connected."""
     root_key_only: tuple[str, ...]
-    """Members with no node left in the current signer set."""
+    """Members with no node left in the current signer set. They can sign only with their root key."""
     stuck: bool
     """Whether new proofs must wait until offline members return, or members run `precinto root seal`."""
 

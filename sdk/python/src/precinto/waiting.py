@@ -3,7 +3,9 @@
 from __future__ import annotations
 
 LONGEST_WAIT = 30.0
-"""Maximum time, in seconds, that a node lets a request wait. `Client.wait` repeats the request."""
+"""Maximum time, in seconds, that a node lets one request wait. To wait longer, `Client.wait` repeats the
+request.
+"""
 
 
 def wait_query(wait: float | None, until: str = "committed") -> dict[str, str | int | None]:

@@ -7,7 +7,10 @@ import { toLine } from "../notation.js";
 import { cells, clip, code, facts, joined, type Section } from "./model.js";
 import type { Words } from "./words.js";
 
-/** Makes the verdict differ whenever a value does, so that a report finds the files that are overtaken. */
+/**
+ * Returns a short hash of the keys and values. The verdict includes this hash, so its text changes whenever a value
+ * changes. The report on several files compares those texts to find the files that newer data has superseded.
+ */
 function fingerprintOf(records: StateRecord[]): string {
   const content = records.map(({ key, value, entries }) => [
     key,

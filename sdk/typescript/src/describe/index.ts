@@ -166,7 +166,8 @@ function describeProof(
   const description = {
     ...head,
     ...storedSummary,
-    // Retired keys could have signed anything, so the verdict never gets the green `valid` tone.
+    // If the signers were replaced, someone may have forged the proof with their retired keys. The verdict then does
+    // not get the green `valid` tone.
     ...(proven.signersReplaced && { verdict: withoutValidTone(storedSummary.verdict) }),
     notices: [...head.notices, ...storedSummary.notices],
     // The parts of the query that the reader may change: the times (`asks`), and type and role (`asksScope`).
@@ -331,8 +332,8 @@ export function sectionsOf(
   trust: Trust,
   asked: operators.Times & Asked,
 ): { all: Section[]; answers: Section[] } {
-  // If the proof stores a query, show no sections for its records. They are included only to prove the holders'
-  // details.
+  // If the proof stores a query, show no sections for notarized records. Such a proof lists them only to prove the
+  // holders' names and identifiers.
   const shownRecords = proven.question ? [] : records.recordsOf(proven, exported, trust);
   const states = statesByListing(proven);
   const shownContracts = new Set([...states.values()].map((it) => it.contract));
@@ -342,8 +343,8 @@ export function sectionsOf(
     if (claim.arrangement) return operators.arrangement(words, claim.arrangement, asked.knownMs);
     if (claim.aliases) return operators.aliases(words, claim.aliases, asked.knownMs);
     if (claim.authorizations) {
-      // Hide the empty listing of an alias. Its text "no authorization" would seem to contradict the
-      // verdict.
+      // If an alias led to the authorization, the queried identifier's own listing can be empty. Hide that listing,
+      // because its text "no authorization" would seem to contradict the verdict.
       if (claim.authorizations.found.length === 0 && proven.answer?.authorization) return [];
       const issued = operators.authorizations(words, proven, claim.authorizations, asked);
       return [...issued, ...operators.withholdings(words, claim.authorizations, asked.knownMs)];

@@ -145,8 +145,11 @@ function authorizationSection(
 }
 
 /**
- * Returns "overridden" if a later entry of the history replaces this one, and "repeats" if this entry only
- * repeats an earlier one to cancel a scheduled change.
+ * Returns the remark to show beside the entry at `index`, if any.
+ *
+ * "overridden" means that an entry that was recorded later replaces this one. "repeats" means that this entry sets the
+ * same values, with the same effective time, as an earlier entry. Such a copy is recorded to cancel a scheduled change:
+ * it is recorded after that change and takes effect no later, so it overrides the change.
  */
 function remarkOf(history: readonly Transition[], index: number): "overridden" | "repeats" | null {
   const entry = history[index] as Transition;

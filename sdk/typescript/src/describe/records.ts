@@ -87,7 +87,7 @@ export function recordsOf(proven: Proven, exported: Exported | undefined, trust:
   return [...records.values()];
 }
 
-/** Returns whether the newest version withdrew or corrected an earlier version; null if it did neither. */
+/** Returns "withdrawn" if `newest` withdraws the record, "corrected" if its content differs from `version`, or null. */
 export function laterChangeOf(
   version: RecordVersion,
   newest: RecordVersion,

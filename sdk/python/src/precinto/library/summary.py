@@ -104,6 +104,7 @@ class Summary:
             for it in entry.omissions:
                 self.left_out[it.reason] += it.images
                 if it.reason is Reason.OTHER_TAXONOMY:
+                    # `detail` is the cause, then the separator `REMEDY`, then advice. Count by cause only.
                     self._other_meanings[it.detail.partition(REMEDY)[0]] += it.images
         for split in SPLITS if self.images else ():
             if absent_labels := [it for it in self.table.classes if not self.classes[it, split]]:

@@ -18,7 +18,9 @@ class ReviewState(StrEnum):
     PROPOSED = "proposed"
     """One person has examined the scan, and may have drawn shapes. Nobody has reviewed that work."""
     CONTESTED = "contested"
-    """An object has neither a majority nor a decision. This includes objects that only a minority drew."""
+    """At least one object is disputed: no majority of the annotators agrees on it, and no adjudicator has
+    decided it. An object that only a minority drew is disputed too.
+    """
     REVIEWED = "reviewed"
     """The annotators agree (possibly that the scan is empty), or a second person accepted one annotator's
     work.
@@ -124,11 +126,13 @@ class ScanTable:
     """A member's id, or `common`."""
     name: str
     table: str
-    """The name that denotes the table in a `taxonomy` at this node."""
+    """The name to write in a record's field `taxonomy` at this node, to refer to this table."""
     version: str
     sha256: str
     held: bool
-    """Whether the node has the table's file. Fetching the file can change the meanings."""
+    """Whether the node has the table's file. The labels' descriptions come from that file, so
+    `ScanLabels.meanings` can change when the file arrives.
+    """
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

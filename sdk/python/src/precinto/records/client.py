@@ -102,9 +102,9 @@ class Records(Generic[R]):
         """Returns all matching records, once the node has received those that the ledger lists.
 
         The call waits up to `wait` seconds (60 by default, 0 with `allow_incomplete`) for the missing
-        records of `member`, or of all members. A listing of several pages waits once more at its end, for
-        records that were corrected meanwhile. Withdrawn records are left out, unless `withdrawn` or
-        the deprecated `changed_since` is set.
+        records of `member`, or of all members. If the result has several pages, the call waits again after
+        the last page, because records may have been corrected while it read the pages. Withdrawn records
+        are left out, unless `withdrawn` or the deprecated `changed_since` is set.
 
         Raises:
             IncompleteError: records are still missing, and `allow_incomplete` is not set.
@@ -131,7 +131,9 @@ class Records(Generic[R]):
         by_key: dict[tuple[str, str], R] = {}
         page_count = 0
         excluded_count = 0
-        # Send `withdrawn` only where it has an effect. Older nodes and searches by purpose refuse it.
+        # By default, the node lists withdrawn records, except in a search by `_FINDING_FILTERS` or by
+        # purpose. Send `withdrawn` only if it changes the result, because older nodes refuse the parameter.
+        # Never send it with `purpose`, because the node refuses that combination.
         filters_findings = any(question.get(item) for item in _FINDING_FILTERS)
         include_withdrawn = (
             withdrawn and filters_findings and not is_incremental and not question.get("purpose")
@@ -174,7 +176,10 @@ class Records(Generic[R]):
         return [read(Holder, it) for it in self._transport.get(*self._path, id, "holders")["holders"]]
 
     def access_report(self, transaction: str) -> AccessReport:
-        """Returns the access report that a partner notarized in a transaction, for all record types."""
+        """Returns the access report that a partner notarized in a transaction.
+
+        The report covers all record types.
+        """
         return read(AccessReport, self._transport.get("v1", "exchange", "reading", transaction))
 
     def show(
@@ -254,8 +259,9 @@ class Records(Generic[R]):
         validates.
 
         `follows` lists the version on which each document is based: 0 if the record must be new, `None` for
-        any version. The node refuses a document with `not-newest` if the record has changed. Without a
-        version, a document that repeats a replaced version is refused with `earlier-version`.
+        any version. If the record has changed since that version, the node refuses the document with the
+        code `not-newest`. If no version is specified, and the document equals a version that a correction
+        has replaced, the node refuses it with the code `earlier-version`.
         """
         return list(self.file_each(list(documents), mode=mode, wait=wait, follows=follows))
 

@@ -25,7 +25,7 @@ class Choice:
 Kind = str | Choice
 """The type of a column: a `Choice`, or the name of a pandas type.
 
-Types are names, so that a CSV table can be verified without pandas.
+A name is only a string, so code that verifies a CSV table need not import pandas.
 """
 Cell = Callable[[Callable[[], object]], object]
 """A hook around the computation of each cell. It is passed a function that computes the value, and returns
@@ -131,7 +131,11 @@ def _identifiers(scheme: str) -> tuple[Kind, _CellFunction]:
 
 
 def _list_column(path: str, field: str, **required_values: object) -> tuple[Kind, _CellFunction]:
-    """A column with one item per list entry, so that the columns of a list match by position."""
+    """Returns a column whose cell joins `field` of each entry of the list at `path`, separated by `|`.
+
+    An entry without the field gives an empty item. So the second item, for example, belongs to the same
+    entry in every column that is built from that list.
+    """
 
     def value(row: _RowData) -> str | None:
         items = [str(_value_at(it, field) or "") for it in _entries(row, path, **required_values)]

@@ -59,7 +59,10 @@ class Notarized:
 
 @dataclass(frozen=True, slots=True)
 class Unchecked:
-    """Cells that the proofs do not cover, all for the same reason. They are within `columns` and `rows`."""
+    """Cells that the proofs do not cover, all for the same reason.
+
+    Each such cell is in one of `columns` and one of `rows`. Other cells there may have been checked.
+    """
 
     reason: str
     columns: tuple[str, ...]
@@ -241,7 +244,8 @@ class _Check:
         matched_count = 0
         for number, cells in rows:
             line = _parse_cell(cells["line"], "Int64") if self.has_line_rows else None
-            # An agreement can withhold the line numbers; then only the count shows a repeated row.
+            # The line number identifies a row, but an agreement can withhold it. A repeated row is then
+            # detected only because the result has more rows than the export had.
             is_identifiable = line is not None or not self.has_line_rows or expected_rows.common is None
             proven_cells = expected_rows.common or expected_rows.by_line.get(line)
             if is_identifiable and first_row_by_line.setdefault(line, number) != number:
@@ -272,7 +276,9 @@ class _Check:
             return _ExpectedRows(len(rows), by_line={_as_stored(it.get("line")): it for it in rows})
         cells = dict(zip(self.kinds, next(columns.rows(result, lines=self.has_line_rows)), strict=True))
         if manifest_entry and result.withdrawn:
-            # The row of a withdrawn result is empty whatever the document says. Format 1 had no such rule.
+            # An export omits a withdrawn result's document, except for `reference`. So the other document
+            # cells must be empty, and can be checked without a disclosure. This needs a manifest, because
+            # exports of format 1, which have none, did not omit the document.
             unproven_columns = {"reference", *columns.TERMS} - {"usable"}
             return _ExpectedRows(
                 1, common={name: it for name, it in cells.items() if name not in unproven_columns}
@@ -310,7 +316,10 @@ class _Check:
 def _version_of_rows(
     history: Mapping[int, ControlResult], rows: Sequence[tuple[int, _Cells]]
 ) -> ControlResult | None:
-    """Returns the first version in the rows' column `version` that the proofs cover."""
+    """Returns the version that the rows name in their column `version`; `None` if no proof covers it.
+
+    If the rows name different versions, the first row whose version is proven decides.
+    """
     version_numbers = (_parse_cell(cells["version"], "int64") for _, cells in rows)
     return next((history[it] for it in version_numbers if isinstance(it, int) and it in history), None)
 

@@ -5,7 +5,8 @@ discloses exactly the fields that were read. A verification computes the cells a
 
 A cell also depends on the fields that a document does not have. Fields are committed to in the order of
 their pointers, so two disclosed fields with consecutive indexes prove that no field lies between them.
-Any other absence is unproven, and so is each cell that depends on it.
+If the indexes are not consecutive, an undisclosed field may lie between them. A cell that such a field
+could change is `Unproven`.
 """
 
 from __future__ import annotations
@@ -104,7 +105,8 @@ def disclosed_rows(result: ControlResult, shown: Disclosure, *, lines: bool) -> 
         reads.absent.clear()
 
     def cell(compute: Callable[[], object]) -> object:
-        # Fields that are read outside a cell determine the number of rows, so they must be proven.
+        # `reads.absent` now has the absent fields that `columns.rows` read outside any cell, such as the
+        # entry after the last of `lines`. They decide the number of rows, so their absence must be proven.
         require_proven_absences()
         value = compute()
         is_unproven = any(map(gaps.may_hide, reads.absent))
@@ -121,7 +123,11 @@ def disclosed_rows(result: ControlResult, shown: Disclosure, *, lines: bool) -> 
 
 
 class _Gaps:
-    """The ranges of pointers in which a record has undisclosed fields, or padding."""
+    """The ranges of pointers in which a record may have undisclosed fields.
+
+    A commitment pads the list of fields to a power of two. A verifier cannot tell that padding from fields,
+    so the padding counts as a gap too.
+    """
 
     def __init__(self, disclosure: Disclosure) -> None:
         self._pointers = ("", *disclosure.fields, _AFTER_ALL)

@@ -51,8 +51,8 @@ def write_export(frame: pd.DataFrame, path: str | Path) -> None:
 def _amount_columns(frame: pd.DataFrame) -> Sequence[str]:
     if EXPORT_COLUMN not in frame:
         return columns.AMOUNTS
-    # Amounts with trailing zeros stay text. An import would read 1250.50 as 1250.5, and change the
-    # document.
+    # This table has whole records, and can be imported again. A column stays text if any of its amounts has
+    # a trailing zero: an import would read the number 1250.50 as 1250.5, and so change the document.
     number_columns = filter(is_number_field, frame.columns)
     return [it for it in number_columns if not frame[it].str.contains(r"\..*0$").any()]
 

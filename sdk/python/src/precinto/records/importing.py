@@ -119,7 +119,8 @@ def run_import(client: Client, asked: Namespace) -> int:
 def _show_comparisons(records: Sequence[_Record], *, in_full: bool) -> Counter[str]:
     """Prints the node's warnings, and with `in_full` the differences. Returns the count of each verdict."""
     comparisons = [(record.row, record.comparison) for record in records if record.comparison]
-    # Show each warning once. The reversed order leaves the first row that has the warning.
+    # Show each warning once, with the first row that has it. The last value for a key wins, so iterate in
+    # reverse.
     warnings = {
         warning.hint: row for row, comparison in reversed(comparisons) for warning in comparison.warnings
     }
@@ -149,7 +150,8 @@ def _mapping(args: Namespace) -> dict[str, Any]:
             raise TableError(f"{args.mapping}: put dates and times in quotes") from None
         except ValueError as error:
             raise TableError(f"{args.mapping}: is not a valid mapping file: {error}") from None
-    # The typed columns depend on the input file, so a mapping file cannot set them.
+    # These two options correct cells that a spreadsheet has converted to dates or numbers. The right choice
+    # depends on each input file, so only the command line can set them, and not a mapping file.
     mapping = {name: it for name, it in mapping.items() if name not in ("typed_dates", "typed_numbers")}
     mapping |= {name: value for name in READING if (value := getattr(args, name)) is not None}
     for key, extra_values in (
@@ -182,7 +184,7 @@ def _preview(records: Records[Any], file: Path, mapping: dict[str, Any]) -> Prev
 
 
 def _advice(text: str, remedy: Remedy | None) -> str:
-    """Returns a hint or a notice, followed by the flags of its remedy."""
+    """Returns a hint or a notice, followed by the command-line flags that `remedy` suggests, if any."""
     return f"{text}: {remedy.flags()}" if remedy else text
 
 

@@ -34,7 +34,7 @@ def folder_of(table: Path) -> Path:
 
 @dataclass(frozen=True, slots=True)
 class Exported:
-    """A version of a control result that the table has."""
+    """One exported control result: its version in the table, and the disclosure of its fields."""
 
     member: str
     id: str

@@ -29,7 +29,10 @@ _FIRST_DATA_ROW = 2
 
 
 def place(line: int, position: int | None) -> str:
-    """Returns the name of a row in a message. Only rows that share a line have a position."""
+    """Returns the name of a row in a message.
+
+    `position` is the row's number. It is set only if several rows start on one line, as in compact JSON.
+    """
     return f"row {line}" if position is None else f"row {position} (line {line})"
 
 
@@ -107,7 +110,9 @@ class Preview:
     sheet: str | None
     heading_line: int
     source: str | None = None
-    """For a reference table: the source to publish, with the file's layout."""
+    """For a reference table: the text to publish as the version's `source`. The node has appended the
+    file's layout (such as its sheet and heading row) to that text.
+    """
     fields: tuple[PreviewField, ...]
     unread: tuple[str, ...]
     """Headings of the columns that fill no field."""

@@ -33,7 +33,10 @@ UPGRADE_NOTE = (
 )
 
 _UNKNOWN_FINGERPRINT = ""
-"""The fingerprint of a result that the next pull must deliver again, or retract."""
+"""A value that equals no real fingerprint, so a pull delivers the result again, or retracts it.
+
+To retract a result is to export it without its document, which tells the consumer to delete its copy.
+"""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -124,7 +127,8 @@ def pull(
     if missing_counts and not allow_incomplete:
         raise IncompleteError(missing_counts)
 
-    # Fingerprints are taken before any document is read, so the next pull notices a change in between.
+    # Take the fingerprints before reading any document. If a result changes between the two steps, the
+    # state file gets its old fingerprint, so the next pull delivers the result again.
     stored_results = _stored_results(client, member, purpose)
     outlines = (it for it in results.find(outline=True, **question) if not it.withdrawn)
     current_fingerprints = {_key(it): _fingerprint(it, stored_results.get(_key(it))) for it in outlines}
@@ -139,8 +143,9 @@ def pull(
 
     consumer_fingerprints = {} if before is None else before.delivered
     if consumer_fingerprints is None:
-        # An earlier release stored no fingerprints, so any partner's result may have been delivered. The
-        # member's own results do not depend on agreements, so the node's list of changes covers them.
+        # An earlier release wrote the state file, and stored no fingerprints. The consumer may have any
+        # partner's result, so deliver or retract each of them now. Treat the member's own results as up to
+        # date: they do not depend on agreements, so `listing` already has all their changes.
         own_member = client.status().member
         consumer_fingerprints = current_fingerprints | {
             key: _UNKNOWN_FINGERPRINT

@@ -30,7 +30,8 @@ def without_rivals(
 ) -> Iterator[Mapping[str, Any]]:
     """Yields the documents, and stores each rival's error in `faults` under its position, counted from 1.
 
-    Each rival is replaced by an empty document, so that the node refuses it and applies the request's mode.
+    Each rival is replaced by an empty document. The node refuses that like any invalid document, so the
+    request's `BatchMode` decides whether the other documents are still filed.
 
     If `documents` is a collection, all rivals are refused. An iterator cannot be read ahead, so the first
     document with each reference is sent, and only its later rivals are refused.

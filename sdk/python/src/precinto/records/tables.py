@@ -1,8 +1,8 @@
 """Tables whose rows are records, with one column for each field, named by its path in the document.
 
 The names are JSON pointers without the first slash: `reference`, `lines/0/hs`, `lines/1/hs`. The node
-validates the values. This module refuses only a table that it cannot parse, or that the node would accept
-with another meaning.
+validates the values. This module refuses a table only if it cannot parse the table, or if the node would
+accept a value that the author probably did not mean, such as `24.000` for twenty-four thousand.
 """
 
 from __future__ import annotations
@@ -56,7 +56,8 @@ _CELL_START = r"(?:^|(?<=[,;\t\r\n]))"
 """A position where a spreadsheet can begin a cell, whichever separator it splits the file at."""
 _FORMULA_START = r"""(?=(?:['"]|[^\S\t\r\n])*[=+\-@\uff1d\uff0b\uff0d\uff20])"""
 """Matches the start of a formula (OWASP, CSV injection), even after spaces and quotes, or in full-width
-characters. Text that already has apostrophes there matches too, so that the escaping can be undone exactly.
+characters. Text that looks escaped matches too: `'=1` becomes `''=1`. So removing one apostrophe always
+restores the original text.
 """
 _FORMULA = re.compile(_CELL_START + _FORMULA_START)
 _ESCAPED = re.compile(_CELL_START + "'" + _FORMULA_START)
@@ -210,7 +211,8 @@ def harmless(value: object) -> object:
     """Escapes a CSV cell so that a spreadsheet runs no part of it as a formula.
 
     An apostrophe goes before a formula at the start of the text, and after each comma, semicolon, tab or
-    line break: a spreadsheet that splits at another separator than the file's ignores the file's quotes.
+    line break. A spreadsheet may split the file at the wrong separator. It then ignores the quotes around
+    a cell, so a new cell can begin after any of these characters.
     """
     if not isinstance(value, str) or _SIGNED_NUMBER.fullmatch(value):
         return value
@@ -290,7 +292,8 @@ def _record_value(column: str, value: object) -> str | int | None:
     if value is None or value == "" or value != value:  # noqa: PLR0124 - only NaN differs from itself
         return None
     if isinstance(value, int) and not _DECIMALS.fullmatch(column):
-        # A code that is stored as a number may have lost its leading zeros. Let the node refuse it.
+        # Keep the integer, even if the field is a code, which must be text. A code that was stored as a
+        # number may have lost its leading zeros, so the node should refuse it.
         return value
     if isinstance(value, float | Decimal):
         value = plain_number(value)

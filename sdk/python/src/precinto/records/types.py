@@ -153,13 +153,14 @@ class RecordQuestion(TypedDict, total=False):
     until: When
     """Latest time of the control or image. A date includes that whole day in UTC."""
     purpose: str
-    """Only the member's records, and partners' records that an agreement in force shares for this
-    `Purpose`.
+    """A `Purpose`. A partner's record then matches only if an agreement in force shares it for this
+    purpose. The member's own records are not restricted.
     """
     changed_since: When | str
     """Deprecated: use the feed. Only records that were filed, corrected, withdrawn or received since a
-    time, a day in UTC, or an earlier `Listing.resume` of the same node. A record without a document was
-    erased, or a correction made it stop matching or being shared: delete your copy."""
+    time, a day in UTC, or an earlier `Listing.resume` of the same node. If a record comes without its
+    document, delete your copy: the record was erased, or its corrected version no longer matches or is no
+    longer shared."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -332,7 +333,8 @@ class Comparison:
     def follows(self, *, restore: bool = False) -> int | None:
         """Returns the value to pass in `follows` when filing this document.
 
-        A document that repeats an earlier version can replace the newest version only with `restore`.
+        The value is normally the newest version. If the document repeats an earlier version and `restore`
+        is not set, the value is `None`. The node then refuses the document, so no correction is undone.
         """
         return self.newest if restore or self.verdict != "earlier" else None
 

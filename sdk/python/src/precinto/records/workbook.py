@@ -143,7 +143,7 @@ def _text(cell: Any) -> str:
     if cell.data_type != "n":
         return _ESCAPE.sub(lambda it: chr(int(it[1], 16)), str(cell.value))
     number = Decimal(f"{cell.value:.15g}")
-    # Restore trailing zeros from the cell's number format. Take the longer text, so that nothing is
-    # rounded.
+    # Restore trailing zeros from the cell's number format: 1250.5 in the format `0.00` gives "1250.50". If
+    # the format has fewer decimals than the number, it would round, so take the longer of the two texts.
     zeros = re.fullmatch(r"0\.(0+)", cell.number_format)
     return max(f"{number:f}", f"{number:.{len(zeros[1]) if zeros else 0}f}", key=len)

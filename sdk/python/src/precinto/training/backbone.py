@@ -42,8 +42,8 @@ class Backbone:
     def features(self, pixels: Floats) -> Floats:
         """Returns the maximum and the mean of each channel, at each stage of the network.
 
-        The maxima of the early stages preserve small objects, which the means and the coarse last stage
-        lose.
+        A small object hardly changes a mean, and the last stage is too coarse to show it. The maxima of the
+        early stages preserve such an object.
         """
         mean, std = (np.array(self.settings[it], np.float32).reshape(3, 1, 1) for it in ("mean", "std"))
         batch = torch.from_numpy((pixels - mean) / std)[None].contiguous(memory_format=torch.channels_last)

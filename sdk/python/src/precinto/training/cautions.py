@@ -21,7 +21,7 @@ Cautions = Iterator[tuple[str, str]]
 
 
 def listed(items: Sequence[str], separator: str = ", ", limit: int = _MAX_LISTED) -> str:
-    """Joins the first items, so that a message stays within the model card's length limit."""
+    """Joins at most `limit` items, so that a message stays within the model card's length limit."""
     more = [f"and {len(items) - limit} more"] if len(items) > limit else []
     return separator.join([*items[:limit], *more])
 
@@ -147,6 +147,6 @@ def _mean_comparison(comparisons: Sequence[Comparison], owner: str, nature: str)
 
 
 def _describe_aucs(comparison: Comparison, method: str) -> str:
-    # `evidence` has the AUCs of the labels with enough scans.
+    # `evidence` is empty if no label has `MIN_SCANS` scans that show it, and as many that do not.
     caveat = "" if comparison.evidence else f", fewer than {MIN_SCANS} scans of a class"
     return f"AUC {comparison.auc['pooled'][0]:.2f} against {comparison.auc[method][0]:.2f}{caveat}"

@@ -21,9 +21,9 @@ from precinto.training.images import Floats
 
 RESAMPLES = 1000
 MIN_SCANS = 5
-"""Minimum number of scans with a label, and of scans without it.
+"""A label counts as evidence only if this many scans show it, and as many do not.
 
-With fewer scans, the bootstrap's confidence interval is too narrow.
+With fewer scans, the bootstrap's confidence interval is misleadingly narrow.
 """
 
 Draws = NDArray[np.float64]

@@ -52,8 +52,8 @@ def fit_head(features: Floats, truth: Flags) -> Head:
     """Fits each label. A label that cannot be learnt gets the same score on every image."""
     mean = features.mean(axis=0)
     spread = with_floor(features.std(axis=0))
-    # Regularize by scaling the features, because the name of scikit-learn's regularization parameter
-    # differs between releases.
+    # Set the regularization strength by scaling the features: smaller features need larger weights, which
+    # the penalty restrains more. This avoids scikit-learn's parameter, whose name differs between releases.
     spread /= _INVERSE_PENALTY**0.5
     scaled_features = features - mean
     scaled_features /= spread

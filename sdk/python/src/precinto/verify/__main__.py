@@ -86,8 +86,9 @@ def _passes(
         return False
     if isinstance(report, ListReport) or args.known or not (args.effective or given_parts(question)):
         return True
-    # The question's times in the file are unsigned, so anyone can edit them. A question from the command
-    # line must therefore also pass with all data up to the time of the proof.
+    # The user asked their own question, but `report` may have taken its times from the file. No member
+    # signed those times, so anyone could set them back to hide a revocation. Therefore check again with all
+    # data up to the time of the proof.
     effective = report.effective if args.effective else report.proof.time
     return Report.of(report.proof, effective, report.proof.time, question, lookup_key).is_yes()
 

@@ -19,7 +19,8 @@ from precinto.verify.records import LogEntry, Record
 _AUTOMATIC_PREFIX = "not-published/from/"
 """The reference prefix of automatic decisions.
 
-These extend a withholding to a linked operator, or lift the extension when the original is lifted.
+When a party withholds an operator's benefits, the withholding is automatically extended to the operators
+that are linked to that operator. Lifting the original withholding also lifts those extensions.
 """
 
 

@@ -35,8 +35,9 @@ def answer(proof: Proof, question: Question, lookup_key: bytes | None = None) ->
     result = derive(proof, question)
     if (authorization := result.authorization) is None:
         return result
-    # Without the lookup key, only a published identifier can be checked. An authorization that was found
-    # through an alias has another tag, and so another identifier.
+    # Without the lookup key, the question's identifier can only be compared with the one that the
+    # authorization publishes. Skip that comparison if an alias led to the authorization, because it then
+    # rightly has a different tag and identifier.
     must_match_published = lookup_key is None and authorization.operator == question.tag
     if must_match_published and authorization.identifier not in (None, question.identifier):
         raise ProofError("the question names another identifier than the authorization publishes")

@@ -119,6 +119,8 @@ def _expired_since(applicable_entries: list[HistoryEntry]) -> datetime:
         end = _start_of_day(last_day + timedelta(days=1))
         if entry.action is Action.CERTIFY or end > entry.effective:
             return min(end, since)
+        # The amendment's last day was already over when the amendment took effect. So the authorization was
+        # expired from that moment, and the earlier terms decide whether it expired even before.
         since = entry.effective
     return since
 

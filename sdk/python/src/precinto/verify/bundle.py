@@ -69,8 +69,8 @@ class Proof:
     disclosed: Disclosed | None
     """The disclosed fields of a private record whose commitment is in a listing."""
     signers_replaced: Replacement | None = None
-    """Set if the trust file shows that the signers were replaced later. Retired keys could backdate a
-    proof.
+    """Set if the trust file shows that the signers were replaced after this proof. Anyone who obtains their
+    retired keys could forge a proof with an old date, so such a proof is less reliable.
     """
     membership: Membership | None = None
     """The members that are proven to be present or removed. `verify` always sets this."""

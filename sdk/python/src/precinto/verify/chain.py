@@ -37,8 +37,8 @@ def read_signed_head(reader: Reader, trust: Trust) -> tuple[Head, SignerSet, Rep
     block = claimed_block(Reader(head_bytes, "head"))
     block.check_channel(trust)
     sets, seal_heads = _verify_seals(_longer_seal_chain(bundle_seals, trust), trust)
-    # Each seal raises the signer set's version by one. A short proof omits its seals, so the version comes
-    # from its block.
+    # The genesis has version 1 of the signer set, and each seal adds one. A short proof is a bundle that
+    # omits its seals and relies on those of the trust file. For such a proof, take the block's version.
     version = len(bundle_seals) + 1 if bundle_seals else max(1, block.signer_set[0])
     if version > len(sets):
         raise ProofError(
@@ -46,6 +46,8 @@ def read_signed_head(reader: Reader, trust: Trust) -> tuple[Head, SignerSet, Rep
             " get a current trust file from a member (`precinto trust --output FILE`, or the explorer)"
         )
     *earlier_sets, signers = sets[:version]
+    # `_verify_seals` required at most a majority, but `trust.members` can be higher. The seals that lead to
+    # this bundle's signers must reach that number too.
     for earlier_set, seal_head in zip(earlier_sets, seal_heads, strict=False):
         require_members(seal_head, _required_members(earlier_set, trust))
     head = read_all(head_bytes, "head", lambda it: read_head(it, signers, trust))

@@ -35,7 +35,7 @@ class Disclosure:
     schema: str
     """Hash of the JSON Schema under which the owner claims that the record is valid."""
     most_fields: int
-    """Upper bound of the record's number of fields. The actual number is more than half of this bound."""
+    """The record's number of fields, rounded up to a power of two. For example, 8 means 5 to 8 fields."""
     fields: Mapping[str, Scalar]
     """The disclosed values, by JSON pointer."""
     commitment: str
@@ -78,7 +78,7 @@ def read_disclosure(reader: Reader) -> Disclosure:
     record_type = reader.choice(RecordType)
     schema = reader.hash()
     leaf_count = reader.number(MAX_U32)
-    # The number of leaves must also be a power of two.
+    # A commitment pads its leaves to a power of two. `n & (n - 1)` is zero only for such a number.
     if not 0 < leaf_count <= MAX_FIELDS or leaf_count & (leaf_count - 1):
         raise ProofError(f"invalid number of leaves for a record: {leaf_count}")
     disclosed_fields = reader.items(_read_disclosed_field)

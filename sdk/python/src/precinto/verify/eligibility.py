@@ -212,12 +212,13 @@ class Inputs:
         unproven_parties = set(filter(self.membership.is_unproven, mra.parties))
         needed_tags = {tag, *(it.operator for it in self.aliases.get(tag, ()) if it.member in mra.parties)}
         has_all_listings = tag in self.aliases and needed_tags <= self.histories.keys()
-        # If an alias links to a withheld operator, report `due` only with all listings, because a missing
-        # one may hold the withholding.
+        # If an alias links to an operator whose benefits are withheld, the withholding may be in a listing
+        # that the proof omits. So in that case, only a proof with all listings can show `due`.
         may_be_due = has_all_listings or not self.is_joined
         candidates = [it for it in self._results(mra, tag) if it.reason != "due" or may_be_due]
-        # Omit the results that depend on an unproven membership. The reasons up to `mra-ended` hold
-        # whatever the membership is, so those results stay.
+        # Omit a result if the proof does not show whether its party and its issuer are still members. But
+        # keep it if the arrangement is not in force between them (`REASONS` up to `mra-ended`), because
+        # their membership then makes no difference.
         results = tuple(
             it
             for it in candidates
@@ -257,6 +258,8 @@ class Inputs:
                     yield authorization
 
     def _alias_resolves_to(self, alias: Alias, party: str | None, target: ProvenAuthorization) -> bool:
+        # An alias in the mode `RECEIVER` applies only to lookups by the member that declared it. In any
+        # other mode, it applies for every party, but only to authorizations that this member issued.
         return alias.operator == target.operator and any(
             party in (None, alias.member)
             if it.mode is AliasMode.RECEIVER
@@ -348,8 +351,8 @@ class Inputs:
     ) -> Withholding | None:
         """Returns the withholding decision of `party` that applies to the authorization `stood`.
 
-        A withholding of the holder comes first, then the first withholding under a tag in `governing`.
-        Without a withholding in force, the result is the latest decision to lift one.
+        A withholding under the holder's own tag takes precedence. Next come the tags in `governing`, in
+        sorted order. If no withholding is in force, the result is the latest decision to lift one.
         """
         last_decisions = [self._last_decision(it, party) for it in (stood.operator, *sorted(governing))]
         latest = max(filter(None, last_decisions), key=lambda it: it.effective, default=None)
@@ -381,6 +384,7 @@ class Inputs:
             (len(acceptance_times) < len(pair), "mra-not-accepted", None),
             (self.effective < start, "mra-not-yet-in-force", None),
             (bool(ends), "mra-ended", min(ends + removal_times, default=None)),
+            # One member left before the other accepted, so the two were never bound at the same time.
             (
                 any(departed_at <= it for departed_at in departure_times for it in acceptance_times),
                 "mra-not-accepted",
@@ -401,8 +405,8 @@ def _check_authorization(
         return "type-not-recognized", start
     if role not in mra.roles:
         return "role-not-recognized", start
-    # For an issuer whose membership is unproven, this reason is a placeholder: the result is discarded
-    # later.
+    # If the issuer's membership is unproven, `unknown-operator` is only a placeholder, because
+    # `Inputs.decide` discards the result.
     if authorization is None or authorization.standing is Standing.ISSUER_UNPROVEN:
         return "unknown-operator", None
     return _first_matching_rule(

@@ -46,8 +46,8 @@ class Listing:
     records: tuple[Record, ...]
     """The state entries in key order. An empty tuple proves that there are none."""
     membership: Membership | None = field(default=None, repr=False)
-    """The members that the proof shows to be present or removed. A removal ends the member's
-    authorizations.
+    """The members that the proof shows to be present or removed. A member's removal ends the
+    authorizations that it issued.
     """
 
     @property
@@ -70,8 +70,8 @@ class Listing:
         """
         if self.contract != "aeo" or self.components[:1] not in ((), (_HISTORIES,)) or self.components[4:]:
             return None
-        # Withholdings, and the markers of operators that an alias links to a withheld operator, share the
-        # key prefix of the histories. Skip both.
+        # Two other kinds of entries have the same key prefix as the histories: withholdings, and `joined`
+        # markers (see `is_joined_mark`). Skip both.
         records = (it for it in self.records if it.key[:1] == (_HISTORIES,) and not is_withholding(it))
         histories = tuple(read_history(it.value) for it in records if not is_joined_mark(it))
         if (membership := self.membership) is None:

@@ -104,7 +104,9 @@ def is_list(file: bytes) -> bool:
 
 
 def verify_list(file: bytes, trust: Trust, lookup_key: bytes | None = None) -> ProvenList:
-    """Verifies the proof of a list. The channel's lookup key ties identifiers to their operators.
+    """Verifies the proof of a list.
+
+    With the channel's `lookup_key`, also checks that each identifier in the file belongs to its lookup tag.
 
     Raises:
         ProofError: the file proves nothing.
@@ -298,7 +300,8 @@ def _closeness_to_eligibility(result: tuple[str, StandingAuthorization]) -> tupl
     """Returns the sort key of a reason and its authorization. The highest key decides the row."""
     rank = _RANKS.get(result[0], -1)
     authorization = result[1]
-    # Only the reasons after `unknown-operator` are about an authorization that an arrangement covers.
+    # `REASONS` lists first the reasons about the arrangement, then `unknown-operator`, then the reasons
+    # about the authorization itself. Only that last group takes precedence over having a valid status.
     authorization_rank = rank if rank > _RANKS["unknown-operator"] else -1
     return (
         authorization_rank,

@@ -91,7 +91,8 @@ def _read_version(reader: Reader, contract: str | None) -> RecordVersion:
         withdrawn=reader.trailing(10, field_count, lambda it: it.choice(WithdrawalReason)),
         approved_by=reader.trailing(11, field_count, lambda it: it.binary(_ID_BYTES).hex()),
     )
-    # The ledger stores a model's approval as a new version whose status is still `candidate`.
+    # The ledger stores a model's approval as a new version whose status is still `candidate`. So a
+    # candidate version after the first is an approval, unless it is a withdrawal.
     is_candidate = version.facts.get("status") is ModelStatus.CANDIDATE
     if is_candidate and version.number > 1 and version.withdrawn is None:
         return replace(version, facts={"status": "approved"})

@@ -237,7 +237,11 @@ class Report:
             yield "This file stores no question, so it does not show what the officer asked."
 
     def _answer_change_lines(self) -> Iterator[str]:
-        """Yields a notice if the question postdates the proof, or has another answer as of the proof."""
+        """Yields notices that the answer can still change, or has changed.
+
+        It can still change if the question is about a time after the proof. It has changed if the same
+        question has a different answer at the time of the proof.
+        """
         question = self.question
         proof_time = self.proof.time
         if question is None:
