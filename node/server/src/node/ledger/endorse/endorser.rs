@@ -22,9 +22,10 @@ use crate::node::{
 /// Maximum number of transactions in one request. Each must be simulated before the reply is sent.
 pub(super) const MAX_TRANSACTIONS: usize = 64;
 
-/// Maximum number of concurrent simulations, for peers' requests and this node's own transactions
-/// together. The contract engine allows 32 concurrent calls. Queries may use 16 of them.
-/// Simulations must not use all the rest, because the apply thread must never wait to run a call.
+/// Maximum number of concurrent simulations in one channel, for peers' requests and this node's own
+/// transactions together. The contract engine allows 32 concurrent calls, and queries may use 16 of
+/// them. The limit leaves slots for the apply thread, which waits for one only if several channels
+/// simulate at full load.
 pub(super) const SIMULATION_SLOTS: usize = 8;
 
 /// Maximum time that a request waits for a simulation slot, and for this node to reach the
