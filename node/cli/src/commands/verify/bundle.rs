@@ -201,9 +201,8 @@ impl Verify {
         };
 
         let mut shown = verified.claims_at(as_of);
-        let record = exported
-            .map(|it| exported::compare(it, (bundle, &shown), &trusted.contracts))
-            .transpose()?;
+        let record =
+            exported.map(|it| exported::compare(it, &shown, &trusted.contracts)).transpose()?;
         let (integrity_check, is_current) =
             record.as_ref().map_or((Ok(()), true), |it| (it.check(), it.current));
         shown.extend(record.map(ShownClaim::Record));

@@ -6,7 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use base64ct::{Base64, Encoding};
 use precinto_protocol::{
     commitment::{Disclosure, Field, Record, RecordType, Secret},
-    proof::{Claim, ProofBundle},
+    proof::ProofBundle,
 };
 use precinto_server::keyfile;
 use serde::Serialize;
@@ -84,11 +84,11 @@ pub(super) fn read(file: &[u8]) -> Result<Option<(ExportedRecord, ProofBundle)>,
     Ok(Some((exported, bundle.map_err(|error| refusal_failure(&error))?)))
 }
 
-/// Compares the document with the version in the verified proof. `shown_claims` has one entry for
-/// each of the bundle's claims, in the same order. `contracts` maps contract names to ids.
+/// Compares the document with the version in the verified proof. `contracts` maps contract names to
+/// ids.
 pub(super) fn compare(
     exported: &ExportedRecord,
-    (bundle, shown_claims): (&ProofBundle, &[ShownClaim]),
+    shown_claims: &[ShownClaim],
     contracts: &BTreeMap<String, u32>,
 ) -> Result<ShownRecord, Failure> {
     let ExportedRecord { member, id, version: number, .. } = exported;
@@ -102,20 +102,11 @@ pub(super) fn compare(
     // the ledger, no field is omitted. The disclosure's Merkle path alone cannot prove that.
     let commitment = notarized.commit(&secret).to_hex();
 
-    // Accept only versions from the record type's own contract. An owner could otherwise hide a
-    // withdrawal by notarizing the same commitment in another contract.
-    let contract = precinto_records::contract(record_type)
-        .map(|name| super::trust::contract_id(contracts, name))
-        .transpose()?;
-    let versions = bundle.claims.iter().zip(shown_claims).flat_map(|claim| match claim {
-        (Claim::Listing(listing), ShownClaim::Versions { versions })
-            if contract == Some(listing.prefix.contract()) =>
-        {
-            &versions[..]
-        }
-        _ => &[],
-    });
-    let versions: Vec<_> = versions.filter(|it| (&it.member, &it.id) == (member, id)).collect();
+    // Without the contract's id, the proof's versions cannot be read. Name that cause.
+    if let Some(name) = precinto_records::contract(record_type) {
+        super::trust::contract_id(contracts, name)?;
+    }
+    let versions = record::versions_of(shown_claims, record_type, member, id);
     let (Some(version), Some(newest)) = (
         versions.iter().find(|it| it.number == *number),
         versions.iter().max_by_key(|it| it.number),

@@ -6,7 +6,7 @@ use precinto_protocol::commitment::RecordType;
 use serde::Serialize;
 use serde_json::Value;
 
-use super::shown::ShownClaim;
+use super::{record, shown::ShownClaim};
 use crate::output::plain;
 
 /// The fields of one record version that a proof or an export reveals.
@@ -77,20 +77,9 @@ impl RevealedFields<'_> {
     }
 
     fn is_current(&self, shown: &[ShownClaim]) -> bool {
-        let all_versions = shown.iter().flat_map(|claim| match claim {
-            ShownClaim::Versions { versions } => &versions[..],
-            _ => &[],
-        });
-        // Accept only versions from the record type's own contract. An owner could otherwise hide a
-        // withdrawal by notarizing the same commitment in another contract.
-        let contract = precinto_records::contract(self.record_type);
-        let versions = all_versions.filter(|version| {
-            version.member == self.member
-                && version.id == self.id
-                && Some(version.contract.as_str()) == contract
-        });
-        let this_version = versions.clone().find(|it| it.number == self.number);
-        let newest = versions.max_by_key(|it| it.number).filter(|it| it.withdrawn.is_none());
+        let versions = record::versions_of(shown, self.record_type, self.member, self.id);
+        let this_version = versions.iter().find(|it| it.number == self.number);
+        let newest = versions.iter().max_by_key(|it| it.number).filter(|it| it.withdrawn.is_none());
         this_version
             .zip(newest)
             .is_some_and(|(this_version, newest)| this_version.commitment == newest.commitment)

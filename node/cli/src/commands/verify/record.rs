@@ -13,7 +13,7 @@ use precinto_protocol::{
 };
 use serde::Serialize;
 
-use super::listed::RevealedFields;
+use super::{listed::RevealedFields, shown::ShownClaim};
 use crate::output;
 
 type Facts = BTreeMap<&'static str, String>;
@@ -36,10 +36,16 @@ pub(super) struct ShownVersion {
 }
 
 impl ShownVersion {
+    /// Whether this is a version of the given record. The contract must match too. An owner could
+    /// otherwise hide a withdrawal by notarizing the same id and commitment in another contract.
+    fn is_of(&self, contract: &str, member: &str, id: &str) -> bool {
+        self.contract == contract && self.member == member && self.id == id
+    }
+
     /// Says whether this version is current, given all known versions of its record.
     pub(super) fn status<'a>(&'a self, versions: impl Iterator<Item = &'a ShownVersion>) -> String {
         let record_versions =
-            versions.filter(|it| (&it.member, &it.id) == (&self.member, &self.id));
+            versions.filter(|it| it.is_of(&self.contract, &self.member, &self.id));
         let newest = record_versions.max_by_key(|it| it.number).unwrap_or(self);
         match newest.withdrawn {
             Some(reason) => format!("NOT CURRENT: WITHDRAWN ({reason})"),
@@ -47,6 +53,21 @@ impl ShownVersion {
             None => format!("NOT CURRENT: CORRECTED by version {}", newest.number),
         }
     }
+}
+
+/// Returns the proven versions of one record.
+pub(super) fn versions_of<'a>(
+    shown: &'a [ShownClaim],
+    record_type: RecordType,
+    member: &str,
+    id: &str,
+) -> Vec<&'a ShownVersion> {
+    let Some(contract) = precinto_records::contract(record_type) else { return Vec::new() };
+    let all_versions = shown.iter().flat_map(|claim| match claim {
+        ShownClaim::Versions { versions } => &versions[..],
+        _ => &[],
+    });
+    all_versions.filter(|it| it.is_of(contract, member, id)).collect()
 }
 
 /// Returns the name of the record type that a contract notarizes.
@@ -211,5 +232,36 @@ pub(super) fn print_fields(disclosed: &ShownFields) {
     output::line(format_args!("Fields of record {id}, version {number}, as {member} recorded it:"));
     for (pointer, value) in fields {
         output::line(format_args!("  {pointer:?}: {value}"));
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn version(contract: &str, number: u32, withdrawn: Option<&'static str>) -> ShownVersion {
+        ShownVersion {
+            contract: contract.into(),
+            member: "uy-dna".into(),
+            id: "01".into(),
+            number,
+            commitment: "02".into(),
+            schema: String::new(),
+            facts: Facts::new(),
+            recorded_ms: 0,
+            withdrawn,
+        }
+    }
+
+    #[test]
+    fn the_same_commitment_in_another_contract_hides_no_withdrawal() {
+        let withdrawn = version(control::CONTRACT, 1, Some("error"));
+        let decoy = version(reference::CONTRACT, 2, None);
+        let status = withdrawn.status([&withdrawn, &decoy].into_iter());
+        assert_eq!(status, "NOT CURRENT: WITHDRAWN (error)");
+
+        let shown = [withdrawn, decoy].map(|it| ShownClaim::Versions { versions: vec![it] });
+        let versions = versions_of(&shown, RecordType::ControlResult, "uy-dna", "01");
+        assert_eq!(Vec::from_iter(versions.iter().map(|it| it.number)), [1]);
     }
 }
