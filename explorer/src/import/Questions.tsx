@@ -1,6 +1,6 @@
 /**
- * The questions that the user must answer before a file can be imported. Each shows the control of the option that
- * answers it.
+ * The questions that the user must answer before a file can be imported. Each question shows an input field for
+ * the import option that resolves it.
  */
 import { type ReactElement, useState } from "react";
 import { ApiError } from "../api/client";

@@ -17,11 +17,14 @@ export function useControlDateText(): (finding: Schemas["FindingAnswer"]) => str
     month_only && controlled_on ? format.month(controlled_on.slice(0, 7)) : format.day(controlled_on ?? controlled_ms);
 }
 
+/** The fields in which a response names the members whose findings it omits. */
+type FindingGaps = Schemas["Unpermitted"];
+
 /**
  * Returns a notice that lists the partners whose agreements do not allow their control results to be used for alerts.
  * Returns undefined if there are no such partners.
  */
-export function useNotPermittedText(response: Schemas["Unpermitted"] | undefined): string | undefined {
+export function useNotPermittedText(response: FindingGaps | undefined): string | undefined {
   const t = useText("watch");
   const format = useFormat();
   const members = useMembers();
@@ -30,7 +33,7 @@ export function useNotPermittedText(response: Schemas["Unpermitted"] | undefined
 }
 
 /** Returns a warning that lists the members whose findings the node lacks, or undefined if it lacks none. */
-export function useIncompleteText(response: Schemas["Unpermitted"] | undefined): string | undefined {
+export function useIncompleteText(response: FindingGaps | undefined): string | undefined {
   const t = useText("watch");
   const format = useFormat();
   const members = useMembers();

@@ -5,7 +5,7 @@ use utoipa::ToSchema;
 
 use crate::{
     authorizations::{AuthorizationRow, DecisionAnswer},
-    findings::{FindingNotice, ResultNotice, Unpermitted},
+    findings::{FindingGaps, FindingNotice, ResultNotice},
     ledger::{AsOf, LoadProgress},
     withholdings::WithholdingRow,
 };
@@ -78,7 +78,7 @@ pub struct ChangesAnswer {
     pub total_findings: Option<usize>,
     /// The partners whose agreements do not permit using their control results as findings.
     #[serde(flatten)]
-    pub unpermitted: Unpermitted,
+    pub finding_gaps: FindingGaps,
     /// Whether names or findings are missing because the node is still indexing them.
     pub indexing: bool,
     /// The progress of the indexes that the node is loading, while `indexing` is true.

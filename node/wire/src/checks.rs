@@ -5,7 +5,7 @@ use utoipa::ToSchema;
 
 use crate::{
     authorizations::{AuthorizationRow, DecisionAnswer, IdentifierAnswer},
-    findings::Unpermitted,
+    findings::FindingGaps,
     ledger::AsKnown,
     spellings::ConfirmedSpelling,
     withholdings::WithholdingAnswer,
@@ -29,7 +29,7 @@ pub struct CheckAnswer {
     pub unnamed: usize,
     /// The partners whose agreements do not permit using their control results as findings.
     #[serde(flatten)]
-    pub unpermitted: Unpermitted,
+    pub finding_gaps: FindingGaps,
     /// The ledger state and the times on which the response is based.
     #[serde(flatten)]
     pub as_of: AsKnown,

@@ -171,7 +171,8 @@ pub struct MeasuredAuthorization {
 
 /// The members whose control results are not all among the findings.
 #[derive(Clone, Debug, Default, Serialize, Deserialize, ToSchema)]
-pub struct Unpermitted {
+#[schema(as = Unpermitted)]
+pub struct FindingGaps {
     /// Ids of the partners that share control results, but neither for `mutual-recognition` nor for
     /// `joint-operation`. Their results are not among the findings.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]

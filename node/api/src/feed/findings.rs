@@ -16,7 +16,7 @@ use precinto_register::{
     CheckedEntry, Checker, Finding, FindingLinks, Findings, Holder, LinkedFinding,
     NamedAuthorization, RegisterState, View,
 };
-use precinto_wire::findings::{FindingAnswer, Measures, Unpermitted};
+use precinto_wire::findings::{FindingAnswer, FindingGaps, Measures};
 
 use crate::{
     access::auth::Caller,
@@ -182,12 +182,12 @@ impl FindingLinker {
         &self,
         includes_findings: bool,
         findings_incomplete: Vec<MemberId>,
-    ) -> Result<Unpermitted, ApiError> {
+    ) -> Result<FindingGaps, ApiError> {
         if !includes_findings {
-            return Ok(Unpermitted::default());
+            return Ok(FindingGaps::default());
         }
         let findings_not_permitted = self.search.partners_without_alerts().await?;
-        Ok(Unpermitted { findings_not_permitted, findings_incomplete })
+        Ok(FindingGaps { findings_not_permitted, findings_incomplete })
     }
 
     /// Records that a user with `roles` has read each finding. The reads appear in the access

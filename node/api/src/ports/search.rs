@@ -64,8 +64,8 @@ pub trait SearchPort: Send + Sync + 'static {
     /// Returns the partners that share control results only for purposes that do not permit alerts.
     fn partners_without_alerts(&self) -> PortFuture<'_, Vec<MemberId>>;
 
-    /// Returns the owners of the records that the feed must wait for, because only a sibling may
-    /// hold them; `None` while the node cannot determine them yet.
+    /// Returns the owners of the records that the feed must wait for: this node lacks those records,
+    /// and a sibling might have them. Returns `None` while the node cannot determine them yet.
     fn awaited_owners(&self, query: AwaitedQuery) -> PortFuture<'_, Option<BTreeSet<MemberId>>>;
 
     /// Returns the owners of the records that this node lacks and that another node of the member
@@ -154,8 +154,8 @@ pub struct ControlSummary {
     /// The seized quantities by goods and by method of concealment.
     #[schema(required = false)]
     pub seized_by_concealment: Vec<SeizedQuantity>,
-    /// Number of results that state a quantity, but whose measures are absent or withheld. These
-    /// quantities are not counted as seized.
+    /// Number of results that state a quantity, but omit or withhold the action taken, such as
+    /// seizure or destruction. These quantities are not counted as seized.
     #[schema(required = false)]
     pub seized_unknown: u64,
 }
@@ -208,7 +208,8 @@ pub struct HitRateRow {
     pub controls: u64,
     /// Number of these controls with a finding.
     pub findings: u64,
-    /// Number of other selections, such as dismissals and document checks.
+    /// Number of selected consignments whose result does not say whether the goods were in order,
+    /// for example because the officer dismissed the suspicion or checked only documents.
     pub unlabelled: u64,
 }
 

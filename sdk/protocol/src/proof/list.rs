@@ -8,8 +8,11 @@ mod entry;
 #[cfg(feature = "signatures")]
 mod verify;
 
+// Both functions test whether a list's entry is a spelling of an identifier. `spelt` also returns
+// that identifier without separators.
 #[cfg(feature = "signatures")]
 pub use entry::{spells, spelt};
+// A `Tie` is the evidence that links a list's entry to its authorization.
 #[cfg(feature = "signatures")]
 pub use verify::{ProvenList, ProvenRow, Tie, WRONG_TAG};
 

@@ -221,7 +221,7 @@ pub(crate) async fn list(
     )?;
     record_shown_findings(&state, &caller, read_versions).await?;
     let can_list_findings = total_findings.is_some() && limit > 0;
-    let unpermitted =
+    let finding_gaps =
         state.feed.findings.omitted_owners(can_list_findings, incomplete_owners).await?;
     let rows = RowBuilder {
         names: names.report_reads_or_clear(&state, &caller).await,
@@ -293,7 +293,7 @@ pub(crate) async fn list(
         total_own_findings,
         findings,
         total_findings,
-        unpermitted,
+        finding_gaps,
         indexing,
         loading: progress(&state, indexing),
         changes_ms: next_status_change_ms,

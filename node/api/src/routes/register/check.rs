@@ -223,10 +223,10 @@ pub(crate) async fn check(
         .map(row)
         .collect();
     let role = inquiry.role.map(|it| it.name().to_owned());
-    let unpermitted =
+    let finding_gaps =
         state.feed.findings.omitted_owners(params.findings, incomplete_owners).await?;
     let answer =
-        CheckAnswer { rows, eligible, role, names: has_name_index, unnamed, unpermitted, as_of };
+        CheckAnswer { rows, eligible, role, names: has_name_index, unnamed, finding_gaps, as_of };
     // Serializing a long list makes many small writes, which are faster into a `Vec` than into the
     // buffer of `axum::Json`.
     let body = serde_json::to_vec(&answer)

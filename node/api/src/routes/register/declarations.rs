@@ -6,7 +6,7 @@ use precinto_records::{MAX_PROBLEMS, Problem, RecordType, parse_time, read_decla
 use precinto_register::{CheckedEntry, Checker, FindingMatch, RegisterState, Shipment};
 use precinto_wire::{
     checks::OperatorEligibility,
-    findings::{MatchedFinding, Unpermitted},
+    findings::{FindingGaps, MatchedFinding},
 };
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, value::RawValue};
@@ -57,7 +57,7 @@ pub(crate) struct DeclarationsEligibility {
     /// Number of declarations that were refused.
     refused: usize,
     #[serde(flatten)]
-    unpermitted: Unpermitted,
+    finding_gaps: FindingGaps,
     #[serde(flatten)]
     as_of: AsOf,
 }
@@ -224,7 +224,11 @@ pub(crate) async fn check(
     Ok(Json(DeclarationsEligibility {
         declarations,
         refused,
-        unpermitted: state.feed.findings.omitted_owners(params.findings, incomplete_owners).await?,
+        finding_gaps: state
+            .feed
+            .findings
+            .omitted_owners(params.findings, incomplete_owners)
+            .await?,
         as_of: AsOf::new(&*state.node, height, time_ms),
     }))
 }

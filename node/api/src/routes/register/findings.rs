@@ -4,7 +4,7 @@ use std::cmp::Reverse;
 
 use axum::{Json, extract::State};
 use precinto_records::RecordType;
-use precinto_wire::findings::{FindingAnswer, Unpermitted};
+use precinto_wire::findings::{FindingAnswer, FindingGaps};
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 use utoipa::{IntoParams, ToSchema};
@@ -43,7 +43,7 @@ pub(crate) struct FindingsAnswer {
     // The members whose findings may be absent from the list, because no agreement permits this use
     // of the findings, or because this node lacks them.
     #[serde(flatten)]
-    unpermitted: Unpermitted,
+    finding_gaps: FindingGaps,
 }
 
 /// Lists recent serious findings on an operator, from this member and its partners.
@@ -85,6 +85,6 @@ pub(crate) async fn list(
     Ok(Json(FindingsAnswer {
         findings,
         total,
-        unpermitted: findings_index.omitted_owners(true, incomplete_owners).await?,
+        finding_gaps: findings_index.omitted_owners(true, incomplete_owners).await?,
     }))
 }

@@ -8,7 +8,7 @@ use precinto_client::{Client, Request};
 use precinto_wire::withholdings::WithholdingRow;
 use precinto_wire::{
     changes::{AgreementNotice, ChangesAnswer, StatusChange},
-    findings::{FindingAnswer, Unpermitted},
+    findings::{FindingAnswer, FindingGaps},
 };
 use serde_json::json;
 
@@ -42,7 +42,7 @@ impl Changes {
             print_changes(&notices);
             print_as_of(&response.as_of);
         }
-        warn_of_missing_findings(&notices.unpermitted);
+        warn_of_missing_findings(&notices.finding_gaps);
         if notices.total_results.is_none() {
             output::notice(format_args!("warning: the node did not list partners' findings"));
         }
@@ -95,19 +95,19 @@ async fn dismiss_remaining_notices(client: &Client, notices: &ChangesAnswer) -> 
 
 /// Returns the partners whose findings are missing because no agreement permits alerts. The result
 /// is a comma-separated list, or `None` if there are no such partners.
-pub(super) fn partners_without_alerts(unpermitted: &Unpermitted) -> Option<String> {
-    let partners = &unpermitted.findings_not_permitted;
+pub(super) fn partners_without_alerts(finding_gaps: &FindingGaps) -> Option<String> {
+    let partners = &finding_gaps.findings_not_permitted;
     (!partners.is_empty()).then(|| partners.join(", "))
 }
 
-pub(super) fn warn_of_missing_findings(unpermitted: &Unpermitted) {
-    if !unpermitted.findings_incomplete.is_empty() {
+pub(super) fn warn_of_missing_findings(finding_gaps: &FindingGaps) {
+    if !finding_gaps.findings_incomplete.is_empty() {
         output::notice(format_args!(
             "warning: findings may be missing: this node lacks control results of {}. See `precinto exchange status`",
-            unpermitted.findings_incomplete.join(", ")
+            finding_gaps.findings_incomplete.join(", ")
         ));
     }
-    if let Some(partners) = partners_without_alerts(unpermitted) {
+    if let Some(partners) = partners_without_alerts(finding_gaps) {
         output::notice(format_args!(
             "warning: findings of {partners} may be missing, or may not name their firms. Alerts \
              need an agreement in force for mutual-recognition or joint-operation that shares /operators. Of several \

@@ -7,7 +7,7 @@ use precinto_client::{
     types::{CheckedDeclaration, Fault},
 };
 use precinto_records::{Problem, read_declaration};
-use precinto_wire::{additions, findings::Unpermitted};
+use precinto_wire::{additions, findings::FindingGaps};
 use serde_json::{json, value::RawValue};
 
 use super::{changes::finding_cells, check::result_cells};
@@ -35,7 +35,7 @@ pub(super) async fn run(
     let documents = documents::read(file)?;
     let mut checked = Received::empty_list();
     // Collects, from all batches, the members whose findings are not permitted or are incomplete.
-    let mut unpermitted = Unpermitted::default();
+    let mut finding_gaps = FindingGaps::default();
     for batch in batches(&documents) {
         // Invalid JSON would break the whole request. Send null instead, so that the node refuses
         // only this declaration.
@@ -53,13 +53,13 @@ pub(super) async fn run(
                 client.aeo_check_declarations_with(&texts, with_findings).keep_json(),
             )
             .await?;
-        let batch_unpermitted: Unpermitted = response.decode()?;
-        if !batch_unpermitted.findings_not_permitted.is_empty() {
-            unpermitted.findings_not_permitted = batch_unpermitted.findings_not_permitted;
+        let batch_gaps: FindingGaps = response.decode()?;
+        if !batch_gaps.findings_not_permitted.is_empty() {
+            finding_gaps.findings_not_permitted = batch_gaps.findings_not_permitted;
         }
-        unpermitted.findings_incomplete.extend(batch_unpermitted.findings_incomplete);
-        unpermitted.findings_incomplete.sort_unstable();
-        unpermitted.findings_incomplete.dedup();
+        finding_gaps.findings_incomplete.extend(batch_gaps.findings_incomplete);
+        finding_gaps.findings_incomplete.sort_unstable();
+        finding_gaps.findings_incomplete.dedup();
         checked.append_page(response, "declarations", |it| &mut it.declarations);
     }
     for (document, result) in
@@ -98,9 +98,9 @@ pub(super) async fn run(
         "the node does not support --findings: upgrade it"
     );
     let invalid_count = checked.iter().filter(|it| !it.faults.is_empty()).count();
-    super::changes::warn_of_missing_findings(&unpermitted);
+    super::changes::warn_of_missing_findings(&finding_gaps);
     if json {
-        let mut document = json!(unpermitted);
+        let mut document = json!(finding_gaps);
         document["declarations"] = json!(checked);
         document["refused"] = invalid_count.into();
         output::json(&document);

@@ -102,7 +102,8 @@ pub(super) fn compare(
     // the ledger, no field is omitted. The disclosure's Merkle path alone cannot prove that.
     let commitment = notarized.commit(&secret).to_hex();
 
-    // Without the contract's id, the proof's versions cannot be read. Name that cause.
+    // Fail here if the contract's id is unknown. Otherwise the error below would wrongly say that
+    // the proof lacks the version.
     if let Some(name) = precinto_records::contract(record_type) {
         super::trust::contract_id(contracts, name)?;
     }

@@ -228,7 +228,8 @@ impl ShownClaim {
             }
         };
         let fields = record::disclosed_fields(bundle).map(ShownClaim::Fields);
-        // Put the claims about removed members last, so that the JSON output starts with the subject.
+        // Put the claims about removed members last. Scripts read the other claims by their
+        // position in the JSON output.
         let is_removal = |claim: &Claim| matches!(claim, Claim::Listing(listing) if Removals::read_listing(listing).is_some());
         let former_members = removals.former().iter().map(|removal| ShownClaim::FormerMember {
             member: removal.member.id.clone(),

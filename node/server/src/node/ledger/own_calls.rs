@@ -28,7 +28,7 @@ impl OwnCalls {
             Err(error) => return tracing::error!(%error, method, "failed to sign a call"),
         };
         match self.submitter.submit_local(vec![transaction]).pop() {
-            Some(Ok(id)) => tracing::info!(method, %id, "called by itself"),
+            Some(Ok(id)) => tracing::info!(method, %id, "submitted an automatic call"),
             Some(Err(error)) => tracing::warn!(method, %error, "failed to submit a call"),
             None => {}
         }

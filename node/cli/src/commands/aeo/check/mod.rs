@@ -207,7 +207,7 @@ impl Check {
             }
             print_summary(&manifest, &checked, &response.as_of);
         }
-        warn_of_missing_findings(&checked.unpermitted);
+        warn_of_missing_findings(&checked.finding_gaps);
         if list.scheme.is_none() {
             warn_of_missing_names(&checked);
         }

@@ -33,13 +33,13 @@ const MAX_SHOWN_COLUMNS: usize = 2;
 /// Formats a row's count of findings for a table. Returns `None` if the node sent no count.
 fn findings_cell(checked: &CheckAnswer, row: &CheckRow) -> Option<String> {
     let count = row.findings?;
-    let count = match checked.unpermitted.findings_incomplete.as_slice() {
+    let count = match checked.finding_gaps.findings_incomplete.as_slice() {
         [] => count.to_string(),
         owners => format!("{count} (incomplete: {})", owners.join(", ")),
     };
     // Mention the partners whose findings are unavailable. A plain 0 would suggest that they found
     // nothing.
-    Some(match partners_without_alerts(&checked.unpermitted) {
+    Some(match partners_without_alerts(&checked.finding_gaps) {
         Some(partners) => format!("{count} (without {partners})"),
         None => count,
     })
