@@ -64,8 +64,8 @@ pub trait SearchPort: Send + Sync + 'static {
     /// Returns the partners that share control results only for purposes that do not permit alerts.
     fn partners_without_alerts(&self) -> PortFuture<'_, Vec<MemberId>>;
 
-    /// Returns the owners of the records that the feed must wait for: this node lacks those records,
-    /// and a sibling might have them. Returns `None` while the node cannot determine them yet.
+    /// Returns the owners of the records that the feed must wait for: this node lacks them, and a
+    /// sibling might have them. Returns `None` while the node cannot determine the owners yet.
     fn awaited_owners(&self, query: AwaitedQuery) -> PortFuture<'_, Option<BTreeSet<MemberId>>>;
 
     /// Returns the owners of the records that this node lacks and that another node of the member
