@@ -112,8 +112,9 @@ impl Spellings {
     /// Returns the current decisions, sorted by spelling, and deletes the outdated ones.
     ///
     /// If this node has siblings, a decision may look outdated just because the operator's name has
-    /// not arrived here yet. The node then deletes a decision only if it has verified the name
-    /// before. The other decisions that look outdated stay in the store, but are not returned.
+    /// not arrived here yet. The node then deletes a decision only if it has earlier seen the
+    /// operator with the decision's legal name, which shows that the name has really changed. The
+    /// other decisions that look outdated stay in the store, but are not returned.
     fn remove_outdated(&self, values: &mut Values, checker: &Checker<'_>) -> Vec<StoredSpelling> {
         let is_only_node = self.siblings.active().is_empty();
         let mut current = Vec::new();

@@ -57,7 +57,7 @@ pub struct ApiConfig {
     pub sso: Option<Sso>,
     /// The webhooks that the node notifies.
     pub webhooks: Webhooks,
-    /// The member's shared decisions, and the other nodes that hold them.
+    /// The member store, and the member's other nodes, with which the store is shared.
     pub siblings: Siblings,
     /// The directory for data that accounts save at the node. It is created on first use.
     pub saved_data_directory: PathBuf,

@@ -26,8 +26,8 @@ pub struct TrustFile {
     /// Number of members that must have signed. Default: more than half of the members.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub members: Option<usize>,
-    /// Ids of the contracts by name. A node lists the current contracts, including those installed
-    /// after the genesis.
+    /// Ids of the contracts by name. A trust file that comes from a node lists the current
+    /// contracts, including those installed after the genesis.
     #[serde(default)]
     pub contracts: BTreeMap<String, u32>,
     /// The state that an earlier proof established.

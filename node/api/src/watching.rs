@@ -36,7 +36,7 @@ pub(crate) struct Watch {
     /// `cause:member/number` for an authorization, and `mra:id/partner` for an arrangement.
     pub(crate) dismissed: BTreeMap<String, u64>,
     /// The recording times of the dismissed findings. `seen_ms` does not cover findings, because a
-    /// record can arrive long after its recording. The keys are:
+    /// record can reach this node long after the ledger recorded it. The keys are:
     ///
     /// * `member/id` for a finding;
     /// * `findings:member/id` for a dismissal that applies only to the list `findings`;
@@ -123,7 +123,8 @@ impl WatchLists {
                 apply_difference(values, &before.to_values(), watch.to_values());
                 // The first value of `seen_ms` is only a default, not a dismissal by the user.
                 // Under the key `seen`, the default would overwrite a sibling's value, and could
-                // hide notices that are still open there. It therefore gets a key of its own.
+                // hide notices that are still open there. The default therefore gets a key of its
+                // own.
                 if is_seen_ms_default && let Some(seen_ms) = values.remove("seen") {
                     values.insert(format!("first-seen/{seen_ms}"), seen_ms);
                 }

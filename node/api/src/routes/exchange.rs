@@ -43,7 +43,8 @@ pub(crate) struct ExchangeAnswer {
     lost: Vec<LostRecords>,
     /// This member's records with a missing file: the file is lost, or was never attached.
     lost_files: Option<LostRecords>,
-    /// Present while the node has not heard from all nodes that may hold its member's records.
+    /// Present while this node is still looking for copies of its member's records at other nodes.
+    /// That lasts until every node that might hold a copy has replied.
     recovery: Option<Recovery>,
 }
 

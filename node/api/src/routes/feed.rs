@@ -34,7 +34,8 @@ pub(crate) struct FeedParams {
     /// The types of items, separated by commas: `authorization`, `finding`, and record types such
     /// as `control-result`. Default: all that the account may read.
     types: Option<String>,
-    /// Add `use` to each record that may be used for this purpose, such as `risk-model-training`.
+    /// Add the field `use` to each record that may be used for this purpose, such as
+    /// `risk-model-training`.
     purpose: Option<String>,
     /// Maximum number of items: up to 1000, which is the default. Only items that have a `key` are
     /// counted.
@@ -48,7 +49,7 @@ pub(crate) struct FeedParams {
 /// Store each item by its `key`, or delete the key if the item's kind is `gone`. After a `reset`
 /// item, the feed lists everything again. When the `synced` item arrives, delete the keys that were
 /// not listed. A change appears when it takes effect. The node reports each returned finding to its
-/// owner as a read. It reports no read for a record's outline.
+/// owner as a read. It reports no read for a record's outline, which omits the record's document.
 #[utoipa::path(
     get, path = "/v1/feed", operation_id = "read_feed", tag = "events", params(FeedParams),
     responses((status = 200, description = "One page of items", body = FeedPage)),

@@ -185,8 +185,9 @@ pub(crate) async fn read(
     audit.record(audit_params, None, 1)?;
     let file_read =
         FileRead { account: caller.name().to_owned(), record: record.clone(), file: digest };
-    // Report one read for each download. A client may start at any chunk, so a later chunk also
-    // counts if this account has no download of the file in progress.
+    // Report one read for each download. Chunk 0 starts a download. A client can also start in the
+    // middle, so any other chunk starts a download too, unless this account is already downloading
+    // the file.
     if chunk == 0 || !state.files_read.is_in_progress(&file_read) {
         let read_context = if params.training {
             ReadContext::for_training(&caller)

@@ -213,7 +213,8 @@ fn read_name(text: &str) -> Result<String, ApiError> {
     let cause = match name.chars().count() {
         0 => Some(Cause::Required),
         length if length > MAX_NAME_CHARS => Some(Cause::TooLong),
-        // A control character is refused too, but without a `Cause`.
+        // A name with a control character is refused too. `None` means only that the error has no
+        // `Cause`.
         _ if name.contains(char::is_control) => None,
         _ => return Ok(name.to_owned()),
     };

@@ -93,7 +93,8 @@ pub(crate) struct NodeAnswer {
     id: u64,
     /// Id of the member that runs the node.
     member: String,
-    /// Role of the node: `voter`, `learner`, or `joining` (a learner that holds a voter slot).
+    /// Role of the node: `voter`, `learner`, or `joining` (a learner that becomes a voter when its
+    /// member promotes it).
     role: String,
     /// Ledger time at which the member retired the node, Unix time in milliseconds; absent while
     /// the node is active.

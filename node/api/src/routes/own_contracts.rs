@@ -1,8 +1,8 @@
 //! The members' own contracts: calls that the node signs for an account, and proofs of state.
 //!
 //! A built-in contract is refused, because direct access would bypass its dedicated routes. For
-//! calls, those routes add validation, four-eyes approval and storage in the vault. For results,
-//! they apply withholdings and the removal of members.
+//! calls, those routes add validation, four-eyes approval and storage in the vault. For queries,
+//! they adjust the result for withheld benefits and for members that were removed.
 
 use std::sync::Arc;
 

@@ -29,7 +29,7 @@ pub(crate) struct ProblemsAnswer {
     awaited_votes: Vec<AwaitedVote>,
 }
 
-/// A condition that requires action by an operator.
+/// A condition that requires action by the people who run the node.
 #[derive(Serialize, ToSchema)]
 pub(crate) struct NodeProblem {
     #[serde(skip)]
@@ -46,7 +46,7 @@ pub(crate) struct NodeProblem {
     channel: Option<String>,
     /// Description of the current situation.
     detail: String,
-    /// The action that the node's operator should take.
+    /// The action that the people who run the node should take.
     action: &'static str,
     /// Commands that resolve the problem. Words in capitals stand for files, directories and
     /// numbers.

@@ -139,8 +139,9 @@ struct RecordHit {
     state: &'static str,
     /// Reason for which the record was withdrawn, if it was. Its findings then no longer hold.
     withdrawn: Option<&'static str>,
-    /// The number of the last version that this node has, if the node lacks the owner's correction.
-    /// That version is no longer valid.
+    /// The number of the last version that this node has. Present only if the owner has corrected
+    /// the record, and this node lacks the corrected version. The version at this node is no longer
+    /// valid.
     replaces_held: Option<u32>,
     /// Terms of use of a partner's record; absent for this member's records.
     sharing: Option<Sharing>,

@@ -39,8 +39,8 @@ pub(crate) struct SsoAnswer {
     enabled: bool,
     /// Text of the login button; null if single sign-on is off.
     name: Option<String>,
-    /// URL at which a login must start, because the provider redirects to it; null if single
-    /// sign-on is off.
+    /// This node's public URL. A login must start at this URL, because the identity provider
+    /// redirects the browser back to it. Null if single sign-on is off.
     public_url: Option<String>,
     /// The member that runs the node; absent if the node's ledger does not list that member.
     #[serde(skip_serializing_if = "Option::is_none")]

@@ -192,10 +192,11 @@ pub(crate) struct CorrelatedCode {
     became: Option<Vec<String>>,
 }
 
-/// Converts HS codes between two editions, by a version of a correlation table.
+/// Converts HS codes between two editions, using a version of a correlation table.
 ///
-/// The request changes nothing. A code is never reported as unchanged if the code (`bad-code`) or a
-/// line of the table (`bad-codes`) was not understood.
+/// The request changes nothing. It fails with `bad-code` if a code is not understood. It fails with
+/// `bad-codes` if the table does not list a code and has unreadable lines, because the code might
+/// have changed.
 #[utoipa::path(
     post, path = "/v1/tables/{owner}/{name}/versions/{number}/correlate", operation_id = "correlate_codes", tag = "tables",
     params(VersionPath), request_body = CorrelateForm,

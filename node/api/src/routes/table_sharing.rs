@@ -45,8 +45,9 @@ pub(super) async fn publish(
         }
         _ => return submit_and_wait(node, officer, wait, call).await,
     }
-    // The describing record shares the file, so it must not be created for a rejected publication.
-    // The node therefore waits for the outcome, even if the client did not ask to wait.
+    // Partners can fetch the file once the `reference-table` record exists, so that record must not
+    // be created for a rejected publication. The node therefore waits for the outcome, even if the
+    // client did not ask to wait.
     let wait_limit = wait.to_wait()?.or(Some(Wait { attested: false, timeout: DEFAULT_WAIT }));
     let await_outcome = async |id| {
         let view = wait_for_each(node, vec![Ok(id)], wait_limit)

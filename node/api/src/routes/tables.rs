@@ -83,8 +83,9 @@ pub(crate) struct PublishForm {
 ///
 /// Upload the file first. Every node fetches a common table. A member's table is shared under
 /// agreements, through a `reference-table` record. The node waits for the commit and then creates
-/// that record, unless it already exists. If the response is 202, repeat the request: it creates a
-/// missing record even when it fails with `already-published`.
+/// that record, unless it already exists. If the response is 202, the record might not exist yet,
+/// so repeat the request. The repeated request creates the record even if it fails with
+/// `already-published`.
 #[utoipa::path(
     post, path = "/v1/tables", operation_id = "publish_table", tag = "tables", params(WaitParams), request_body = PublishForm,
     responses(Submitted),

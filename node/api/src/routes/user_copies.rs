@@ -49,8 +49,9 @@ pub(crate) async fn export(
 
 /// Adds a copy of an account from another node of this member, or updates an earlier copy.
 ///
-/// Deprecated: a member's nodes share their accounts. The account's tokens that the copy lacks are
-/// revoked, and a revoked token is never restored. Requires the role `admin`.
+/// Deprecated: a member's nodes share their accounts. If the account at this node has tokens that
+/// are missing from the copy, the node revokes them. A revoked token is never restored. Requires
+/// the role `admin`.
 #[utoipa::path(
     post, path = "/v1/user-copies", operation_id = "import_user", tag = "users", request_body = AccountCopy,
     responses((status = 200, description = "The account", body = UserAnswer)),

@@ -58,7 +58,7 @@ pub(crate) struct UserAnswer {
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     #[schema(required = false)]
     unshared: bool,
-    /// After a change: the member's other nodes that have not stored it yet.
+    /// In the response to a change: the member's other nodes that have not stored the change yet.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     #[schema(required = false)]
     unconfirmed_nodes: Vec<u64>,
@@ -381,7 +381,7 @@ pub(crate) struct NewTokenAnswer {
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     #[schema(required = false)]
     unshared: bool,
-    /// After a change: the member's other nodes that have not stored it yet.
+    /// In the response to a change: the member's other nodes that have not stored the change yet.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     #[schema(required = false)]
     unconfirmed_nodes: Vec<u64>,

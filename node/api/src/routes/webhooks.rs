@@ -205,8 +205,8 @@ pub(crate) struct WebhookSecretAnswer {
 
 /// Rotates the secret of a webhook.
 ///
-/// The webhook keeps its position. During the overlap, each delivery has a signature of the new
-/// secret and one of the replaced secret. Requires the role `admin`.
+/// The webhook keeps its position. For `overlap_hours`, each delivery is signed with both the new
+/// secret and the replaced secret. Requires the role `admin`.
 #[utoipa::path(
     post, path = "/v1/webhooks/{id}/secret", operation_id = "rotate_webhook_secret", tag = "events", request_body = WebhookSecretForm,
     params(("id" = String, Path, description = "Id of the webhook")),

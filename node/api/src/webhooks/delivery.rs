@@ -216,8 +216,9 @@ impl Delivery {
     async fn report_missed(&mut self, first_available: Cursor) -> Result<(), Gone> {
         let from = self.webhook.cursor.to_string();
         let to = first_available.to_string();
-        // The delivery id must not be an event's id. Another node may deliver these events, and the
-        // receiver would drop that delivery as a duplicate.
+        // This report must not use an event's id as its delivery id. Another node might still
+        // deliver the missed events under that id, and the receiver would then drop them as a
+        // duplicate.
         self.deliver(&format!("missed-{from}-{to}"), vec![], Some(MissedRange { from, to }))
             .await?;
         self.advance(first_available).await;
@@ -226,9 +227,9 @@ impl Delivery {
 
     /// Delivers the events of a page that match the webhook's topics.
     ///
-    /// A delivery has the id of its first event, and receivers drop an id that they have seen. If a
-    /// delivery gained events when it is repeated after a restart, the receiver could therefore
-    /// drop the added events. To prevent that, the position of a delivery's last event is stored
+    /// A delivery has the id of its first event, and receivers drop an id that they have seen. A
+    /// delivery that is repeated after a restart must therefore not gain events, or the receiver
+    /// could drop them unseen. To prevent that, the position of a delivery's last event is stored
     /// before the delivery is sent.
     async fn deliver_all(&mut self, page: Vec<EventView>) -> Result<(), Gone> {
         let Some(end) = page.last().map(|last| last.cursor.next()) else { return Ok(()) };
@@ -255,7 +256,8 @@ impl Delivery {
             self.advance(last.next()).await;
             unsent_events = &unsent_events[count..];
         }
-        // Skipped events advance the cursor only in memory. After a restart they are skipped again.
+        // Move the cursor past the events that match no topic, but only in memory. After a restart,
+        // those events are simply filtered out again.
         self.webhook.cursor = end;
         Ok(())
     }
@@ -289,8 +291,9 @@ impl Delivery {
         missed: Option<MissedRange>,
     ) -> Result<(), Gone> {
         let body = Body { channel: self.channel.to_hex(), events, missed };
-        // Another node may have used this id for a batch with fewer events. The receiver would drop
-        // this batch as a duplicate, so each node has its own ids.
+        // Another node might have used this id for a batch with fewer events, and the receiver
+        // would then drop this batch as a duplicate. So every node except the webhook's creator
+        // appends its node id.
         let id = match self.store.node {
             node if node == self.webhook.creator => id.to_owned(),
             node => format!("{id}-node{node}"),
@@ -313,7 +316,7 @@ impl Delivery {
                 }
                 Ok(response) if response.status() == StatusCode::GONE => return Err(Gone),
                 Ok(response) => (describe_refusal(response.status()), retry_after(&response)),
-                // Omit the URL, which may hold a secret of the receiver.
+                // Omit the URL, which might hold a secret of the receiver.
                 Err(error) => (error_with_causes(&error.without_url()), None),
             };
             let webhook = &self.webhook.id;

@@ -7,9 +7,9 @@
 //! delivery. Each event therefore arrives at least once and in order: after a crash, a delivery is
 //! repeated with the same id and the same events.
 //!
-//! Only one delivery is queued. While a receiver is down, its events stay on the ledger, and are
-//! sent when it responds again. Events that this node lacks because it started from a snapshot are
-//! reported as `missed`.
+//! Only one delivery is queued. While a receiver is down, the undelivered events stay on the
+//! ledger, and are sent when the receiver responds again. Events that this node lacks because it
+//! started from a snapshot are reported as `missed`.
 //!
 //! All nodes of the member know a webhook, and one of them delivers it ([`tasks`]).
 
@@ -69,7 +69,7 @@ impl WebhookView {
             state.receiver_failing_since.is_some_and(|it| now >= it + FAILURE_GRACE_PERIOD);
         let cause = state.problem.as_ref().filter(|_| is_failing || sender.is_none())?;
         // Show only the URL's origin: every account can read the problems, and the rest of the URL
-        // may contain a secret.
+        // might contain a secret.
         let receiver =
             reqwest::Url::parse(&webhook.url).map(|it| it.origin().ascii_serialization());
         Some(format!("webhook {} to {}: {cause}", webhook.id, receiver.unwrap_or_default()))

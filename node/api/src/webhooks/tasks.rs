@@ -86,10 +86,10 @@ impl Tasks {
     /// Returns the node that delivers a webhook now.
     ///
     /// Any of the member's nodes can take over a webhook for ledger events. A webhook for the feed
-    /// is taken over only once its owner node is retired. Each sender starts the feed with a reset,
-    /// which sends the complete state again, and the resets of two senders would interleave. A
-    /// webhook for received records is never taken over, because each node numbers its arrivals
-    /// separately.
+    /// is taken over only once its owner node is retired. An owner that is merely unreachable might
+    /// still be sending. Each sender starts by sending the complete state again, and the pages of
+    /// two senders would interleave. A webhook for received records is never taken over, because
+    /// each node numbers its arrivals separately.
     pub(super) fn sender_of(&self, webhook: &Webhook) -> Option<NodeId> {
         let acting_node = self.siblings.acting_node(webhook.owner);
         let is_orphaned_feed = webhook.feed.is_some() && self.siblings.is_retired(webhook.owner);
@@ -115,7 +115,8 @@ impl Tasks {
 
     /// Starts the deliveries that are this node's, and stops all others.
     pub(super) fn reconcile(&self) {
-        // A sibling may have removed or continued a webhook while this node was stopped.
+        // Deliver nothing while this node is starting. While the node was stopped, a sibling might
+        // have removed a webhook or delivered more of its events.
         if self.siblings.is_starting() {
             return;
         }

@@ -83,15 +83,16 @@ pub struct Propose {
     /// Record type that each party shares with the others; may be repeated
     #[arg(long = "share", required_unless_present = "no_records", value_name = "TYPE", value_parser = EnumParser(&FILEABLE_TYPES, RecordType::name))]
     shared: Vec<RecordType>,
-    /// Share no records: the parties approve only the text of --text, such as the plan of a
-    /// federated training run
+    /// Share no records: the parties approve only the text whose hash is in --text, such as the
+    /// plan of a federated training run
     #[arg(long, requires = "text", conflicts_with_all = ["shared", "withhold", "keep"])]
     no_records: bool,
     /// Field to withhold, including all nested fields, as a JSON pointer such as /author or
     /// /lines/*/value; may be repeated
     #[arg(long, value_name = "POINTER")]
     withhold: Vec<String>,
-    /// Also share the photos of control results; without this option, no agreement shares them
+    /// Also share the photos of control results; without this option, the agreement does not share
+    /// them
     #[arg(long)]
     photos: bool,
     /// Share only control results for goods in this HS chapter; may be repeated
@@ -117,8 +118,8 @@ pub struct Propose {
     /// Last day (UTC) in force, YYYY-MM-DD; default: no end date
     #[arg(long, value_name = "DATE")]
     until: Option<String>,
-    /// Retention period in days, counted from when a record was recorded; the receiver then erases
-    /// the record
+    /// Retention period in days, counted from the time at which the ledger recorded a record; the
+    /// receiver then erases the record
     #[arg(long, value_name = "DAYS")]
     keep: Option<u32>,
     /// SHA-256 of the legal text: 64 hexadecimal characters
@@ -130,8 +131,8 @@ pub struct Propose {
     /// Rule for onward transfer of records by a receiver; default: no onward transfer
     #[arg(long, value_name = "RULE", value_parser = EnumParser(Onward::ALL, Onward::name))]
     onward: Option<Onward>,
-    /// Require four-eyes approval from each party: one supervisor initials the agreement, and
-    /// another signs it within seven days
+    /// Require four-eyes approval from each party: one supervisor signs the agreement
+    /// provisionally, and another confirms the signature within seven days
     #[arg(long)]
     two_persons: bool,
 }

@@ -24,7 +24,7 @@ pub enum KeyCommand {
         /// Encrypt the file with a passphrase, from the terminal or from PRECINTO_KEY_PASSPHRASE
         #[arg(long)]
         passphrase: bool,
-        /// Copy the key of this file, to add or change its passphrase
+        /// Copy the key from this file instead of generating one, to add or change its passphrase
         #[arg(long, value_name = "FILE", requires = "passphrase")]
         from: Option<PathBuf>,
     },

@@ -35,11 +35,11 @@ pub(crate) struct ProposalDetail {
     /// Ledger time at which the status became final, Unix time in milliseconds.
     #[schema(required = true)]
     closed_ms: Option<u64>,
-    /// The reason why an accepted proposal failed or expired, or the proposal that cancelled this
-    /// one.
+    /// The reason why an accepted proposal failed or expired. If another proposal cancelled this
+    /// one, the text names that proposal.
     #[schema(required = true)]
     failure: Option<String>,
-    /// The effect on which members vote.
+    /// The changes that the members vote on.
     changes: Vec<ProposalChange>,
     /// The modules that the proposal installs.
     modules: Vec<ProposalModule>,
@@ -59,7 +59,8 @@ pub(crate) struct ProposalDetail {
     no: usize,
     /// The ballots, in the order in which they were cast.
     ballots: Vec<ProposalBallot>,
-    /// The nodes' reports, if the proposal installs a module or activates a protocol version.
+    /// The nodes' installation reports, if the proposal installs a module or activates a protocol
+    /// version.
     #[schema(required = true)]
     installs: Option<ProposalInstalls>,
     /// The condition for which an accepted proposal waits: `installs`, `time`, `height` or
@@ -164,7 +165,8 @@ struct ProposalNodeInstall {
     time_ms: Option<u64>,
 }
 
-/// A finding of the pre-flight check.
+/// A warning or a caution about a change. A warning blocks the change unless it is forced, and a
+/// caution does not.
 #[derive(Serialize, ToSchema)]
 pub(super) struct ProposalWarning {
     /// `proposal-conflict`, `would-lose-quorum` or `would-lose-history`; for a caution,
@@ -183,7 +185,7 @@ impl From<Objection> for ProposalWarning {
 /// The effect and the quorum that a proposal would have.
 #[derive(Serialize, ToSchema)]
 pub(crate) struct ProposalPreview {
-    /// The effect on which members would vote.
+    /// The changes that the members would vote on.
     changes: Vec<ProposalChange>,
     /// The members that could vote.
     electorate: Vec<String>,

@@ -152,7 +152,7 @@ fn seal_warning(
 }
 
 /// Warns if no remaining node would hold the whole history. A node that is not connected does not
-/// count, because its disk may be lost too.
+/// count, because its disk might be lost too.
 fn history_loss_warning(after: &Configuration, nodes: &[NodeView]) -> Option<Objection> {
     let stays = |view: &&NodeView| after.node(view.node.id).is_none_or(|node| node.is_active());
     let (staying, leaving): (Vec<_>, Vec<_>) =

@@ -1,4 +1,4 @@
-//! Listing, making and deciding proposals.
+//! Routes that list, open and withdraw proposals, and that cast ballots.
 
 use axum::{Json, extract::State};
 use precinto_protocol::{
@@ -36,7 +36,7 @@ use crate::{
     state::{AppState, Shared},
 };
 
-/// A selection of proposals.
+/// The filter and the pagination of the list of proposals.
 #[derive(Deserialize, IntoParams)]
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]

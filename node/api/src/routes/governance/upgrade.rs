@@ -131,7 +131,8 @@ impl<'a> Upgrade<'a> {
     }
 
     /// Whether the first `count` actions form a valid proposal, even with the longest reason. A
-    /// proposal's encoded size is limited, so the test uses large values for the other fields too.
+    /// proposal's encoded size is limited, so this function uses large values for the other fields
+    /// too.
     fn can_propose(&self, channel: &Shared, count: usize) -> bool {
         let time_ms = self.state.time_ms;
         let terms = Propose {

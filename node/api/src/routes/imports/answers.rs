@@ -86,8 +86,9 @@ pub(crate) struct ImportPreviewAnswer {
     /// For a reference table without errors: the `source` to publish. It includes the file's
     /// layout, if that is needed to read the file.
     pub(super) source: Option<String>,
-    /// For a reference table with errors: present if `table.skip_bad` resolves them. Up to 20 lines
-    /// are listed, as `accept_rows`.
+    /// For a reference table with errors: the option that accepts the bad rows, if they can be
+    /// accepted. With up to 20 bad rows, the option is `accept_rows` with their line numbers. With
+    /// more, it is `table.skip_bad`.
     #[serde(default)]
     pub(super) remedy: Option<RemedyAnswer>,
 }
@@ -185,13 +186,15 @@ pub(crate) struct ImportRowAnswer {
     /// expired authorization), `correction` (of the first day), or `consent` (only withdraws
     /// consent, after the authorization has ended). Absent for other amendments.
     pub(super) amendment: Option<&'static str>,
-    /// With the verdict `amend`: the periods that would keep their status if the request were sent
-    /// now, although they come after the row's last day of validity. Warn the user.
+    /// With the verdict `amend`: the past periods that come after the row's last day of validity,
+    /// but would keep their status if the request were sent now. An amendment reaches back at most
+    /// 366 days. Warn the user.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     #[schema(required = false)]
     pub(super) kept: Vec<KeptStatusAnswer>,
-    /// With `new`: another member that has granted this number to this operator. Warn the user: the
-    /// file may be a copy of that partner's list, and a grant can only be undone by an annulment.
+    /// With the verdict `new`: another member that has granted this number to this operator. Warn
+    /// the user: the file might be a copy of that partner's list, and a grant can only be undone by
+    /// an annulment.
     pub(super) partner: Option<String>,
     /// With the cause `number-taken`: the authorization that the ledger has under another
     /// identifier.
@@ -205,7 +208,7 @@ pub(crate) struct ImportRowAnswer {
     /// For authorizations: `proposed` if the operator's name in this row already awaits approval,
     /// or `not-stored` if the import cannot store the name. `change` then ends with the reason.
     pub(super) name_status: Option<&'static str>,
-    /// With `not-stored`: the reason.
+    /// If `name_status` is `not-stored`: the reason.
     pub(super) name_refusal: Option<ImportProblemAnswer>,
     /// For authorizations: the status of the authorization after the import.
     pub(super) standing: Option<&'static str>,
@@ -237,7 +240,8 @@ pub(crate) struct ImportRowAnswer {
 /// in the row.
 #[derive(Serialize, ToSchema)]
 pub(crate) struct ImportRecordedAnswer {
-    /// The authorization number in the row, or the number of that authorization's successor.
+    /// The authorization number in the row, or the number of the successor that took that
+    /// authorization's place, such as `T-1-R1` for `T-1`.
     pub(super) number: String,
     /// The operator's lookup tag.
     pub(super) operator: String,
@@ -254,9 +258,9 @@ pub(crate) struct ImportRecordedAnswer {
 /// A field of an authorization that a row changes.
 #[derive(Serialize, ToSchema)]
 pub(crate) struct ImportDifferenceAnswer {
-    /// `valid_from`, `types`, `roles`, `valid_until`, `consent`, `publish` or `name`. Also
-    /// `identifier`, which the `aeo` record gains after a merger, and `number`, if the row applies
-    /// to a successor.
+    /// `valid_from`, `types`, `roles`, `valid_until`, `consent`, `publish` or `name`. The value is
+    /// `identifier` if the `aeo` record gains an identifier after a merger of companies. It is
+    /// `number` if the row applies to the authorization's successor, which has another number.
     field: &'static str,
     /// The current value, in the format of an import file.
     from: String,

@@ -46,8 +46,8 @@ pub(crate) struct ImportDraftFieldAnswer {
     column: Option<String>,
     /// The allowed values. Listed only if there are few of them.
     allowed: Vec<String>,
-    /// The different values of a coded column, up to 1000; empty if the import understands all of
-    /// them as they are.
+    /// The distinct values of a column that holds codes, up to 1000; empty if the import
+    /// understands all of them as they are.
     codes: Vec<ImportDraftCodeAnswer>,
     /// The condition under which this field is required.
     condition: Option<ImportDraftConditionAnswer>,
@@ -61,7 +61,7 @@ pub(crate) struct ImportDraftFieldAnswer {
     offers: Vec<Rule>,
 }
 
-/// A value of a coded column.
+/// A value of a column that holds codes.
 #[derive(Serialize, Deserialize, ToSchema)]
 pub(crate) struct ImportDraftCodeAnswer {
     /// The value in the file.

@@ -178,8 +178,8 @@ impl Kind {
         }
     }
 
-    /// Returns the roles that are responsible for this kind of import. `check_role` does not use
-    /// this list for declarations and entries.
+    /// Returns the roles that are responsible for this kind of import. For declarations and
+    /// entries, `check_role` admits more roles than these.
     fn responsible_roles(self) -> &'static [Role] {
         match self {
             Kind::Authorizations => &[Role::Officer],

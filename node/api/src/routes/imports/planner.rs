@@ -182,9 +182,9 @@ impl Planner<'_> {
         if rejections.iter().any(Option::is_some) {
             self.reload_proposals().await?;
         }
-        // A rejection may only mean that the authorization changed after the row was planned. So
-        // plan each rejected row again, and refuse the row if the plan stays the same or no
-        // attempts remain.
+        // A request might be rejected just because the authorization changed after the row was
+        // planned. So plan each rejected row again, and refuse the row if the plan stays the same
+        // or no attempts remain.
         let simulated_rows = rows.iter().zip(&mut all_facts).zip(&mut plans).zip(rejections);
         for (((row, facts), plan_result), mut rejection) in simulated_rows {
             for attempt in 1..=MAX_ATTEMPTS {
@@ -293,9 +293,9 @@ impl Planner<'_> {
             let (find_result, _): (FindAnswer, _) =
                 query_aeo(node, "find", &find, ConsistencyParam::Local).await?;
             facts.add_operators(&query.member, row, &find_result.operators);
-            // Look for a similar authorization number. A spreadsheet may have altered the row's
-            // number, for example by dropping zeros, and the altered number may belong to another
-            // operator.
+            // The row's number is unknown, or the ledger has it under another operator. A
+            // spreadsheet might have altered the number, for example by dropping zeros. So look for
+            // a similar number among the authorizations of the row's operator.
             if let Some(similar_number) = facts.similar_number(row).filter(|_| !facts.is_merged()) {
                 let authorizations =
                     find_result.operators.into_iter().flat_map(|it| it.authorizations);

@@ -121,7 +121,8 @@ impl Checker {
         }
     }
 
-    /// Validates the last batch, and refuses the records whose positions are in `repeated`.
+    /// Validates the last batch, and refuses the records whose reference appears again further down
+    /// in the file. `repeated` has their positions.
     pub(super) fn finish(
         mut self,
         repeated: &BTreeSet<Place>,

@@ -16,7 +16,7 @@ pub(super) const MAX_SAMPLE_CHARS: usize = 60;
 
 /// The outline of a file. It is available even if the columns do not match the import's fields.
 pub(super) struct Survey {
-    /// The table's headings and format, not its first rows.
+    /// The table's headings and format. Despite its name, this holds no rows of data.
     pub(super) head: Head,
     samples: Vec<Vec<String>>,
     row_count: u64,

@@ -12,7 +12,8 @@ use crate::{error::ApiError, http::extract::ApiPath};
 pub(crate) struct ImportTemplateAnswer {
     /// Every required field, and the usual optional ones.
     headings: Vec<String>,
-    /// A valid sample row, with one value for each heading. Store every cell as text.
+    /// A valid sample row, with one value for each heading. In a spreadsheet, format every cell as
+    /// text.
     example: Vec<String>,
 }
 

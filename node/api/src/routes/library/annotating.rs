@@ -146,7 +146,8 @@ async fn edit_scan(
         let original = parse_document(&stored)?;
         let edited = edit(&original, person).map_err(|error| invalid(error.to_string()))?;
         let old_labelling = Labelling::of(&stored.version.member, &original, stored.filed_ms);
-        // The edited version has no filing time yet, so it gets the latest possible time.
+        // A scan's labels refer to the tables that were published by its filing time. The edited
+        // version is not filed yet, so use the latest possible time, which admits every table.
         let new_labelling = Labelling::of(&stored.version.member, &edited, u64::MAX);
         // If the edit switches the scan to another label table, the other annotators' labels must
         // keep their meanings. The caller's labels already refer to the new table.

@@ -39,9 +39,9 @@ pub(crate) struct ScanParams {
     /// Category of an irregularity, such as `narcotics`; `none` for scans that are known to be
     /// clean, and `unknown` for scans that have no category but are not known to be clean.
     threat: Option<String>,
-    /// Label of an annotation that was not rejected, spelled as in this list's results. If the code
-    /// is in neither the member's own tables nor the common ones, it matches the same code in any
-    /// table.
+    /// Label of an annotation that was not rejected, spelled as in this list's results. If the
+    /// label is in neither the member's own label tables nor the common ones, it matches a label
+    /// with the same code in any table.
     label: Option<String>,
     /// Maker and model of the scanner, spelled as in the library report.
     scanner: Option<String>,
@@ -174,8 +174,8 @@ async fn check_label(
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]
 pub(crate) struct ReportParams {
-    /// A label can be reported as a gap only if the member owns fewer than this many images with
-    /// that label: 1 to 1000000, default 20.
+    /// The report marks a label as a gap if the member owns fewer than this many images with that
+    /// label, and its partners have more than the member: 1 to 1000000, default 20.
     few: Option<u64>,
 }
 

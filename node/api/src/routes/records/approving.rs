@@ -48,7 +48,7 @@ pub(crate) struct WaitingAnswer {
     /// more results follow.
     #[serde(skip_serializing_if = "Option::is_none")]
     next: Option<String>,
-    /// The member's other nodes that hold proposals of this type, or may hold some.
+    /// The member's other nodes that hold proposals of this type, or might hold some.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     #[schema(required = false)]
     other_nodes: Vec<ProposalsAtNode>,
@@ -61,7 +61,7 @@ struct ProposalsAtNode {
     node: u64,
     /// The number of proposals that the node last reported. A node counts up to 1,000.
     count: usize,
-    /// Whether the node is unreachable, so that it may hold more proposals than `count`.
+    /// Whether the node is unreachable. If so, it might hold more proposals than `count`.
     unreachable: bool,
 }
 

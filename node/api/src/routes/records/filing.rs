@@ -56,7 +56,8 @@ pub(crate) struct FileParams {
     timeout_ms: Option<u64>,
     /// For control results only: `true` fills in missing fields. `entered` becomes the current
     /// time, and `author.pseudonym` the caller's pseudonym. `hs_edition` is filled in only if the
-    /// document has no HS code. Repeating the request changes nothing.
+    /// document has no HS code, because only the author knows the edition of a code. Repeating the
+    /// request changes nothing.
     #[serde(default)]
     complete: bool,
 }

@@ -104,9 +104,10 @@ pub(crate) struct FindParams {
     /// Pagination cursor: `next` from the previous page. Omit for the first page.
     pub(super) cursor: Option<String>,
     /// `true`: omit the documents except for `reference` and `happened`, for example to show a
-    /// list. Reads are then reported to the owners only if the search uses an operator, `text`, or
-    /// one of the filters listed from `country` to `prompted_by`. The outline of a control result
-    /// includes `subject` if this member owns the result, or if the read is reported.
+    /// list. Reads are then reported to the owners only if the search uses an operator's
+    /// identifier, `text`, or one of the filters listed from `country` to `prompted_by`. The
+    /// outline of a control result includes `subject` if this member owns the result, or if the
+    /// read is reported.
     #[serde(default)]
     pub(super) outline: bool,
     /// With `outline`: `true` adds `subject` to partners' control results too, and reports the
@@ -121,7 +122,7 @@ pub(crate) struct FindParams {
     #[serde(default)]
     pub(super) oldest_first: bool,
     /// `true`: add `total`. The node reads up to 10,000 matching records for this, so request it
-    /// once for a list.
+    /// only with the first page.
     #[serde(default)]
     pub(super) total: bool,
     /// For models: `true` also lists external models. A search by `reference` always finds them.

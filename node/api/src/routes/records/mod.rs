@@ -84,7 +84,8 @@ pub(crate) fn check_reader(caller: &Caller, record_type: RecordType) -> Result<(
     let mut readers = author_roles(effective_type).iter().chain(&GENERAL_READERS);
     match readers.any(|role| caller.roles().contains(role)) {
         true => Ok(()),
-        // The caller is no analyst either, so this always returns the error for a missing role.
+        // `readers` includes the role `analyst`, so this call always fails. It only builds the
+        // usual error for a missing role.
         false => caller.require(Role::Analyst),
     }
 }

@@ -68,13 +68,14 @@ pub(crate) struct FoundAnswer {
     /// further change. A record may then be returned again.
     resume: Option<String>,
     /// Present and true if the searched firm has an identifier that is not published, and that this
-    /// node does not know. Results that contain only that identifier are missing. To find them,
-    /// search for that identifier directly.
+    /// node does not know. Control results that name the firm only by that identifier are then
+    /// missing. To find them, search for that identifier directly.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     #[schema(required = false)]
     unknown_identifiers: bool,
-    /// The members whose records are incomplete at this node. Another node of this member may hold
-    /// the missing records, but the result omits them. Absent if there are no such members.
+    /// The members whose records are incomplete at this node. The result omits the missing records,
+    /// although another node of the caller's member might hold them. Absent if there are no such
+    /// members.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     #[schema(required = false)]
     incomplete: Vec<String>,
@@ -146,8 +147,8 @@ pub(crate) async fn find(
     params.check_fields(record_type, !operators.is_empty())?;
     let tags = operators.iter().map(|(scheme, value)| node.lookup_tag(*scheme, value).to_string());
     audit_params["operator"] = tags.reduce(|all, next| format!("{all},{next}")).into();
-    // A match discloses the private field that was searched, so it counts as a read even when only
-    // outlines are returned.
+    // A match discloses the value of the private field that was searched, so it counts as a read
+    // even when only outlines are returned.
     let match_discloses_field =
         !operators.is_empty() || params.text.as_ref().is_some_and(|it| !it.is_empty());
     let counts_as_read = match_discloses_field
@@ -195,8 +196,9 @@ pub(crate) async fn find(
     }
     check_range(("from", search.from_ms), ("until", search.until_ms))?;
     let reader = ReadContext { purpose: search.purpose, ..ReadContext::for_caller(&caller) };
-    // Hide external models by default. Clients of earlier releases would mistake them for built-in
-    // risk models, as they do every model card without the field `classifier`.
+    // Hide external models by default. Clients of earlier releases treat every model card without
+    // the field `classifier` as a built-in risk model, so they would misread an external model's
+    // card.
     let hides_external =
         record_type == RecordType::Model && !params.external && params.reference.is_none();
     let find = |search| {

@@ -41,8 +41,9 @@ pub(crate) struct SummaryParams {
 pub(crate) struct SummaryAnswer {
     #[serde(flatten)]
     content: ControlSummary,
-    /// The members whose records are incomplete at this node. Another node of this member may hold
-    /// the missing records, but the result omits them. Absent if there are no such members.
+    /// The members whose records are incomplete at this node. The result omits the missing records,
+    /// although another node of the caller's member might hold them. Absent if there are no such
+    /// members.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     #[schema(required = false)]
     incomplete: Vec<String>,

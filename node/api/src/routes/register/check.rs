@@ -151,8 +151,8 @@ pub(crate) async fn check(
     let role = fields::parse_optional_enum("role", form.role.as_deref())?;
     let requested_times = times::parse_date_fields(form.date.as_deref(), form.known.as_deref())?;
     let _slot = state.check_slots.acquire().await;
-    // Repeat the check if it reveals a new link between operators, because a withholding may extend
-    // to the linked operator.
+    // Repeat the check if it reveals that two operators are the same firm, because a withholding of
+    // one operator's benefits then applies to the other too.
     let (reader, mut results, inquiry, height, as_of) = loop {
         let reader = RegisterReader::new(&state, &caller, NameRequirement::Required).await?;
         let as_of = reader.as_of(requested_times);
@@ -234,8 +234,9 @@ pub(crate) async fn check(
     Ok(([(CONTENT_TYPE, "application/json")], body).into_response())
 }
 
-/// Fails if the proof would show a withheld operator as eligible. That happens when a withholding
-/// extends to a linked operator, but the ledger has not recorded the extension.
+/// Fails if the proof would show a withheld operator as eligible. That happens when this node has
+/// extended a withholding to another operator of the same firm, but the ledger has not recorded
+/// that extension yet.
 fn check_provable(
     reader: &RegisterReader,
     results: &[CheckedEntry],

@@ -146,8 +146,8 @@ pub(crate) async fn check(
     let (matches, incomplete_owners) = matches.unzip();
     let incomplete_owners = incomplete_owners.unwrap_or_default();
     let party = state.node.member();
-    // Repeat the check if it reveals a new link between operators, because a withholding may extend
-    // to the linked operator.
+    // Repeat the check if it reveals that two operators are the same firm, because a withholding of
+    // one operator's benefits then applies to the other too.
     let (reader, checked_declarations, RegisterState { height, time_ms }) = loop {
         let reader = RegisterReader::new(&state, &caller, NameRequirement::Required).await?;
         let register_state = reader.register.state();
@@ -234,8 +234,8 @@ pub(crate) async fn check(
 }
 
 /// Parses a declaration, and returns the result with its warnings. If every validation error
-/// concerns only a single value, the declaration is accepted and the errors become warnings. Such
-/// an error cannot affect the results for the declaration's other operators.
+/// concerns only a single value, the declaration is accepted and the errors become warnings. For
+/// example, one operator's invalid identifier cannot affect the results for the other operators.
 fn parse(text: &str) -> (Result<Value, Vec<Problem>>, Vec<Problem>) {
     use precinto_records::Fault::{CheckDigit, EntryTwice, TooLong, UnknownCode, WrongForm};
     let affects_one_value = |error: &Problem| {

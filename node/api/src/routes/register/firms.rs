@@ -102,7 +102,8 @@ pub(crate) async fn link(
 }
 
 /// Expands `operators` to all known identifiers of their firms, for a search of control results.
-/// The flag is true if a firm has another identifier that the node does not know.
+/// The returned boolean is true if a firm also has an identifier that the node knows only by its
+/// lookup tag, and therefore cannot search for.
 pub(in crate::routes) async fn expand_identifiers(
     state: &AppState,
     caller: &Caller,
@@ -138,8 +139,8 @@ pub(in crate::routes) async fn expand_identifiers(
     Ok((identifiers.into_iter().collect(), firms.iter().any(Firm::has_unknown_identifier)))
 }
 
-/// Returns the issuer and the number of each authorization that `identifiers` lead to. The flag is
-/// true if the name index was available.
+/// Returns the issuer and the number of each authorization that `identifiers` lead to. The returned
+/// boolean is true if the name index was available.
 pub(in crate::routes) async fn find_authorization_keys(
     state: &AppState,
     caller: &Caller,

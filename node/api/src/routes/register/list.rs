@@ -115,8 +115,8 @@ pub(crate) struct RegisterAnswer {
     #[serde(skip_serializing_if = "Vec::is_empty")]
     #[schema(required = false)]
     loading: Vec<LoadProgress>,
-    /// The next time at which any authorization changes without a transaction, Unix time in
-    /// milliseconds.
+    /// The next time at which any authorization changes its status without a further transaction,
+    /// for example because it expires. Unix time in milliseconds.
     changes_ms: Option<u64>,
     #[serde(flatten)]
     as_of: AsKnown,
@@ -143,8 +143,8 @@ struct PageCursor {
     member: String,
     #[n(2)]
     number: String,
-    /// Whether company names were available for the first page. Later pages must match, because
-    /// names can affect the sort order.
+    /// Whether company names were available for the first page. This must stay the same for all
+    /// later pages, because names can affect the sort order.
     #[n(3)]
     has_names: bool,
 }
@@ -260,7 +260,8 @@ pub(crate) async fn list(
 impl RegisterParams {
     /// Returns the conditions that do not depend on the register.
     fn filter(&self) -> Result<Filter<'_>, FieldError> {
-        // Only validate the status here. `issuer-left` is allowed, although `Standing` lacks it.
+        // Parse the status only to validate it: the filter keeps it as text. `issuer-left` is valid
+        // too, although the enum `Standing` has no such value.
         fields::parse_optional_enum::<Standing>(
             "standing",
             self.standing.as_deref().filter(|it| *it != ISSUER_LEFT),

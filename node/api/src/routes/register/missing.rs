@@ -77,7 +77,7 @@ struct MissingRow {
 /// Lists the authorizations of the caller's member that are missing from an import file.
 ///
 /// The request changes nothing. A file is considered truncated if it lacks more than half of the
-/// authorizations in force. If more than three are missing, the threshold is a tenth instead.
+/// authorizations in force, or if it lacks both more than three and more than a tenth of them.
 #[utoipa::path(
     post, path = "/v1/aeo/authorizations/missing", operation_id = "missing_authorizations", tag = "imports",
     request_body = MissingForm,

@@ -115,10 +115,10 @@ impl RegisterReader {
         })
     }
 
-    /// Records the links between operators that the identifiers in `results` reveal. Returns true
-    /// if a link is new and this member has withheld any operator's benefits. The caller must then
-    /// repeat its check, because a withholding of one operator may now also apply to the linked
-    /// operator.
+    /// Remembers which operators are linked (are the same firm), according to the identifiers in
+    /// `results`. Returns true if a link is new and this member has withheld any operator's
+    /// benefits. The caller must then repeat its check, because a withholding of one operator may
+    /// now also apply to the linked operator.
     async fn learn_links(&self, state: &AppState, results: Vec<&CheckedEntry>) -> bool {
         let learn = |extensions: &mut Extensions| {
             self.with_checker(|checker| extensions.learn(checker, results.into_iter()))
@@ -129,7 +129,7 @@ impl RegisterReader {
     /// Runs `check` on each item, and returns the reader with the results.
     ///
     /// After each time slice, this releases the indexes and yields, so that they can apply new
-    /// blocks, other requests can run, and a cancelled request stops. The reader may thus move to a
+    /// blocks, other requests can run, and a cancelled request stops. The reader can thus move to a
     /// later state, so `check` must query a fixed recorded time.
     async fn check_all<I, T>(
         mut self,

@@ -115,9 +115,9 @@ pub(super) fn open_withholdings<'a>(
     open
 }
 
-/// Whether a withholding log ends with an extension (see [`open_extensions`]) that was already over
-/// when the ledger recorded it. The last entries are then an automatic withholding and its lifting,
-/// with the same recorded time.
+/// Whether a withholding log ends with an extension (see [`open_extensions`]) that had already
+/// ended when the ledger recorded it. The log then ends with an automatic withholding and the
+/// lifting of that withholding, both with the same recorded time.
 fn ends_with_past_extension(log: &[RecordedWithholding]) -> bool {
     let last_ms = log.last().map(|entry| entry.recorded_ms);
     let mut newest = without_repetitions(log).filter(|entry| Some(entry.recorded_ms) == last_ms);

@@ -76,8 +76,8 @@ pub(super) struct OpenResult {
     concerns: Vec<Concern>,
     pub(super) holders: Vec<Holder>,
     /// The measures, such as suspensions, that this member has taken since the result was first
-    /// recorded. Present only if the node cannot read which firms a replaced version named, so that
-    /// any of these measures may be based on that version.
+    /// recorded. Present only if the node cannot read which firms a replaced version named. Any of
+    /// these measures might then be based on that version.
     unlinked: Option<UnlinkedMeasures>,
 }
 

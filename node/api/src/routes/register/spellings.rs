@@ -77,8 +77,8 @@ pub(crate) async fn confirm(
             let unresolved = checker.check(entry, None, &inquiry);
             let stored = build_decision(checker, &unresolved, &form, &inquiry, &caller)?;
             let decision = stored.decision.clone();
-            // An earlier decision may be replaced if checks no longer apply it, for example after a
-            // renewal under another name.
+            // The new decision can replace an earlier one that checks no longer use, for example
+            // because the authorization was renewed under another name.
             let applies = |earlier: &&ConfirmedSpelling| {
                 checker
                     .apply_confirmation(&unresolved, &earlier.member, &earlier.number, &inquiry)

@@ -84,10 +84,10 @@ pub struct ExistingAuthorization {
     /// The authorization number alone, or an identifier scheme followed by identifier and number
     #[arg(value_name = "NUMBER|SCHEME", value_parser = SchemeOrNumberParser)]
     pub first: SchemeOrNumber,
-    /// Identifier of the operator, after a scheme
+    /// Identifier of the operator, if the first argument is a scheme
     #[arg(requires = "number")]
     pub identifier: Option<String>,
-    /// Authorization number, after an identifier
+    /// Authorization number, if a scheme and an identifier come first
     pub number: Option<String>,
 }
 

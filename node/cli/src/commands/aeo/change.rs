@@ -165,8 +165,8 @@ impl Amend {
             let first_effective_ms =
                 history.versions.iter().map(|it| it.effective_ms).min().unwrap_or(0);
             let effective = match &self.effective {
-                // Convert a date to the start of its day, because a query would read it as the end
-                // of the day.
+                // In `--effective`, a date means the start of that day. Convert it here, because
+                // the query below would read a date as the end of the day.
                 Some(text) => {
                     Date::parse(text).map_or_else(|| text.clone(), |day| day.start_ms().to_string())
                 }

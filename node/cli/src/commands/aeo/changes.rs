@@ -22,7 +22,7 @@ use crate::{
 #[derive(Debug, Args)]
 pub struct Changes {
     /// Maximum number of entries in each list (changes, withholdings and partners' results); losses
-    /// come first, then the changes of watched operators
+    /// of status or eligibility come first, then the changes of watched operators
     #[arg(long, default_value_t = 100, value_parser = clap::value_parser!(u32).range(1..=1000))]
     limit: u32,
     /// Dismiss what is listed, so that it is not listed for your account again
@@ -93,8 +93,9 @@ async fn dismiss_remaining_notices(client: &Client, notices: &ChangesAnswer) -> 
     Ok(client.call(Request::Post(&body), &["v1", "aeo", "changes", "dismiss"], &()).await?)
 }
 
-/// Returns the partners whose findings are missing because no agreement permits alerts. The result
-/// is a comma-separated list, or `None` if there are no such partners.
+/// Returns the partners whose findings are missing because no agreement permits the use of these
+/// findings for alerts. The result is a comma-separated list, or `None` if there are no such
+/// partners.
 pub(super) fn partners_without_alerts(finding_gaps: &FindingGaps) -> Option<String> {
     let partners = &finding_gaps.findings_not_permitted;
     (!partners.is_empty()).then(|| partners.join(", "))
@@ -231,8 +232,9 @@ fn print_changes(notices: &ChangesAnswer) {
             "Your withholdings extend to these linked operators. If one is another firm, release it with `precinto aeo lift`. \
              For an extension that has ended, add --effective with its first day."
         ));
-        // If an extension has ended, print the history. The last entry alone would not show when
-        // the extension applied.
+        // An extension is a withholding that was applied to a linked operator. If one has ended,
+        // also print the earlier decisions. The last entry alone would not show when the extension
+        // applied.
         let is_ended =
             |row: &WithholdingRow| row.last.action == "lift" || row.last.extends.is_none();
         withholding::print(&notices.extensions, notices.extensions.iter().any(is_ended));

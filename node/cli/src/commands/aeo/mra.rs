@@ -69,7 +69,8 @@ pub struct Propose {
     /// Last day (UTC) in force, YYYY-MM-DD; default: no end date
     #[arg(long, value_name = "DATE")]
     until: Option<String>,
-    /// Later start date between two of the parties; may be repeated
+    /// Start the arrangement between these two parties on this date, which is later than --from;
+    /// may be repeated
     #[arg(long, value_name = "MEMBER:MEMBER:DATE")]
     activate: Vec<ActivationArg>,
     /// SHA-256 of the legal text: 64 hexadecimal characters

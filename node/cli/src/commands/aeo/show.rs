@@ -38,7 +38,8 @@ pub struct Show {
     /// An identifier scheme followed by an identifier, or an authorization number alone
     #[arg(value_name = "SCHEME|NUMBER", value_parser = SchemeOrNumberParser, required_unless_present = "number")]
     first: Option<SchemeOrNumber>,
-    /// Identifier of the operator, after a scheme; spaces, hyphens, dots and slashes are ignored
+    /// Identifier of the operator, if the first argument is a scheme; spaces, hyphens, dots and
+    /// slashes are ignored
     identifier: Option<String>,
     /// Show the authorization with this number
     #[arg(long, conflicts_with = "first")]

@@ -3,7 +3,7 @@
 //!
 //! One firm can be listed as several linked operators. Withholding the benefits of one operator
 //! (the *source*) also withholds those of each linked operator, through an *extension*. A *release*
-//! lifts an extension directly, without lifting the source's withholding. The *grounds* of a
+//! lifts only an extension, and leaves the source's withholding in force. The *grounds* of a
 //! decision are its reason, its reference and its control result.
 
 use clap::Args;

@@ -22,7 +22,7 @@ const PAGE_SIZE: u32 = 100;
 /// The subcommands that inspect the audit trail.
 #[derive(Debug, Subcommand)]
 pub enum TrailCommand {
-    /// List the reads of records in the node's audit trail
+    /// List the audit trail's entries for reads of records
     Reads(Filter),
     /// List the audit trail's entries for logins, account changes and changes to saved mappings
     Accounts(Filter),

@@ -87,7 +87,8 @@ pub(crate) fn print_differences(differences: &[ChannelDifference]) {
     }
 }
 
-/// Prints the failure of each channel, and returns the last one, which decides the exit code.
+/// Reports the failure of each channel. Returns the last failure as the command's error, which
+/// decides the exit code.
 pub(crate) fn report_failures(
     mut failures: Vec<(String, anyhow::Error)>,
     advice: &str,

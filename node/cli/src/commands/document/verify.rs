@@ -77,7 +77,7 @@ fn print_unknown(digest: Hash) {
 }
 
 /// Prints a document. `has_effective_time` is true if the user asked for the status at a specific
-/// time. The goods are always shown at their current location.
+/// time. The goods of an ATA carnet are shown at their current location even then.
 fn print(details: &DetailedDocument, has_effective_time: bool) {
     let DetailedDocument { document, later_status, movements, .. } = details;
     let issued = output::time(document.issued_ms);

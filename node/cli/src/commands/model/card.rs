@@ -110,7 +110,8 @@ pub(super) fn explain_scores(card: &Card) -> String {
     }
 }
 
-/// Compares the rate of findings in the training data with that of unbiased controls.
+/// Compares the rate of findings in the training data with the rate in unbiased controls: random
+/// controls and those of campaigns.
 pub(super) fn selection_bias(data: &Data) -> String {
     let sum =
         |field: fn(&precinto_analytics::card::Source) -> u64| data.sources.iter().map(field).sum();
@@ -156,7 +157,8 @@ pub(super) fn threat_table(threats: &[ThreatCard]) -> Table {
     for ThreatCard { threat, findings, evaluation, .. } in threats {
         let cells = evaluation.as_ref().and_then(|evaluation| {
             let threat_recall = evaluation.metrics.at_percent(THREAT_BUDGET_PERCENT)?.recall;
-            // `single` holds the metrics of the model's overall score on this threat.
+            // `single` measures how well the model's overall score finds this threat. `metrics`
+            // measures the threat's own score.
             let overall_recall = evaluation.single.at_percent(THREAT_BUDGET_PERCENT)?.recall;
             Some([
                 evaluation.findings.to_string(),

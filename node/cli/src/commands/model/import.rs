@@ -34,8 +34,8 @@ pub struct Import {
     /// Directory that `precinto model table` wrote
     #[arg(long, value_name = "DIR")]
     table: PathBuf,
-    /// Model with the same settings, trained on the rows with holdout 0; needed for the evaluation
-    /// in the model card
+    /// Model with the same settings, trained only on the rows that have 0 in the column holdout;
+    /// needed for the evaluation in the model card
     #[arg(long, value_name = "FILE")]
     holdout_model: Option<PathBuf>,
     /// The trainer's own predictions for the first rows of the table, one on each line; the node's

@@ -40,8 +40,8 @@ pub enum ModelCommand {
     List,
     /// Show a model's card and status history
     Show(show::Show),
-    /// Test a risk model on your control results from after its training, or compare two models on
-    /// the same cases
+    /// Test a risk model on your control results that are newer than its training data, or compare
+    /// two models on the same cases
     Evaluate(evaluate::Evaluate),
     /// Write the feature table, to train a model with other software
     Table {

@@ -453,7 +453,8 @@ pub(super) async fn activate(
     for warning in model.card.warnings().iter().filter(|it| !is_health_warning(&it.code)) {
         output::notice(format_args!("warning: {} [{}]", warning.message, warning.code));
     }
-    // Compare only after the activation, so that the comparison never delays a rollback.
+    // Compare the model with the previously active one only after the activation. A supervisor who
+    // returns to an older model then never has to wait for the comparison.
     if let Some(previous) = previous.as_ref().map(|it| it.card.reference()) {
         match evaluate::comparison(client, name, previous).await {
             Ok(lines) => lines.iter().for_each(|it| output::notice(format_args!("{it}"))),

@@ -71,8 +71,8 @@ pub(super) async fn evaluate(
     // Some agreements share only the controls that found an irregularity. Leave those results out,
     // because they would inflate every hit rate.
     inputs.retain(|it| !it.findings_only);
-    // These references are published tables, such as exchange rates. They are unrelated to the
-    // file's column `reference`.
+    // `references` holds published tables, such as exchange rates. It is unrelated to the file's
+    // column `reference`.
     let references = data::fetch_references(client, &inputs, &[]).await?;
     let results: Vec<_> = inputs.into_iter().map(|it| it.result).collect();
     let mut review =

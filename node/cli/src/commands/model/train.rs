@@ -109,8 +109,8 @@ impl Train {
         let coverage = TRAINING_RESULTS.wait(client, self.incomplete).await?;
         let mut inputs = data::read(client, ResultsQuery::default(), Some(&coverage), json).await?;
         // A result has two dates: the UTC date on which it became known, and the local date of its
-        // control. Use the later one. In a time zone ahead of UTC, that can be the date of the
-        // control.
+        // control. Use the later of the two. That is usually the first, but in a time zone ahead of
+        // UTC, the local date of the control can be later.
         let known_day =
             |result: ControlResult| Date::of_ms(result.known_ms()).max(result.consignment().day());
         inputs.retain(|it| self.until.is_none_or(|day| known_day(it.result.unpack()) <= day));

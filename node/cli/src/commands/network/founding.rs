@@ -260,8 +260,8 @@ pub fn request(options: &RequestOptions, dir: &Path, to: &Path, json: bool) -> a
     report_plaintext_keys(dir, &options.member);
     let channel = request.channel();
     let action = request.action();
-    // Select the key that signs the whole request. Members need to confirm only this key's id
-    // before they vote.
+    // Select the key that signs the whole request. Its signature covers all other keys, so members
+    // need to confirm only this key's id before they vote.
     let (key_kind, key) = match &action {
         Action::AddMember(applicant) => ("root", &applicant.member.root_key),
         other => ("identity", &other.new_nodes()[0].request.successor.identity_key),

@@ -22,7 +22,7 @@ pub struct ExportArgs {
     #[command(flatten)]
     keys: VaultKeyArgs,
     /// Read the ledger from this stopped node or ledger archive, which may belong to any member;
-    /// use this if the source's ledger is missing or older
+    /// use this if the source has no ledger, or an outdated one
     #[arg(long, value_name = "DIR")]
     ledger_from: Option<PathBuf>,
     /// Export even without a ledger. Withdrawn records then cannot be distinguished from current

@@ -197,8 +197,8 @@ pub(super) async fn run(
             let message = difference.to_string();
             cautions.push(ProposalWarning { code: "policy-differs".into(), message });
         }
-        // The node checks the module's methods only when it signs the proposal itself. For a dry
-        // run, or if an admin key signs, check them here.
+        // The node checks the module's methods only when it signs the proposal itself. With
+        // `--preview`, or if an admin key signs, check them here.
         if args.preview || args.author.admin_key.is_some() {
             installation::check_methods(&contract.installation, &contract.module)
                 .map_err(explain_error)?;

@@ -117,9 +117,9 @@ pub(super) fn check(record_type: RecordType, file: &Path, json: bool) -> anyhow:
     if refused.is_empty() { Ok(()) } else { Err(ProblemsFound.into()) }
 }
 
-/// Replaces each line written by `record find --export` with the document that it wraps. If
-/// `member` is not allowed to submit a line, removes it from `documents`. Returns the refusals of
-/// the removed lines.
+/// Replaces each line written by `record find --export` with the document that it wraps. Removes a
+/// line from `documents` if its record is withdrawn, is incomplete, or does not belong to `member`.
+/// Returns the refusals of the removed lines.
 fn unwrap_exported(
     documents: &mut Vec<documents::Document>,
     member: Option<&str>,

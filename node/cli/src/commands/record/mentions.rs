@@ -47,15 +47,16 @@ pub struct Mentions {
     /// several with commas
     #[arg(long, value_name = "SCHEME NUMBER")]
     exclude: Option<String>,
-    /// Write the answer to this .xlsx or .csv file, one fact per row. The answer lists your own
-    /// documents, who holds them and who has read them
+    /// Write the answer for the data subject into this .xlsx or .csv file, one fact per row. The
+    /// answer lists your own documents, who holds them and who has read them
     #[arg(long, short, value_name = "FILE")]
     output: Option<PathBuf>,
     /// Add this partner's records to the answer, after the partner has consented; separate several
     /// with commas
     #[arg(long, value_name = "MEMBER", requires = "output")]
     include_owner: Option<String>,
-    /// Include in the answer why consignments were selected and why benefits were withheld
+    /// Include in the answer why consignments were selected for a control and why benefits were
+    /// withheld
     #[arg(long, requires = "output")]
     include_selection: bool,
 }
@@ -267,8 +268,8 @@ fn print(mentions: &[MentionAnswer], rows: &[Vec<String>]) {
         ]);
     }
     let mut holders = Table::new(["RECORD", "", "HOLDERS AND READS"]);
-    // `rows` is the answer to the data subject. A row with an empty `state` cell says who holds a
-    // record or who has read it.
+    // `rows` is the answer to the data subject. If a row's `state` cell is empty, the row says who
+    // holds a record or who has read it.
     for row in rows {
         if let [_, _, record, _, state, _, item, value] = &row[..]
             && state.is_empty()

@@ -71,8 +71,8 @@ pub enum RootCommand {
     /// Draft the statement that recovers a channel after a majority of its voters is lost. Every
     /// node that you do not specify is retired
     Recover {
-        /// Directory of the surviving node with the longest ledger, which must be stopped. If all
-        /// nodes are lost, the directory of an archive
+        /// Directory of the surviving node with the longest ledger; the node must be stopped. If
+        /// all nodes are lost, the directory of an archive
         node_dir: PathBuf,
         /// Surviving node that becomes a voter, or successor that starts from the archive; may be
         /// repeated
@@ -147,8 +147,8 @@ pub enum RootCommand {
 /// The options that specify the key to register.
 #[derive(Debug, Args)]
 pub struct NextKeyArgs {
-    /// New key from `precinto key create` (required): its public file, or the key itself. With a
-    /// public file, the key signs afterwards with `precinto root sign`
+    /// New key from `precinto key create` (required): its public file, or the key itself. If you
+    /// pass the public file, sign with the new key afterwards, using `precinto root sign`
     #[arg(long, value_name = "KEY", required_unless_present = "new_key")]
     key: Option<PathBuf>,
     /// Deprecated: use `key create` and --key. Key file or PKCS#11 URI to create; a file gets a

@@ -133,7 +133,8 @@ pub(super) fn call(call: &RootCall, files: &[String], json: bool) {
     }
 }
 
-/// Prints the next step for a file that was drafted with only the new key's public file.
+/// Prints the next step for a statement or root call that the new key has not signed, because only
+/// that key's public file was available.
 pub(super) fn new_key_must_sign(file: &Path) {
     line(&format!(
         "The new key must sign too. On its machine, run `precinto root sign {} --key NEW_KEY`",

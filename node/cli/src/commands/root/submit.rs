@@ -182,8 +182,8 @@ async fn submit_unless_in_effect(
         }
         _ => configuration.member(member).is_some_and(|it| it.root_key == *key),
     };
-    // `channel` is the genesis hash of the channel for which the call was signed. A call for
-    // another channel is never skipped, so that the node refuses it.
+    // `channel` is the genesis hash of the channel for which the call was signed. If that is not
+    // this channel, submit the call anyway, so that the user sees the node's refusal.
     if in_effect && checkpoint.genesis == *channel {
         return Ok(None);
     }

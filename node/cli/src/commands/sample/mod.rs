@@ -59,8 +59,8 @@ pub struct SampleArgs {
     #[arg(long, value_parser = parse_date)]
     until: Option<Date>,
     /// Imitate a pattern that occurs in real data; may be repeated. Specify the same shapes for all
-    /// members: unequal-hit-rates affects each member differently, and details-with-findings
-    /// affects only Uruguay
+    /// members, because each shape decides how it affects a member: unequal-hit-rates affects each
+    /// member differently, and details-with-findings affects only Uruguay
     #[arg(long = "shape", value_name = "NAME", value_parser = shape_names())]
     shapes: Vec<String>,
 }

@@ -60,9 +60,9 @@ const ADDITIONAL_GRANTS: [Grant; 11] = [
     Grant { start_day_offset: -540, end_day_offset: None, publish: true },
 ];
 
-/// Pairs an authorization's number with its changes. Each change has an effective day, relative to
-/// today; the contract allows backdating by at most 366 days. Authorizations 1 to 5 must stay
-/// unchanged, because the tour uses them.
+/// Pairs an authorization's position (see [`ADDITIONAL_GRANTS`]) with its changes. Each change has
+/// an effective day, relative to today; the contract allows backdating by at most 366 days.
+/// Authorizations 1 to 5 must stay unchanged, because the tour uses them.
 const HISTORIES: [(usize, &[(i32, Step)]); 10] = [
     (7, &[(-21, Suspend("examination"))]),
     (12, &[(-330, Suspend("solvency")), (-270, Reinstate)]),
@@ -85,12 +85,12 @@ const HISTORIES: [(usize, &[(i32, Step)]); 10] = [
     (PENDING_NUMBER, &[(-40, Suspend("infringement"))]),
 ];
 
-/// The number of an authorization that is left suspended. At the members in
+/// The position of an authorization that is left suspended. At the members in
 /// [`MEMBERS_WITH_PENDING_REVOCATION`], its revocation also awaits approval.
 const PENDING_NUMBER: usize = 61;
 const MEMBERS_WITH_PENDING_REVOCATION: [&str; 2] = ["uy-dna", "br-rfb"];
 
-/// Numbers of the authorizations whose holder's D-U-N-S number is declared as an alias.
+/// Positions of the authorizations whose holder's D-U-N-S number is declared as an alias.
 const ALIASED_NUMBERS: [usize; 2] = [53, 60];
 
 /// Loads a member's authorizations. If `with_details` is set, also loads their `aeo` records.

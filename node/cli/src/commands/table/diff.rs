@@ -18,9 +18,9 @@ pub struct Diff {
     /// Owner and name of the table
     #[arg(value_name = "OWNER/NAME", value_parser = parse_table_name)]
     table: (String, String),
-    /// Date of the old version, YYYY-MM-DD
+    /// Date on which the old version was in force, YYYY-MM-DD
     old: String,
-    /// Date of the new version, YYYY-MM-DD; default: today
+    /// Date on which the new version is in force, YYYY-MM-DD; default: today
     new: Option<String>,
     /// Use only data recorded up to this time: a date (end of that day) or a time; default: now
     #[arg(long, value_name = "TIME")]

@@ -31,7 +31,7 @@ const MAX_FILE_BYTES: usize = 256 * 1024 * 1024;
 /// Maximum number of rows whose codes a dry run prints.
 const MAX_PREVIEW_ROWS: usize = 10;
 
-/// Maximum number of printed errors. It equals the number of bad rows that a publisher can accept.
+/// Maximum number of printed errors.
 const MAX_ERRORS: usize = 20;
 
 /// Arguments of `table publish`.

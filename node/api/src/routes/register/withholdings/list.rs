@@ -37,7 +37,8 @@ pub(crate) struct WithholdingsParams {
     /// Only the decisions on the operator with this lookup tag.
     operator: Option<String>,
     /// The lookup tag of an operator. Lists only this member's decisions on the other operators of
-    /// the same firm, meaning those that share a withholding with this operator.
+    /// the same firm, meaning those that are or were covered by the same withholding as this
+    /// operator.
     same_firm: Option<String>,
     /// `true`: also the withholdings that were lifted.
     #[serde(default)]

@@ -56,9 +56,9 @@ pub(super) fn logs(withholdings: &Withholdings) -> Vec<WithholdingLog<'_>> {
 /// Returns the entry that a row shows as the last decision of a log.
 ///
 /// A lifting ends every withholding before it in the log. After a lifting, the contract therefore
-/// appends copies of the withholdings that must remain, and of their own liftings. If the log ends
-/// with such a copy of a lifting, the row shows the newest entry that is not a copy, provided that
-/// this entry is a lifting too.
+/// appends copies of the withholdings that must remain, and of their own liftings. The row normally
+/// shows the log's last entry. But if that entry is a copied lifting, and the newest entry that is
+/// not a copy is a lifting too, the row shows the one that is not a copy.
 fn last_decision(log: &[RecordedWithholding]) -> &RecordedWithholding {
     let last = &log[log.len() - 1];
     let newest = without_repetitions(log).next_back();
@@ -145,9 +145,9 @@ pub fn answer(entry: &RecordedWithholding) -> WithholdingAnswer {
     }
 }
 
-/// Returns the withholding by `party` that is in force for an authorization. The withholding may
-/// concern the holder, one of the `queried_tags`, or one of the `reached_operators`, to which those
-/// lookup tags lead.
+/// Returns the withholding by `party` that is in force for an authorization. The withheld operator
+/// can be the holder, one of the `queried_tags`, or one of the `reached_operators`. The
+/// `reached_operators` are the operators that were found under the `queried_tags`.
 pub(in crate::routes) fn in_force(
     removals: &Removals,
     standing: &StandingAuthorization,

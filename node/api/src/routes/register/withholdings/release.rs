@@ -58,8 +58,8 @@ pub(in crate::routes) fn unrecorded_extension_error(standing: &StandingAuthoriza
 
 /// Prepares the lifting of an operator's withholding, and returns the lifting's effective time.
 ///
-/// The contract can lift only a recorded extension. If the extension is implied, this first records
-/// it in the supervisor's name, with the same effective time as the lifting.
+/// The contract can lift only a recorded extension. If the extension is implied, this function
+/// first records it in the supervisor's name, with the same effective time as the lifting.
 pub(super) async fn prepare_lifting(
     state: &AppState,
     supervisor: OnBehalf,

@@ -48,7 +48,7 @@ pub(super) struct PendingRow {
     pub status_request: Option<(usize, Box<RawValue>)>,
     /// The [`cause_or_code`] of a conflict that the row's first plan reported. The conflict
     /// prevents writing the row's terms, but the row's suspension is still sent. If a new plan of
-    /// the row reports the same conflict, it is ignored.
+    /// the row reports the same conflict, the import ignores that conflict.
     pub conflict: Option<String>,
 }
 

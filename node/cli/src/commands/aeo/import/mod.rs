@@ -104,7 +104,8 @@ pub struct Options {
     /// Also import rows that equal an earlier version, which undoes the later changes
     #[arg(long, conflicts_with = "no_amend")]
     restore: bool,
-    /// Apply the file's statuses with this reason: suspend, reinstate, and propose revocations
+    /// Apply the file's statuses, which can suspend or reinstate authorizations and propose
+    /// revocations. Record this reason for the changes
     #[arg(long, value_name = "REASON", value_parser = EnumParser(ReasonClass::ALL, ReasonClass::name))]
     statuses: Option<ReasonClass>,
     /// End the manual suspension of this authorization, even though its row has no status date; may
@@ -121,8 +122,8 @@ pub struct Options {
     /// Confirm that the file is complete although it lacks up to this many authorizations
     #[arg(long, value_name = "COUNT", requires = "suspend_missing")]
     expect_missing: Option<usize>,
-    /// Treat a changed first day as a renewal or as a correction; applies to rows that do not also
-    /// have a later last day
+    /// Treat a changed first day of validity as a renewal or as a correction; applies only to rows
+    /// that do not also extend the last day
     #[arg(long, value_name = "MEANING", value_parser = ["renew", "correct"])]
     first_day: Option<String>,
     /// List the authorizations that are missing from the file, including suspended ones
