@@ -55,7 +55,8 @@ pub enum NodeRole {
     /// Replicates and executes.
     #[n(1)]
     Learner,
-    /// A learner that holds a voter slot until its member promotes it.
+    /// A learner for which a place among the voters is reserved. It becomes a voter when its member
+    /// promotes it.
     #[n(2)]
     Joining,
 }
@@ -187,7 +188,8 @@ impl ContractEntry {
     }
 }
 
-/// Channel parameters by name; all are unsigned integers.
+/// Channel parameters by name; all are unsigned integers. "Not part of execution" means that nodes
+/// use the parameter, but not when they execute a block.
 pub mod parameter {
     /// Maximum time by which a transaction's expiry may be ahead of ledger time, in milliseconds.
     pub const MAX_EXPIRY_MS: &str = "max-expiry-ms";
@@ -208,8 +210,9 @@ pub mod parameter {
     /// Maximum length, in characters, of a WCO Trader Identification Number that nodes accept. The
     /// default and the upper limit are 35. Not part of execution.
     pub const TIN_MAX_LENGTH: &str = "tin-max-length";
-    /// Period after which a node notarizes its access reports on other members' records, in
-    /// milliseconds; one hour by default. Not part of execution.
+    /// Length of the period that one access report covers, in milliseconds; one hour by default.
+    /// After each period, a node notarizes reports of its reads of other members' records. Not part
+    /// of execution.
     pub const READING_PERIOD_MS: &str = "reading-period-ms";
 }
 
@@ -426,7 +429,7 @@ impl RegistryKey {
     }
 
     /// Returns the key of the [`Membership`](crate::membership::Membership) in force, which
-    /// execution writes. The membership is the actual Raft group. It may lag behind the desired
+    /// execution writes. The membership is the actual Raft group. It can lag behind the desired
     /// roles that members have set in [`Node::role`].
     pub fn membership() -> StateKey {
         Self::top_level_key(MEMBERSHIP)

@@ -76,7 +76,7 @@ export interface Benefit {
   tag: string;
   /** The reason of the result that comes closest to eligibility. */
   reason: BenefitReason;
-  /** Whether the proof contains all data that the decision needs. If not, an omitted authorization may be eligible. */
+  /** Whether the proof contains all data for the decision. If not, an omitted authorization might be eligible. */
   complete: boolean;
   results: Eligibility[];
 }
@@ -119,8 +119,8 @@ export function benefits({ claims, timeMs, removals }: Proven, question: Benefit
         .filter((it) => mra.parties.includes(it.member))
         .map((it) => it.operator);
       const hasAllListings = aliases.has(tag) && [tag, ...aliasTargets].every((it) => histories.has(it));
-      // If an alias links to a withheld operator, an incomplete proof cannot show eligibility: an omitted
-      // listing may contain the withholding.
+      // If an alias links to an operator whose benefits are withheld, an incomplete proof cannot show eligibility: an
+      // omitted listing might contain the withholding.
       const mayBeEligible = hasAllListings || !isLinkedToWithheld;
       const candidates = decide(mra, query, inputs, tag).filter(
         (it) => it.reason !== "due" || mayBeEligible,
@@ -192,8 +192,8 @@ function resolveTag(
  * Returns the withholding decisions that apply to an authorization: one list per lookup tag, sorted by tag.
  *
  * `resolved` are the authorizations that the queried `tags` resolve to. Decisions on their holders are included, so
- * that an operator cannot avoid a withholding through an alias. They are left out if a supervisor has exempted this
- * holder (see `isExempted`).
+ * that an operator cannot avoid a withholding through an alias. Those decisions are left out if a supervisor has
+ * exempted the holder of `authorization` (see `isExempted`).
  */
 export function withholdingLogsFor(
   { withholdings }: Inputs,
@@ -230,7 +230,7 @@ export function aliasResolvesTo(
   );
   if (!period || alias.operator !== target.operator) return false;
   // An alias in the mode "receiver" applies only to lookups by the member that declared it. In any other mode, it
-  // applies for every party, but only to authorizations that this member issued.
+  // applies to the lookups of every party, but leads only to authorizations that the declaring member issued.
   return alias.member === (period.mode === "receiver" ? (party ?? alias.member) : target.member);
 }
 
@@ -302,8 +302,9 @@ export function evaluate(
 /**
  * Returns the time since which a result has applied.
  *
- * If the query omits the type or role, it is taken from the authorization's terms. A refusal of that type or role
- * starts with those terms at the earliest, because the operator may have been eligible under earlier ones.
+ * If the query omits the type or role, the value is taken from the authorization's terms. If the arrangement does not
+ * recognize that value, the refusal starts no earlier than those terms, because the operator might have been eligible
+ * under earlier terms.
  */
 function sinceFor(
   query: ResolvedQuery,

@@ -39,7 +39,7 @@ export interface Proven {
   /** The time and the height of the newest block that the bundle covers. */
   timeMs: bigint;
   height: bigint;
-  /** Number of recoveries. Transactions acknowledged just before a recovery may be missing. */
+  /** Number of recoveries. Transactions acknowledged just before a recovery might be missing. */
   epoch: bigint;
   /** The signers of the log up to that block, at most one for each member. */
   signedBy: Cosigner[];

@@ -97,8 +97,8 @@ export function checkSigners(
     bundleSeals.length || Math.max(0, Number(block.signerSetVersion - trust.signers.version));
   const signers = signerSets[signerSetIndex];
   if (signers === undefined) throw new NeedsSeals(block.signerSetVersion, signerSets.length);
-  // `verifySeals` required at most a majority, but `trust.members` can be higher. The seals that lead to this bundle's
-  // signers must reach that number too.
+  // `verifySeals` never requires more than a majority of the members, but `trust.members` can be higher. Check that
+  // this many members also signed each seal that leads to this bundle's signer set.
   seals
     .slice(0, signerSetIndex)
     .forEach((it, index) =>

@@ -9,7 +9,7 @@ import { GOVERNANCE, parseKey, stateKey } from "./state.js";
 
 /** A contract's entry in the registry at the time of the proof. */
 interface Contract {
-  /** The contract's name, which the proof itself proves. */
+  /** The contract's name. It comes from the registry entry, which is part of the proof. */
   contract: string;
   contractId: number;
   contractVersion: number;
@@ -27,7 +27,7 @@ export interface ContractState extends Contract {
   entries: StateEntry[];
 }
 
-/** Returns the listings of the contracts whose names the proof proves. */
+/** Returns the listings of each contract whose registry entry, and thus its name, is in the proof. */
 export const contractStates = (proven: Proven): ContractState[] => [...statesByListing(proven).values()];
 
 export function statesByListing({ claims }: Proven): Map<ProvenListing, ContractState> {

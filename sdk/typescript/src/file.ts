@@ -29,7 +29,7 @@ const KINDS = [
 
 export type FileKind = (typeof KINDS)[number][0] | "record" | "unknown";
 
-/** The result for one file. `not-checked` says nothing about the file: it may be genuine. */
+/** The result for one file. `not-checked` says nothing about the file: it might be genuine. */
 export type Checked = { kind: FileKind } & (
   | { result: "verified"; proven: Proven; exported?: Exported; list?: never }
   | { result: "verified"; list: ProvenList; proven?: never; exported?: never }

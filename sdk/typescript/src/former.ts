@@ -19,7 +19,7 @@ export interface FormerMember {
 
 export type IssuerStanding = "issuer-left" | "issuer-unproven";
 
-/** Whether a removal is proven, and had happened by each of these times. */
+/** Whether a removal is proven, and took place no later than each of `times`. */
 export function hasLeft(removal: Removal | undefined, ...times: bigint[]): removal is bigint {
   return typeof removal === "bigint" && times.every((it) => removal <= it);
 }

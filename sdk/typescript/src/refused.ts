@@ -23,7 +23,7 @@ export class Refused extends Error {
   }
 }
 
-/** The refusal of a short proof whose signer set is newer than the trust file. The proof may be genuine. */
+/** The refusal of a short proof whose signer set is newer than the trust file. The proof might be genuine. */
 export class NeedsSeals extends Refused {
   constructor(
     /** Version of the signer set that the proof names. */

@@ -60,7 +60,7 @@ export interface ProvenRow {
   entry: string;
   /** The node's claim about how the entry matched. It is not proven. */
   match: string;
-  /** Whether the file proves the row's result, which may be eligible or ineligible. */
+  /** Whether the file proves the row's result, which can be "eligible" or "ineligible". */
   proven: boolean;
   reason: RowReason;
   /**
@@ -104,7 +104,8 @@ const rank = (reason: RowReason): number => REASONS.indexOf(reason as BenefitRea
 function compareCandidates(a: Candidate, b: Candidate): number {
   const sortKeys = ({ reason, status }: Candidate): number[] => [
     // `REASONS` lists first the reasons about the arrangement, then "unknown-operator", then the reasons about the
-    // authorization itself. Only that last group takes precedence over having a valid status.
+    // authorization itself. The first key compares the reasons of that last group, and treats all other reasons as
+    // equal and lower. The second key prefers a valid authorization.
     rank(reason) > rank("unknown-operator") ? rank(reason) : -1,
     Number(status.standing === "valid"),
     rank(reason),

@@ -36,9 +36,9 @@ named! {
 impl ModelStatus {
     /// Returns the status name to display for `version`.
     ///
-    /// A model that runs outside the nodes is never active: its approval adds a version with the
-    /// status `Candidate`. After version 1, only an approval or a withdrawal gives a version that
-    /// status. Such a version is therefore displayed as `approved`, unless it is withdrawn.
+    /// A model that runs outside the nodes never becomes `Active`, so its approval adds another
+    /// version with the status `Candidate`. Apart from version 1, a `Candidate` version is either
+    /// such an approval or a withdrawal. This function returns `approved` for the approval.
     #[doc(hidden)]
     pub fn name_in<F>(self, version: &Version<F>) -> &'static str {
         let is_approval_version = version.number > 1 && version.withdrawn.is_none();

@@ -175,7 +175,8 @@ pub struct Withdraw {
     pub approved_by: Option<[u8; 16]>,
 }
 
-/// Arguments of the method `withdraw` with the condition that the record has not changed.
+/// Alternative arguments of the method `withdraw`. With them, the contract withdraws the record
+/// only if its newest version is the one that the caller expects.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 #[non_exhaustive]
 pub struct WithdrawNewest {

@@ -226,8 +226,10 @@ pub(super) struct Packer<'t> {
 }
 
 impl<'t> Packer<'t> {
-    /// Starts a bucket of keys that begin with `prefix`. `old_span` is any existing span to be
-    /// added; its dictionary is reused if the prefix is the same.
+    /// Starts a bucket of keys that begin with `prefix`.
+    ///
+    /// `old_span` is one of the existing spans that the caller will add, if there are any. If that
+    /// span's bucket has the same prefix, the new bucket reuses its dictionary.
     pub(super) fn start(&mut self, prefix: &[u8], old_span: Option<Span<'t>>) {
         prefix.clone_into(&mut self.prefix);
         self.source =
@@ -262,9 +264,9 @@ impl<'t> Packer<'t> {
         self.record_ends.push((self.records.len() as u16).to_le_bytes());
     }
 
-    /// Returns the offset and length of the longest prefix of `bytes` in the dictionary. If that
-    /// prefix is shorter than half of `bytes`, appends `bytes` to the dictionary instead, provided
-    /// that they fit.
+    /// Finds the longest prefix of `bytes` that occurs in the dictionary, and returns its offset
+    /// and length. If that prefix is shorter than half of `bytes`, and `bytes` fit into the
+    /// dictionary, the function instead appends them and returns their offset and length.
     fn find_or_add_fragment(&mut self, bytes: &[u8]) -> (usize, usize) {
         let end = self.dictionary.len();
         let common_prefix_at =

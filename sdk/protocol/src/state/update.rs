@@ -172,9 +172,9 @@ struct Edit<'k> {
     /// Index, in key order, of the old leaf with this key. For a new key, the index of whichever
     /// adjacent leaf shares the longer prefix with it.
     leaf_index: u64,
-    /// Order of the key relative to that leaf's key.
+    /// Whether `key` is less than, equal to or greater than the key of the leaf at `leaf_index`.
     side: Ordering,
-    /// First bit at which the two keys differ; `u16::MAX` if they are equal.
+    /// First bit at which `key` differs from that leaf's key; `u16::MAX` if they are equal.
     differing_bit: u16,
 }
 
@@ -201,9 +201,9 @@ impl<'k> Edit<'k> {
         Some(Edit { key, entry, leaf_index, side, differing_bit })
     }
 
-    /// Returns the first bit at which this edit's new key differs from the adjacent key on the side
-    /// of its old leaf (`leaf_index`). If the edit `neighbour` inserts a key between this key and
-    /// that leaf, the inserted key is the adjacent one. Otherwise, the leaf's key is.
+    /// Returns the first bit at which this edit's new key differs from the nearest key in the
+    /// direction of the old leaf at `leaf_index`. The nearest key is normally that leaf's key. But
+    /// if the edit `neighbour` inserts a key between the two, the inserted key is the nearest.
     fn separating_bit(&self, neighbour: Option<&Edit<'_>>) -> u16 {
         let edit_between = neighbour
             .filter(|other| (other.leaf_index, other.side) == (self.leaf_index, self.side));

@@ -28,7 +28,7 @@ def json_text(value: object) -> str:
 
 
 def send_query(transport: Transport, form: object) -> bytes:
-    """Sends the query `form`, and returns its result.
+    """Sends a contract query with the request body `form`, and returns its result.
 
     Raises `node-outdated` if the node is of an earlier release, and does not know a field of `form`.
     """

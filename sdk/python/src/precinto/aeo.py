@@ -69,8 +69,8 @@ class Aeo:
 
     The node signs commands on behalf of the account. A command waits up to `wait` seconds for its commit,
     or not at all if `wait` is `None`. If the contract rejects the command during that wait, the method
-    raises a `PrecintoError` that names the transaction. If a failed command may have taken effect, the
-    error has `maybe_done`. The client repeats such a command only if the node still remembers its
+    raises a `PrecintoError` that names the transaction. If a failed command might have taken effect, the
+    error has `maybe_done` set. The client repeats such a command only if the node still remembers its
     idempotency key.
     """
 

@@ -97,10 +97,10 @@ class Amendment:
     follows: int | None = None
     """The expected current version (see `Aeo.versions`). A mismatch raises `not-newest`."""
     overwrite: Sequence[str] | None = None
-    """Names of the terms that this amendment may also overwrite in later amendments.
+    """Names of the terms whose new values are allowed to overwrite those of later amendments.
 
-    A later amendment is one that is already recorded, and takes effect after this one. If it conflicts with
-    a term that is not listed here, the node refuses with `later-amendment`.
+    A later amendment is one that is already recorded, and takes effect after this one. If the two
+    amendments conflict on a term that is not listed here, the node refuses this one with `later-amendment`.
     """
     renew_from: date | None = None
     """First day (UTC) of a new period under the same number. Earlier days keep their status."""

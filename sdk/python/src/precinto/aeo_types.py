@@ -259,7 +259,7 @@ class Page(AsOf):
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Person:
-    """The author of an action, as the ledger records them."""
+    """The person who performed an action, as recorded on the ledger."""
 
     key_id: str
     pseudonym: str | None

@@ -20,7 +20,7 @@ _REPUBLISH_HINT = "Publish a corrected version; `precinto table publish --dry-ru
 
 
 class Correlation:
-    """A correlation table, read from the column `from` to the column `to`, or `backwards`."""
+    """A correlation table. It maps the column `from` to the column `to`, or the reverse if `backwards`."""
 
     def __init__(self, content: bytes, *, backwards: bool) -> None:
         # Fall back to Latin-1. Codes are ASCII, so a wrong encoding garbles only the other columns.
@@ -75,7 +75,7 @@ def _column(headings: list[str], name: str) -> int:
 
 
 def _digits(text: str) -> str | None:
-    """Returns the digits of a code; `None` if it is malformed or may have lost a zero."""
+    """Returns the digits of a code; `None` if it is malformed or might have lost a zero."""
     text = text.strip().lower().removeprefix("ex")
     groups = re.findall(r"[^-.\s]+", text)
     code = "".join(groups)

@@ -27,7 +27,7 @@ Reader = Callable[[Any], Any]
 EPOCH = datetime(1970, 1, 1, tzinfo=UTC)
 _MILLISECOND = timedelta(milliseconds=1)
 _UNKNOWN_OUTCOME_CODES = frozenset({"request-timeout", "outcome-unknown"})
-"""Codes after which a command may have taken effect."""
+"""Error codes which mean that the command might have taken effect despite the error."""
 
 
 def from_ms(milliseconds: int) -> datetime:

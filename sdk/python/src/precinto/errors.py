@@ -8,7 +8,7 @@ from enum import StrEnum
 
 
 class CutOffWarning(UserWarning):
-    """A result comes from a node that is cut off from its quorum, and may lack later changes."""
+    """A result comes from a node that is cut off from its quorum, so it might lack recent changes."""
 
 
 class Retry(StrEnum):
@@ -17,9 +17,9 @@ class Retry(StrEnum):
     NEVER = "never"
     """The request will be refused again."""
     LATER = "later"
-    """The request may succeed later: the node or the network is busy, electing a leader, or unreachable."""
+    """A later attempt might succeed: the node or network is busy, electing a leader, or unreachable."""
     AFTER = "after"
-    """The request may succeed after the delay that the node specified (`PrecintoError.retry_after`)."""
+    """The request might succeed after the delay that the node specified (`PrecintoError.retry_after`)."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -82,7 +82,7 @@ class PrecintoError(Exception):
         self.transaction = transaction
         """Id of the transaction, if it was rejected during execution or has expired."""
         self.maybe_done = maybe_done
-        """Whether the request may have taken effect despite the error. Check before repeating a command."""
+        """Whether the request might still have taken effect. Check that before repeating a command."""
         self.remedy = remedy
         """For the error `bad-file`, the import option that `hint` recommends."""
 

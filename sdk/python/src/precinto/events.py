@@ -90,8 +90,8 @@ def follow(
             if failures == 1:
                 give_up_at = time.monotonic() + retry_seconds
             # `cut-off` means that the node has been without its quorum for longer than the client's
-            # `max_age`. Do not retry until `give_up_at` then: the caller would get neither events nor an
-            # error, and would mistake the outage for an idle ledger.
+            # `max_age`. In that case, give up without waiting for `give_up_at`. During that wait, the
+            # caller would get neither events nor an error, and would mistake the outage for an idle ledger.
             is_wait_over = error.code == "cut-off" or time.monotonic() >= give_up_at
             should_give_up = failures >= transport.retries.attempts and is_wait_over
             if error.retry is Retry.NEVER or should_give_up:

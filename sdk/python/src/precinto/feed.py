@@ -113,9 +113,10 @@ class RecordItem:
     """Present if the feed has a `purpose`, and the record may be used for that purpose now."""
 
     def is_whole_copy(self, commitment: str, *, partial: bool) -> bool:
-        """Whether a stored copy is certainly complete and current.
+        """Whether the consumer's stored copy of the record is certainly complete and current.
 
-        Use this for copies stored without a `digest`.
+        `commitment` and `partial` are the values of that copy. Use this method if the consumer stored the
+        copy without a `digest`.
         """
         return commitment == self.record.commitment and not partial and not self.record.partial
 
@@ -127,7 +128,8 @@ class FindingItem:
     key: str
     finding: dict[str, Any]
     revision: dict[str, Any] | None = None
-    """The owner's correction, if one was made in the last 90 days. Its `change` is, for example, `moved`.
+    """The owner's correction, if one was made in the last 90 days. Its field `change` says what happened.
+    For example, `moved` means that the finding was moved from one firm to another.
     """
 
 
@@ -165,9 +167,10 @@ class FeedPage:
     time: datetime
     """Ledger time of `height`."""
     cut_off: CutOff | None = None
-    """Present if the node is cut off. The copy may then lack later changes."""
+    """Present if the node is cut off. The consumer's copy might then lack recent changes."""
     incomplete: tuple[str, ...] = ()
-    """The members that own records which this node lacks. Another node of your member may hold them."""
+    """The owners of the records that this node lacks. Another node of your member might have the records.
+    """
 
 
 def pages(

@@ -58,7 +58,7 @@ class RegisterQuestion(TypedDict, total=False):
 class Match(StrEnum):
     """The way in which an entry matches an operator.
 
-    Only a match by identifier, number, other identifier or name can be eligible.
+    An entry can be eligible only if it matches by `IDENTIFIER`, `NUMBER`, `OTHER_IDENTIFIER` or `NAME`.
     """
 
     IDENTIFIER = "identifier"
@@ -227,7 +227,9 @@ class PastLoss:
     """A past period in which an authorization retroactively lost its validity or benefits."""
 
     cause: str
-    """`status` if the authorization is no longer valid then, or `eligibility` if it lost benefits."""
+    """`status` if the authorization lost its validity for this period, or `eligibility` if it lost its
+    benefits.
+    """
     start: datetime = field(metadata={"json": "from_ms"})
     end: datetime = field(metadata={"json": "until_ms"})
     """The end of the period (exclusive)."""
@@ -245,15 +247,17 @@ class StatusChange:
     cause: str | None = None
     """The kind of loss or gain.
 
-    `status` is for the present validity, `eligibility` for benefits, `scheduled` for the future validity,
-    and `backdated` for `past_losses`.
+    `status` means that the present validity changed, `eligibility` that the benefits changed, and
+    `scheduled` that the future validity changed. `backdated` means a loss in the past: see `past_losses`.
     """
     backdated: datetime | None = None
     """For a backdated loss of validity: the time at which it took effect. The ledger recorded the loss
     later, at the time `changed`.
     """
     past_losses: tuple[PastLoss, ...] = ()
-    """Other past periods in which the authorization retroactively lost its validity or benefits."""
+    """Past periods in which the authorization retroactively lost its validity or benefits, except the
+    period that starts at `backdated`.
+    """
     valid_instead: AuthorizationRow | None = None
     """After a loss: another authorization of the operator that is valid now, such as a renewal."""
 
@@ -301,4 +305,4 @@ class SearchResult:
     more: bool
     """Whether there are more matches than the result lists."""
     indexing: bool
-    """Whether matches may be missing because the node is still building an index."""
+    """Whether matches might be missing because the node is still building an index."""

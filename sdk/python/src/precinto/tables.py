@@ -317,7 +317,8 @@ class Tables:
         if preview is None and (columns or mapping or accept_rows or skip_bad):
             hint = "Use `precinto table publish`, which reads larger files and works with older nodes."
             raise PrecintoError("bad-file", "the node cannot read this file with a layout", hint)
-        # An older node refuses `choices` even if they specify no layout, so try again without them.
+        # An older node refuses the fields in `choices`, even if the caller has set no layout option. If the
+        # first validation gave no preview, try again without those fields.
         if preview := preview or self._validate_at_node(content, table=table):
             rows = preview.total_rows
             source = source if preview.source is None else preview.source

@@ -153,7 +153,8 @@ class Transport:
     ) -> Any:
         """Sends a write that the node signs, with an idempotency key.
 
-        A write that may have taken effect is repeated only if the node confirms that it remembers the key.
+        A write that might have taken effect is repeated only if the node confirms that it remembers the
+        key.
 
         Raises:
             PrecintoError: the node refused the write, or its outcome is still unknown after the retries. If
@@ -318,7 +319,7 @@ class Transport:
 
 def _warn_of_outage(response: httpx.Response) -> None:
     since = response.headers.get("precinto-cut-off", "").partition(";")[0]
-    # Warn on client errors too: a response such as "unknown document" may also be outdated.
+    # Warn on client errors too: a response such as "unknown document" might also be outdated.
     if since and not response.is_server_error:
         start = f"{from_ms(int(since)):%Y-%m-%d %H:%M:%S} UTC" if since.isdecimal() else since
         message = f"the node is cut off from the network since {start}; results may lack later changes"

@@ -15,7 +15,7 @@ class Consistency(StrEnum):
     """The consistency level of a read."""
 
     LOCAL = "local"
-    """The state that the node has now, which may lack recent writes."""
+    """The state that the node has now, which might lack recent writes."""
     LINEARIZABLE = "linearizable"
     """A state with every write that was committed before the request, as confirmed by a quorum."""
 
@@ -63,7 +63,7 @@ class Answer:
     age: timedelta
     """Time elapsed since `time`, by the node's clock."""
     cut_off: CutOff | None = None
-    """Present if the node is cut off. The result may then lack later changes."""
+    """Present if the node is cut off. The result might then lack recent changes."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

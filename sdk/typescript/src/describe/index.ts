@@ -166,7 +166,7 @@ function describeProof(
   const description = {
     ...head,
     ...storedSummary,
-    // If the signers were replaced, someone may have forged the proof with their retired keys. The verdict then does
+    // If the signers were replaced, someone might have forged the proof with their retired keys. The verdict then does
     // not get the green `valid` tone.
     ...(proven.signersReplaced && { verdict: withoutValidTone(storedSummary.verdict) }),
     notices: [...head.notices, ...storedSummary.notices],
@@ -357,7 +357,7 @@ export function sectionsOf(
     if (claim.table) return records.table(words, claim.table, asked);
     const state = states.get(claim);
     if (state) return contractState(words, state, claim.records);
-    // A contract's entry in the registry is shown as a part of its state.
+    // The section on a contract's state already shows the contract's registry entry, so skip that entry's listing.
     if (shownContracts.has(registryEntry(claim)?.contract ?? "")) return [];
     const { contract, parts } = describeKey(claim.prefix, trust);
     const key = code(joined([contract, ...parts], " / "));

@@ -148,8 +148,10 @@ function authorizationSection(
  * Returns the remark to show beside the entry at `index`, if any.
  *
  * "overridden" means that an entry that was recorded later replaces this one. "repeats" means that this entry sets the
- * same values, with the same effective time, as an earlier entry. Such a copy is recorded to cancel a scheduled change:
- * it is recorded after that change and takes effect no later, so it overrides the change.
+ * same values, with the same effective time, as an earlier entry.
+ *
+ * An issuer records such a copy to cancel a scheduled change. The copy is recorded after the scheduled change, and
+ * takes effect no later than that change, so it overrides the change.
  */
 function remarkOf(history: readonly Transition[], index: number): "overridden" | "repeats" | null {
   const entry = history[index] as Transition;

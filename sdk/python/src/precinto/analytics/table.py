@@ -114,7 +114,8 @@ class FeatureTable:
     def weights(self) -> pd.Series[float]:
         """Loads the training weight of each row of `frame`. In feature version 1, every weight is 1.
 
-        With these weights, each control result counts once, and the members' hit rates are evened out.
+        With these weights, each control result counts once, however many lines it has. The weights also
+        give all members the same hit rate, which is the share of inspections that had a finding.
         """
         import pandas as pd  # noqa: PLC0415 - pandas is optional
 

@@ -19,7 +19,7 @@ class ScoreOptions(TypedDict, total=False):
     reasons: int
     """Maximum reasons per score: 0 to 20, default 3. Scoring without reasons is much faster."""
     random_share: float
-    """Share of the declarations to draw for a random control: 0 to 1, default 0.05."""
+    """Share of the declarations to select at random for an inspection: 0 to 1, default 0.05."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -32,8 +32,8 @@ class Reason:
     value: float | None
     """Value of the feature; `None` if the declaration lacks the fields for it."""
     controls: int
-    """For a rate, the number of controls that it was computed from; 0 for other features. The `recent_*`
-    features weight the controls by age.
+    """If the feature is a rate of findings, the number of controls (inspections) that it was computed from;
+    0 for other features. The `recent_*` features give older controls less weight.
     """
     findings: int
     """Number of these controls with a finding."""
@@ -60,7 +60,7 @@ class ThreatScore:
     reasons: tuple[Reason, ...] = ()
     """The strongest reasons. Their `findings` count only this threat."""
     found_codes: tuple[str, ...] = ()
-    """HS codes that earlier controls found under the declared code."""
+    """For `revenue`: the HS codes to which earlier controls corrected the line's declared code."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -126,7 +126,7 @@ class Score:
     line: int
     """Number of the riskiest line."""
     random: bool
-    """Whether the declaration is drawn for a random control, whatever its score."""
+    """Whether the declaration was selected at random for an inspection, whatever its score."""
     reasons: tuple[Reason, ...]
     """The features that moved the score most, the strongest first."""
     model: str
@@ -142,7 +142,9 @@ class Score:
     unchecked: tuple[str, ...] = ()
     """Declared fields that the node could not compare, such as a `value` without an exchange rate."""
     later_results: bool = False
-    """Whether the rates include controls after the declaration's day, which makes a test too optimistic."""
+    """Whether the score uses controls that took place after the declaration's day. If you test the model on
+    past declarations, such scores make it look better than it is.
+    """
     warnings: tuple[ModelWarning, ...] = ()
     """The warnings of `Models.health`, and those about the request's batch, such as `unknown-values`."""
     since_training: ModelStanding | None = None

@@ -267,7 +267,10 @@ def _annotate(args: Namespace) -> str:
 
 
 def _warn_of_orientations(sets: list[AnnotationSet], folder: Path, names: list[str]) -> None:
-    """Logs each rotated or mirrored image whose annotations were imported without its file."""
+    """Warns of each image whose file has an EXIF rotation or mirroring that its annotation set lacks.
+
+    This happens if the annotations were imported without `--images`.
+    """
     index = NameIndex(names)
     for name in sorted(
         {it.name for annotation_set in sets for it in annotation_set.images if it.orientation == 1}
@@ -296,7 +299,7 @@ def _compare(args: Namespace) -> str:
     for path in args.annotations:
         author_sets = read_file(path, from_json).by_author()
         for author_set in author_sets:
-            # Name each annotator by the file, or by the author if the file has several.
+            # Name each annotator after the file. If a file has several authors, use the author's pseudonym.
             name = str(path) if len(author_sets) == 1 else str(author_set.annotations[0].author)
             sets[f"{name} in {path}" if name in sets and len(author_sets) > 1 else name] = author_set
     if len(sets) == 1:

@@ -14,8 +14,8 @@ def without_doubtful_images(
 ) -> AnnotationSet:
     """Returns the `consensus` annotations of a record, without the doubtful images.
 
-    `root` is the record's JSON document. An image is doubtful if it may show an unannotated object.
-    `contested_images` has the positions of the images with a contested object.
+    `root` is the record's JSON document. An image is doubtful if it might show an unannotated object.
+    `contested_images` has the positions of the images with an object on which the annotators disagree.
     """
     new_positions: dict[int, int] = {}
     for position, shapes in enumerate(consensus.by_image()):

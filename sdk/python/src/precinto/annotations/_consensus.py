@@ -23,7 +23,9 @@ class ScanObject:
     annotators: int
     """Number of the scan's annotators. It includes those who drew nothing, but not the adjudicator."""
     majority: Annotation | None
-    """The best-overlapping annotation with the label that more than half of the annotators chose."""
+    """The annotation that represents the majority: it has the label that more than half of the annotators
+    chose, and overlaps best with the other shapes. `None` if no label has such a majority.
+    """
     can_be_outvoted: bool
     """Whether annotators who saw nothing can outvote those who drew the object. True if the record lacks
     the field `answers`, which lists the people who examined the scan.
@@ -36,6 +38,8 @@ class ScanObject:
 
     def consensus_annotations(self, consensus_ids: Collection[str] | None) -> list[Annotation] | None:
         """Returns the consensus annotations, one for each label; `None` if the object is undecided.
+
+        An empty list means that the annotations mark no real object.
 
         `consensus_ids` is the consensus that the record lists, and takes precedence. Without that
         list, the reviews decide, and then the majority.

@@ -134,7 +134,8 @@ def standing(text: str | bytes) -> AnnotationSet:
                 scan_object.annotators,
             )
     if undecided_count:
-        # The record's `consensus` can also omit an object on which all annotators agree.
+        # An object can be undecided although all annotators agree on it: the record's `consensus` does not
+        # list it. That case needs different advice.
         remedy = (
             "adjudicate the scan at its node"
             if disagreement_count

@@ -195,7 +195,7 @@ def _read_shape(source: Value, image: Image, *, boxes: bool, clip: bool) -> Shap
         return _read_bbox(source, image, clip=clip)
     if boxes and has_box:
         return _read_bbox(source, image, clip=clip, rotate=False)
-    # The problems of the outline count only if there is no box to fall back on.
+    # Report the outline's problems only if there is no box to use instead. Otherwise discard them.
     checked_outline = Value(outline.value, outline.place, [] if has_box else source.problems)
     shape: Shape | None
     if isinstance(checked_outline.value, dict):

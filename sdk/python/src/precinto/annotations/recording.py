@@ -34,7 +34,7 @@ def annotate(
     form.
 
     Annotations on images outside the record are left out and logged. If the record also has an image that
-    matches no annotated image, the omitted annotations may belong to that image. The omission is then an
+    matches no annotated image, the omitted annotations might belong to that image. The omission is then an
     error, unless `partial` is set.
 
     With several annotators, their agreement (mean overlap) and consensus are recomputed. `AnnotationError`
@@ -152,7 +152,7 @@ def _report_unmatched(
 ) -> None:
     """Logs the omitted annotations, and the record's images that match no annotated image.
 
-    If there are both, the annotations may belong to one of those images. The messages are then added to
+    If there are both, the annotations might belong to one of those images. The messages are then added to
     `problems` instead, unless `partial` is set.
     """
     lines = [

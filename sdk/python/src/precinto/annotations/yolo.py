@@ -222,8 +222,8 @@ def _read_columns(
 def _restore_boxes(annotations: list[Annotation]) -> list[Annotation]:
     """Converts rectangular polygons back to boxes.
 
-    `to_yolo` writes a box as four corners only if the data set also has a polygon. If every shape is a
-    rectangle, the shapes are therefore left as the files state them.
+    `to_yolo` writes boxes as four corners only if the data set also has a real polygon. If every shape is a
+    rectangle, `to_yolo` did not convert them from boxes, so this function leaves them as they are.
     """
     box_flags = [it.shape.points == it.shape.bounds.points for it in annotations]
     if all(box_flags):

@@ -113,7 +113,8 @@ def _planned_labels(case: Case, labels: Sequence[str]) -> tuple[str, ...]:
 def _still_hides_scans(group: Summed, images: dict[str, Case], labels: Sequence[str], size: int) -> bool:
     """Whether an earlier group still hides its scans.
 
-    Images that had equal labels must still have equal labels, and each such subset must span `size` scans.
+    A group hides its scans if no sum can separate them. So images that had equal labels in the earlier run
+    must still have equal labels, and each set of such images must come from at least `size` scans.
     """
     scans: dict[object, set[Scan]] = defaultdict(set)
     for content, label_set in group.items():
@@ -122,7 +123,10 @@ def _still_hides_scans(group: Summed, images: dict[str, Case], labels: Sequence[
 
 
 def _divide(cases: Sequence[Case], labels: Sequence[str], min_scans: int) -> Iterator[list[Case]]:
-    """Yields groups of whole scans with the same labels, each smaller than twice `min_scans`."""
+    """Yields groups of whole scans that have the same labels.
+
+    Each group has at least `min_scans` scans, and fewer than twice as many.
+    """
     views: dict[Scan, list[Case]] = defaultdict(list)
     for it in cases:
         views[it.scan].append(it)

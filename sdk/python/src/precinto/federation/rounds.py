@@ -9,7 +9,7 @@
 | `end` | nothing, or the cause of a failure | |
 
 Only an `end` without a failure lets a participant keep the model. A participant that fails disconnects
-without sending its error message, because the message may name a scan.
+without sending its error message, because the message might name a scan.
 """
 
 from __future__ import annotations

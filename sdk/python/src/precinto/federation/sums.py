@@ -26,7 +26,9 @@ Vector = NDArray[np.float64]
 _SHRINKAGE = 1.0
 """Added to the variance of each standardized feature."""
 _MAX_MARGIN = 8.0
-"""Largest distance of the two classes' mean logits, so that scores do not round to 0 or 1."""
+"""Limit on the gap between the mean logit of the images with a label and that of the images without it. The
+limit keeps scores from rounding to 0 or 1.
+"""
 _DIGIT_BASE = 2.0**24
 _PLACE_VALUES = 2.0 ** np.array([[22], [-2], [-26]])
 """The place values of the three base-2^24 digits in which a sum is sent.

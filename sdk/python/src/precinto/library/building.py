@@ -105,8 +105,8 @@ def _list_entries(client: Client, selection: Selection, summary: Summary) -> lis
         key = scan.record.member, scan.record.id
         if key not in entries or entries[key].version < scan.record.version:
             entries[key] = selection.entry(scan)
-    # Also count the records that were missing at the start: the listing may have skipped one that arrived
-    # meanwhile.
+    # Also count the records that were missing at the start. If one of them arrived while the pages were
+    # being read, it is no longer missing at the node, but the pages might have skipped it.
     summary.not_arrived = initial_coverage.missing() | _missing_counts(client)
     if initial_coverage.lost:
         summary.warnings.append(f"the set omits {lost_for_good(initial_coverage.lost)}")

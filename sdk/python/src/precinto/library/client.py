@@ -56,7 +56,8 @@ class Library:
     def report(self, *, few: int | None = None) -> LibraryReport:
         """Returns the library's statistics.
 
-        A label can be reported as a gap if the member has fewer than `few` images of it (default: 20).
+        The report marks a label as a gap if the member has fewer than `few` images with that label
+        (default: 20), and the partners together have more than the member.
         """
         return read(LibraryReport, self._transport.get(*_LIBRARY, "report", query={"few": few}))
 

@@ -20,7 +20,7 @@ OUTLIERS = 0.01
 _TOO_LARGE = f"has more than {MAX_PIXELS // 1_000_000} megapixels, which is the limit"
 _PNG_DEPTH_OFFSET = 24
 _MIN_BRIGHT_VALUE = 64
-"""The smallest upper byte of a 16-bit sample that needs more than 14 bits."""
+"""A 16-bit sample needs more than 14 bits if its upper byte is at least this value."""
 _SATURATED = 65535
 
 

@@ -110,7 +110,9 @@ class Entry:
     tags: tuple[str, ...] = ()
     """Lookup tags of the consignment's identifiers."""
     consignment: str | None = None
-    """Name of this record's group: the lowest tag among the records that consignment identifiers link."""
+    """Name of this record's group. Records that share a consignment identifier form a group, and the lowest
+    of their tags is its name.
+    """
     views: list[View] = field(default_factory=list)
     omissions: list[Omission] = field(default_factory=list)
 

@@ -171,7 +171,7 @@ class Selection:
             {**it, "id": None, "image": 0, "author": None, "method": "tool" if it.get("tool") else None}
             for it in annotations
         )
-        # Sort and renumber the annotations, so that the set does not depend on who answered first.
+        # Sort and renumber the annotations, so that the set does not depend on which annotator was first.
         sorted_annotations = sorted(
             anonymous_annotations, key=lambda it: json.dumps([it["label"], it["shape"], it], sort_keys=True)
         )
@@ -217,7 +217,8 @@ def _consensus_by_image(
 
 def _unsettled_images(scan: Scan) -> set[int]:
     """Returns the positions of the images that have an object without a decision."""
-    # A single annotator's objects are unsettled only for lack of a review, which --unreviewed waives.
+    # `PROPOSED` means that only one person examined the scan. Its objects are then undecided only because
+    # nobody has reviewed them, and `--unreviewed` allows such objects in the set.
     if scan.review.state is ReviewState.PROPOSED:
         return set()
     return {it.image for it in scan.review.objects if not it.settled}

@@ -194,7 +194,7 @@ class AnnotatorAgreement:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class PartnerImages:
-    """Number of a partner's images with a label."""
+    """Number of a partner's images that have one particular label."""
 
     member: str
     images: int
@@ -203,7 +203,7 @@ class PartnerImages:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class LabelCount:
-    """Number of images that have a consensus annotation with a label."""
+    """For one label, the number of images that have a consensus annotation with that label."""
 
     label: str
     own: int
@@ -214,7 +214,7 @@ class LabelCount:
     """Number of objects in scans with two or more annotators."""
     unanimous: int
     gap: bool
-    """Whether the member has few images, and the partners together have more."""
+    """Whether the member has few images with this label, and the partners together have more."""
     description: str | None = None
     """The label's description in its table."""
 

@@ -20,7 +20,7 @@ from precinto.verify import ProofError, Trust
 from precinto.verify.report import epoch_lines, replacement_lines
 
 AGAIN = "Run the same import again: rows that are already filed stay unchanged."
-"""Advice for an import that stopped after it may have filed some rows."""
+"""Advice for an import that stopped early, and might already have filed some rows."""
 
 
 def main(arguments: list[str]) -> int:

@@ -103,7 +103,7 @@ class Records(Generic[R]):
 
         The call waits up to `wait` seconds (60 by default, 0 with `allow_incomplete`) for the missing
         records of `member`, or of all members. If the result has several pages, the call waits again after
-        the last page, because records may have been corrected while it read the pages. Withdrawn records
+        the last page, because records might have been corrected while it read the pages. Withdrawn records
         are left out, unless `withdrawn` or the deprecated `changed_since` is set.
 
         Raises:
@@ -145,8 +145,9 @@ class Records(Generic[R]):
             excluded_count += page.get("excluded", 0)
             by_key |= {(item.member, item.id): item for item in map(self._read, page["records"])}
         if page_count > 1 and not is_incremental:
-            # Fetch the changes since the first page. A corrected record can move to a page that was already
-            # read, and is not listed until its new version arrives.
+            # Fetch the changes since the first page, because the pages can miss a record that was corrected
+            # meanwhile. Such a record can move to a page that was already read. The node also does not list
+            # it until its new version has arrived, so wait for missing records first.
             missing_counts = await_records()
             question["changed_since"] = resume
             for item in self.find(**question):
@@ -190,13 +191,16 @@ class Records(Generic[R]):
         `member` is the record's owner, by default the node's own member. `version` defaults to the newest.
 
         Raises `unknown-record` if there is none. With `purpose`, the document has only the fields that are
-        shared for that purpose, and a record that may not be used for it is unknown.
+        shared for that purpose. A record that is not shared for the purpose raises `unknown-record` too.
         """
         query = {"member": member, "version": version, "purpose": purpose}
         return self._read(self._transport.get(*self._path, id, query=query))
 
     def document_of(self, outline: Record, *, purpose: str | None = None) -> dict[str, Any] | None:
-        """Reads the document of an outline; returns `None` if the record has changed or gone meanwhile."""
+        """Reads the document of `outline`, a record that was listed without its document.
+
+        Returns `None` if the record has changed or gone since it was listed.
+        """
         try:
             newest_record = self.show(outline.id, member=outline.member, purpose=purpose)
         except PrecintoError as error:
@@ -228,7 +232,7 @@ class Records(Generic[R]):
         """Yields proof bundles of the ledger entries of records, each specified by its member and id.
 
         Each bundle has all versions of up to 1000 records: see `precinto.verify`. It proves the newest
-        state that members have signed, which may lack a record that was just filed.
+        state that members have signed, which might lack a record that was just filed.
         """
         keys = ({"member": member, "id": record_id} for member, record_id in dict.fromkeys(records))
         while batch := list(islice(keys, MAX_OUTLINE)):
@@ -394,9 +398,10 @@ class ControlResults(Records[ControlResult]):
     def left_out_of_rates(self, *, wait: float = ARRIVAL_WAIT) -> dict[str, int]:
         """Counts, by partner, the results that must be excluded from hit rates.
 
-        An agreement that is limited to certain categories of irregularities omits the controls that found
-        nothing, so the hit rate of its results would be 100 %. The call waits up to `wait` seconds for a
-        node that is still counting after its start.
+        A hit rate is the share of controls that had a finding. If an agreement shares only certain
+        categories of irregularities, it omits the controls that found nothing, so the hit rate of its
+        results would be 100 %. The call waits up to `wait` seconds for a node that is still counting after
+        its start.
         """
         deadline = time.monotonic() + wait
         query = {"hit_rates": "false"}

@@ -61,7 +61,8 @@ class Notarized:
 class Unchecked:
     """Cells that the proofs do not cover, all for the same reason.
 
-    Each such cell is in one of `columns` and one of `rows`. Other cells there may have been checked.
+    Each such cell is in one of `columns` and one of `rows`. The reverse is not true: some cells in those
+    columns and rows might have been checked.
     """
 
     reason: str
@@ -244,8 +245,9 @@ class _Check:
         matched_count = 0
         for number, cells in rows:
             line = _parse_cell(cells["line"], "Int64") if self.has_line_rows else None
-            # The line number identifies a row, but an agreement can withhold it. A repeated row is then
-            # detected only because the result has more rows than the export had.
+            # The number of the declaration line identifies a row, but an agreement can withhold that
+            # number. Without it, a repeated row is detected only because the table has more rows for the
+            # result than the manifest states.
             is_identifiable = line is not None or not self.has_line_rows or expected_rows.common is None
             proven_cells = expected_rows.common or expected_rows.by_line.get(line)
             if is_identifiable and first_row_by_line.setdefault(line, number) != number:

@@ -3,10 +3,10 @@
 The column functions of `columns` run on a document that records which pointers they read. An export
 discloses exactly the fields that were read. A verification computes the cells again from the disclosure.
 
-A cell also depends on the fields that a document does not have. Fields are committed to in the order of
-their pointers, so two disclosed fields with consecutive indexes prove that no field lies between them.
-If the indexes are not consecutive, an undisclosed field may lie between them. A cell that such a field
-could change is `Unproven`.
+A cell also depends on the fields that a document does not have. A commitment numbers the fields in the
+order of their pointers, so two disclosed fields with consecutive indexes prove that no field lies between
+them. If the indexes are not consecutive, an undisclosed field might lie between them. A cell that such a
+field could change is `Unproven`.
 """
 
 from __future__ import annotations
@@ -21,7 +21,7 @@ from precinto.records.types import ControlResult
 from precinto.verify import Disclosure, ProofError
 
 _AFTER_ALL = "0"
-"""A sentinel that sorts after every pointer, because `0` comes after `/` in ASCII."""
+"""A sentinel that sorts after every pointer: pointers start with `/`, and `0` follows `/` in ASCII."""
 
 
 @dataclass(slots=True)
@@ -123,7 +123,7 @@ def disclosed_rows(result: ControlResult, shown: Disclosure, *, lines: bool) -> 
 
 
 class _Gaps:
-    """The ranges of pointers in which a record may have undisclosed fields.
+    """The ranges of pointers in which a record might have undisclosed fields.
 
     A commitment pads the list of fields to a power of two. A verifier cannot tell that padding from fields,
     so the padding counts as a gap too.
@@ -134,7 +134,7 @@ class _Gaps:
         self._indexes = (-1, *disclosure.indexes, disclosure.most_fields)
 
     def may_hide(self, pointer: str) -> bool:
-        """Whether an undisclosed field may exist at or below `pointer`, which is not in the disclosure."""
+        """Whether an undisclosed field might exist at or below `pointer`, which the disclosure lacks."""
         after = bisect_right(self._pointers, pointer)
         return self._indexes[after] - self._indexes[after - 1] > 1
 

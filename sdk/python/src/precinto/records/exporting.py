@@ -45,8 +45,8 @@ def export(client: Client, asked: Namespace) -> int:
     if args.changed_since is not None:
         notes.append(CHANGES_ONLY)
     if args.records:
-        # Export only the member's results, because importing the table would store a partner's results as
-        # the member's.
+        # `--records` writes a table that can be imported again. Export only the member's own results,
+        # because an import would store a partner's results as if they were the member's.
         filters["member"] = client.status().member
     if args.state:
         status = client.status()

@@ -100,7 +100,8 @@ def run_import(client: Client, asked: Namespace) -> int:
     # `shown` passes the items through, and displays the progress.
     filings = list(shown("Filing", filing_stream, len(validation.valid_records)))
     refused_count = validation.invalid_count + _show_refused(validation.valid_records, filings)
-    # Check the transaction too, because a node of release 0.4 reports `filed` while it is still pending.
+    # Check the transaction too. A node of release 0.4 reports `filed` while the transaction is still
+    # pending.
     final_filings = [it for it in filings if not it.transaction or it.transaction.status == "committed"]
     outcomes = Counter(it.outcome for it in final_filings)
     print(

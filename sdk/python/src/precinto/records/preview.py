@@ -143,7 +143,7 @@ def _send(transport: Transport, kind: str, form: object) -> Any:
         if not error.maybe_done:
             raise
         # Raise the error again without `maybe_done`. A proxy or an older node can report that the request
-        # may have taken effect, but a preview never writes anything.
+        # might have taken effect, but a preview never writes anything.
         hint = "Nothing was changed. Try again, split the file, or use the command line `precinto`."
         raise PrecintoError(
             error.code, error.detail, hint, retry=error.retry, status=error.status

@@ -39,7 +39,9 @@ __all__ = [
 ]
 
 SIGNED_WITHIN = 60.0
-"""Maximum wait, in seconds, for members to sign the newest row. Nodes lag after a large import."""
+"""Maximum wait, in seconds, until members have signed a ledger state that includes the newest exported
+record. Nodes lag after a large import.
+"""
 PAUSE = 0.2
 """Seconds between two requests for a proof."""
 

@@ -143,7 +143,7 @@ def pull(
 
     consumer_fingerprints = {} if before is None else before.delivered
     if consumer_fingerprints is None:
-        # An earlier release wrote the state file, and stored no fingerprints. The consumer may have any
+        # An earlier release wrote the state file, and stored no fingerprints. The consumer might have any
         # partner's result, so deliver or retract each of them now. Treat the member's own results as up to
         # date: they do not depend on agreements, so `listing` already has all their changes.
         own_member = client.status().member

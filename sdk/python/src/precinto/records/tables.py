@@ -144,8 +144,9 @@ def read_table(path: Path) -> Iterator[Row]:
                     subtree = subtree.setdefault(name, {})
                 subtree[last] = field_value
         if fields.get("kind") == "dismissal":
-            # A dismissal requires an empty list of controls, which a cell cannot express.
-            # `Row.document` turns this empty dictionary into that list.
+            # A dismissal is a suspicion that was dropped without an inspection. Its field `controls` (the
+            # inspections) must be an empty list, which a cell cannot express. `Row.document` turns this
+            # empty dictionary into that list.
             fields.setdefault("controls", {})
         if fields:
             yield Row(number, fields)
@@ -293,7 +294,7 @@ def _record_value(column: str, value: object) -> str | int | None:
         return None
     if isinstance(value, int) and not _DECIMALS.fullmatch(column):
         # Keep the integer, even if the field is a code, which must be text. A code that was stored as a
-        # number may have lost its leading zeros, so the node should refuse it.
+        # number might have lost its leading zeros, so the node should refuse it.
         return value
     if isinstance(value, float | Decimal):
         value = plain_number(value)

@@ -106,14 +106,14 @@ def of_counts(labels: Sequence[str], counts: Sequence[tuple[Mapping[str, int], i
 
 
 def of_natures(val: Sequence[Case], *, trained_on_real: bool) -> Cautions:
-    """Warns unless real images validate the classifier."""
+    """Warns if none of the validation images is real, as opposed to staged or synthetic."""
     if not any(it.scan.nature == "real" for it in val):
         subject = "validation image" if trained_on_real else "image"
         yield "no-real-images", f"No {subject} is real, so the results do not predict operational use."
 
 
 def of_terms(*, unreviewed: bool, research: bool) -> Cautions:
-    """Warns of the options with which a set was built."""
+    """Warns if the set includes unreviewed annotations, or images that are licensed only for research."""
     if unreviewed:
         yield "unreviewed-annotations", "The set includes annotations that no second person reviewed."
     if research:

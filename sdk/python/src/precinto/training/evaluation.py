@@ -141,7 +141,10 @@ def _compare_subset(
 
 
 def weighted_auc(scores: Floats, truth: Flags, weights: NDArray[np.float64]) -> Draws:
-    """Returns the AUC under each row of image weights. A tie counts half."""
+    """Returns the AUC for each row of image weights.
+
+    A positive and a negative image with equal scores count as half of a correctly ranked pair.
+    """
     negatives = np.flatnonzero(~truth)
     negatives = negatives[np.argsort(scores[negatives])]
     weight_below = np.pad(weights[:, negatives].cumsum(axis=1), ((0, 0), (1, 0)))

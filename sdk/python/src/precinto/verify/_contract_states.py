@@ -19,10 +19,10 @@ class ContractState:
     """All keys of a contract under one prefix. Compare `contract` and `prefix` with your query."""
 
     contract: str
-    """The contract's name, which the proof itself proves."""
+    """The contract's name. It comes from the contract's registry entry, which is part of the proof."""
     contract_id: int
     contract_version: int
-    """The version at the time of the proof. An earlier version may have written the values."""
+    """The contract's version at the time of the proof. An earlier version might have written the values."""
     code_hash: str
     prefix: list[Any]
     entries: tuple[dict[str, Any], ...]
@@ -30,7 +30,7 @@ class ContractState:
 
 
 def contract_states(proof: Proof) -> tuple[ContractState, ...]:
-    """Returns the listings of the contracts whose names the proof proves."""
+    """Returns the listings of each contract whose registry entry, and thus its name, is in the proof."""
     return tuple(states_by_prefix(proof).values())
 
 

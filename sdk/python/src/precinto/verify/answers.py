@@ -88,7 +88,8 @@ def _answer_benefit(proof: Proof, question: Question) -> Answer:
         return _UNPROVEN
     inputs = Inputs.of(proof, benefit_question(question), question.effective, question.known)
     benefit = inputs.decide(question.mra, mras[question.mra], question.tag)
-    # An incomplete proof can show that a benefit is due, but not that none is due.
+    # An incomplete proof can show that the operator is eligible (`due`). It cannot show the opposite,
+    # because an authorization that it omits might be eligible.
     if not benefit.complete and not benefit.due:
         return _UNPROVEN
     authorizations = {(it.member, it.number): it for it in inputs.reached(question.tag, question.party)}
@@ -127,7 +128,7 @@ def _status_answer(authorization: StandingAuthorization | None) -> Answer:
 def _identity_evidence(
     question: Question, authorization: StandingAuthorization, holder: Holder | None, *, has_key: bool
 ) -> str | None:
-    """Returns the kind of evidence that the question refers to `authorization` (`Answer.tie`)."""
+    """Returns the kind of evidence that links the question to `authorization` (`Answer.tie`)."""
     if question.subject is Subject.AUTHORIZATION:
         return "number"
     if (identifier := question.identifier) is None:

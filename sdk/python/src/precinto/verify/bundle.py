@@ -51,7 +51,7 @@ class Proof:
     channel: str
     """Genesis hash."""
     epoch: int
-    """Number of recoveries. Transactions acknowledged just before a recovery may be missing."""
+    """Number of recoveries. Transactions acknowledged just before a recovery might be missing."""
     height: int
     """Height of the newest block that the proof covers."""
     time: datetime

@@ -38,7 +38,8 @@ def read_signed_head(reader: Reader, trust: Trust) -> tuple[Head, SignerSet, Rep
     block.check_channel(trust)
     sets, seal_heads = _verify_seals(_longer_seal_chain(bundle_seals, trust), trust)
     # The genesis has version 1 of the signer set, and each seal adds one. A short proof is a bundle that
-    # omits its seals and relies on those of the trust file. For such a proof, take the block's version.
+    # omits its seals and relies on those of the trust file. For such a proof, use the version of the signer
+    # set that the head's block names.
     version = len(bundle_seals) + 1 if bundle_seals else max(1, block.signer_set[0])
     if version > len(sets):
         raise ProofError(
@@ -46,8 +47,8 @@ def read_signed_head(reader: Reader, trust: Trust) -> tuple[Head, SignerSet, Rep
             " get a current trust file from a member (`precinto trust --output FILE`, or the explorer)"
         )
     *earlier_sets, signers = sets[:version]
-    # `_verify_seals` required at most a majority, but `trust.members` can be higher. The seals that lead to
-    # this bundle's signers must reach that number too.
+    # `_verify_seals` never requires more than a majority of the members, but `trust.members` can be higher.
+    # Check that this many members also signed each seal that leads to this bundle's signer set.
     for earlier_set, seal_head in zip(earlier_sets, seal_heads, strict=False):
         require_members(seal_head, _required_members(earlier_set, trust))
     head = read_all(head_bytes, "head", lambda it: read_head(it, signers, trust))

@@ -110,7 +110,7 @@ class ProvenBenefit:
     reason: str
     """The reason of the result that comes closest to eligibility."""
     complete: bool
-    """Whether the proof has all inputs. If not, an omitted authorization may be eligible."""
+    """Whether the proof has all inputs. If not, an omitted authorization might be eligible."""
     results: tuple[Eligibility, ...]
 
 
@@ -212,8 +212,8 @@ class Inputs:
         unproven_parties = set(filter(self.membership.is_unproven, mra.parties))
         needed_tags = {tag, *(it.operator for it in self.aliases.get(tag, ()) if it.member in mra.parties)}
         has_all_listings = tag in self.aliases and needed_tags <= self.histories.keys()
-        # If an alias links to an operator whose benefits are withheld, the withholding may be in a listing
-        # that the proof omits. So in that case, only a proof with all listings can show `due`.
+        # If an alias links to an operator whose benefits are withheld, the withholding might be in a
+        # listing that the proof omits. So in that case, only a proof with all listings can show `due`.
         may_be_due = has_all_listings or not self.is_joined
         candidates = [it for it in self._results(mra, tag) if it.reason != "due" or may_be_due]
         # Omit a result if the proof does not show whether its party and its issuer are still members. But
@@ -259,7 +259,8 @@ class Inputs:
 
     def _alias_resolves_to(self, alias: Alias, party: str | None, target: ProvenAuthorization) -> bool:
         # An alias in the mode `RECEIVER` applies only to lookups by the member that declared it. In any
-        # other mode, it applies for every party, but only to authorizations that this member issued.
+        # other mode, it applies to the lookups of every party, but leads only to authorizations that the
+        # declaring member issued.
         return alias.operator == target.operator and any(
             party in (None, alias.member)
             if it.mode is AliasMode.RECEIVER
@@ -297,8 +298,9 @@ class Inputs:
         reason, since = max(answers.values(), key=lambda it: _rank(it[0]))
         queried_values = {"type-not-recognized": query.type, "role-not-recognized": query.role}
         if authorization and reason in queried_values and not queried_values[reason]:
-            # The type or role came from the authorization, not from the query. The operator may have been
-            # eligible under earlier terms, so the refusal cannot predate the current terms.
+            # The type or role that the arrangement does not recognize came from the authorization's terms,
+            # not from the query. The operator might have been eligible under earlier terms, so `since` must
+            # not be before the current terms took effect.
             since = (
                 max(start, authorization.terms_since)
                 if authorization.terms_since <= self.effective

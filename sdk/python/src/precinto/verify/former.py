@@ -19,7 +19,7 @@ class Membership:
     """The time of each proven removal."""
 
     def is_unproven(self, member: str) -> bool:
-        """Whether the member may have left, because the bundle shows neither presence nor removal."""
+        """Whether the bundle shows neither that the member is present nor that it was removed."""
         return member not in self.present and member not in self.removed
 
 

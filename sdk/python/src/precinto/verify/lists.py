@@ -72,7 +72,8 @@ class ProvenList:
     proof: Proof
     """The oldest of the file's bundles. Its time counts as the time of the whole proof.
 
-    Its `epoch` is the highest of all bundles, so that it also counts a recovery between them.
+    Its `epoch` (number of recoveries) is replaced by the highest epoch of all bundles, so that a recovery
+    between two bundles is reported too.
     """
     party: str
     """The member that would grant the benefits."""
@@ -283,7 +284,7 @@ class _Part:
         return max(reasons, key=_RANKS.__getitem__, default="no-arrangement")
 
     def _tie(self, row: _Row, best_authorization: StandingAuthorization) -> str | None:
-        """Returns the kind of evidence that the row's entry refers to the authorization, if any."""
+        """Returns the kind of evidence that links the row's entry to the authorization, if there is any."""
         if row.issuer_and_number:
             return "number" if is_number(row.entry, best_authorization.number) else None
         matching_subjects = [(tag, it) for tag, it in row.subjects if it and spells(row.entry, it)]
@@ -301,7 +302,8 @@ def _closeness_to_eligibility(result: tuple[str, StandingAuthorization]) -> tupl
     rank = _RANKS.get(result[0], -1)
     authorization = result[1]
     # `REASONS` lists first the reasons about the arrangement, then `unknown-operator`, then the reasons
-    # about the authorization itself. Only that last group takes precedence over having a valid status.
+    # about the authorization itself. The sort key first compares the reasons of that last group, and treats
+    # all other reasons as equal and lower. It then prefers a valid authorization.
     authorization_rank = rank if rank > _RANKS["unknown-operator"] else -1
     return (
         authorization_rank,

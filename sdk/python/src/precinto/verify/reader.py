@@ -52,7 +52,7 @@ class ProofError(Exception):
 
 
 class OtherChannelError(ProofError):
-    """The file belongs to a different channel than the trusted one. The file may be genuine."""
+    """The file belongs to a different channel than the trusted one. The file might be genuine."""
 
 
 def moment(milliseconds: int) -> datetime:

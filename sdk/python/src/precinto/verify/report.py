@@ -205,7 +205,8 @@ class Report:
         for transaction in proof.transactions:
             yield from _transaction_lines(transaction)
         states = states_by_prefix(proof)
-        # A contract's entry in the registry is shown as a part of its state.
+        # The report shows a contract's registry entry together with the contract's state, so skip the
+        # listing of that entry here.
         registry_prefixes = set(map(registry_prefix, states.values()))
         for listing in (it for it in proof.listings if it.prefix not in registry_prefixes):
             if subject(listing, _ALIASES):

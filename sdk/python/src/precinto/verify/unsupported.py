@@ -20,7 +20,7 @@ _KINDS = {
 
 
 class UnsupportedError(ProofError):
-    """A file or a question that this verifier cannot check. The file may be genuine or not."""
+    """A file or a question that this verifier cannot check. The file might be genuine or not."""
 
     code = "not-supported"
 

@@ -19,7 +19,7 @@ ADDITIONS = ("file_name", "answers")
 
 _MAX_NAME_LENGTH = 500
 _MIN_ANNOTATORS_FOR_MINORITY = 3
-"""The smallest number of annotators that allows a minority."""
+"""A minority (fewer than half of the annotators) is possible only with at least this many annotators."""
 _FORBIDDEN_CHARACTERS = re.compile(r"[\x00-\x1f\x7f-\x9f\u202a-\u202e\u2066-\u2069\ufeff\ud800-\udfff]")
 """Invisible characters, and the surrogates that stand for bytes of a name that is not UTF-8."""
 
@@ -40,7 +40,7 @@ def answers_of(annotations: Sequence[dict[str, Any]]) -> list[dict[str, str]]:
 
 
 def with_answers(scan: dict[str, Any]) -> dict[str, Any]:
-    """Adds `answers` to a scan if fewer than half of its annotators drew one of its unreviewed objects.
+    """Adds `answers` to a scan that has an unreviewed object which only a minority of annotators drew.
 
     In a scan without `answers`, the annotators who saw nothing outvote such an object. With `answers`, the
     object is contested instead. Any other scan is returned unchanged, because nodes before release 0.6

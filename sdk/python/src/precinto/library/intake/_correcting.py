@@ -66,7 +66,8 @@ class Merge:
     def _uses_input_table_version(self) -> bool:
         """Whether the scan moves to the input's version of its label table.
 
-        New labels may need a newer version of the same table, but never move the scan to another table.
+        The input's labels might need a newer version of the scan's table, and the scan then moves to that
+        version. The labels alone never move the scan to a different table.
         """
         if (
             "taxonomy" not in self._stored_scan

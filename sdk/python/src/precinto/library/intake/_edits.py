@@ -53,7 +53,10 @@ def changed_schemes(stored_scan: Document, input_scan: Document) -> list[str]:
 
 
 def had_other_identifiers(stored_scan: Document, earlier_versions: Versions, scheme: str) -> bool:
-    """Whether the identifiers of a scheme may have been corrected."""
+    """Whether the scan's identifiers of this scheme might have been corrected after filing.
+
+    An erased version cannot be compared, so it counts as a correction.
+    """
     return any(
         it is None or identifiers_of(it, scheme) != identifiers_of(stored_scan, scheme)
         for it in earlier_versions
@@ -68,7 +71,7 @@ def repeats_identifiers(input_scan: Document, earlier_versions: Versions, scheme
 
 
 def had_other_threats(stored_scan: Document, earlier_versions: Versions) -> bool:
-    """Whether the threats (`goods.irregularities`) of a scan without annotations may have been corrected.
+    """Whether the threats (`goods.irregularities`) of an unannotated scan might have been corrected.
 
     An annotated scan does not need this check. The import writes a digest of the threats into each
     annotation id, and that digest no longer matches after such a correction.

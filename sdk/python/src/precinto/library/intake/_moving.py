@@ -82,7 +82,10 @@ def _codes(scan: Document) -> set[str]:
 
 
 def _reassigned_codes(stored_codes: set[str], renames: list[tuple[str, str]]) -> set[str]:
-    """Returns the stored codes that `--rename` takes from one label and gives to another, as in a swap."""
+    """Returns the stored codes that `--rename` takes from one label and gives to another.
+
+    For example, `--rename A=B --rename B=A` swaps two codes, and the result has both.
+    """
     code_by_label = {label_form(label): it for label, it in renames}
     moves = {
         code: new_code

@@ -272,7 +272,7 @@ def read_images(collection: Collection, bit_depth: int | None, on_record: Contai
 def _bit_depth(item: Item, picture: Picture, stated_depth: int | None, *, is_decoded: bool) -> int:
     """Returns an image's bit depth.
 
-    For a 16-bit file the user must state it, because scanners may use fewer bits.
+    For a 16-bit file the user must state the depth, because a scanner might use fewer of the bits.
     """
     if picture.bits <= BYTE_BITS:
         # The samples of a palette image are only positions in a table of 8-bit colours.

@@ -63,7 +63,7 @@ def states_other_labels(old: Document, stated: Document) -> bool:
 
 
 def is_reviewed(scan: Document) -> bool:
-    """Whether a second person has accepted or rejected an annotation, or confirmed an empty answer."""
+    """Whether a second person has accepted or rejected an annotation, or confirmed an empty scan."""
     if "annotations" in scan:
         return any(it["review"] != Review.PROPOSED for it in scan["annotations"])
     answers = scan.get("answers", ())

@@ -174,7 +174,10 @@ def _read_yolo(collection: Collection, args: Namespace) -> None:
 
 
 def _yolo_key(name: str) -> tuple[str, ...]:
-    """Returns what images/train/1.jpg and labels/train/1.txt have in common."""
+    """Returns the key that pairs an image with its label file.
+
+    For example, images/train/1.jpg and labels/train/1.txt both give `("train", "1")`.
+    """
     *folders, stem = folded(name).rpartition(".")[0].split("/")
     return (*(it for it in folders if it not in ("images", "labels")), stem)
 
