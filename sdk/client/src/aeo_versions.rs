@@ -1,5 +1,5 @@
-//! Versions of authorizations: scheduled changes, and changes that are conditional on the newest
-//! version.
+//! Versions of authorizations: scheduled changes, and changes that apply only if the newest version
+//! is the one that the caller expects.
 
 use std::time::Duration;
 

@@ -68,7 +68,7 @@ pub struct Client {
 }
 
 impl std::fmt::Debug for Client {
-    /// Leaves the token out.
+    /// Omits the bearer token, which is a secret.
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         write!(f, "Client({})", self.base)
     }
@@ -138,8 +138,8 @@ impl Client {
     }
 
     /// Like [`Client::submit`], but also asks the node to collect the endorsements that the
-    /// method's policy requires. Only a node before release 0.6 needs this request: newer nodes
-    /// always collect them.
+    /// method's policy requires. Use this method only with a node before release 0.6. Newer nodes
+    /// also collect the endorsements for [`Client::submit`].
     ///
     /// # Errors
     /// As [`Client::submit`]. `endorsement-failed` lists the members that refused or did not reply.
@@ -441,7 +441,7 @@ pub(crate) async fn fetch_json_with_retries<T: DeserializeOwned>(
 pub(crate) async fn check_status(response: Response) -> Result<Response, ClientError> {
     let status = response.status();
     // A node that is cut off from its quorum marks its responses. Look for that marker on 4xx
-    // responses too: an error such as `unknown-document` depends on the ledger, and may be
+    // responses too: an error such as `unknown-document` depends on the ledger, and might be
     // outdated.
     if !status.is_server_error() {
         crate::condition::report_if_cut_off(response.headers());

@@ -13,7 +13,7 @@ tokio::task_local! {
     static INCOMPLETE_OBSERVER: fn(&str);
 }
 
-/// The marker on a response from a node that is cut off from its quorum. The response may lack
+/// The marker on a response from a node that is cut off from its quorum. The response might lack
 /// recent changes.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 #[non_exhaustive]
@@ -23,11 +23,12 @@ pub struct CutOff {
     /// The current time by the node's clock, Unix time in milliseconds. The node's results refer to
     /// this time.
     pub now_ms: u64,
-    /// Whether the outage has reached the staleness threshold that the node's operator configured.
+    /// Whether the outage has reached the staleness threshold that the node's administrator
+    /// configured.
     pub stale: bool,
 }
 
-/// A problem of a node that requires action by its operator.
+/// A problem of a node that requires action by the node's administrator.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct NodeProblem {
@@ -41,7 +42,7 @@ pub struct NodeProblem {
     pub channel: Option<String>,
     /// Description of the current situation.
     pub detail: String,
-    /// The action that the node's operator should take.
+    /// The action that the node's administrator should take.
     pub action: String,
     /// Commands that resolve the problem.
     pub commands: Vec<String>,

@@ -22,7 +22,7 @@ pub struct Problem {
     pub code: String,
     /// Suggested action.
     pub hint: String,
-    /// Whether the same request may succeed later unchanged.
+    /// Whether the same request, sent again unchanged, might succeed later.
     #[serde(default)]
     pub retryable: bool,
     /// Time to wait before a retry, if the node specified one (`Retry-After`).
@@ -85,11 +85,11 @@ const RETRY_PAUSE: Duration = Duration::from_secs(1);
 pub enum Retry {
     /// Do not retry: the same request will fail again.
     Never,
-    /// The request had no effect; after this pause it may succeed.
+    /// The request had no effect; after this pause it might succeed.
     After(Duration),
-    /// The request may have taken effect. Queries and signed transactions can be repeated unchanged
-    /// after this pause. Before repeating an officer's command, first ask the node whether the
-    /// command has taken effect.
+    /// The request might have taken effect. Queries and signed transactions can be repeated
+    /// unchanged after this pause. Before repeating an officer's command, first ask the node
+    /// whether the command has taken effect.
     AskFirst(Duration),
 }
 
@@ -131,8 +131,8 @@ impl ClientError {
         }
     }
 
-    /// Whether the same request may succeed later. [`ClientError::retry`] shows whether a retry is
-    /// also safe.
+    /// Whether the same request might succeed later. [`ClientError::retry`] shows whether a retry
+    /// is also safe.
     pub fn retryable(&self) -> bool {
         self.retry() != Retry::Never
     }

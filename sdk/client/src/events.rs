@@ -41,8 +41,8 @@ pub struct EventFilter {
     /// as `aeo.`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub topic: Option<String>,
-    /// Deprecated: use the feed. Whether to report received records of other members instead of
-    /// ledger events.
+    /// Deprecated: use the feed. If true, the stream reports the records that the node receives
+    /// from other members, instead of ledger events.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub received: bool,
 }

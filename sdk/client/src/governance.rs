@@ -259,7 +259,8 @@ impl Client {
         Ok(response.proposal.cautions)
     }
 
-    /// Returns the cautions that a proposal with these terms would have.
+    /// Returns the cautions that a proposal with these terms would have. A caution is a warning
+    /// that does not block the proposal.
     ///
     /// # Errors
     /// As [`Client::preview_proposal`].
@@ -272,7 +273,8 @@ impl Client {
         Ok(response.cautions)
     }
 
-    /// Returns the cautions about the replacement of `node`.
+    /// Returns the cautions about replacing `node`. A caution is a warning that does not block the
+    /// replacement.
     ///
     /// # Errors
     /// `unknown-node`.

@@ -14,7 +14,7 @@ use crate::{
 
 impl Client {
     /// Returns a page of the scans that the node's member may use, the newest capture first. The
-    /// call does not appear in the access reports that their owners receive.
+    /// call does not appear in the access reports that the scans' owners receive.
     ///
     /// # Errors
     /// See [`ClientError`].
@@ -62,9 +62,9 @@ impl Client {
         self.write(&["v1", "library", "scans", id, "adjudication"], wait, form).await
     }
 
-    /// Returns the library's counts. A label is reported as a gap if the member has fewer than
-    /// `few` images of it (default 20), and its partners together have more images of it than the
-    /// member.
+    /// Returns the library's counts. A label is reported as a gap if the node's member has fewer
+    /// than `few` images with that label (default 20), and the member's partners together have more
+    /// such images than the member.
     ///
     /// # Errors
     /// See [`ClientError`].

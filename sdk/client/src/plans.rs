@@ -79,7 +79,7 @@ impl Client {
     }
 
     /// Sends one of a plan's requests individually, instead of in a batch. Use this for
-    /// suspensions, which an overloaded node still accepts.
+    /// suspensions: an overloaded node still accepts a suspension that is sent individually.
     ///
     /// # Errors
     /// See [`ClientError`].

@@ -32,8 +32,8 @@ pub enum ProofOf<'a> {
     Benefit(&'a BenefitQuestion),
     /// An arrangement, by its id.
     Mra(&'a str),
-    /// All versions of a private record. For a record of the node's member, also selected fields of
-    /// one version.
+    /// All versions of a private record. If the node's member owns the record, the proof can also
+    /// disclose chosen fields of one version.
     Record {
         /// The record type, such as `control-result`.
         record_type: &'a str,

@@ -1,4 +1,5 @@
-//! The AEO register: bulk checks of operators, sorted listings, status changes and watch lists.
+//! The AEO register: bulk checks of operators, sorted lists of authorizations, status changes and
+//! watch lists.
 
 use std::time::Duration;
 
@@ -32,8 +33,8 @@ fn dismissal_json(change: &StatusChange) -> Value {
 }
 
 /// These methods repeat a request for up to five minutes while the node responds with
-/// `index-incomplete`. An operator's name comes from a private record, so reading it is reported to
-/// the record's owner.
+/// `index-incomplete`. An operator's name comes from a private record, so the node reports each
+/// read of a name to the record's owner.
 impl Client {
     /// Checks the status and the eligibility of up to 10,000 operators.
     ///
@@ -95,8 +96,8 @@ impl Client {
 
     /// Checks every operator of 1 to 1000 declarations, at the time of their acceptance. With
     /// `findings`, also returns partners' recent serious findings on each declaration's firms and
-    /// containers. Each returned finding is reported to its owner as a read. A node before release
-    /// 0.4 returns no findings.
+    /// containers. Each returned finding counts as a read in the access report that the finding's
+    /// owner receives. A node before release 0.4 returns no findings.
     ///
     /// # Errors
     /// `too-many-items`. The validation errors of a declaration are in the response.

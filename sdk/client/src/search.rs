@@ -1,4 +1,4 @@
-//! Search, operators' names and eligibility.
+//! Methods for searching, for reading operators' names, and for checking eligibility.
 
 use serde::{Serialize, de::DeserializeOwned};
 
@@ -11,8 +11,8 @@ use crate::{
     },
 };
 
-/// An operator's name comes from a private record, so reading it is reported to the record's owner.
-/// With an older node, the `*_with_names` methods return no names.
+/// An operator's name comes from a private record, so the node reports each read of a name to the
+/// record's owner. With an older node, the `*_with_names` methods return no names.
 impl Client {
     /// Searches operators, records, transactions, blocks and documents. Returns up to `limit`
     /// matches (at most 50) of each kind.

@@ -84,8 +84,9 @@ impl Client {
         self.get_text(&["tlog", "policy"]).await
     }
 
-    /// Returns the node's consistency receipt, which proves that the log extends its first `from`
-    /// leaves: an encoded [`Receipt`](precinto_protocol::receipt::Receipt).
+    /// Returns the node's consistency receipt. It proves that the log only grew by appending since
+    /// it had `from` leaves. The result is an encoded
+    /// [`Receipt`](precinto_protocol::receipt::Receipt).
     ///
     /// # Errors
     /// `no-checkpoint` until the node has a checkpoint that covers more than `from` leaves;

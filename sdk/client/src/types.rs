@@ -173,7 +173,7 @@ pub struct TransactionAnswer {
     /// present after execution.
     pub attested: Option<bool>,
     /// Error code of a rejected transaction. With the status `unknown`, the code `history-not-held`
-    /// means that the transaction may be in an old block that the node lacks.
+    /// means that the transaction might be in an old block that the node lacks.
     pub code: Option<String>,
     /// The contract's message about the rejection, or the explanation of `history-not-held`.
     pub message: Option<String>,
@@ -412,7 +412,7 @@ pub struct NodeStatus {
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct Integrity {
-    /// Whether half of the members, or the leader, have a history that differs from this node's.
+    /// Whether this node's history differs from the leader's, or from that of half of the members.
     #[serde(default)]
     pub disputed: bool,
     /// Active nodes whose misconduct is proven.

@@ -163,8 +163,9 @@ impl Client {
         self.post(&["v1", "users", account, "tokens"], &RequestBody { name, roles, days }).await
     }
 
-    /// Creates a restore token, with which a partner replaces and promotes its own node. The token
-    /// has no access to data.
+    /// Creates a restore token to lend to a partner that has lost its node. With the token, the
+    /// partner can submit through this node the calls that replace its lost node and promote the
+    /// new one. The token has no access to data.
     ///
     /// # Errors
     /// `unknown-user`, `invalid-field`; `malformed-body` from a node whose release has no restore

@@ -95,7 +95,7 @@ impl Client {
 fn retry_pause(error: &ClientError) -> Option<Duration> {
     match (error, error.retry()) {
         (ClientError::Problem(problem), _) if !problem.retryable => None,
-        // `AskFirst` means that the write may have been executed.
+        // `AskFirst` means that the write might have been executed.
         (_, Retry::AskFirst(pause)) => Some(pause),
         _ => None,
     }

@@ -12,8 +12,8 @@ use core::{
 };
 
 /// Bytes that a call can allocate before the module's memory must grow (which costs fuel per page).
-/// This is twice the largest transaction, so both its decoded arguments and the values stored from
-/// them fit.
+/// This is twice the size of the largest transaction. The arena therefore has space for the decoded
+/// arguments, and for the values that the contract builds from them to store.
 const ARENA_BYTES: usize = 128 * 1024;
 
 /// Size of a WASM page, in bytes.

@@ -143,8 +143,8 @@ fn take_result(len: i32) -> Option<Vec<u8>> {
     Some(bytes)
 }
 
-/// Decodes a value from the host. To save the caller's fuel, the host's encoding is not checked for
-/// determinism.
+/// Decodes a value from the host. To save fuel, this function does not check that the host used the
+/// deterministic CBOR encoding.
 fn decode_host_value<T: for<'b> minicbor::Decode<'b, ()>>(bytes: Option<Vec<u8>>) -> T {
     let bytes = bytes.expect("the host always has this value");
     minicbor::decode(&bytes).expect("host values follow the host interface's encoding")

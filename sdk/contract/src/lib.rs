@@ -98,7 +98,7 @@ pub fn encode_result<T: minicbor::Encode<()>>(value: &T) -> Result<Vec<u8>> {
 }
 
 /// Generates the exports of a WASM module for a [`Contract`]: `export_contract!(Aeo)`. The form
-/// `export_contract!(Aeo, migrate)` is deprecated with [`Migrate`].
+/// `export_contract!(Aeo, migrate)` is deprecated, as is the trait [`Migrate`].
 ///
 /// A release build needs `overflow-checks = true` in its profile, or its arithmetic wraps.
 /// `build-module.sh` turns the checks on, whatever the profile says.

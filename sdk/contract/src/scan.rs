@@ -32,8 +32,9 @@ fn first_entries(host: &dyn Host, prefix: &Key, mut after: Option<Key>, max: usi
         let page = host.scan(prefix, after.as_ref(), page_limit as u32);
         let page_bytes: usize =
             page.iter().map(|(key, value)| key.as_bytes().len() + value.len()).sum();
-        // The host also cuts a page at `MAX_SCAN_BYTES`. A page with fewer items than requested is
-        // therefore the last one only if its size is well below that limit.
+        // A page can have fewer items than requested for two reasons: no more entries exist, or the
+        // host ended the page at `MAX_SCAN_BYTES`. The second reason is impossible if the page's
+        // size is well below that limit, so only such a page is known to be the last.
         let is_last =
             page.is_empty() || (page.len() < page_limit && page_bytes < MAX_SCAN_BYTES / 2);
         after = page.last().map(|(last, _)| last.clone());

@@ -121,8 +121,8 @@ pub struct SignedHeader {
 }
 
 impl SignedHeader {
-    /// Whether `key` is the leader's public key and signed the header. `check` verifies the
-    /// signature.
+    /// Whether `key` is the leader's public key, and the header's signature is valid under that
+    /// key. `check` is the function that verifies signatures.
     pub fn verify_with(&self, key: &[u8; 32], check: CheckSignature<'_>) -> bool {
         KeyId::of(key) == self.header.leader
             && check(key, self.header.digest().as_bytes(), &self.signature)

@@ -49,8 +49,9 @@ impl Checkpoint {
         format!("precinto/{}/{}", self.genesis, self.epoch)
     }
 
-    /// Returns the key that verifies the result of [`Checkpoint::log_signature`]. The key's name is
-    /// the log's origin, but each node that serves the log signs with its own attestation key.
+    /// Returns the key that verifies the result of [`Checkpoint::log_signature`]. The log has no
+    /// key of its own: each node that serves the log signs with its attestation key. All these keys
+    /// have the same name, which is the log's origin.
     pub fn log_key(&self, attestation_key: &[u8; 32]) -> VerifierKey {
         VerifierKey { name: self.origin(), kind: KeyKind::Log, key: *attestation_key }
     }

@@ -3,7 +3,7 @@
 //! # Mental model
 //! A node is accountable for everything that its keys sign: the blocks that it orders as leader,
 //! and the checkpoints of the history that it computes. [`Misconduct`] lists the provable
-//! violations. Signatures identify the node, but not the cause, which may be malice, a defect or a
+//! violations. Signatures identify the node, but not the cause, which can be malice, a defect or a
 //! stolen key.
 //!
 //! # Invariants

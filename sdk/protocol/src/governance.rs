@@ -43,8 +43,8 @@ use crate::{
 /// Name of the contract.
 pub const CONTRACT: &str = "governance";
 
-/// The method by which the first running node of a new member joins the signers. It takes no
-/// arguments.
+/// The method that a new member's first node calls once it is running, so that the member joins the
+/// signer set. It takes no arguments.
 pub const START_SIGNING: &str = "start-signing";
 
 /// Arguments of the method `enrol`: the caller's member enrols one of its own keys.

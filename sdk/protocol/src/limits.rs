@@ -54,7 +54,7 @@ pub const MAX_EVENT_BYTES: usize = 4 * 1024;
 /// This limit bounds the number of those entries.
 pub const DEFAULT_MAX_EXPIRY_MS: u64 = 10 * 60 * 1000;
 
-/// Maximum time by which a block may be ahead of a voter's own clock: thirty seconds.
+/// Maximum time by which a block's timestamp may be ahead of a voter's own clock: thirty seconds.
 pub const MAX_CLOCK_AHEAD_MS: u64 = 30 * 1000;
 
 /// Default fuel limit of one call: about ten milliseconds of WASM on the reference machine.

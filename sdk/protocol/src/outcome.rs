@@ -70,9 +70,9 @@ pub enum VoidReason {
 }
 
 impl VoidReason {
-    /// Whether the leader should have refused the item. The signed block is then proof of
-    /// misconduct. The exception is an unknown identity: the block alone cannot show that the
-    /// registry lacked the identity.
+    /// Whether the leader should have refused the item. If so, the signed block usually proves
+    /// misconduct. For `UnknownIdentity`, the result is `true` but the block is no proof: the block
+    /// alone cannot show that the registry lacked the identity.
     pub fn blames_leader(self) -> bool {
         match self {
             VoidReason::Malformed

@@ -6,7 +6,9 @@
 //! who    = "owner" | "others" | "members" | "anyone"
 //! ```
 //! `owner` is the author's member, `others` are all other members, and `members` are all members.
-//! `2 of members` requires two different members; `anyone` is any member, without that requirement.
+//! `2 of members` requires signers from two different members. `2 of anyone` also accepts two
+//! signers from the same member.
+//!
 //! Examples: `owner.officer`, `owner.officer and owner.supervisor` (four-eyes approval: two keys),
 //! `owner.officer and 1 of others`, `2 of members`.
 //!
@@ -22,9 +24,11 @@ use core::{fmt, str::FromStr};
 use self::matching::Matching;
 use crate::{call::Signer, identity::Role};
 
-/// Maximum number of signatures in one alternative: more than any agreement requires.
+/// Maximum number of signatures in one alternative: more than members need in practice. Each way to
+/// satisfy a policy is an *alternative*: `a or b` has two.
 const MAX_SIGNATURES: usize = 8;
-/// Maximum number of alternatives after expansion.
+/// Maximum number of alternatives once all parentheses are expanded. For example,
+/// `(a or b) and (c or d)` has four.
 const MAX_ALTERNATIVES: usize = 16;
 
 /// A parsed policy.

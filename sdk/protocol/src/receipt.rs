@@ -3,7 +3,8 @@
 //!
 //! A receipt is a signed [`Checkpoint`] in COSE format. Its protected header has the origin
 //! (channel and epoch) as issuer and the log's size as subject. The signed payload is the log's
-//! root. The proof is not signed, so a receipt binds its signer only to the checkpoint.
+//! root. The Merkle proof in the receipt is not signed, so the signer vouches only for the
+//! checkpoint.
 //!
 //! The payload is detached, which means that the receipt does not contain the root. The verifier
 //! computes the root from the proof, starting at the leaf (inclusion) or at the older log's root

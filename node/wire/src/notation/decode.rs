@@ -10,8 +10,8 @@ use super::{
 };
 
 /// Maximum number of arrays, maps and tags around an item. One level of CBOR takes up to three
-/// levels of JSON, as in `{"$map": [[key, value]]}`. The JSON thus stays below 128 levels, at which
-/// some JSON parsers stop.
+/// levels of JSON, as in `{"$map": [[key, value]]}`. With this limit, the JSON has fewer than 128
+/// levels. Some JSON parsers refuse deeper input.
 const MAX_DEPTH: usize = 32;
 
 const MALFORMED: &str = "the value is not one CBOR item in its shortest encoding";
@@ -36,7 +36,9 @@ impl<'a> Decoder<'a> {
         Ok(taken)
     }
 
-    /// Reads an item's major type, its argument, and the argument's bytes after the initial byte.
+    /// Reads an item's header. Returns the major type, the *argument* (a number, such as an
+    /// integer's value or a string's length), and the bytes that encode the argument after the
+    /// initial byte. An argument below 24 is part of the initial byte, so it has no such bytes.
     fn header(&mut self) -> Result<(u8, u64, &'a [u8]), NotationError> {
         let initial = self.take(1)?[0];
         match initial & 31 {

@@ -54,7 +54,8 @@ pub fn from_json(json: &str) -> Result<Vec<u8>, NotationError> {
     }
     let mut cbor = Vec::new();
     encode::write_value(&value, &mut cbor)?;
-    // The decoder alone checks the limits and repeated keys, so both directions agree on them.
+    // Decode the result only to validate it. The decoder is the one place that checks the limits
+    // and refuses repeated keys, so conversions in both directions apply the same rules.
     decode::decode(&cbor)?;
     Ok(cbor)
 }
@@ -105,7 +106,9 @@ pub fn to_line(value: &Value) -> String {
     line
 }
 
-/// Returns the number of bytes after the initial byte in the shortest encoding of an argument.
+/// Returns how many bytes follow the initial byte when a CBOR header encodes `argument` in the
+/// shortest form. The *argument* is the number in the header, such as an integer's value or a
+/// string's length.
 fn argument_width(argument: u64) -> usize {
     match argument {
         0..24 => 0,

@@ -253,7 +253,8 @@ pub struct ListFilter {
     /// Only authorizations with this supply chain role.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub role: Option<String>,
-    /// Only authorizations of a kind that this arrangement recognizes.
+    /// Only authorizations that this arrangement recognizes: a party granted them, and they have a
+    /// type and a role that the arrangement lists.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub mra: Option<String>,
     /// Only authorizations whose last day (UTC) of validity is on or before this day.

@@ -12,8 +12,8 @@ pub struct AuthorizationVersions {
     pub version: u32,
     /// One version for each entry of the history, oldest first.
     pub versions: Vec<AuthorizationVersion>,
-    /// The time spans that kept their old status when the last day of validity was changed, in
-    /// order.
+    /// The time spans in which the authorization kept its old status, although an amendment moved
+    /// its last day of validity. The earliest span comes first.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub kept: Vec<KeptStatus>,
     /// The ledger state that was read.
@@ -74,10 +74,12 @@ pub struct ChangeGuard {
     /// The expected number of the authorization's newest version. If the actual number differs, the
     /// change is refused.
     pub follows: Option<u32>,
-    /// The terms that this amendment may overwrite even if another amendment changes them at a
-    /// later effective time. See [`ChangedTerm::term`] for their names.
+    /// An amendment is refused if it would undo another amendment that takes effect later. This
+    /// field lists the terms for which undoing is allowed. See [`ChangedTerm::term`] for their
+    /// names.
     pub overwrite: Vec<String>,
-    /// The first day (UTC) of a new period that an amendment grants under the same number.
+    /// If the amendment renews the authorization under the same number: the first day (UTC) of the
+    /// new validity period.
     pub renew_from: Option<String>,
     /// The corrected first day (UTC), if the amendment replaces a mistyped one.
     pub correct_from: Option<String>,

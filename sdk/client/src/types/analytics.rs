@@ -59,7 +59,7 @@ pub struct ScoreOptions {
     pub model: Option<String>,
     /// Maximum number of reasons for each score; default 3.
     pub reasons: Option<usize>,
-    /// Fraction of the declarations to select for a random control; default 0.05.
+    /// Fraction of the declarations to select at random for inspection; default 0.05.
     pub random_share: Option<f64>,
 }
 
@@ -89,7 +89,7 @@ pub struct Score {
     /// Line number of the riskiest line.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub line: Option<u16>,
-    /// Whether the declaration is drawn for a random control.
+    /// Whether the declaration is selected at random for inspection.
     pub random: bool,
     /// The features that moved the score most, the strongest first.
     pub reasons: Vec<ScoreReason>,

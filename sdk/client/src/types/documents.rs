@@ -121,7 +121,8 @@ pub struct DocumentAnswer {
     pub as_of: Option<AsOf>,
 }
 
-/// A document with its movements and its later status.
+/// A document with the movements of its goods, and with any change of status after the requested
+/// time.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct DetailedDocument {

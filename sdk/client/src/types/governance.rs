@@ -16,7 +16,7 @@ pub struct GovernanceAnswer {
     pub newest_protocol_version: u32,
     /// Number of recoveries so far.
     pub epoch: u64,
-    /// Whether the ledger awaits the signatures of a recovery.
+    /// Whether a recovery has begun, but the members' signatures of it are not yet on the ledger.
     pub recovery_pending: bool,
     /// The quorum of each kind of decision.
     pub quorums: Vec<Quorum>,
@@ -127,7 +127,7 @@ pub struct ProposalAnswer {
 pub struct ProposalPreview {
     /// The effect on which members would vote.
     pub changes: Vec<ProposalChange>,
-    /// The members that could vote.
+    /// The members that would be entitled to vote.
     pub electorate: Vec<String>,
     /// Number of yes votes needed.
     pub needed: u32,

@@ -120,7 +120,8 @@ pub struct ScanReview {
     pub state: String,
     /// Number of annotators.
     pub annotators: u64,
-    /// Mean intersection over union; absent with fewer than two annotators.
+    /// The mean of [`ScanObject::overlap`] for the scan's objects; absent with fewer than two
+    /// annotators.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub overlap: Option<f64>,
     /// Ids of the accepted annotations.
@@ -138,7 +139,9 @@ pub struct ScanObject {
     pub image: u64,
     /// Ids of the annotations, at most one for each author.
     pub annotations: Vec<String>,
-    /// Intersection over union of the shapes.
+    /// The agreement of the annotators' shapes, from 0 to 1: the area that two shapes share,
+    /// divided by the area that they cover together (intersection over union). The value is the
+    /// mean for all pairs of annotators.
     pub overlap: f64,
     /// Whether all annotators agree.
     pub unanimous: bool,
@@ -178,7 +181,7 @@ pub struct LibraryReport {
     pub agreement: Vec<AnnotatorAgreement>,
     /// Counts by label.
     pub labels: Vec<LabelCount>,
-    /// Images on the ledger that the member cannot use.
+    /// Counts of partners' images that the ledger lists, but that the node's member cannot use.
     pub unshared: Vec<UnsharedImages>,
 }
 
@@ -213,7 +216,7 @@ pub struct AnnotatorAgreement {
     pub objects: u64,
     /// Objects on which all annotators agree.
     pub unanimous: u64,
-    /// Mean intersection over union of the objects.
+    /// The mean of [`ScanObject::overlap`] for these objects.
     pub overlap: f64,
 }
 

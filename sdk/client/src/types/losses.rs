@@ -33,7 +33,7 @@ pub struct ExchangeReport {
     /// This member's records that refer to a file that is lost or was never attached.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub lost_files: Option<LostRecords>,
-    /// The progress of the recovery; present until all nodes that may hold the member's records
+    /// The progress of the recovery; present until all nodes that might hold the member's records
     /// have replied.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub recovery: Option<RecordRecovery>,
@@ -68,6 +68,6 @@ pub struct LostRecord {
 pub struct RecordRecovery {
     /// Number of this member's records that were still missing after the last round of queries.
     pub missing: u64,
-    /// The nodes that may hold copies, and have not replied.
+    /// The nodes that might hold copies, and have not replied.
     pub awaited: Vec<u64>,
 }

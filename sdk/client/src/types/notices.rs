@@ -65,7 +65,8 @@ pub struct StatusChange {
     pub changed_ms: u64,
     /// Whether the operator is on the account's watch list.
     pub watched: bool,
-    /// After a loss: another authorization of the operator that is valid now, such as a renewal.
+    /// If `lost` is true: another authorization of the operator that is valid now, such as a
+    /// renewal.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub valid_instead: Option<AuthorizationRow>,
 }
@@ -99,7 +100,7 @@ pub struct ArrangementNotice {
     pub mra: String,
     /// Id of the partner.
     pub partner: String,
-    /// Whether the arrangement ended.
+    /// `true` if the arrangement ended, and `false` if it began.
     pub lost: bool,
     /// Time of the change, Unix time in milliseconds.
     pub changed_ms: u64,

@@ -28,8 +28,8 @@ pub struct ImportOptions {
     /// appears again.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub suspend_missing: Option<String>,
-    /// For [`Client::aeo_plan`](crate::Client::aeo_plan): the sender of the XML message that has
-    /// the rows.
+    /// For [`Client::aeo_plan`](crate::Client::aeo_plan): if the rows come from an XML message, the
+    /// sender of that message.
     #[serde(skip)]
     pub sender: Option<String>,
 }
@@ -43,12 +43,14 @@ pub struct ListedNumbers {
     pub numbers: Vec<String>,
     /// Number of rows that could not be read.
     pub unread_rows: usize,
-    /// Whether the file has only additions or changes.
+    /// Whether the file lists only new and changed authorizations. Such a file does not show which
+    /// authorizations are missing, so none is suspended.
     pub partial: bool,
     /// The reason class with which the missing authorizations are to be suspended.
     pub suspend_missing: Option<String>,
-    /// The expected number of suspensions. Set it to confirm them after the node has refused with
-    /// `truncated-list`.
+    /// The number of suspensions that the caller confirms. If unusually many authorizations are
+    /// missing, the node suspects a truncated file, and reports `truncated-list`. To suspend them
+    /// anyway, repeat the request with their number in this field.
     pub expect_missing: Option<usize>,
 }
 
@@ -77,7 +79,7 @@ pub struct MissingAuthorization {
 #[derive(Clone, Debug, Deserialize)]
 #[non_exhaustive]
 pub struct PlannedRow {
-    /// The row's line number in the file, as the only element.
+    /// The row's line number in the file. The list has exactly one element.
     pub lines: Vec<u64>,
     /// Position among the rows, if rows share a line.
     pub position: Option<u32>,
@@ -135,17 +137,17 @@ pub struct PlannedError {
     pub code: String,
     /// The kind of conflict, or `rejected` if the contract refuses the row's request.
     pub cause: Option<String>,
-    /// The option to which the hint refers.
+    /// The import option that the hint advises the user to set.
     pub remedy: Option<PlannedRemedy>,
 }
 
-/// The option that resolves an error.
+/// An import option that resolves an error.
 #[derive(Clone, PartialEq, Eq, Debug, Deserialize)]
 #[non_exhaustive]
 pub struct PlannedRemedy {
     /// Key of the option in the request or in a mapping.
     pub option: String,
-    /// The values to choose from, or to add.
+    /// The values from which the user can choose, or which the user must add to the option.
     pub values: Vec<String>,
 }
 
@@ -188,6 +190,6 @@ pub struct PlannedRefusal {
     pub detail: String,
     /// Suggested action.
     pub hint: String,
-    /// The option to which the hint refers.
+    /// The import option that the hint advises the user to set.
     pub remedy: Option<PlannedRemedy>,
 }

@@ -84,8 +84,8 @@ pub struct ComparedFiling {
 #[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct Comparison {
-    /// `new`, `unchanged`, `correction`, `earlier` (the document may repeat a replaced version) or
-    /// `withdrawn`.
+    /// `new`, `unchanged`, `correction`, `earlier` (the document repeats a replaced version, or the
+    /// node cannot rule that out) or `withdrawn`.
     pub verdict: String,
     /// The newest version number; 0 if the record is new.
     pub newest: u32,
@@ -203,7 +203,8 @@ pub struct CoveredRecords {
 /// The terms under which a partner's record may be used now.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct Sharing {
-    /// Agreements in force that share the record and withhold none of the returned fields.
+    /// The agreements in force under which the owner shares the record, including all fields in
+    /// this response.
     pub agreements: Vec<String>,
     /// Purposes of these agreements.
     pub purposes: Vec<String>,
@@ -382,8 +383,8 @@ pub struct Partner {
     pub total: Deliveries,
     /// The counts for each agreement that covers records, by agreement id.
     pub agreements: BTreeMap<String, Deliveries>,
-    /// Time up to which all of the partner's nodes have delivered access reports; `None` if any of
-    /// them has not reported yet.
+    /// The time up to which the access reports from all of the partner's nodes are complete; `None`
+    /// if any of them has not reported yet.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub told_ms: Option<u64>,
     /// Number of access reports that the partner's nodes notarized, but then did not deliver, or
@@ -439,8 +440,8 @@ pub struct Holder {
     /// Time at which the holder declared that it had erased the record.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub destroyed_ms: Option<u64>,
-    /// Reads of the record at that node, from the access reports that the node notarized and
-    /// delivered, newest first.
+    /// Reads of the record at the holder's node, newest first. They come from the access reports
+    /// that the holder's node notarized and delivered.
     pub readers: Vec<ReadBy>,
 }
 
@@ -486,7 +487,8 @@ pub struct ToldReading {
     /// Reads that were not reported before. Only records that the responding node's member owns are
     /// included.
     pub reads: Vec<ToldReads>,
-    /// The notarized root of the tree that holds this period's lists of reads, one for each owner.
+    /// The root hash that the reporting node notarized for this period. The Merkle tree under it
+    /// holds one list of reads for every other member.
     pub root: String,
     /// The list of reads as it was delivered: hex-encoded CBOR.
     pub list: String,

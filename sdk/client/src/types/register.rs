@@ -1,4 +1,4 @@
-//! The AEO register: bulk checks of operators, sorted listings and watch lists.
+//! The AEO register: bulk checks of operators, sorted lists of authorizations, and watch lists.
 
 use std::collections::BTreeMap;
 
@@ -101,8 +101,8 @@ pub struct CheckedEntry {
     /// The eligibility.
     #[serde(flatten)]
     pub decision: MraDecision,
-    /// The parts of the entry that fit the operator: `identifier`, `branch`, `number`, `name` and
-    /// `country`.
+    /// The parts of the entry that match the operator: `identifier`, `branch` (the identifier of a
+    /// branch, which led to the head office), `number`, `name` and `country`.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub evidence: Vec<String>,
     /// The identifier that the node parsed from the entry.
@@ -115,7 +115,7 @@ pub struct CheckedEntry {
     /// Up to 10 other authorizations of the operator, or candidates for a similar or ambiguous
     /// entry.
     pub others: Vec<AuthorizationRow>,
-    /// The reason why the entry is, or may be, mistyped.
+    /// The reason why the entry is, or might be, mistyped.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub flaw: Option<Flaw>,
 }
@@ -260,7 +260,8 @@ pub struct RegisterQuery {
     pub aeo_type: Option<String>,
     /// A role of the authorization.
     pub role: Option<String>,
-    /// An arrangement that recognizes the authorization's kind.
+    /// Only authorizations that this arrangement recognizes: a party granted them, and they have a
+    /// type and a role that the arrangement lists.
     pub mra: Option<String>,
     /// Only authorizations whose validity ends on the effective date, or at most this many days
     /// later.

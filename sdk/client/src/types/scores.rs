@@ -39,7 +39,7 @@ pub struct DetailedScore {
     /// Line number of the riskiest line.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub line: Option<u16>,
-    /// Whether the declaration is drawn for a random control.
+    /// Whether the declaration is selected at random for inspection.
     pub random: bool,
     /// The features that moved the score most, the strongest first.
     pub reasons: Vec<DetailedReason>,
@@ -87,15 +87,15 @@ pub struct ThreatScore {
     pub line: u16,
     /// The features that moved this score most, the strongest first.
     pub reasons: Vec<DetailedReason>,
-    /// For the threat `revenue`: the actual HS codes that controls found when goods were declared
-    /// under this line's code.
+    /// For the threat `revenue`: the HS codes that inspections found to be correct for goods that
+    /// had been declared under this line's HS code.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub found_codes: Vec<String>,
 }
 
-/// The expected revenue at risk, summed over a declaration's lines. Each line contributes the
-/// product of its revenue score, its value, and the share of the value that past findings
-/// recovered.
+/// The expected revenue at risk, summed over a declaration's lines. For each line, three numbers
+/// are multiplied: the line's score for the threat `revenue`, the line's value, and the share of
+/// the goods' value that customs recovered in past findings.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct AtStake {

@@ -100,9 +100,9 @@ pub struct SearchAnswer {
     pub blocks: Vec<u64>,
     /// SHA-256 digests of documents.
     pub documents: Vec<String>,
-    /// Whether there may be more matches.
+    /// Whether there might be more matches.
     pub more: bool,
-    /// Whether matches may be missing because the node is still building the name index.
+    /// Whether matches might be missing because the node is still building the name index.
     pub indexing: bool,
 }
 

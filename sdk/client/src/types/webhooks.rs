@@ -2,14 +2,14 @@
 
 use serde::{Deserialize, Serialize};
 
-/// The selection of events that a webhook receives.
+/// The filter that determines which events a webhook receives.
 #[derive(Clone, PartialEq, Eq, Debug, Default, Serialize)]
 pub struct WebhookFilter {
     /// Topics such as `aeo.suspended`, or prefixes that end with a dot, such as `aeo.`; all topics
     /// if empty.
     pub topics: Vec<String>,
-    /// Deprecated: use the feed. Whether to report received records of other members instead of
-    /// ledger events.
+    /// Deprecated: use the feed. If true, the webhook reports the records that the node receives
+    /// from other members, instead of ledger events.
     pub received: bool,
 }
 

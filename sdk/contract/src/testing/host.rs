@@ -227,8 +227,8 @@ impl MockHost {
         Ok(key)
     }
 
-    /// Refuses a write in a read-only call, and a value that is too large. An operation that stores
-    /// no value in the state passes 0.
+    /// Refuses a write in a read-only call, and a value that is too large. `value_bytes` is 0 for
+    /// an operation that stores no value in the state.
     fn check_write(&self, value_bytes: usize) -> Result<(), Refusal> {
         if self.read_only {
             return Err(Refusal::ReadOnly);

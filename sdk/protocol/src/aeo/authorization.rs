@@ -222,9 +222,11 @@ pub struct Amend {
     #[n(1)]
     pub number: String,
     /// Effective time of the new terms, Unix time in milliseconds. Defaults to the time of
-    /// recording, but not before the first day of validity. If the amendment changes the last day
-    /// of validity, and the old or the new last day has passed, the default is normally in the
-    /// past: the end of the earlier of the two days, but at most 366 days ago.
+    /// recording, but not before the first day of validity.
+    ///
+    /// The default is different if the amendment changes the last day of validity, and the old or
+    /// the new last day has already passed. The amendment is then normally backdated to the end of
+    /// the earlier of those two days, but by at most 366 days.
     #[n(2)]
     pub effective_ms: Option<u64>,
     /// The complete new terms, including the unchanged ones.
@@ -298,9 +300,9 @@ impl Transition {
     }
 }
 
-/// Appends an eighth array element if the transition corrects the first day. Verifiers before
-/// release 0.4 might ignore the correction, and derive a wrong status from the grant's first day.
-/// The extra element prevents that, because they cannot decode the history at all.
+/// Appends an eighth array element if the transition corrects the first day. The extra element
+/// deliberately makes verifiers before release 0.4 fail to decode the history. Without it, they
+/// might ignore the correction, and derive a wrong status from the uncorrected first day.
 impl<C> Encode<C> for Transition {
     fn encode<W: encode::Write>(
         &self,

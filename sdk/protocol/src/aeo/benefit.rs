@@ -158,7 +158,8 @@ impl BenefitAnswer {
         let since_ms = Some(decision.effective_ms);
         match decision.is_withheld {
             true => BenefitAnswer { reason: BenefitReason::Suspended, since_ms, ..self },
-            // The withholding was lifted, so the benefit is due from the lifting at the earliest.
+            // The withholding was lifted. The benefit was not due until then, so `since_ms` must
+            // not be earlier than the lifting.
             false => BenefitAnswer { since_ms: since_ms.max(self.since_ms), ..self },
         }
     }
@@ -239,8 +240,8 @@ pub fn benefit_with(
 }
 
 /// Returns the time since which the arrangement has been in force between the two members, or the
-/// reason why it does not apply. The agreed start day is compared with the effective time, and the
-/// acceptances with the recorded time.
+/// reason why it does not apply. The agreed start day must have begun by `as_of.effective_ms`, and
+/// both members must have accepted by `as_of.recorded_ms`.
 fn in_force_since(
     query: &BenefitQuery,
     as_of: AsOf,
@@ -251,8 +252,8 @@ fn in_force_since(
         RoleNotRecognized, TypeNotRecognized, UnknownMra,
     };
     let accepted_ms = |member: &str| mra?.accepted_ms(member, as_of);
-    // Proposing counts as the first acceptance, so the arrangement did not exist before that
-    // acceptance.
+    // The proposal is recorded as the proposer's acceptance. If that acceptance was not yet
+    // recorded at `as_of`, the arrangement did not exist yet.
     let mra = mra.filter(|mra| accepted_ms(&mra.proposed_by).is_some());
     let mra = mra.ok_or((UnknownMra, None))?;
     let terms = &mra.terms;

@@ -115,9 +115,10 @@ impl Question {
 
     /// Returns the time since which a result has applied.
     ///
-    /// If the query omits the type or role, it is taken from the authorization's terms. A result of
-    /// "not recognized" then cannot start before those terms took effect, because earlier terms may
-    /// have been eligible.
+    /// If the query omits the type or the role, the types or roles in the authorization's terms are
+    /// evaluated instead. The result "not recognized" then depends on those terms, and earlier
+    /// terms might have been eligible. So the returned time is never before those terms took
+    /// effect.
     fn since_ms(
         &self,
         answer: &BenefitAnswer,

@@ -13,8 +13,9 @@ use sha2::Sha256;
 use super::spelling::{detect_damage, is_digits, normalize_pasted_char};
 use crate::{hash::Hash, names::named};
 
-/// Maximum length of a normalized identifier, in characters (WCO TIN). No public text confirms this
-/// length, so members may want a different one.
+/// Maximum length of a normalized identifier, in characters. It is the assumed length of the WCO's
+/// Trader Identification Number (TIN). No public text confirms that length, so members might want a
+/// different limit.
 pub const MAX_IDENTIFIER_CHARS: usize = 35;
 
 named! {

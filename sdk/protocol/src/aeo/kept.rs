@@ -2,9 +2,12 @@
 //! changed.
 //!
 //! An amendment changes no status before its effective time, and can be backdated by at most 366
-//! days. If the new last day is before the effective time, the authorization stays valid in
-//! between. Likewise, if an extension takes effect after the old last day, the authorization stays
-//! expired in between.
+//! days. Suppose that an amendment takes effect on 1 June:
+//!
+//! * If it moves the last day back from 31 December to 30 April, the authorization still counts as
+//!   valid in May.
+//! * If it moves the last day forward from 30 April to 31 December, the authorization still counts
+//!   as expired in May.
 
 use alloc::{collections::BTreeSet, vec::Vec};
 
@@ -42,9 +45,10 @@ pub fn kept_statuses(history: &[Recorded]) -> Vec<KeptStatus> {
 
     let mut spans: Vec<KeptStatus> = Vec::new();
     for ((from_ms, status), (until_ms, _)) in time_line.iter().zip(time_line.iter().skip(1)) {
-        // Find the last `valid_until` that was recorded for this validity period, which its
-        // `valid_from` identifies. Search the full history: a backdated renewal can override the
-        // version that set this day, and `time_line` then lacks that version.
+        // Find the `valid_until` that was recorded last for this validity period. All versions of
+        // one period have the same `valid_from`. Search `history`, not `time_line`: a backdated
+        // renewal can override the version that set this `valid_until`, and `time_line` then lacks
+        // that version.
         let mut amended = status.authorization.clone();
         let newest = (0..history.len())
             .map(authorization_at)

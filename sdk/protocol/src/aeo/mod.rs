@@ -22,8 +22,9 @@
 //! * ([`HISTORY`], tag, `-`, `joined`): record log that marks an operator as linked by an alias to
 //!   an operator whose benefits are withheld.
 //! * (`w`): record log of all withholding decisions.
-//! * (`x`, source tag, party, tag): empty; index of the linked operators (`tag`) to which the
-//!   party has extended its current withholding of one operator (`source tag`). See `withholding`.
+//! * (`x`, source tag, party, tag): empty; index of extensions. The party currently withholds the
+//!   benefits of the operator `source tag`, and has extended that withholding to the linked
+//!   operator `tag`. See `withholding`.
 //!
 //! # Effective time and recorded time
 //! Every transition has an *effective* time, which its member states, and a *recorded* time, which

@@ -38,7 +38,8 @@ pub struct ProvenOperators {
 pub struct Decision {
     /// The reason that comes closest to eligibility.
     pub reason: BenefitReason,
-    /// Whether the proof has all inputs. If not, an omitted authorization may be eligible.
+    /// Whether the proof has all the data on which the decision depends. If not, an authorization
+    /// that the proof omits might be eligible.
     pub complete: bool,
     /// The results by party, issuer and authorization.
     pub results: Vec<Eligibility>,
@@ -209,7 +210,7 @@ impl ProvenOperators {
                 results.extend(issuer_authorizations.into_iter().filter_map(evaluate));
             }
         }
-        // Restore the queried tag, which `evaluate` may have replaced.
+        // Restore the queried tag, which `evaluate` might have replaced.
         results.iter_mut().for_each(|it| it.query.tag = tag);
         let evaluated_count = results.len();
         let has_all_listings = self.aliases.get(&tag).is_some_and(|aliases| {
@@ -219,8 +220,9 @@ impl ProvenOperators {
                 .chain([tag])
                 .all(|it| self.histories.contains_key(&it))
         });
-        // An incomplete proof cannot show eligibility if an alias links the operator to a withheld
-        // one: the withholding may be in an omitted listing.
+        // Drop the results that say "due" if the proof is incomplete and an alias links the
+        // operator to an operator whose benefits are withheld. The withholding might be in a
+        // listing that the proof omits.
         results.retain(|it| !it.answer.is_due() || has_all_listings || !self.has_link_to_withheld);
         // Drop a result if the proof does not show whether the party or the issuer was removed from
         // the network. Keep a result whose reason is `MraEnded` or sorts before it: the arrangement

@@ -80,27 +80,28 @@ impl Term {
 /// [`Guard`].
 pub type Guarded<T> = (T, Guard);
 
-/// Options that relate a change to the authorization's other changes. The optional fields need
-/// [`RENEWING_REVISION`].
+/// Preconditions and options for a change of an authorization. `renews_from`, `corrected_from` and
+/// `suspends` need a contract of at least [`RENEWING_REVISION`].
 #[derive(Clone, PartialEq, Eq, Debug, Default, Encode, Decode)]
 #[non_exhaustive]
 pub struct Guard {
     /// The version that the author saw. The change is refused if this is not the current version.
-    /// There is one exception: if the last amendment recorded several versions, a status change may
-    /// specify the first of them.
+    /// There is one exception. A single amendment can record several versions. If the last change
+    /// was such an amendment, a status change may also specify the first of those versions.
     #[n(0)]
     pub follows: Option<u32>,
-    /// The terms that this amendment may overwrite even if another amendment changes them at a
-    /// later effective time.
+    /// An amendment is refused if it would undo another amendment that takes effect later. This
+    /// field lists the terms for which undoing is allowed.
     #[n(1)]
     pub overwrite: Vec<Term>,
     /// Whether this change cancels the change that is scheduled for the same time. The previous
-    /// status or terms then continue. The contract records the cancellation with their original
-    /// effective time, so that their start time stays correct.
+    /// status or terms then continue. The contract backdates the cancellation to the time at which
+    /// that status or those terms first took effect, so that queries still report the same start
+    /// time.
     #[n(2)]
     pub cancels: bool,
-    /// The first day of a new period that an amendment grants under the same number. Earlier days
-    /// keep their terms.
+    /// If the amendment renews the authorization under the same number: the first day of the new
+    /// validity period. Earlier days keep their terms.
     #[n(3)]
     pub renews_from: Option<Date>,
     /// The corrected first day of the latest validity period. Set it to make an amendment fix a
@@ -128,7 +129,7 @@ impl Guard {
     }
 
     /// Checks that changing the terms from `before` to `amended` does not undo a later amendment.
-    /// That amendment sets the terms `later` at the time `later_ms`.
+    /// `later` holds the terms of that later amendment, and `later_ms` is its effective time.
     ///
     /// # Errors
     /// Returns the message for the code `later-amendment` if a term would be lost.
@@ -228,10 +229,13 @@ pub fn phases(history: &[Recorded], now_ms: u64) -> Vec<Phase> {
                 None => terms(before.terms) == terms(index),
             }
         };
-        // This transition replaces the changes of its kind that were still scheduled when it was
-        // recorded, from its effective time on. There is one exception. If it only repeats the
-        // value that already applies at its effective time, a change that is scheduled for exactly
-        // that time still holds, so the replacement starts 1 ms later.
+        // This transition replaces an earlier change of the same kind (status or terms) if that
+        // change takes effect at `effective_ms` or later, and had not yet taken effect when this
+        // transition was recorded.
+        //
+        // There is one exception. If this transition only repeats the value that already applies at
+        // `effective_ms`, it agrees with a change that is scheduled for exactly that time. That
+        // change is not replaced, so `overrides_from_ms` is 1 ms later.
         let keeps_current_value = repeats_value_at(effective_ms.max(recorded_ms));
         let overrides_from_ms =
             (effective_ms + u64::from(keeps_current_value)).max(recorded_ms + 1);

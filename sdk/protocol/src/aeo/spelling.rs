@@ -125,8 +125,9 @@ fn lacks_check_digit(scheme: Scheme, text: &str) -> bool {
             ends_with_hyphen || (is_grouped_by_thousands && digit_count <= 8)
         }
         Scheme::CoNit => {
-            // A company's number has nine digits and begins with 8 or 9. A person's shorter number
-            // is written with a hyphen before the check digit, or with a zero in front.
+            // Without its check digit, a company's number has nine digits and begins with 8 or 9. A
+            // person's number can also have nine digits *with* its check digit. To be accepted,
+            // such a number needs a hyphen before the check digit, or a zero in front.
             let is_company = first_group.starts_with(['8', '9']);
             ends_with_hyphen
                 || (is_company && digit_count == 9 && !text.contains('-'))

@@ -138,8 +138,9 @@ impl Deciding {
     /// the transition at index `self.terms`.
     pub fn authorization(self, moments: &[Moment], terms: Authorization) -> Option<Authorization> {
         let status_moment = moments.get(self.status)?;
-        // The grant's status starts no later than the first day of validity. A correction may have
-        // moved that day.
+        // A correction can move the first day of validity to before the grant's recorded effective
+        // time. If the status is still that of the grant (index 0), it then starts on the corrected
+        // day.
         let latest_start_ms = if self.status == 0 { terms.valid_from.start_ms() } else { u64::MAX };
         Some(Authorization {
             status: status_moment.status?,
@@ -168,9 +169,9 @@ pub fn standing_in<'a>(
     let deciding = Deciding::of(moments, as_of)?;
     let authorization = deciding.authorization(moments, version(deciding.terms).clone())?;
     let mut result = authorization.stand(as_of.effective_ms);
-    // Find when the authorization expired. Amended terms may already be past `valid_until` when
-    // they take effect. The expiry then starts at their effective time, or earlier if the preceding
-    // terms had also expired.
+    // Find when the authorization expired. An amendment can set a `valid_until` that is before the
+    // amendment's own effective time. The authorization is then expired only from that effective
+    // time. If it had already expired under the preceding terms, the loop goes back to those terms.
     let mut terms_index = deciding.terms;
     while result.standing == Standing::Expired
         && terms_index > 0

@@ -69,11 +69,14 @@ impl Inquiry {
     /// Selects the best of one operator's authorizations; `None` if there are none. `mras` must be
     /// sorted by id.
     ///
-    /// An authorization that an arrangement in force covers beats one that is not covered. Among
-    /// the covered ones, the [`BenefitReason`] closest to eligibility wins. Ties, and all uncovered
-    /// authorizations, are decided by valid status, then reason, then the latest first day, then
-    /// the greatest issuer and number. If benefits are withheld under the lookup tag of one
-    /// authorization, the withholding applies to all of them.
+    /// An authorization is *covered* if an arrangement in force covers it. A covered authorization
+    /// ranks above an uncovered one. Among the covered ones, the [`BenefitReason`] closest to
+    /// eligibility ranks highest. If that leaves several, or none is covered, the preferences are,
+    /// in order: a valid status, the reason closest to eligibility, the latest first day, and the
+    /// issuer and number that sort last.
+    ///
+    /// If benefits are withheld under the lookup tag of one authorization, the withholding applies
+    /// to all of them.
     pub fn verdict(
         &self,
         authorizations: &[StandingAuthorization],

@@ -9,7 +9,7 @@
 //! A withholding also applies to operators that are linked to the withheld operator by an alias. A
 //! [`JOINED`] mark is stored under their prefixes. Older verifiers cannot decode the mark either.
 //! When a newer verifier finds the mark, it requires the proof to list every prefix that the query
-//! depends on.
+//! depends on. Otherwise, the proof's holder could omit the prefix that holds the withholding.
 //!
 //! The party's node records an *extension* for each operator that it knows to be linked to a
 //! withheld operator. An extension is an ordinary log entry whose `reference` identifies its
@@ -84,9 +84,9 @@ pub struct ExtendWithholding {
     /// node.
     #[n(3)]
     pub follows: u32,
-    /// A period that is already over, to be recorded afterwards. For example, the node may find the
-    /// link only after the source's withholding was lifted. `None` extends the source's current
-    /// withholding.
+    /// Set this field to record an extension that has already ended. That is needed, for example,
+    /// if the node learns of the link between the two operators only after the source's withholding
+    /// was lifted. With `None`, the call extends the source's current withholding.
     #[n(4)]
     pub ended: Option<EndedPeriod>,
 }
@@ -110,8 +110,8 @@ pub struct ChangeWithholding {
     #[n(0)]
     pub operator: Hash,
     /// For `withhold`: the id of an arrangement that the caller's member has accepted. Its parties
-    /// must include a member that certified the operator. The withholding still applies under all
-    /// arrangements.
+    /// must include a member that certified the operator. The withholding applies under all
+    /// arrangements, not only under this one.
     #[n(1)]
     pub mra: Option<String>,
     /// Effective time, Unix time in milliseconds: at most 366 days ago, and not in the future.
@@ -194,8 +194,8 @@ pub struct RecordedWithholding {
     /// The decision.
     pub decision: Withholding,
     /// Whether the node [inferred this entry](Withholdings::imply) instead of reading it from the
-    /// ledger. If so, `recorded_ms` is when the source's decision or the link to the source was
-    /// recorded.
+    /// ledger. If so, `recorded_ms` is the later of two times: when the source's decision was
+    /// recorded, and when the link to the source was recorded.
     pub is_implied: bool,
 }
 

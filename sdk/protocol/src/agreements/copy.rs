@@ -7,7 +7,8 @@
 //! | `withdrawn`, `replaced` | with a mark | no | no |
 //! | `expired`, `erased` | no | no | no |
 //!
-//! * *Shown*: the node displays the copy, and reports the read to the owner.
+//! * *Shown*: the node displays the copy, and reports the read to the owner. A *mark* tells the
+//!   reader that the copy is not current.
 //! * *Matched*: a search that filters by finding can return the copy, and its files are served.
 //! * *Used*: the copy is counted, used for training and delivered.
 
@@ -71,7 +72,8 @@ impl CopyState {
         !matches!(self, CopyState::Expired | CopyState::Erased)
     }
 
-    /// Whether the owner still asserts the document, so that its findings and files remain valid.
+    /// Whether the document is still the owner's valid version, so that its findings and files
+    /// count. It is not if the owner withdrew or replaced it, or if the copy is expired or erased.
     pub fn stands(self) -> bool {
         matches!(self, CopyState::Current | CopyState::Uncovered)
     }

@@ -112,8 +112,8 @@ pub fn granted<'a>(
             }
         }
     }
-    // `RetentionOver` makes the receiver erase its copy. Do not report it while a suspended or
-    // ended agreement still allows a longer retention.
+    // `RetentionOver` makes the receiver erase its copy. If a suspended or ended agreement still
+    // allows the receiver to retain the copy, report that agreement's obstacle instead.
     best.ok_or(match (closest_obstacle, obstacle_allowing_retention) {
         (Obstacle::RetentionOver, Some(obstacle)) => obstacle,
         _ => closest_obstacle,
@@ -135,9 +135,10 @@ pub fn covering<'a>(
     unreplaced.filter_map(grant).collect()
 }
 
-/// Returns when a copy's retention period ends. The longest period applies among the agreements
-/// that cover or covered the record; returns `None` if one of them sets no limit. Replaced
-/// agreements are considered only if there are no others, and then the shortest period applies.
+/// Returns when a copy's retention period ends. Several agreements can cover the record, or have
+/// covered it. The longest of their periods applies, and the result is `None` if one of them sets
+/// no limit. Agreements that were replaced do not count, unless all were replaced. In that case,
+/// the shortest period applies.
 pub fn retention_end(agreements: &[Agreement], request: &Asked<'_>, at_ms: u64) -> Option<u64> {
     let recorded_ms = request.facts?.recorded_ms;
     let has_covered = |agreement: &&Agreement| {

@@ -85,7 +85,7 @@ pub struct Reads {
 }
 
 impl Reads {
-    /// Returns one read of a control result for training a risk model.
+    /// Creates the entry for a *training read*: one read of a control result to train a risk model.
     ///
     /// Software reads the record, not a person, so the read has no roles. The empty `roles` and the
     /// single purpose are all that marks a training read. There is no separate field for it, so

@@ -111,8 +111,8 @@ impl Share {
     /// A marker in `withheld` by which the parties opt in to sharing the photos of control results.
     ///
     /// The marker is a valid pointer that matches no field, so every version of the contract
-    /// accepts it. Earlier releases display it to signers verbatim, which is why it reads as a
-    /// sentence.
+    /// accepts it. Earlier releases do not know the marker, and show it unchanged to the people who
+    /// sign the agreement. It is worded as a sentence so that they understand it.
     #[doc(hidden)]
     pub const WITH_PHOTOS: &str = "/(photos are shared)";
 

@@ -2,10 +2,11 @@
 //! presented at a border.
 //!
 //! A document is identified by the SHA-256 of its file. Anyone who has the file can query the
-//! document, and nobody else can learn its content from the ledger. (A file that could be guessed
-//! must include a random value.) The ledger shows whether and since when the document exists,
-//! whether the file is unchanged, who issued it, whether it is still valid, and who holds it.
-//! A *title* is the ownership of a transferable document, such as a bill of lading.
+//! document, and nobody else can learn its content from the ledger. (If a file's content could be
+//! guessed, the file must include a random value. Otherwise, anyone could test guesses against the
+//! digest.) The ledger shows whether and since when the document exists, whether the file is
+//! unchanged, who issued it, whether it is still valid, and who holds it. A *title* is the
+//! ownership of a transferable document, such as a bill of lading.
 //!
 //! # State
 //! The keys and their values:

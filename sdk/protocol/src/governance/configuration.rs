@@ -245,9 +245,10 @@ impl Configuration {
         needed.max(member_count / 2 + 1)
     }
 
-    /// Whether the Raft group has applied every registration, retirement and demotion. Pending
-    /// promotions are ignored: they wait for a node to catch up, so one member's slow node could
-    /// otherwise block all further node changes.
+    /// Whether the Raft group has applied every registration, retirement and demotion. Further
+    /// changes of nodes wait until this is true. Pending promotions are ignored, because a
+    /// promotion waits for its node to catch up. If they counted, one member's slow node could
+    /// block all further changes.
     pub fn is_settled(&self) -> bool {
         self.nodes.iter().all(|node| {
             let is_demotion_pending =

@@ -510,7 +510,7 @@ impl Proposal {
             self.close(ProposalStatus::Expired, time_ms);
             return None;
         }
-        // Members may have joined or left since the last step, and the quorum may have changed.
+        // Members might have joined or left since the last call, and the quorum might have changed.
         self.update_electorate(configuration);
         let has_voted = |member: &&MemberId, approve| {
             self.ballot(member).is_some_and(|it| it.approve == approve)
@@ -570,7 +570,8 @@ impl Proposal {
         let quorums = self.terms.actions.iter().flat_map(Action::quorums);
         let needed =
             quorums.map(|quorum| configuration.needed(quorum, self.electorate.len())).max();
-        // Require at least a majority of all members, counting one that is being removed.
+        // Require at least a majority of all members, including the member that the proposal
+        // removes, although that member does not vote.
         self.needed = needed.unwrap_or(0).max(configuration.members.len() / 2 + 1) as u32;
     }
 }

@@ -70,9 +70,12 @@ pub enum RootAction {
         #[n(2)]
         expires_ms: u64,
     },
-    /// Replaces a lost root key. It needs the quorum of a recovery, and activates protocol
-    /// version 3. The member signs with the new key, and its own admin submits the statement, so
-    /// that the other members cannot take control of that member.
+    /// Replaces a lost root key, and activates protocol version 3. It needs the quorum of a
+    /// recovery.
+    ///
+    /// The member that lost the key must sign with the new key, and one of its own admins must
+    /// submit the statement. The other members therefore cannot replace the key against that
+    /// member's will.
     #[n(3)]
     ReplaceRoot {
         /// The member.
@@ -290,8 +293,8 @@ impl RootStatement {
 }
 
 /// Checks the expiry of a repair or of a root key's replacement, and returns the configuration with
-/// at least [`REPAIRABLE_VERSION`] active. The version is activated here because a broken
-/// governance module could not do so.
+/// at least [`REPAIRABLE_VERSION`] active. Normally a proposal activates a version. This function
+/// does it instead, because a broken governance module cannot enact a proposal.
 fn prepare_repair(
     before: &Configuration,
     time_ms: u64,

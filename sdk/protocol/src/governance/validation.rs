@@ -112,7 +112,7 @@ impl Configuration {
             // never raise the limit again. At the maximum, one call takes about a second.
             parameter::CALL_FUEL => (10_000_000, 2_000_000_000),
             // The minimum is six minutes, because nodes sign calls that expire after five minutes
-            // and clocks may differ.
+            // and clocks can differ.
             parameter::MAX_EXPIRY_MS => (360_000, 86_400_000),
             parameter::PROTOCOL_VERSION => (self.protocol.into(), self.protocol.into()),
             parameter::MEMBER_TX_PER_SECOND | parameter::MEMBER_PENDING_MAX => (1, u64::MAX),

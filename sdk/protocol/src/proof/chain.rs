@@ -13,7 +13,8 @@ use crate::{
     registry::SignerSet,
 };
 
-/// A seal with the block in which it took effect. No signature covers the height and the time.
+/// A seal with the block in which it took effect. The height and the time are not signed, so they
+/// cannot be verified.
 #[derive(Clone, PartialEq, Eq, Debug, Encode)]
 #[non_exhaustive]
 pub struct DatedSeal {
@@ -44,7 +45,8 @@ pub struct Verifier {
     pub trust: Trust,
     /// The seals since the genesis, as far as they are known. Each verification checks them.
     pub seals: Vec<DatedSeal>,
-    /// Sizes and roots of logs that are known to be prefixes of the pinned log.
+    /// Sizes and roots of logs that are known to be prefixes of the pinned log, which is the log at
+    /// the time of the pin.
     pub linked: Vec<(u64, Hash)>,
 }
 

@@ -1,8 +1,8 @@
 //! Finds the members and the times that can affect the results derived from a bundle.
 //!
 //! Contract ids are not known here, so a value's type is detected by trying to decode it. A value
-//! of another contract may decode by accident. That only adds an extra member or time, which never
-//! makes a result wrong.
+//! of another contract might decode by accident. That only adds an extra member or time, which
+//! never makes a result wrong.
 
 use alloc::{collections::BTreeSet, vec::Vec};
 
@@ -30,9 +30,10 @@ impl ProofBundle {
         self.listed_values().filter_map(members_named_in).flatten().collect()
     }
 
-    /// Whether a result may differ between two ledger times: a listed change was recorded or took
-    /// effect between them, or a new day began. The bundle knows no changes that were recorded
-    /// after its head.
+    /// Whether a result derived from this bundle might differ between two ledger times. That is the
+    /// case if a listed change was recorded or took effect between them, or if a new day began.
+    /// Changes recorded after the bundle's head (its signed checkpoint) are not in the bundle, and
+    /// are not detected.
     pub fn may_differ(&self, earlier_ms: u64, later_ms: u64) -> bool {
         let is_new_day = Date::of_ms(earlier_ms) < Date::of_ms(later_ms);
         let is_between = |time_ms| earlier_ms < time_ms && time_ms <= later_ms;

@@ -53,9 +53,9 @@ pub(super) fn is_details_listing(listing: &Listing) -> bool {
     newest_version(listing).is_some()
 }
 
-/// Groups the bundle's record versions by commitment, as (contract id, version) pairs.
-/// Withdrawn versions are skipped. Several versions may share a commitment, because any member can
-/// notarize the commitment of another member's record.
+/// Groups the bundle's record versions by commitment, as (contract id, version) pairs. Withdrawn
+/// versions are skipped. Several versions can share a commitment, because any member can notarize
+/// the commitment of another member's record.
 fn versions_by_commitment(
     bundle: &ProofBundle,
 ) -> BTreeMap<Hash, Vec<(u32, Version<DetailFacts>)>> {

@@ -81,9 +81,9 @@ pub struct ListPart {
     pub details: Option<Vec<Disclosure>>,
 }
 
-/// An entry of the list, and the node's interpretation of it. No member's signature covers a row.
-/// CBOR `[entry, match, [subject, ...], [member, number]]`; the last element is present only if the
-/// entry is an authorization number.
+/// An entry of the list, and the node's interpretation of it. Rows are not signed, so a verifier
+/// cannot rely on that interpretation. CBOR `[entry, match, [subject, ...], [member, number]]`; the
+/// last element is present only if the entry is an authorization number.
 #[derive(Clone, PartialEq, Eq, Debug, Default, Encode, Decode)]
 #[non_exhaustive]
 pub struct ListRow {

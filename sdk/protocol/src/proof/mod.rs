@@ -97,8 +97,8 @@ pub struct Trust {
     pub channel: Hash,
     /// The signer set of the genesis.
     pub signers: SignerSet,
-    /// Number of members that must have signed the head and every seal; `None` requires more than
-    /// half of them.
+    /// Number of members that must have signed the head and every seal. `None` requires more than
+    /// half of the members in the signer set.
     pub members: Option<usize>,
     /// A known state of the channel. A proof must be signed by the pinned signer set or one of its
     /// successors. The proof's log must not be shorter than the pinned log, or have the same size
@@ -304,7 +304,7 @@ impl ProofBundle {
     /// true at the head's block.
     ///
     /// # Errors
-    /// Every [`ProofError`] but those of [`ProofBundle::decode`].
+    /// Any [`ProofError`] except those that [`ProofBundle::decode`] returns.
     #[cfg(feature = "signatures")]
     pub fn verify(&self, trust: &Trust) -> Result<Proven, ProofError> {
         self.verify_with(trust, &crate::keys::verify_signature)

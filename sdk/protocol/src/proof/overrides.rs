@@ -59,7 +59,8 @@ impl Removals {
     /// the bundle's head.
     pub fn proven(bundle: &ProofBundle, signers: &SignerSet) -> Removals {
         let listed_members = bundle.listings().filter_map(Removals::read_listing).map(|(id, _)| id);
-        // The member of a signer counts as current, unless a listing shows its removal.
+        // A member with a node in the signer set needs no listing: it counts as a current member,
+        // unless a listing shows that it was removed.
         let covered_members =
             listed_members.chain(signers.signers.iter().map(|it| it.member.clone())).collect();
         let withholdings = bundle.listings().flat_map(Listing::records).filter_map(read_log);

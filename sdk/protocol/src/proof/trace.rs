@@ -1,8 +1,8 @@
 //! The training manifest of a model, and proofs that a record is or is not listed in it.
 //!
-//! A [`Manifest`] is a state tree that maps each record's owner and id to a salted [`Leaf`]. The
-//! model card contains the tree's root. A [`Trace`] combines a path in this tree with proofs of the
-//! model card and of the record.
+//! A [`Manifest`] is a Merkle tree with the format of the ledger's state tree, but separate from
+//! it. It maps each record's owner and id to a salted [`Leaf`]. The model card contains the tree's
+//! root. A [`Trace`] combines a path in this tree with proofs of the model card and of the record.
 
 use alloc::vec::Vec;
 

@@ -72,9 +72,12 @@ impl Withholdings {
         Withholdings { logs, recorded: self.recorded.clone(), implied: BTreeMap::new() }
     }
 
-    /// Returns the party's decision on an operator at `as_of`: the last one that was recorded and
-    /// effective by then. A recorded withholding in force comes first, then an implied withholding
-    /// in force, and then the latest decision to lift one.
+    /// Returns the party's decision that applies to an operator at `as_of`.
+    ///
+    /// The party's log and each implied period supply one candidate: their last decision that was
+    /// recorded and effective by then. A withholding from the log has the highest priority, and
+    /// then a withholding from an implied period. If no candidate withholds, the result is the
+    /// latest decision to lift.
     pub fn deciding(
         &self,
         operator: &Hash,
@@ -93,9 +96,10 @@ impl Withholdings {
     /// Returns the party's decision that governs an authorization of `operator`: a withholding in
     /// force, or else the latest decision to lift one.
     ///
-    /// Decisions on `queried_tags` apply too, because an alias must not make a withheld identifier
-    /// eligible. Decisions on `found_tags`, the other operators that the query found, apply unless
-    /// a supervisor has ever released `operator` from an extension.
+    /// `queried_tags` are the identifiers that the query asked for. Decisions on them apply too:
+    /// otherwise, a withheld identifier could regain benefits through an alias to `operator`.
+    /// `found_tags` are the other operators that the query found. Decisions on them apply unless a
+    /// supervisor has ever released `operator` from an extension.
     pub fn governing(
         &self,
         operator: Hash,

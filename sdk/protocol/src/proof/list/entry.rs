@@ -40,8 +40,8 @@ pub(super) fn matches_authorization_number(entry: &str, number: &str) -> bool {
         && normalize_number(&text).is_some_and(|it| it == number)
 }
 
-/// Whether `entry` is a spelling of `identifier`. The entry may start with labels for the register
-/// and its country, such as `UY RUT`.
+/// Whether `entry` is a spelling of `identifier`. The entry may start with labels that name the
+/// identifier's scheme and country, such as `UY RUT`.
 pub fn spells(entry: &str, identifier: &PublicIdentifier) -> bool {
     let Ok(scheme) = identifier.scheme.parse::<Scheme>() else { return false };
     // A Trader Identification Number (TIN) may be a country code followed by a national tax

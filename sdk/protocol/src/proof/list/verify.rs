@@ -30,8 +30,8 @@ pub const WRONG_TAG: ProofError =
 #[derive(Clone, PartialEq, Eq, Debug)]
 #[non_exhaustive]
 pub struct ProvenList {
-    /// Index of the part with the earliest head, the signed block against which a part is proven.
-    /// That head's time counts as the time of the whole proof.
+    /// Index of the part that has the earliest head. A *head* is the signed block against which a
+    /// part is proven. The time of the earliest head counts as the time of the whole proof.
     pub earliest: usize,
     /// The checkpoint and the signers of that part.
     pub proven: Proven,
@@ -52,7 +52,8 @@ pub struct ProvenRow {
     pub verdict: Option<(Verdict, &'static str)>,
     /// The evidence that the entry refers to that authorization, if there is any.
     pub tie: Option<Tie>,
-    /// The identifiers for which the result is proven. They need not match the text of the entry.
+    /// The identifiers for which the result is proven. They might differ from the text of the
+    /// entry.
     pub identifiers: Vec<PublicIdentifier>,
     /// The holder's legal name in the issuer's record, if the file discloses it.
     pub name: Option<String>,
