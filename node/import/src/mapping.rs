@@ -56,7 +56,8 @@ pub struct Mapping {
     /// Columns that are not read.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub ignore: Vec<String>,
-    /// Texts of the titles, notes, subheadings and comments that say nothing about the rows.
+    /// Texts of the titles, notes, subheadings and comments that the user has declared harmless,
+    /// because they do not change the meaning of any row.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub harmless: Vec<String>,
     /// The source of each field.

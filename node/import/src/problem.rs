@@ -44,7 +44,8 @@ pub struct Notice {
     pub code: &'static str,
     /// The human-readable message.
     pub detail: String,
-    /// The [`cause`](precinto_tabular::ConventionNotice::cause), if `code` is `spelling`.
+    /// The [`cause`](precinto_tabular::ConventionNotice::cause), if `code` is `spelling`. That code
+    /// marks a notice about how the file writes dates or numbers.
     pub cause: Option<&'static str>,
     /// The value that the notice concerns, or the list with which `detail` ends.
     pub value: Option<String>,

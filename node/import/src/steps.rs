@@ -27,9 +27,8 @@ pub(crate) const RESTORE_DECIMALS_HINT: &str =
 /// The kind of value in a field, which determines how its column is read.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Class {
-    /// A value that may be a placeholder, such as `n/a`, because the caller handles placeholders
-    /// itself. A placeholder is refused here only if the rule pads, truncates or prefixes the
-    /// value.
+    /// A value whose placeholders, such as `n/a`, the caller handles itself. This module refuses a
+    /// placeholder only if the rule pads, truncates or prefixes the value.
     Unchecked,
     /// Free text, in which a word such as `pending` is a real value and not a placeholder.
     Text,

@@ -48,8 +48,8 @@ impl Lengths {
         let same_length_count = self.counts[code.len()];
         let longer_count = self.counts[code.len() + 1];
         match self.is_commodity {
-            // An odd length is not enough to suspect a code: Japan's codes have nine digits and
-            // Argentina's eleven.
+            // An odd length alone does not show a lost zero: Japan's complete codes have nine
+            // digits, and Argentina's have eleven.
             true => {
                 is_hs_code_if_zero_prepended(code)
                     && same_length_count == 0

@@ -83,8 +83,8 @@ fn annotator_annotations(document: &Value) -> impl Iterator<Item = &Value> {
 }
 
 /// Makes the adjudicator's shapes the consensus. `annotator_count` is the number of annotators
-/// apart from the adjudicator. `other_annotators` has their pseudonyms, and may be shorter, because
-/// a record may not name the annotators who drew nothing.
+/// apart from the adjudicator. `other_annotators` has their pseudonyms. That set can have fewer
+/// entries than `annotator_count`, because a record might not name the annotators who drew nothing.
 fn with_shapes(
     source: &Value,
     decision: &Decision<'_>,

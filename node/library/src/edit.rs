@@ -102,9 +102,9 @@ pub fn annotate(
     for annotation in annotations.iter_mut().filter(|it| is_final(source, it)) {
         annotation["id"] = ids.next().into();
     }
-    // Do not simply add one to the stated count for a new author. A record without an `answers`
-    // list counts the annotators who saw nothing, but does not name them, and the author may be one
-    // of those.
+    // A new author does not always raise the record's count of annotators. A record without an
+    // `answers` list counts the annotators who drew nothing, but does not name them. The author
+    // might therefore be counted already.
     let count = annotators.len().max(stated_annotator_count(source));
     set_answers(&mut document, annotations, &annotators, count)?;
     Ok(document)
@@ -127,7 +127,8 @@ pub(crate) fn with_taxonomy(
     Ok(document)
 }
 
-/// Returns the adjudicator if the consensus consists of that person's own shapes, or is empty.
+/// Returns the adjudicator's pseudonym if the consensus has only shapes that the adjudicator drew.
+/// An empty consensus also meets that condition.
 fn drawing_adjudicator(document: &Value) -> Option<&str> {
     let is_final_id = |id: &Value| id.as_str().is_some_and(|it| it.starts_with(FINAL_PREFIX));
     document["adjudication"]["by"]

@@ -63,8 +63,8 @@ pub struct ScanTable {
     pub version: String,
     /// SHA-256 of the file.
     pub sha256: String,
-    /// Whether this node has the table's file. If not, a label counts as the same class only in
-    /// tables with the same digest.
+    /// Whether this node has the table's file. Without the file, a label of this table is the same
+    /// class as a label of another table only if both tables have the same digest.
     pub held: bool,
 }
 
@@ -267,8 +267,9 @@ impl LabelTables {
         format!("{label} ({})", self.title(first))
     }
 
-    /// Whether the filter `text` matches a scan's label. A code that is in none of the member's
-    /// tables matches that code in any table.
+    /// Whether the filter `text` equals the class name of a scan's label. If neither the member's
+    /// own tables nor the common ones have the label's code, the bare code matches too, whichever
+    /// table the scan uses.
     pub(crate) fn matches(&self, text: &str, labelling: &Labelling, label: &str) -> bool {
         text.starts_with(label)
             && ((text == label && self.find_local_table(label).is_none())
@@ -371,8 +372,9 @@ impl LabelTables {
 ///
 /// Tables with the same digest get the same meaning. So do all versions of one table, if the node
 /// has their files. The meaning comes from the first table in `all_tables` that has the same
-/// digest. The member's own tables and the common tables come before those of partners, so a
-/// partner's publication cannot give two of these tables the same meaning.
+/// digest. In that list, the member's own tables and the common tables come before those of
+/// partners. A partner's publication therefore cannot give two of the member's own or common tables
+/// the same meaning.
 fn fallback_meaning(all_tables: &[PublishedLabels], table: &PublishedLabels) -> String {
     let digest = table.version.edition.digest;
     let first = all_tables.iter().find(|it| it.version.edition.digest == digest).unwrap_or(table);

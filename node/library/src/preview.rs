@@ -152,8 +152,8 @@ fn black_and_white_levels(samples: &[u16], channels: usize, bit_depth: Option<u8
         Some(bits @ 1..16) => {
             vec![bottom_range(bits), top_range(bits), bottom_range(12), bottom_range(14)]
         }
-        // Many records state the file's 16 bits instead of the detector's depth. Try 12 bits
-        // anyway, because a 12-bit image would look black in the 16-bit range.
+        // Many records state the file's 16 bits instead of the detector's depth. Use the 12-bit
+        // range if the samples fit it, because a 12-bit image would look black in the 16-bit range.
         Some(16) => vec![bottom_range(12)],
         _ => vec![bottom_range(12), bottom_range(14)],
     };

@@ -111,8 +111,8 @@ pub struct LibraryReport {
     pub indexing: bool,
     /// Id of this node's member.
     pub member: String,
-    /// The threshold for gaps. A label can be a gap only if this member has fewer images of it than
-    /// this.
+    /// The threshold for gaps, as a number of images. A label can be a gap only if this member owns
+    /// fewer than `few` images with that label.
     pub few: u64,
     /// Number of scans.
     pub scans: u64,

@@ -73,10 +73,9 @@ pub struct ScanReview {
     pub annotators: usize,
     /// Pseudonyms of the annotators, as listed in the record.
     pub authors: Vec<String>,
-    /// Whether the scan is known to show no threat. The record must list no irregularity. In
-    /// addition, either the review found no object, or the record states that nothing is irregular.
-    /// If the scan has an accepted or unsettled object, that statement counts only with
-    /// `goods.confirmed`.
+    /// Whether the scan is known to show no threat. This is true if `goods.irregularities` is an
+    /// empty list; a scan with an accepted or unsettled object also needs `goods.confirmed`. If the
+    /// record has no such list, the scan is clean only if a completed review found no object.
     pub clean: bool,
     /// Mean overlap of the objects; absent without a second annotator.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -96,8 +95,8 @@ impl ScanReview {
         ScanReview::from_matching(document, &Matching::of(document), None)
     }
 
-    /// Reviews a copy that lacks the `withheld` fields. The public facts show whether annotations
-    /// or irregularities exist.
+    /// Reviews a partner's copy, which lacks the `withheld` fields. `facts` are the record's public
+    /// facts on the ledger. They show whether the original has annotations or irregularities.
     pub fn from_partial_copy(
         document: &Value,
         facts: &ReferenceFacts,

@@ -43,8 +43,8 @@ struct Guest {
     expires_at: Instant,
     /// The task that reads the introduction. It stays set after it has finished.
     reader: Option<Task>,
-    /// The keep-alive stream. Nothing is written to it, but it stays open, because a guest closes a
-    /// connection whose keep-alive stream breaks.
+    /// The stream on which the guest expects keep-alives. This node sends none, but holds the
+    /// stream open, because the guest would close the connection if the stream broke.
     keep_alive: Option<Stream>,
 }
 

@@ -18,8 +18,8 @@ pub struct Hello {
     /// Hash of the channel's genesis; after a recovery, a hash of the genesis and the epoch.
     #[n(0)]
     pub genesis: Hash,
-    /// A version on which both peers must agree. Nodes send the oldest protocol version, not the
-    /// channel's active one.
+    /// The protocol version, which must be equal on both peers. Every node sends the oldest
+    /// protocol version here, even if the channel has activated a newer one.
     #[n(1)]
     pub protocol_version: u32,
     /// Fingerprint of the contract engine. A mismatch only causes a warning, because the ledger's

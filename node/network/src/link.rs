@@ -20,8 +20,8 @@ use crate::{
     writer::LaneWriter,
 };
 
-/// Delay before a refused peer is dialed again. The delay can be long, because the peer dials this
-/// node as soon as its administrator has fixed the cause.
+/// Delay before this node dials a peer again after refusing its handshake. The delay can be long,
+/// because the peer itself dials this node as soon as the peer's administrator has fixed the cause.
 const REDIAL_DELAY_AFTER_REFUSAL: Duration = Duration::from_secs(10);
 
 /// A task that is aborted when its owner drops it.

@@ -29,10 +29,11 @@ const BULK_BYTES: usize = 2_560;
 /// Period over which bytes are summed.
 const WINDOW: Duration = Duration::from_millis(100);
 
-/// Time for which TCP may deliver nothing while it recovers from a loss on a congested link.
+/// Longest expected time for which TCP delivers nothing while it recovers from a loss on a
+/// congested link.
 const MAX_STALL: Duration = Duration::from_secs(4);
 
-/// Time for which written data may wait in the socket buffer and in routers.
+/// Longest expected time for which written data waits in the socket buffer and in routers.
 const MAX_DRAIN_TIME: Duration = Duration::from_secs(15);
 
 /// The traffic with one peer in one direction.

@@ -19,7 +19,7 @@ use crate::{
 };
 
 /// Maximum number of outgoing requests that await a reply, per peer and lane. A peer processes
-/// fewer than this concurrently, so a higher limit would only add latency.
+/// fewer requests than this at a time, so a higher limit would only add latency.
 const MAX_PENDING: usize = 256;
 
 /// The reason why a request got no reply.

@@ -18,7 +18,8 @@ pub struct Code {
     pub code: String,
     /// Meaning of the code.
     pub text: String,
-    /// Category that the ledger shows instead of the code.
+    /// The code's broader category, if the list has categories. The ledger's public facts show only
+    /// this category, and never the code.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub category: Option<String>,
 }

@@ -126,9 +126,9 @@ impl Record {
 }
 
 impl Facts {
-    /// Returns the facts that sharing agreements match on, for a record that was recorded at
-    /// `recorded_ms`. They include only what the record itself states. For an operator's details,
-    /// the facts about the authorization must come from the ledger.
+    /// Returns the facts that decide whether a sharing agreement covers a record. `recorded_ms` is
+    /// the record's ledger time. The result has only facts that the record itself states. For an
+    /// `aeo` record, the caller must add the facts about the authorization from the ledger.
     pub fn scope(&self, recorded_ms: u64) -> ScopeFacts<'_> {
         // The HS chapter 0 means that the record has no single chapter.
         let (chapter, categories) = match self {

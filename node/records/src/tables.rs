@@ -124,8 +124,8 @@ impl TablesInForce<'_> {
     /// force, and `Some(None)` if the file of that version is missing.
     fn version_in_force(&self, list: &str) -> Option<&Option<Codes>> {
         let versions = self.tables.lists.get(list)?;
-        // Apply an HS edition's first version to earlier days too, because the record chose that
-        // edition explicitly.
+        // If no version of an HS edition's list was in force yet on this day, use the first
+        // version. The record names that edition explicitly, so its codes can still be checked.
         let first_hs_version = || versions.first_key_value().filter(|_| list.starts_with("hs-"));
         Some(versions.range(..=self.day).next_back().or_else(first_hs_version)?.1)
     }

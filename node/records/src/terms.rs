@@ -52,8 +52,8 @@ const TEXT_FIELDS: [&str; 15] = [
 pub(crate) const EVENT_TIME_FIELDS: [&str; 6] =
     ["controlled", "captured", "issued", "effective", "trained", "entered"];
 
-/// Length of an indexed word, in characters. Shorter words are in most texts, and longer ones are
-/// rarely words.
+/// Length of an indexed word, in characters. Shorter words occur in most texts, and longer strings
+/// are rarely real words.
 const WORD_CHARS: std::ops::RangeInclusive<usize> = 3..=40;
 
 /// Maximum number of indexed terms per record; most records have about 30. Above the limit, words
@@ -63,8 +63,9 @@ pub const MAX_TERMS: usize = 256;
 /// The term that marks a record whose terms did not all fit in the index.
 const OVERFLOW: &str = "overflow";
 
-/// Maximum number of lookups into which a query's alternatives may expand. Further alternatives are
-/// checked on each record.
+/// Maximum number of index lookups into which a query's alternatives may expand. A group of
+/// alternatives that would exceed the limit is left out of the lookups, and is checked on each
+/// record that the lookups find.
 const MAX_LOOKUPS: usize = 64;
 
 /// A field of a control result that a search matches by its code.
@@ -220,8 +221,9 @@ impl Terms {
     pub fn lookups(&self) -> Vec<Vec<String>> {
         let mut lookups = vec![Vec::from_iter(self.indexed.iter().cloned())];
         if self.indexed.iter().any(|it| is_goods_term(it)) {
-            // A record with too many terms may lack its goods terms in the index. Add a second
-            // lookup that finds these records by their `overflow` term.
+            // If a record has too many terms, the index might lack its terms about goods (HS codes,
+            // origins and words). Add a second lookup that finds these records by their `overflow`
+            // term.
             let non_goods_terms = self.indexed.iter().filter(|it| !is_goods_term(it)).cloned();
             lookups.push([OVERFLOW.to_owned()].into_iter().chain(non_goods_terms).collect());
         }

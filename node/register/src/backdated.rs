@@ -71,9 +71,9 @@ impl<'a> View<'a> {
     /// Returns the past losses that were recorded between `after_ms` and `change`, oldest first.
     /// The list is empty unless `change` is a status change or a backdated change.
     ///
-    /// If `change` is a backdated loss of validity, it already reports the time since that loss
-    /// took effect ([`crate::Register::backdated_ms`]). Past losses that start within that time are
-    /// omitted.
+    /// If `change` is a backdated loss of validity, `change` itself already reports the whole
+    /// period from its effective start ([`crate::Register::backdated_ms`]). Past losses that start
+    /// in that period are therefore omitted.
     pub fn past_losses(&self, change: &Change<'_>, after_ms: u64) -> Vec<PastLoss> {
         let authorization = &change.authorization.authorization;
         let position = self.register.position(&authorization.member, &authorization.number);

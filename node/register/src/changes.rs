@@ -18,7 +18,8 @@ pub enum Cause {
     /// The authorization stayed valid, but lost or gained these benefits. If no benefit remained,
     /// the second field has the reason.
     Eligibility(Benefits, Option<&'static str>),
-    /// The authorization will lose its validity: it gets this status at this time.
+    /// The authorization will lose its validity. The fields are its future status, and the time at
+    /// which that status takes effect.
     Scheduled(Standing, u64),
     /// The authorization lost validity or benefits for a past period. Its current status is
     /// unchanged.
@@ -47,8 +48,8 @@ pub struct Change<'a> {
     pub authorization: &'a StandingAuthorization,
     /// Whether the change is a loss.
     pub is_loss: bool,
-    /// The ledger time from which queries returned the new result. For a backdated change, this is
-    /// the time of recording.
+    /// The ledger time at which the change became visible to queries. For a backdated change, this
+    /// is the time at which the ledger recorded it.
     pub changed_ms: u64,
     /// The kind of loss or gain.
     pub cause: Cause,
@@ -82,8 +83,9 @@ impl Entry {
             && since_ms(time_ms).zip(since_ms(before_ms)).is_some_and(|(new, old)| new < old)
     }
 
-    /// Returns the last of `change_times` at which validity was lost or regained, or a loss was
-    /// backdated further. Reaching the first day of validity does not count.
+    /// Returns the last of `change_times` at which validity was lost or regained, or at which the
+    /// start of a loss was moved to an earlier time. Reaching the first day of validity does not
+    /// count.
     pub(crate) fn last_change_ms(&self, change_times: &[u64]) -> Option<u64> {
         let is_valid_at_end = self.status_at(*change_times.last()?)? == Standing::Valid;
         for pair in change_times.windows(2).rev() {

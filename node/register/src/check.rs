@@ -38,8 +38,8 @@ pub(crate) struct Hit {
     subjects: Vec<(Hash, Option<(Scheme, String)>)>,
     /// The authorizations that the verdict considers.
     authorizations: Vec<StandingAuthorization>,
-    /// Whether a check digit was added to find this hit. The original digits may be a complete
-    /// identifier in another scheme.
+    /// Whether a check digit was added to find this hit. Such a hit is uncertain, because the
+    /// digits as typed might be a complete identifier in another scheme.
     has_added_check_digit: bool,
     /// The identifiers which show that two lookup tags belong to one firm. They become
     /// [`CheckedEntry::linking_identifiers`].
@@ -52,9 +52,9 @@ impl Hit {
     }
 
     fn is_among(&self, hits: &[Hit]) -> bool {
-        // Also match a successor, which is the authorization that replaces an annulled one. If an
-        // authorization was annulled only because of a mistyped identifier, the firm may still use
-        // the old number.
+        // This hit also matches if it has the successor of an annulled authorization in `hits`. A
+        // successor is the authorization that replaces an annulled one. If an authorization was
+        // annulled only because of a mistyped identifier, the firm might still use the old number.
         let has_successor = |old| has_successor(old, &self.authorizations);
         hits.iter().any(|hit| {
             !hit.operators().is_disjoint(&self.operators())
@@ -395,8 +395,8 @@ impl Checker<'_> {
         let may_be_valid = scheme.is_none() && Scheme::Duns.normalize(text).is_ok();
         let matched =
             if readings.flaw.is_some() && !may_be_valid { Match::Invalid } else { Match::None };
-        // A branch can use its head office's authorization. To show that a branch has none, the
-        // result must therefore list the head office as a subject too.
+        // A branch can use its head office's authorization. To show that the branch has no
+        // authorization, the result must therefore list the lookup tags of both in `subjects`.
         let head_office_identifier = readings
             .likely_identifier
             .as_ref()

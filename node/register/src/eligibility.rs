@@ -164,15 +164,16 @@ impl<'a> View<'a> {
         self.register.tags_of(authorization, self.party, self.now.recorded_ms)
     }
 
-    /// Returns the last time at which a status or an eligibility may have changed without a
-    /// transaction.
+    /// Returns the last time at which a status or an eligibility might have changed merely because
+    /// time passed, as at an expiry. Such a change needs no transaction.
     pub fn last_status_change_ms(&self) -> u64 {
         let shared =
             self.shared_change_times().range(..=self.now.effective_ms).next_back().copied();
         self.register.last_status_change_ms.max(shared.unwrap_or(0))
     }
 
-    /// Returns the times at which many authorizations can change together.
+    /// Returns the times at which the benefits of many authorizations can change together: an
+    /// arrangement begins or ends, or a member is removed.
     pub(crate) fn shared_change_times(&self) -> BTreeSet<u64> {
         let removed = self.removals.former().iter().map(|it| it.removed_ms);
         self.register.mras().iter().flat_map(change_points).chain(removed).collect()
@@ -225,8 +226,8 @@ impl<'a> View<'a> {
             let mut change_times =
                 BTreeSet::from_iter(entry_change_times.iter().chain(&shared_change_times).copied());
             change_times.retain(|it| after_ms < *it && *it <= self.now.effective_ms);
-            // The changes to report that have not been reversed. Maps each benefit to whether it
-            // was lost (or gained), and when.
+            // The changes to report that have not been reversed. Maps each benefit to a flag
+            // (`true` for a loss, `false` for a gain) and the time of the change.
             let mut unreversed = BTreeMap::new();
             for time_ms in change_times {
                 let is_entry_change = entry_change_times.contains(&time_ms);

@@ -1,4 +1,5 @@
-//! Extends a party's withholdings to the operators that are linked with a withheld one.
+//! Extends a party's withholdings to linked operators. A *party* is a member that grants benefits
+//! under an arrangement. An operator is *withheld* while the party withholds its benefits.
 //!
 //! Every period in which an operator is withheld *implies* the same period for all the linked
 //! operators, which the [`search`] module finds.
@@ -40,8 +41,8 @@ pub struct ExtendedWithholdings {
     pub withholdings: Arc<Withholdings>,
     /// The extensions that the party's node must still record.
     pub missing: Vec<ExtendWithholding>,
-    /// Maps each released operator to the operators that must be released too. Those operators are
-    /// linked to the originally withheld one only through the released operator.
+    /// Maps each released operator to the operators that must be released with it, because their
+    /// only link to the source goes through the released operator.
     pub dependent_releases: BTreeMap<Hash, BTreeSet<Hash>>,
 }
 
@@ -115,8 +116,9 @@ impl Extensions {
         let party_logs = recorded.logs().filter(|log| log[0].decision.party == party);
         let mut periods =
             Vec::from_iter(party_logs.flat_map(|log| Period::all_in_log(log, recorded)));
-        // Process direct decisions first. An extension then needs its own search only if the search
-        // from its source did not reach it.
+        // Process the supervisors' own decisions before the recorded extensions. The search from a
+        // source usually reaches the operators of its extensions, and the loop below then skips
+        // those extensions.
         periods.sort_by_key(|it| !is_direct_withholding(it.start));
         let keys = Keys::new(checker, party, &self.spellings);
         let mut search = Search::new(register, keys, &periods, recorded);
@@ -171,8 +173,9 @@ fn accepted_arrangement_id<'a>(
     authorizations.find_map(|it| register.arrangement_with(party, &it.member)).map(|it| &*it.id)
 }
 
-/// Whether `log` still contains an extension of `period` that should have ended when another
-/// operator was released by `release`.
+/// Whether an operator's `log` still has an extension of `period` that `release` should have ended.
+/// `release` is the release of another operator, through which this operator was linked to the
+/// source.
 fn awaits_release(
     log: &[RecordedWithholding],
     period: &Period<'_>,

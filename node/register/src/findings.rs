@@ -93,7 +93,7 @@ pub struct Finding {
     pub prompted_by: Option<FindingKey>,
     /// Whether the node read a document. Otherwise the finding has only the ledger's public facts.
     pub has_document: bool,
-    /// Whether the version may mention firms in fields that this node cannot read.
+    /// Whether the version might mention firms in fields that this node cannot read.
     pub hides_firms: bool,
     /// The countries of the route.
     route: Box<[[u8; 2]]>,
@@ -162,7 +162,7 @@ pub enum Absence {
     /// This node still waits for the finding's newest version, which the other node may already
     /// hold.
     Awaited,
-    /// The member may no longer use the finding.
+    /// The member is no longer allowed to use the finding.
     Ended,
 }
 

@@ -217,7 +217,7 @@ impl Checker<'_> {
         let mut firms: BTreeSet<_> =
             self.claimants(identifier).into_iter().map(|it| links.firm_id(it)).collect();
         firms.retain(|firm| spelling_tags.iter().all(|it| links.firm_id(*it) != *firm));
-        // The set is empty after the pop only if it held at most one firm.
+        // Return the first firm only if no second firm remains in the set.
         firms.pop_first().filter(|_| firms.is_empty())
     }
 

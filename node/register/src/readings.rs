@@ -112,8 +112,9 @@ impl Readings {
 
     fn add(&mut self, scheme: Scheme, text: &str, is_scheme_stated: bool) {
         let Ok(value) = normalize_or_complete(scheme, text, is_scheme_stated) else { return };
-        // A TIN may hold a Colombian tax number (NIT) without its check digit. The same digits can
-        // also form a shorter NIT that is complete. Do not treat that NIT as equivalent.
+        // A TIN might hold a Colombian tax number (NIT) that lacks its check digit. By chance, the
+        // same digits can also be a shorter, complete NIT of someone else. Do not treat that
+        // shorter NIT as equivalent to the TIN.
         let digits = || text.trim_start_matches(|it: char| !it.is_ascii_digit());
         let equivalent = equivalent_identifier(scheme, &value)
             .filter(|it| it.0 != Scheme::CoNit || completed_nit(digits()).is_none());

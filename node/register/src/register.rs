@@ -131,14 +131,15 @@ fn without_hyphens(number: &str) -> String {
     number.replace('-', "")
 }
 
-/// Returns the original number of a successor: `T-1` for `T-1-R2`. An issuer grants a successor
-/// after annulling the original.
+/// Returns the number of a successor's original authorization: `T-1` for `T-1-R2`. An issuer grants
+/// a *successor* after annulling the original authorization.
 fn predecessor(number: &str) -> Option<&str> {
     let (original_number, count) = number.rsplit_once("-R")?;
     count.parse::<u8>().is_ok().then_some(original_number)
 }
 
-/// Whether `new` is a successor from the same issuer with the same original number as `old`.
+/// Whether `new` is a successor of `old`: both have the same issuer and the same original number.
+/// `old` can be the original (`T-1`), or itself a successor (`T-1-R2`).
 pub(crate) fn is_successor_of(new: &Authorization, old: &Authorization) -> bool {
     let original_number = predecessor(&old.number).unwrap_or(&old.number);
     new.member == old.member && predecessor(&new.number) == Some(original_number)

@@ -48,7 +48,7 @@ pub(crate) enum Check {
     Goods,
     Images,
     Documents,
-    /// An audit of documents and accounts after release.
+    /// An audit of documents and accounts, after customs has released the goods.
     Audit,
     /// An officer dismissed the suspicion.
     Dismissal,
@@ -87,7 +87,8 @@ impl<'w> Control<'w> {
         let (reason, _) = *rng.pick_weighted(&REASONS, |(_, weight)| *weight);
         let declaration = select_declaration(sample, number, reason, &mut rng);
         let check = match rng.pick_weighted(&CHECKS, |(_, weight)| *weight).0 {
-            // Check the documents instead: without a suspicion, there is nothing to dismiss.
+            // Without a suspicion, there is nothing to dismiss, so the officer checks the
+            // documents.
             Check::Dismissal if !reason.implies_suspicion() => Check::Documents,
             check => sample.effective_check(&declaration, check),
         };
@@ -142,8 +143,9 @@ impl<'w> Control<'w> {
         }
     }
 
-    /// Returns a later correction, for 40 % of the findings that are not minor. A fifth of the
-    /// corrections withdraw the finding, and the others confirm it.
+    /// Returns a corrected version of this control, which is entered weeks later. Only 40 % of the
+    /// findings that are not minor get a correction. A fifth of the corrections withdraw the
+    /// finding, and the others confirm it.
     pub(crate) fn into_correction(mut self, sample: &Sample) -> Option<Control<'w>> {
         let mut rng = sample.rng("correction", self.number);
         self.detected_irregularity

@@ -41,8 +41,8 @@ struct BuiltIn {
 }
 
 /// Returns a module's revision, which is 0 if the module states none. Returns `None` if the stated
-/// revision is not a number. A member that adapts a built-in contract marks it in this way, with
-/// the word `own`.
+/// revision is not a number. A member that adapts a built-in contract writes the word `own` in
+/// place of the number.
 fn revision(module: &[u8]) -> Option<u32> {
     match precinto_vm::custom_section(module, REVISION_SECTION) {
         Some(text) => str::from_utf8(text).ok()?.parse().ok(),
@@ -51,8 +51,8 @@ fn revision(module: &[u8]) -> Option<u32> {
 }
 
 impl BuiltInContracts {
-    /// Reads the binary's files. A member's own contracts among them have no revision, and are
-    /// skipped.
+    /// Reads the binary's files. Skips every module that states no revision number, because such a
+    /// module is a member's own contract.
     pub(crate) fn read(files: &[(&'static str, &'static [u8])]) -> anyhow::Result<Self> {
         let mut contracts = Vec::new();
         for &(file, module) in files {
@@ -138,7 +138,8 @@ impl BuiltIn {
         {
             let method = &default.method;
             if !new_methods.contains(method) {
-                // The installed module has this method, so the members chose to leave it out.
+                // The installed module implements this method, but the channel has no policy for
+                // it. The members therefore disabled the method on purpose.
                 installation.policies.retain(|it| it.method != *method);
                 upgrades.notes.push(format!("the method {name}.{method} stays disabled"));
             } else if !own_policies.is_empty() {

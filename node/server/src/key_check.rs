@@ -30,9 +30,9 @@ const MAX_CAUSE_BYTES: u64 = 8 * 1024;
 pub(crate) enum Caller {
     /// A process without a terminal, such as the daily backup.
     Service,
-    /// A person's command. The person's shell may still have the old, working key after the
-    /// services were given a wrong one. A success of this command therefore does not clear the
-    /// failure of a service.
+    /// A command that a person runs in a terminal. The person's shell might still have the old,
+    /// working key after the services were given a wrong one. So if such a command opens the keys,
+    /// a failure that a service recorded is not cleared.
     Terminal,
 }
 

@@ -49,7 +49,8 @@ pub type Columns = Vec<(&'static str, usize)>;
 pub struct Entry {
     /// Line of the file, from 1.
     pub line: u64,
-    /// The displayed value of the chosen column; empty if the row has values only in other columns.
+    /// The row's displayed value in the chosen column ([`Entries::column`]); empty if the row has
+    /// values only in other columns.
     pub text: String,
     /// The row's values in the columns that are read, by part. Empty values are left out.
     pub parts: BTreeMap<String, String>,
@@ -71,7 +72,8 @@ pub struct Entries {
     pub columns: Columns,
     /// The party that these columns describe, such as the shipper, if the headings mention one.
     pub party: Option<Party>,
-    /// The role to check: the requested one, or else that of the party.
+    /// The supply chain role for which to check the operators: the role that the user requested, or
+    /// else the role of `party`.
     pub role: Option<SupplyChainRole>,
     /// Notices about how the file was read, which the user should check.
     pub notices: Vec<Notice>,
@@ -246,8 +248,9 @@ impl Sheet {
         self.rows().iter().map(move |it| it.cell(column)).filter(|it| !it.is_empty())
     }
 
-    /// Returns the entries of one party. The party is the one that the user's column describes, or
-    /// else the file's only party, or else the party with `role`.
+    /// Returns the entries of one party to the consignments, such as the shipper. That is the party
+    /// of the column that the user requested, or else the file's only party, or else the party with
+    /// `role`.
     ///
     /// `parts` maps a part to the column that the user chose for it; an empty string means that the
     /// part is not read.

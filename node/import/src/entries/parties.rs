@@ -148,8 +148,9 @@ impl Sheet {
 
 /// Joins an identifier and its check digit.
 ///
-/// If the digit is missing, a short number gets a trailing hyphen to mark it as incomplete. It
-/// could otherwise match another operator's complete identifier.
+/// If `digit` is empty, a short number still gets the hyphen (`123456789-`), which marks the number
+/// as incomplete. Without the hyphen, the number could match another operator's complete
+/// identifier.
 pub(super) fn with_check_digit(text: &str, digit: &str) -> String {
     let digit = if digit.chars().all(char::is_alphanumeric) { digit } else { "" };
     let already_has_check_digit =

@@ -18,8 +18,8 @@ pub(super) struct ReferenceGenerator {
     rows_per_digest: BTreeMap<[u8; HEX_DIGITS / 2], u32>,
 }
 
-/// Whether a field may be withheld from partners. Such a field must stay out of the digest:
-/// partners see the reference, and could use it to test guesses of the value.
+/// Whether a sharing agreement can withhold a field from partners. Such a field must stay out of
+/// the digest: partners see the reference, and could use it to test guesses of the value.
 pub(super) fn is_private(field: &str) -> bool {
     field.starts_with("operators/") || field.ends_with("/remarks") || field.ends_with("/note")
 }
@@ -42,7 +42,8 @@ pub(super) fn check(binding: &Binding, headings: &[String]) -> Option<String> {
 }
 
 /// Warns about columns that are hashed into the reference, but are not imported. This is not an
-/// error, because removing them from an existing mapping would change its references.
+/// error, because removing such a column from an existing mapping's `digest` would change the
+/// reference of every record.
 pub(super) fn notice(binding: &Binding, headings: &[String]) -> Option<Notice> {
     let hashed_columns = binding.fields.iter().find_map(|it| it.hashed_columns())?;
     let mut not_imported = Examples::default();

@@ -66,9 +66,9 @@ pub(super) fn missing(record_type: RecordType, shape: &Shape, present: &[&[Step]
     let may_be_absent = |name: &str| match name {
         "entered" | "author/pseudonym" => true,
         "hs_edition" => !has_hs,
-        // A table may lack this column, because a control result of the kind `dismissal` has no
-        // controls. But if `present` is empty, the caller is not checking a table: it lists the
-        // required fields of the record type, and that list includes this field.
+        // A table does not need this column, because a control result of the kind `dismissal` has
+        // no controls. An empty `present` is a special case: the caller has no table, and wants a
+        // list of all required fields. That list must include this field.
         "controls/0" => !present.is_empty(),
         _ => name.starts_with("lines/") && name.ends_with("/line"),
     };

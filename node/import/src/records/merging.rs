@@ -195,8 +195,9 @@ impl Group {
                         _ if *place == origin.place => {}
                         Some(Decision::Read) => {}
                         Some(Decision::Skip) => number = first_number.clone(),
-                        // Let the user decide: a database export repeats a line once per finding,
-                        // so this row may be the same declaration line with another finding.
+                        // The user must set `equal_rows`. A database export repeats a declaration
+                        // line once for each irregularity, so this row might be a repetition and
+                        // not a new line.
                         None if has_finding && entry.find_origin(&|it| it.is_amount).is_some() => {
                             let reason = format!(
                                 "the row repeats an amount of the declaration line on line {place}"

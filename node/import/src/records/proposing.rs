@@ -293,7 +293,8 @@ impl RecordTarget {
 fn when_condition(sources: &Sources<'_>, field: &str) -> Option<String> {
     let is_optional = |parent: &&str| !["selection", "author", "controls"].contains(parent);
     let parents = field.rmatch_indices('/').map(|it| &field[..it.0]).filter(is_optional);
-    // Do not search a whole list: its other entries describe other things.
+    // Skip a parent that is a list, such as `irregularities`. The list's other entries are not
+    // related to `field`.
     let parents =
         parents.filter(|it| !field[it.len() + 1..].starts_with(|it: char| it.is_ascii_digit()));
     let best_sibling = |parent: &str| {
@@ -384,8 +385,9 @@ impl ImportTarget for RecordTarget {
                 }
                 _ => continue,
             };
-            // The field is unconditionally required only if every row meets the condition.
-            // Otherwise a constant would also apply to rows that do not need it.
+            // The fields in `required` stay conditional unless every row meets the condition. If
+            // they did not, a constant for such a field would also apply to rows that do not need
+            // it.
             let may_apply_to_all_rows = values(trigger_field).is_none_or(|field_values| {
                 field_values.iter().all(|it| codes.contains(&it.as_str()))
             });

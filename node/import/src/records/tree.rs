@@ -31,7 +31,8 @@ pub(super) enum Source {
 }
 
 /// The name of the list of declaration lines. Its entries carry their own line numbers, so two
-/// identical entries are always the same line. In any other list, they may be two separate things.
+/// identical entries are always the same line. In any other list, two identical entries might
+/// describe two separate things.
 pub(super) const LINES: &str = "lines";
 
 /// The options and the results of merging one row into its record.
@@ -138,8 +139,9 @@ impl Tree {
 
     /// Removes the entries that only repeat an amount of the `previous` row through a merged cell.
     ///
-    /// If entries that differ share a merged amount, each would count the whole amount. The origins
-    /// of such amounts are added to `shared_amounts`.
+    /// If two different entries share one merged amount, the record would contain that amount
+    /// twice. The origins of such amounts are added to `shared_amounts`, so that the caller can
+    /// report them as errors.
     pub(super) fn remove_repeated_amounts(
         &mut self,
         previous: &Tree,

@@ -99,8 +99,9 @@ pub(super) fn check(
             && symbol.len() == 3
             && symbol.bytes().all(|it| it.is_ascii_uppercase())
             && symbol != "CFA";
-        // Skip the comparison if the displayed currency already matches. Any `scale` is then a
-        // multiplier, such as thousands, and not a unit conversion.
+        // Skip `check_unit` if the cell already displays the record's currency. A `scale` in the
+        // mapping is then a multiplier, such as thousands, which `check_unit` would mistake for a
+        // wrong unit conversion.
         if let Some(unit) = code_for_symbol(symbol)
             .or(is_currency_code.then_some(symbol))
             .filter(|it| !is_money || *it != record_unit)

@@ -58,8 +58,8 @@ impl Contents {
                     .parse_codes(row.cells[*position].text())
                     .is_ok_and(|it| !it.is_empty())
             };
-            // Treat a last row with only a code as data, even if the parser classified it as a
-            // note.
+            // The parser can mistake a row at the end of the table for a note, if the row holds
+            // only a code. Treat such a row as data.
             let is_trailing_code_row = row.kind == RowKind::Note
                 && row.problem.is_none()
                 && contents.code_columns.iter().any(is_code);

@@ -70,9 +70,9 @@ impl Groups {
         });
         complete_codes.sort_unstable();
         let has_leading_zeros = complete_codes.first().is_some_and(|it| it.starts_with('0'));
-        // A candidate is also a group if any other code in the table begins with its digits, unless
-        // the candidate may have lost a leading zero. For example, 7020.00 begins with 70200, but
-        // 70200 may be a damaged 0702.00.
+        // A candidate is also a group if a complete code anywhere in the table begins with its
+        // digits, unless the candidate might have lost a leading zero. For example, the candidate
+        // 70200 matches the code 7020.00, but might be a damaged 0702.00.
         candidates.retain(|Candidate { cell, digits, .. }| {
             let cannot_lack_leading_zero =
                 cell.text() != digits || (has_leading_zeros && matches!(cell, Cell::Text(_)));

@@ -81,7 +81,8 @@ pub(super) fn guess_original_codes(text: &str) -> Vec<String> {
     let padding = |part: &str| if part.len() % 2 == 1 { "0" } else { "" };
     let restored =
         format!("{}{integer_part}.{fraction}{}", padding(integer_part), padding(fraction));
-    // A tariff line with an odd number of digits may also be complete.
+    // A national tariff line can have an odd number of digits without having lost a zero. So also
+    // try the first six digits as they are.
     let first_six_digits = integer_part.get(..SUBHEADING_DIGITS).unwrap_or_default();
     let valid_codes = [restored.as_str(), first_six_digits]
         .into_iter()

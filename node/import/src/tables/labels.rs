@@ -1,5 +1,5 @@
-//! The descriptions in a table of labels. They decide whether a code has the same meaning in two
-//! tables.
+//! Reads the descriptions in a table of annotation labels. Nodes compare the descriptions to decide
+//! whether a label has the same meaning in two tables.
 
 use std::collections::BTreeMap;
 

@@ -1,7 +1,8 @@
 //! The layout of a published file: its sheet, heading row, encoding and code columns.
 //!
-//! The ledger stores the layout at the end of a version's `source`, as `layout={...}`. Every
-//! release of the contract stores that text, endorsers sign it, and proofs cover it.
+//! The ledger stores the layout at the end of a version's `source`, as `layout={...}`. The layout
+//! therefore needs no field of its own: every release of the contract stores `source`, endorsers
+//! sign it, and proofs cover it.
 
 use std::{collections::BTreeSet, fmt, io::Cursor};
 

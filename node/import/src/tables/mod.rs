@@ -130,8 +130,9 @@ impl Usage {
     fn read(self, bytes: &[u8], layout: Option<&Layout>) -> Result<Table, Error> {
         let mut table = self.read_once(bytes, layout)?;
         let Some(mut layout) = layout.filter(|it| it.skip_bad).cloned() else { return Ok(table) };
-        // Repeat, because skipping a row can invalidate another: a tariff group is valid only if a
-        // longer code belongs to it.
+        // Read the table again, because skipping one row can make another row invalid. For example,
+        // the tariff group `0101.2` is valid only while the table has a longer code that begins
+        // with it.
         for _ in 0..MAX_SKIP_PASSES {
             if !table.bad_lines.is_empty() {
                 layout.skip.append(&mut table.bad_lines);

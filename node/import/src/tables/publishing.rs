@@ -37,9 +37,11 @@ pub struct Choices {
 pub struct Publication {
     /// The table as every partner will read it.
     pub table: Table,
-    /// The layout; `None` if reading the file with the default settings gives the same table.
+    /// The layout to publish; `None` if reading the file with the default settings gives the same
+    /// headings and cells.
     pub layout: Option<Layout>,
-    /// Whether reading the file without its layout would fail or give different codes.
+    /// Whether reading the file without its layout would fail or give different codes. This can be
+    /// `false` while `layout` is set, if the layout affects only other cells or the headings.
     pub needs_layout: bool,
     /// Facts that the publisher should know.
     pub notices: Vec<Notice>,

@@ -266,7 +266,8 @@ fn read(bytes: &[u8], layout: Option<&Layout>) -> Result<(ExchangeRates, Example
     // Infer the file's number format (`spelling`), such as its decimal mark, from the cells.
     let spelling = Spelling::new(columns.head.format, DayOrder::default(), None, None, None)?;
     let mut evidence = Evidence::new(spelling);
-    // These are conversions of text to numbers by a spreadsheet, not currency conversions.
+    // `conversions` collects signs that a spreadsheet converted text to the wrong numbers. It has
+    // nothing to do with converting currencies.
     let mut conversions = ConversionEvidence::default();
     for row in &rows {
         row.cells.iter().for_each(|cell| evidence.add_other(cell, row.line));

@@ -19,7 +19,7 @@ const PHYSICAL_CONTROLS: &[&str] = &["40", "41", "42", "43", "44", "45"];
 /// The control type that inspects images of the goods.
 const NON_INTRUSIVE_CONTROLS: &[&str] = &["30"];
 
-/// Measures that are taken only after an irregularity.
+/// Actions that customs takes only after finding an irregularity, as codes of the field `measures`.
 const MEASURES_AFTER_IRREGULARITY: [&str; 6] =
     ["corrected", "seized", "destroyed", "fined", "prosecuted", "authorization-suspended"];
 
@@ -112,7 +112,8 @@ fn has_control(record: &JsonNode<'_>, types: &[&str]) -> bool {
     controls.any(|control| types.contains(&control))
 }
 
-/// Checks that the listed controls support the author's method.
+/// Checks that `controls` includes the kind of inspection that `author.method` implies. For
+/// example, the method `images` requires a non-intrusive inspection.
 fn check_method(record: &JsonNode<'_>, problems: &mut Problems) {
     let Some(author) = record.field("author") else { return };
     let (required_types, description) = match author.text("method") {
@@ -147,7 +148,7 @@ fn check_lines(record: &JsonNode<'_>, problems: &mut Problems) {
     }
 }
 
-/// Returns the verdicts on the fields of all lines.
+/// Returns the officer's verdict on each checked field of each line: the values under `checked`.
 fn verdicts<'r>(record: &JsonNode<'r>) -> impl Iterator<Item = JsonNode<'r>> {
     let checked = record.entries("lines").filter_map(|line| line.field("checked"));
     checked.flat_map(|checked| {

@@ -83,8 +83,9 @@ impl Checker<'_> {
         hits
     }
 
-    /// Whether the inquiring party withholds benefits from an operator of the hit. A withheld
-    /// branch never falls back to its head office.
+    /// Whether the inquiring party withholds benefits from an operator of the hit. If the party
+    /// withholds benefits from a branch, the lookup must not use the head office's authorizations
+    /// instead.
     fn is_withheld(&self, hit: &Hit, inquiry: &Inquiry) -> bool {
         let withholdings = self.removals.withholdings();
         let operators = hit.authorizations.iter().map(|it| &it.authorization.operator);

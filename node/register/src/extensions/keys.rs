@@ -5,9 +5,10 @@
 //! of all *spellings* (equivalent forms) of its identifiers. The spellings of a branch include its
 //! head office, so a company and its branches are linked in both directions.
 //!
-//! An identifier counts if it was ever published, or if it is in the operator's record and no other
-//! firm claims it. The node also learns spellings from queried identifiers; see
-//! [`Spellings::learn`]. Operators are never linked by name.
+//! An identifier counts as the operator's if the ledger ever published it for that operator. It
+//! also counts if it is in the operator's private record, and no other firm claims it. The node
+//! also learns spellings from queried identifiers; see [`Spellings::learn`]. Operators are never
+//! linked by name.
 
 use std::{
     collections::{BTreeMap, BTreeSet, HashMap},
@@ -66,8 +67,8 @@ fn spellings(checker: &Checker<'_>, identifier: &(Scheme, String)) -> Vec<(Hash,
         .collect()
 }
 
-/// Maps the tag of each spelling to the authorizations that have the identifier. Entries are never
-/// removed, so the results are only candidates.
+/// Maps the tag of each spelling to the authorizations that have the identifier. Nothing is ever
+/// removed from this index, so an authorization that it lists might no longer have the identifier.
 #[derive(Default)]
 pub(super) struct Spellings {
     /// For each entry of the register, a digest of the identifiers that are indexed.

@@ -54,7 +54,8 @@ pub(super) fn calls(
     first_by_operator.into_values().filter_map(call).collect()
 }
 
-/// Returns an implied period if its operator's log lacks it.
+/// Returns the correction that records the implied `period`, or `None` if the operator's log needs
+/// none.
 fn unrecorded_period(
     withholdings: &Withholdings,
     period: &[RecordedWithholding],
@@ -67,8 +68,9 @@ fn unrecorded_period(
         end_ms(period).min(decided_end_ms(withholdings.log(&source, &start.party), since_ms)?);
     let log = withholdings.log(&operator, &start.party);
     let is_recorded = if until_ms == u64::MAX {
-        // Require an open extension from this source. A different withholding is not enough,
-        // because lifting it retroactively would leave a gap.
+        // The log must have an open extension from this source. An open withholding for another
+        // reason is not enough: if a supervisor lifted that withholding retroactively, the log
+        // would no longer cover this period.
         let mut open_decisions =
             log.iter().rev().map(|it| &it.decision).take_while(|it| it.is_withheld);
         open_decisions.any(|it| it.source() == Some(source) && it.effective_ms == since_ms)
@@ -81,8 +83,8 @@ fn unrecorded_period(
 }
 
 /// Finds an extension in `log` that lasts longer than its source withholding, and returns the
-/// corrected period. This can happen because the contract lifts only a limited number of extensions
-/// together with their source.
+/// corrected period. Such an extension can remain after its source is lifted, because the contract
+/// lifts only a limited number of extensions in one call.
 fn overdue_lifting(withholdings: &Withholdings, log: &[RecordedWithholding]) -> Option<Correction> {
     log.iter().enumerate().find_map(|(index, entry)| {
         let start = &entry.decision;

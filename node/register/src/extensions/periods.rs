@@ -119,8 +119,8 @@ impl<'a> Period<'a> {
         self.liftings.first().map_or(u64::MAX, |it| it.recorded_ms)
     }
 
-    /// Whether this period is within `implied`, an implied period of the same operator and
-    /// decision. The first entry of `implied` is its start; see [`Period::implied_for`].
+    /// Whether `implied`, an implied period of the same operator, has the same source and covers
+    /// all of this period. The first entry of `implied` is its start; see [`Period::implied_for`].
     pub(super) fn is_within(&self, implied: &[RecordedWithholding]) -> bool {
         let start = &implied[0];
         start.decision.source() == Some(self.source)
@@ -130,9 +130,9 @@ impl<'a> Period<'a> {
     }
 
     /// Returns the period that this one implies for an operator whose link became known at
-    /// `known_ms`. The result is empty if the entire period had already been lifted retroactively
-    /// by then. `releases` are the decisions that end the period for this linked operator, but not
-    /// for the source.
+    /// `known_ms`. The result is empty if, by `known_ms`, a retroactive lifting had already
+    /// cancelled the period from its start. `releases` are the decisions that end the period for
+    /// this linked operator, but not for the source.
     pub(super) fn implied_for(
         &self,
         operator: Hash,

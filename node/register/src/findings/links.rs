@@ -18,11 +18,13 @@ use precinto_protocol::{
 use super::{Finding, FindingKey, Findings, NOTIFICATION_PERIOD_MS, Revision, Shipment};
 use crate::{Checker, Firm, Journal, View, fingerprint};
 
-/// Age up to which a serious finding matches a declaration of the same firm.
+/// A serious finding matches a declaration of the same firm only while the finding is at most this
+/// old.
 const FIRM_WINDOW_MS: u64 = 90 * DAY_MS;
 
-/// Age up to which a serious finding matches a declaration with the same container. It is shorter,
-/// because containers are soon reused by other firms.
+/// A serious finding matches a declaration with the same container only while the finding is at
+/// most this old. This window is shorter than [`FIRM_WINDOW_MS`], because other firms soon reuse a
+/// container.
 const CONTAINER_WINDOW_MS: u64 = 30 * DAY_MS;
 
 /// The roles in which a firm is responsible for the goods.
@@ -211,8 +213,9 @@ impl FindingLinks {
         self.journal.is_new(key)
     }
 
-    /// Whether a result's replaced findings are erased: an agreement shared at least one for
-    /// alerts, but the node has none of their documents.
+    /// Whether the documents of a result's replaced findings were erased. The node assumes so if it
+    /// has none of those documents, although an agreement shared at least one of them for the
+    /// purpose of alerts.
     pub fn is_erased(&self, key: &FindingKey) -> bool {
         let has_no_documents = |revised: &LinkedRevision| {
             revised.replaced_findings.iter().all(|it| !it.finding.has_document)

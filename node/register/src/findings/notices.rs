@@ -6,6 +6,8 @@
 //! every account that did see the finding.
 //!
 //! Here, a *result* is a control result, and *the member* is the account's member (`View::party`).
+//! A *measure* is an action that the member took against an operator, such as a suspension. When a
+//! result's owner corrects or withdraws it, the earlier finding becomes a *replaced finding*.
 
 use std::{
     cmp::Reverse,
@@ -188,10 +190,10 @@ impl Notice<'_> {
         readable.or(self.replaced_findings.first()).map(|it| &it.finding)
     }
 
-    /// Returns all measures that the member has taken since the result's first version, if this
-    /// node cannot read the firms of a replaced finding. Any of those measures may be based on that
-    /// finding. The list is empty if all firms are readable, because [`Notice::holders`] then
-    /// reports the measures.
+    /// Returns the measures that might be based on a replaced finding whose firms this node cannot
+    /// read. The node cannot link such a finding to an operator, so the list has all of the
+    /// member's measures in force since the result's first version. The list is empty if all firms
+    /// are readable, because [`Notice::holders`] then reports the measures.
     pub fn unlinked_measures<'m>(&self, view: &View<'_>, audience: &'m Audience) -> &'m [Measure] {
         let hides_firms = self.replaced_findings.iter().any(|it| it.finding.hides_firms);
         let revision = self.revision.filter(|_| hides_firms);
@@ -316,8 +318,8 @@ impl View<'_> {
 
 impl FindingLinks {
     /// Returns an account's notices in order of priority. Notices that have a [`Concern`] or
-    /// [`Notice::unlinked_measures`] come first. Ties are broken in favour of replaced findings,
-    /// then serious findings, then newer ones.
+    /// [`Notice::unlinked_measures`] come first. Within each of the two groups, corrections and
+    /// withdrawals come first, then serious findings, then newer results.
     pub fn notices<'a>(&'a self, view: &View<'_>, audience: &Audience) -> Vec<Notice<'a>> {
         let from_ms = view.now.recorded_ms.saturating_sub(NOTIFICATION_PERIOD_MS);
         let first = (from_ms, (String::new(), RecordId([0; 16])));
@@ -355,9 +357,10 @@ impl FindingLinks {
         let revised = self.revised.get(key);
         let revision = revised.map(|it| &*it.revision);
         let newest = usable_finding.map(|it| &it.finding).or(revision.map(|it| &it.newest))?;
-        // An officer may have acted on a finding without getting a notice of it. Once the finding
-        // is erased, the node cannot see which firms it mentioned. All accounts are then notified
-        // of its replacement, if the member took any measure while it was current.
+        // An officer might have acted on a finding without getting a notice of it. Once the
+        // finding's document is erased, the node cannot see which firms it mentioned. So if the
+        // member took any measure before the finding was replaced, all accounts are notified of the
+        // replacement. Only measures since the result's first version count.
         let took_measure_meanwhile = |revision: &Revision| {
             let last_replaced_ms =
                 revision.replaced_findings.last().map(|(_, replaced_ms)| *replaced_ms);

@@ -28,7 +28,8 @@ use self::{
     spelling::{Spelling, allows_match_inside_word},
 };
 
-/// Limit on counting a word's index entries when looking for the rarest word of a query.
+/// To find the rarest word of a query, the search counts each word's index entries, and stops
+/// counting at this number.
 const MAX_COUNTED_ENTRIES: usize = 2_000;
 
 /// Maximum number of candidate names for one word of a query. A word that occurs in more names is

@@ -65,7 +65,7 @@ impl Control<'_> {
         }
     }
 
-    /// Returns the measures that followed the control.
+    /// Returns the actions that customs took after the control, such as releasing the goods.
     pub(super) fn measures(&self) -> &'static [&'static str] {
         match (self.detected_irregularity.map(|it| it.severity), self.is_settled) {
             (None, _) => &["released"],

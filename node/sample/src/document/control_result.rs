@@ -133,8 +133,8 @@ pub(crate) fn control_result(sample: &Sample, control: &Control<'_>) -> String {
         controls: check.control_types(),
         seals: if office.transport_mode() == AIR { "none-expected" } else { "intact" },
         result: control.result(),
-        // Draw the author first. A correction may skip the random draws below, and all versions
-        // must have the same officer.
+        // Draw the author before the fields below. A correction can use fewer random numbers for
+        // those fields, so a later draw could give the two versions different officers.
         author: author(sample, control, &mut rng),
         lines: (detected_irregularity.is_some() || sample.includes_lines_without_finding()).then(
             || {
@@ -172,7 +172,8 @@ fn selection(control: &Control<'_>) -> Selection {
         r#type: suspected.code,
         verdict: match detected_irregularity {
             Some(found) if found.code == suspected.code => "right",
-            // An officer who dismisses a suspicion marks it as wrong, and may be mistaken.
+            // An officer who dismisses a suspicion always marks it as wrong, even if the
+            // irregularity really exists.
             _ if *check == Check::Dismissal || check.detects(suspected) => "wrong",
             _ => "not-checked",
         },

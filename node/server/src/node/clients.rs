@@ -23,7 +23,8 @@ use super::owner;
 const SPARE_THREADS: usize = 1;
 
 /// Maximum number of threads. The WebAssembly engine has 32 slots for concurrent contract calls,
-/// and the apply thread must never wait for a slot.
+/// and each of these threads can occupy one. Slots must remain for the apply thread, which must
+/// never wait for one.
 const MAX_THREADS: usize = 16;
 
 /// A request with at most this many transactions is processed inline, which takes a few

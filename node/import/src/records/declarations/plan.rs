@@ -158,8 +158,9 @@ impl Plan {
             );
             self.notices.push(Notice::new("shared-currency", detail));
         }
-        // Map the currency column explicitly to its own field too. Once another field uses the
-        // column, it is no longer matched by its heading.
+        // Add an explicit rule that maps the currency column to `CURRENCY`. The loop below gives
+        // this column to other fields, and a column that a rule uses is no longer matched by its
+        // heading.
         if currency_source.is_matched_by_heading() {
             self.mapping.fields.entry(CURRENCY.into()).or_insert(Source(currency_source.rule()));
         }

@@ -63,8 +63,9 @@ impl StrayRowDetector {
                 // reference.
                 (Some(_), _) => stray.cells.iter().any(|it| it.text() == neighbour_reference),
                 (None, Some(_)) => false,
-                // A row without a reference may belong to its neighbour if their common fields
-                // agree. If it omits all common fields, it can continue only the row above it.
+                // A row without a reference might belong to its neighbour's declaration if its
+                // values in `common_columns` equal the neighbour's. A row in which all those
+                // columns are empty can belong only to the declaration above it.
                 (None, None) => {
                     !lower_row_is_line_one
                         && filled_columns()

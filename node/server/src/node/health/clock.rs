@@ -1,10 +1,11 @@
 //! Measures the offset of this node's clock from its peers' clocks.
 //!
 //! Every few seconds the node requests each connected peer's time, and corrects it by half of the
-//! round trip. If its clock differs by more than [`MAX_OFFSET_MS`], in the same direction, from a
-//! majority of the voters, the node raises an alarm and does not lead until the clock is right. A
-//! minority of the voters cannot make the node stop leading. A peer that does not reply counts
-//! neither as evidence that the clock is wrong, nor as evidence that it is right again.
+//! round trip. The node's clock counts as wrong if it is more than [`MAX_OFFSET_MS`] ahead of a
+//! majority of the voters, or that far behind a majority. The node then raises an alarm, and does
+//! not lead until the clock is right. A minority of the voters cannot make the node stop leading. A
+//! peer that does not reply counts neither as evidence that the clock is wrong, nor as evidence
+//! that it is right again.
 
 use std::{
     collections::{BTreeMap, BTreeSet},

@@ -117,8 +117,9 @@ impl Disk {
         let (free, directory) = self.least_free()?;
         let has_ballast = self.has_ballast.load(Ordering::SeqCst);
         let was_full = self.is_full.load(Ordering::SeqCst);
-        // A full disk recovers only above the reserve plus a margin of one ballast, so that the
-        // state does not flap. A deleted ballast also needs space to be created again.
+        // Once the disk is full, it counts as full until its free space reaches the reserve plus
+        // the ballast's size. This margin keeps the state from switching back and forth. If the
+        // ballast was deleted, the disk also needs the space to create it again.
         let resume_threshold =
             self.reserve + self.ballast_bytes() * if has_ballast { 1 } else { 2 };
         let mut full = if was_full { free < resume_threshold } else { free < self.reserve };

@@ -28,7 +28,8 @@ const DISPUTED_FILE: &str = "DISPUTED";
 /// resends refused entries several times a second, which renews the period.
 const DIVERGENCE_LIFETIME: Duration = Duration::from_secs(15);
 
-/// The halt reason of a node whose blocks differ from those of a majority of the members.
+/// The halt reason of a node that holds acknowledged blocks which a majority of the members has
+/// lost.
 const LOST_BLOCKS: &str = "this node holds acknowledged blocks that a majority of the members has lost, probably because \
     a voter was restored from a disk copy. Leave this node running, so that it hands over its evidence, and keep its data \
     directory. Inform the other members, submit the lost transactions again at their nodes, then replace this node and the \

@@ -54,7 +54,8 @@ const IDENTITIES_PAGE: usize = 256;
 /// Time for which a peer may be offline before a problem is reported. It allows for a restart.
 const PEER_OFFLINE_GRACE: Duration = Duration::from_secs(300);
 
-/// Time for which a witness or the earlier history may be unavailable before a problem is reported.
+/// Time after which the node reports that an external witness does not cosign, or that no peer
+/// supplies the blocks from before the node's snapshot.
 const OUTAGE_GRACE: Duration = Duration::from_secs(900);
 
 /// Checks whether the node's backup is overdue.

@@ -47,8 +47,8 @@ pub(super) const ALARMS: [&str; 21] = [
     "vault",
 ];
 
-/// Age at which an undelivered record is overdue. The node waits this long a second time before it
-/// reports a problem, so a stuck record is reported at twice this age.
+/// Age at which an undelivered record is overdue. The node reports a problem only after records
+/// have been overdue for this long too, so it reports a stuck record at twice this age.
 const DELIVERY_GRACE: Duration = Duration::from_secs(3600);
 
 /// A key is reported as a problem this many days before it expires.

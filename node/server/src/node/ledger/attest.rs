@@ -23,8 +23,8 @@ use crate::node::{
     owner,
 };
 
-/// The node normally signs only the first block in each period of [`SLOT_MS`]. If no block arrives
-/// for this long, it also signs the newest one.
+/// The node normally signs only the first block in each period of [`SLOT_MS`]. If no further block
+/// arrives for this long, the node also signs its newest block.
 const IDLE_DELAY: Duration = Duration::from_millis(SLOT_MS);
 
 /// Interval at which the newest checkpoint is gossiped again, in case a peer missed it.
@@ -127,7 +127,8 @@ impl Task {
                 }
                 Some(frame) = gossip.recv() => self.handle_gossip(&frame),
                 Ok(()) = nodes.changed() => {
-                    // A change of the nodes ends the earlier dispute at any height.
+                    // Any change of the node list ends a dispute from the previous run. Pass
+                    // `u64::MAX`, so that the condition on the height is always met.
                     self.end_earlier_dispute(u64::MAX);
                     self.attestation.set_nodes(nodes.borrow_and_update().clone());
                 }

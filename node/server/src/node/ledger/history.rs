@@ -134,8 +134,9 @@ impl History {
             )
             .await;
             for (peer, result) in peers.iter().zip(results) {
-                // A refusal removes the peer's last report. If there was a report, the peer
-                // supports the poll and is only busy, so poll it again. Otherwise, back off.
+                // If the peer refuses the poll, forget its last report. A peer that had sent a
+                // report supports the poll and is only busy, so it is polled again in the next
+                // round. A peer without a report is paused for `PAUSE_AFTER_REFUSED_POLL`.
                 if matches!(result, Ok(Err(RequestError::Refused)))
                     && self.reports.lock().remove(&peer.node).is_none()
                 {

@@ -26,7 +26,7 @@ const ACCEPT_INTRODUCTIONS_AFTER: Duration = Duration::from_secs(5);
 pub(in crate::node) struct Introducer {
     /// This node.
     pub node: NodeId,
-    /// Ledger and epoch.
+    /// The identity of the ledger: its genesis hash and its epoch.
     pub origin: Origin,
     /// Holds the signer set that this node trusts.
     pub ledger: LedgerCell,

@@ -154,7 +154,7 @@ impl Modules {
     }
 
     /// Returns the newest protocol version that a peer executes, or `None` if the peer is
-    /// unreachable or older than version 2.
+    /// unreachable. A peer that supports only version 1 does not reply, so it also gives `None`.
     pub(in crate::node) async fn protocol_of(&self, node: NodeId) -> Option<u32> {
         let request = cbor::encode(&PeerRequest::Protocol);
         let reply =

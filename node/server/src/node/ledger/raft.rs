@@ -37,7 +37,8 @@ const MAX_TICKS_BEHIND: u32 = 3;
 /// Pause before a read is retried when there is no leader. It is short compared with an election.
 const RETRY_AFTER: Duration = Duration::from_millis(50);
 
-/// Longest extension of a wait while a link is slow; clients' requests time out soon after.
+/// Maximum time that is added to a timeout while a link is slow. Waiting much longer would not
+/// help, because the client's own request would time out.
 const SLOW_LINK_EXTENSION: Duration = Duration::from_secs(20);
 
 /// A message to the raft thread.

@@ -22,7 +22,8 @@ use super::{
 };
 use crate::{files, node::health::metrics::Metrics};
 
-/// The label of evidence that does not prove misconduct by any node, or not yet.
+/// The label for evidence that does not prove any misconduct so far. In the name of the evidence
+/// file, this label takes the place of the misconduct's code.
 const CONTRADICTION: &str = "contradiction";
 
 /// The governance task that publishes this node's evidence.

@@ -1,5 +1,6 @@
-//! Detects a change of the signer set that stays unsealed. Writes continue meanwhile, so the
-//! problem would otherwise go unnoticed.
+//! Detects a change of the signer set that waits too long for its *seal*: the proof with which the
+//! old signers hand over to the new ones. Writes continue meanwhile, so the problem would otherwise
+//! go unnoticed.
 
 use std::{sync::Arc, time::Duration};
 

@@ -46,7 +46,8 @@ impl GovernanceTask for Sealer {
     }
 }
 
-/// Calls [`START_SIGNING`] whenever the ledger is waiting for `member` to become a signer. Runs
+/// Makes a new member a signer. The registry lists a member as *awaited* until one of its nodes
+/// runs and calls [`START_SIGNING`]. This task submits that call whenever `member` is awaited. Runs
 /// until the node stops.
 pub(in crate::node) async fn start_signing(member: MemberId, calls: OwnCalls) {
     loop {

@@ -12,9 +12,9 @@ use precinto_protocol::{
 
 use crate::{keyfile, node::health::clock::wall_clock_ms};
 
-/// Lifetime of a signed call. A call is refused if its expiry is more than `max-expiry-ms` in the
-/// future. This lifetime is half of that parameter's default, and one minute less than its lowest
-/// allowed value. The margin keeps calls from being refused when this node's clock is ahead.
+/// Lifetime of a signed call. A call is refused if it expires more than `max-expiry-ms` in the
+/// future. That parameter is 10 minutes by default, and at least 6 minutes. A call with this
+/// lifetime is therefore accepted even if this node's clock is a minute ahead.
 const EXPIRES_AFTER_MS: u64 = 5 * 60 * 1000;
 
 /// The node's identity key.

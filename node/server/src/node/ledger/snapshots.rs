@@ -131,7 +131,8 @@ impl Snapshots {
         mut requests: tokio::sync::mpsc::Receiver<Request>,
     ) {
         self.blocking(Self::reopen).await;
-        // `GRACE` is the time for which a replaced ledger stays on disk.
+        // This loop also removes the files of unneeded ledgers, which stay on disk for at least
+        // `GRACE`.
         let mut sweep = interval(GRACE);
         loop {
             tokio::select! {

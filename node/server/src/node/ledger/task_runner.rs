@@ -16,7 +16,7 @@ use crate::node::owner;
 const POLL_INTERVAL: Duration = Duration::from_secs(1);
 
 /// If a task is still pending after this many checks, followers submit its call too, in case the
-/// leader withholds it. An unchanged call is also resubmitted at this interval.
+/// leader does not. An unchanged call is also resubmitted at this interval.
 const TAKEOVER_CHECKS: u32 = 15;
 
 /// A [`TaskAction::CallSoon`] call is held back for this many checks.

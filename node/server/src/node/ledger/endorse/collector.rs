@@ -77,9 +77,9 @@ impl From<ViewError> for CollectError {
 /// Collects endorsements for this node's officers and clients.
 pub(in crate::node) struct Collector {
     parts: CollectorParts,
-    /// Decides which member is asked first. It advances so that the members share the work. It
-    /// advances only once for every `MAX_TRANSACTIONS` transactions (rounded up), so that the
-    /// transactions for one member fill whole requests.
+    /// A counter that decides which member is asked first, so that the members share the work. It
+    /// advances only once for every `MAX_TRANSACTIONS` transactions (rounded up). Consecutive
+    /// transactions therefore go to the same member, and fill whole requests.
     rotation: AtomicUsize,
 }
 
@@ -197,8 +197,9 @@ impl Collector {
                 };
             self.recheck_locally(&transactions, &mut results, is_still_unendorsed).await;
         }
-        // If a call failed only at the endorsers, they may have executed a conflicting transaction
-        // first. Catch up and simulate again, to report the call's own error.
+        // If a call failed only at the endorsers, they might have executed a conflicting
+        // transaction that this node has not executed yet. Wait until this node has caught up, and
+        // simulate the call again, so that the client gets the contract's own error.
         let failed_at_endorser = |result: &CollectResult| matches!(result, Err(CollectError::Failed(failure)) if failure.call_failed());
         if results.iter().any(failed_at_endorser) {
             self.parts.endorser.raft().read_barrier(REPLY_TIMEOUT).await;
@@ -282,9 +283,9 @@ impl Collector {
         owner::blocking(start).await
     }
 
-    /// Returns, for each transaction, whether its policy may require more signatures than it has.
-    /// The result is `false` if that cannot be determined, because admission refuses such a
-    /// transaction.
+    /// Returns, for each transaction, whether its policy might require more signatures than the
+    /// transaction has. The result is `false` if that cannot be determined, because admission
+    /// refuses such a transaction.
     pub(in crate::node) fn needs_endorsements<'t>(
         &self,
         transactions: impl Iterator<Item = &'t Vec<u8>>,

@@ -24,8 +24,8 @@ pub(super) const MAX_TRANSACTIONS: usize = 64;
 
 /// Maximum number of concurrent simulations in one channel, for peers' requests and this node's own
 /// transactions together. The contract engine allows 32 concurrent calls, and queries may use 16 of
-/// them. The limit leaves slots for the apply thread, which waits for one only if several channels
-/// simulate at full load.
+/// them. This limit leaves some of the other 16 for the apply thread. That thread has to wait for
+/// the engine only if several channels simulate at full load.
 pub(super) const SIMULATION_SLOTS: usize = 8;
 
 /// Maximum time that a request waits for a simulation slot, and for this node to reach the

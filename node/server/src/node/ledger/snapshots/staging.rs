@@ -1,10 +1,12 @@
-//! Downloads and stages an incoming snapshot.
+//! Downloads an incoming snapshot and *stages* it: stores it as a verified ledger next to the
+//! ledger in use, until the replica installs or discards it.
 //!
 //! At most one snapshot is downloaded or staged, because the replica accepts no other offer
 //! meanwhile. The disk holds the active ledger and at most one more. That is either the incoming
 //! ledger, or a leftover from a failed download, a discarded snapshot or an installation. Leftovers
-//! are removed when the next download begins, or after a grace period ([`GRACE`]). If a replaced
-//! ledger contains blocks, it stays until the backfill has copied them.
+//! are removed when the next download begins, or after a grace period ([`GRACE`]). A replaced
+//! ledger that contains blocks stays longer, until the backfill has copied those blocks. The
+//! backfill restores the history from before the snapshot.
 
 use std::{
     collections::BTreeMap,

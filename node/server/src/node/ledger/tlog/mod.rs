@@ -37,7 +37,7 @@ use crate::node::port::internal;
 pub(in crate::node) struct Tlog {
     /// This node.
     pub node: NodeId,
-    /// Ledger and epoch.
+    /// The identity of the ledger: its genesis hash and its epoch.
     pub origin: Origin,
     /// The attestation key.
     pub key: SigningKey,

@@ -36,7 +36,8 @@ const RECENT_S: u64 = 5 * 60;
 /// Maximum size of a witness's response, in bytes. A response has only a few signature lines.
 const MAX_RESPONSE_BYTES: usize = 16 * 1024;
 
-/// Cap on the failure count. A failing witness is skipped for 1, 3, 7, 15 and at most 31 rounds.
+/// The count of a witness's consecutive failures stops at this number. After `n` failures, the
+/// witness is skipped for `2^n - 1` rounds, so for at most 31.
 const MAX_FAILURES: u32 = 5;
 
 /// The URL and verifier key of a witness. The text format is `<verifier key> <URL>`.
@@ -237,7 +238,8 @@ impl Session<'_> {
         checkpoint: &Checkpoint,
         note: &Note,
     ) -> anyhow::Result<Option<NoteSignature>> {
-        // After a conflict, retry once with the size that the witness reports.
+        // If `last_seen_size` is out of date, the witness responds with `409 Conflict` and the log
+        // size that it last saw. Retry once with that size.
         for _ in 0..2 {
             if self.last_seen_size > checkpoint.size {
                 return Ok(None);
