@@ -82,8 +82,9 @@ fn write(host: &mut dyn Host, key: &Key, topic: &str, alias: &Alias) -> Result<V
     encode_result(&())
 }
 
-/// Checks that the member may use the alias mode. The modes other than `Receiver` affect other
-/// members' lookups, so the member must have authorized the operator.
+/// Checks that the member may use the alias mode. An alias of mode `Receiver` affects only the
+/// member's own lookups, so any member may declare one. The other modes affect other members'
+/// lookups too, so they require that the member has authorized the operator.
 fn check_mode(host: &dyn Host, args: &DeclareAlias, member: &str) -> Result<()> {
     let authorizations_prefix = keys::authorizations_of(&args.operator).with(member);
     if args.mode == AliasMode::Receiver || !host.scan(&authorizations_prefix, None, 1).is_empty() {

@@ -39,7 +39,8 @@ pub(crate) fn guarded_moments(
 }
 
 /// Like [`guarded_moments`], but for a change of status. One amendment can record several versions.
-/// If the last change was such an amendment, the guard may also expect the first of those versions.
+/// If the last change was such an amendment, a guard that expects the first of those versions is
+/// accepted too, although that version is not the newest.
 pub(crate) fn guarded_moments_for_status(
     host: &dyn Host,
     current: &Authorization,
@@ -52,8 +53,9 @@ pub(crate) fn guarded_moments_for_status(
     let moments_since_guard =
         guard.follows.and_then(|version| moments.get((version as usize).checked_sub(1)?..));
     let is_one_amendment = |rest: &[Moment]| {
-        // An amendment sets a status only when it reinstates the authorization after a gap in its
-        // validity.
+        // The moments of one amendment have the same recorded time, and normally set no status. The
+        // exception is an amendment that reinstates the authorization after a gap in its validity:
+        // its last moment sets the status `Valid`.
         rest.first().is_some_and(|it| it.status.is_none())
             && rest.iter().all(|moment| {
                 moment.status.is_none_or(|status| status == AeoStatus::Valid)
@@ -121,7 +123,8 @@ pub(crate) fn apply(
     }
     let preceding_moment = moments[deciding_at(&moments, effective_ms.saturating_sub(1)).status];
     // If this call cancels a scheduled change, the status from before that change continues. Record
-    // the status with its original effective time, so that its start time stays correct.
+    // that status with its original effective time. Otherwise the status would seem to begin at the
+    // time of the cancelled change.
     if guard.cancels && preceding_moment.status == Some(status) {
         change.effective_ms = preceding_moment.effective_ms;
     }

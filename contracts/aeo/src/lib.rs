@@ -18,7 +18,7 @@
 //!
 //! A scheduled end can be replaced only by an earlier end. Other changes are allowed if they take
 //! effect before the end. Expiry is not recorded: it follows from the validity period and the time
-//! of the query. An amendment can extend or renew an expired authorization. In every status, an
+//! of the query. An amendment can prolong or renew an expired authorization. In every status, an
 //! amendment can also withdraw the operator's consent to benefits abroad.
 //!
 //! Every change stores the new state, appends a [`Transition`](precinto_protocol::aeo::Transition)
@@ -30,7 +30,7 @@
 //! operator), mutual recognition *arrangements* (which members recognize each other's
 //! authorizations), and *withholdings* (a party's decision to give one operator no benefits). An
 //! *extension* applies a withholding to a linked operator of the same firm. The method `extend`
-//! records one, and is unrelated to validity periods.
+//! records an extension; it does not prolong an authorization's validity.
 //!
 //! Methods: `certify`, `amend`, `suspend`, `reinstate`, `withdraw`, `revoke`, `annul`, `approve`,
 //! `decline`, `declare-alias`, `retire-alias`, `propose-mra`, `accept-mra`, `leave-mra`,

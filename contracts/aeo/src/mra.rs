@@ -17,7 +17,8 @@ use precinto_protocol::{
 
 use crate::{code, fields, keys};
 
-/// Maximum number of parties to one arrangement: twice the size of the region's largest network.
+/// Maximum number of parties to one arrangement. It is twice the number of members of CADENA, the
+/// largest network in `network-configs/`.
 pub const MAX_PARTIES: usize = 16;
 
 /// Maximum number of activations in one arrangement. An activation sets a later start date for one

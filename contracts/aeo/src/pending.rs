@@ -38,8 +38,8 @@ pub(crate) fn propose(host: &mut dyn Host, action: Action, args: &[u8]) -> Resul
             "a proposal for this authorization is pending: approve or decline it first",
         ));
     }
-    // The proposer may also request a suspension, which needs no approval. An existing suspension
-    // is not an error.
+    // The proposer may suspend the authorization in the same call. The suspension needs no
+    // approval. If the authorization is already suspended, the proposal is still stored.
     if guard.suspends == Some(true) {
         match changes::apply(host, Action::Suspend, args.clone(), &guard) {
             Err(refusal) if refusal.code != code::ALREADY_SUSPENDED => return Err(refusal),

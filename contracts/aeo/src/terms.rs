@@ -157,9 +157,10 @@ impl AmendmentPlanner<'_> {
         Ok(versions)
     }
 
-    /// Returns the time at which validity resumes, if the authorization was extended too late to
-    /// avoid a gap within its period. The caller records a reinstatement at that time, so that the
-    /// authorization is reported as valid since then, and not since its first day.
+    /// Returns the time at which validity resumes after a gap, if `versions` leave one. A gap
+    /// arises if an amendment sets a later last day, but takes effect only after the authorization
+    /// has expired. The caller records a reinstatement at the returned time. The authorization is
+    /// then reported as valid since that time, and not since its first day.
     fn resumption_ms(&self, versions: &[Version]) -> Result<Option<u64>> {
         let Some(Version { effective_ms: from_ms, valid_from, terms }) = versions.first() else {
             return Ok(None);
@@ -185,8 +186,9 @@ impl AmendmentPlanner<'_> {
         scheduled.first().map_or(Ok(()), |it| Err(later_amendment_rejection(it)))
     }
 
-    /// Returns the versions for a renewal, which begins a new period on `day`. Earlier days keep
-    /// their terms, so the renewal does not fill a gap in validity.
+    /// Returns the versions for a renewal, which begins a new period on `day`. The days before
+    /// `day` keep their terms. So if the old period ended earlier, the authorization stays expired
+    /// on the days between the two periods.
     fn plan_renewal(&self, day: Date, terms: &Terms) -> Result<Vec<Version>> {
         self.check_first_day(day, terms)?;
         if day <= self.current.valid_from {
@@ -322,8 +324,9 @@ impl AmendmentPlanner<'_> {
             status_check?;
         }
         let mut effective_ms = checked_effective_ms()?;
-        // If the last day changes and the old or the new last day has passed, the change is
-        // backdated to cover the days between them.
+        // A change of the last day is backdated if the old or the new last day has already passed,
+        // unless the caller states an effective time. The change then also applies to the days
+        // between the old and the new last day.
         let earlier_end_ms = end_ms(&terms).min(end_ms(&base_version.terms));
         let moves_passed_day =
             earlier_end_ms <= now_ms && terms.valid_until != base_version.terms.valid_until;
@@ -379,8 +382,8 @@ impl AmendmentPlanner<'_> {
         if cancels {
             effective_ms = effective_ms.min(preceding_version.effective_ms);
         }
-        // `is_backdated` is true here only if other amendments are scheduled. The change of the
-        // last day is backdated in that case too.
+        // If no other amendment is scheduled, a backdated change has already returned above. Here,
+        // backdate the change of the last day for an authorization with scheduled amendments.
         let mut versions = Vec::new();
         if is_backdated {
             versions = self.versions_with_changes(

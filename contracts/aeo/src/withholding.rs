@@ -81,7 +81,7 @@ fn lift(host: &mut dyn Host, mut decision: Withholding, has_effective_time: bool
         let message = format!("the withholding began on {since}, so it cannot end before that day");
         return Err(Rejection::new(code::EFFECTIVE_TIME_OUT_OF_RANGE, message));
     }
-    // Without an effective time, a release cancels the extension from its start.
+    // If the caller gives no effective time, a release is backdated to the start of the extension.
     if deciding.is_automatic() && !has_effective_time {
         decision.effective_ms = deciding.effective_ms;
     }
@@ -103,8 +103,8 @@ fn reopen_extension(host: &mut dyn Host, release: &Withholding) -> Result<Withho
     Ok(extension)
 }
 
-/// Ends the extensions of a lifted withholding. This includes extensions that were already
-/// released, if the release takes effect after `lifting`.
+/// Ends the extensions of a lifted withholding. `lifting` can be backdated, so it also shortens an
+/// extension that a release has already ended, if that release takes effect after `lifting`.
 fn lift_extensions(host: &mut dyn Host, lifted: &Withholding, lifting: &Withholding) -> Result<()> {
     for (key, _) in scan::all(host, &keys::extensions(&lifting.operator, &lifting.party)) {
         host.remove(&key);
@@ -122,7 +122,7 @@ fn end_extension(host: &mut dyn Host, withholding: &Withholding, end: &Withholdi
     if ending_periods.is_empty() {
         return Ok(());
     }
-    // An event announces the lifting only if it makes the operator eligible now.
+    // Emit an event only if the lifting ends the last withholding that is open for this operator.
     match ending_periods.iter().any(Period::is_open) && !other_periods.iter().any(Period::is_open) {
         true => append_and_publish(host, end)?,
         false => append(host, end),
@@ -208,7 +208,9 @@ fn extend_open(host: &mut dyn Host, extension: &Withholding) -> Result<()> {
     }
 }
 
-/// Records an extension for past days, or ends a recorded extension that outlasts its source.
+/// Records an extension that lasted from `since_ms` to `until_ms`. If the log already has this
+/// extension, but with a later end or none, only records the end. `source_end_ms` is the time at
+/// which the source withholding ended.
 fn extend_ended(
     host: &mut dyn Host,
     extension: &Withholding,
@@ -285,10 +287,10 @@ fn operator_and_alias_tags(host: &dyn Host, operator: Hash) -> BTreeSet<Hash> {
         .collect()
 }
 
-/// Marks the operators that `identifier` links to a withheld operator. Through aliases, one
-/// identifier can refer to several operators. If the benefits of one of them were ever withheld,
-/// all the others are marked. The mark tells a verifier that a proof about the marked operator must
-/// also cover the linked operators.
+/// Marks the operators that share `identifier` with an operator whose benefits were withheld.
+/// Through aliases, one identifier can refer to several operators. If the benefits of one of them
+/// were ever withheld, all the others are marked. The mark tells a verifier that a proof about the
+/// marked operator must also cover the linked operators.
 pub(crate) fn mark_linked_to_withheld(host: &mut dyn Host, identifier: Hash) -> Result<()> {
     let mut operators = BTreeSet::from([identifier]);
     for (_, value) in scan::all(host, &keys::alias_declarations(&identifier)) {

@@ -12,7 +12,8 @@ use precinto_protocol::{
     identity::MemberId,
 };
 
-/// Maximum number of parties to one agreement: twice the size of the region's largest network.
+/// Maximum number of parties to one agreement. It is twice the number of members of CADENA, the
+/// largest network in `network-configs/`.
 pub const MAX_PARTIES: usize = 16;
 
 /// Maximum number of withheld fields per record type. Parties that need to withhold more should

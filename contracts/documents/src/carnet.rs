@@ -108,7 +108,7 @@ pub(crate) fn cancel(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
         let message = format!("movement {number} is already cancelled");
         return Err(Rejection::new(code::MOVEMENT_NOT_CANCELLABLE, message));
     }
-    // The goods are now stored under the last replacement of the carnet.
+    // If the carnet has been replaced, its goods are now stored under the newest replacement.
     while let Some(next) = newest_carnet.replaced_by {
         newest_carnet = record::load(host, &next)?;
     }
@@ -273,8 +273,9 @@ fn move_pieces(
     record_daily_change(host, to, item_count, args, u32::wrapping_add)
 }
 
-/// Returns, for each item, the pieces that may leave `place` on the movement's day: the minimum
-/// stock at the end of that day and of every later day.
+/// Returns, for each item, the number of pieces that may leave `place` on the movement's day. A
+/// movement can be backdated, and must not take pieces that a later movement has used. The result
+/// is therefore the lowest stock at the end of that day or of any later day.
 fn available_pieces(host: &dyn Host, place: &str, stock: &Stock, args: &Move) -> Result<Vec<u32>> {
     let day_key = keys::daily_change(&args.carnet, place, args.day);
     let changes = scan::all(host, &keys::daily_changes(&args.carnet).with(place));

@@ -35,7 +35,7 @@ pub const OUTSIDE_VALIDITY: &str = "outside-validity";
 /// The wrong member recorded the movement. The issuer records exports and re-imports; other members
 /// record imports and re-exports.
 pub const WRONG_COUNTRY: &str = "wrong-country";
-/// The export has more pieces than are in the home country.
+/// The export has more pieces than are in the issuer's country.
 pub const EXPORT_EXCEEDS_LIST: &str = "export-exceeds-list";
 /// No piece of the item was exported and en route on the day of the import.
 pub const IMPORT_BEFORE_EXPORT: &str = "import-before-export";

@@ -209,7 +209,8 @@ impl Nodes {
     }
 
     /// Allows one change at a time: refuses while a retired node is still in the Raft group, or a
-    /// registered node has not been added. With a quorum, both steps finish quickly.
+    /// registered node has not been added to the group. If the group has a quorum, it removes or
+    /// adds a node quickly, so the refusal does not last long.
     ///
     /// A pending promotion is ignored. A promotion must wait for its node to catch up, so one
     /// member's slow node could otherwise block the other members.

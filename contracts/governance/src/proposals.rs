@@ -29,7 +29,7 @@ pub(crate) fn propose(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     let context = host.context();
     let member = author(&context)?.member.clone();
     let mut pending = pending_proposals(host)?;
-    // Despite its name, the limit counts accepted proposals as well as open ones.
+    // Despite its name, `MAX_OPEN_PER_MEMBER` counts accepted proposals as well as open ones.
     if pending.iter().filter(|(_, proposer)| *proposer == member).count() >= MAX_OPEN_PER_MEMBER {
         let message = format!(
             "your administration has {MAX_OPEN_PER_MEMBER} undecided proposals: withdraw one first"

@@ -85,8 +85,8 @@ fn update_awaited_members(
 /// Refuses to retire the node `leaving` while a pending seal needs its signature.
 ///
 /// The retirement of a node changes the signer set, and a majority of the current set must seal
-/// that change. If a second node retires before the seal is complete, too few signing nodes may be
-/// left. The refusal is only temporary: the members can always complete the pending seal, with
+/// that change. If a second node retires before the seal is complete, too few signing nodes might
+/// be left. The refusal is only temporary: the members can always complete the pending seal, with
 /// their root keys if necessary.
 pub(crate) fn check_sealable_without(host: &dyn Host, leaving: NodeId) -> Result<()> {
     let configuration = configuration::read(host);

@@ -25,7 +25,8 @@ pub fn query<K: Kind>(host: &dyn Host, method: &str, args: &[u8]) -> Result<Vec<
         "history" => history(host, args),
         "tagged" => tagged::<K>(host, args),
         "list" => list::<K>(host, args),
-        // The success of this query shows that the contract accepts `WithdrawNewest` arguments.
+        // A caller sends this query to learn whether the installed contract accepts
+        // `WithdrawNewest` as the arguments of `withdraw`. Success means that it does.
         WithdrawNewest::QUERY => encode_result(&()),
         other => Err(Rejection::unknown_method(other)),
     }

@@ -9,6 +9,7 @@ pub const ALREADY_PUBLISHED: &str = "already-published";
 pub const UNKNOWN_VERSION: &str = "unknown-version";
 /// The version is already withdrawn.
 pub const ALREADY_WITHDRAWN: &str = "already-withdrawn";
-/// The query had to skip too many versions that were withdrawn or not yet published at the
-/// requested recorded time. A query for an earlier day can succeed.
+/// The query `in-force` reached its scan limit. It had to skip too many versions that were
+/// withdrawn, or not yet published, at the requested recorded time. A query for an earlier day can
+/// succeed.
 pub const TOO_MANY_CHANGES: &str = "too-many-changes";

@@ -24,7 +24,7 @@ use crate::{code, fields, keys};
 pub const MAX_SCANNED_VERSIONS: usize = 1_000;
 
 /// Number of versions per call of `Host::scan`. Small, because each requested entry costs fuel and
-/// the first nearly always matches.
+/// the first entry is nearly always the version in force.
 const SCAN_PAGE_SIZE: u32 = 4;
 
 /// `in-force`: the version that is in force on a day.

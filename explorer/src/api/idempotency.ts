@@ -16,7 +16,7 @@ const GOVERNANCE_PATH = /\/v1\/proposals(\/\d+\/\w+)?$/;
 export async function fetchIdempotent(request: Request, baseUrl: string): Promise<Response> {
   const { pathname, searchParams } = new URL(request.url);
   if (request.method === "GET" || !(searchParams.has("wait") || GOVERNANCE_PATH.test(pathname))) return fetch(request);
-  // Do not use `crypto.randomUUID`, because it exists only on pages that are served with TLS.
+  // Do not use `crypto.randomUUID`, because it exists only in a secure context, such as a page served with TLS.
   request.headers.set("Idempotency-Key", crypto.getRandomValues(new Uint32Array(4)).join("-"));
   const startedMs = Date.now();
   const firstAttempt = fetch(request.clone());
@@ -27,8 +27,8 @@ export async function fetchIdempotent(request: Request, baseUrl: string): Promis
     if (retentionMs === undefined) continue;
     if (retentionMs <= Date.now() - startedMs || request.signal.aborted) break;
     const response = await fetch(request.clone()).catch(() => undefined);
-    // Some responses do not show whether the first attempt succeeded: server errors, an invalid session (401), a
-    // missing role (403), and the rate limit (429).
+    // Keep retrying after a response that does not show whether the first attempt succeeded: server errors, an invalid
+    // session (401), a missing role (403), and the rate limit (429).
     if (response && response.status < 500 && ![401, 403, 429].includes(response.status)) return response;
   }
   return firstAttempt;

@@ -65,8 +65,8 @@ const affectsDetails: EventMatcher = (event, query) => {
 };
 
 /**
- * Matches the events that can change the account's notices. A new authorization causes no notice, and a record matters
- * only if it is among the shown results.
+ * Matches the events that can change the account's notices. A new authorization causes no notice. An event about a
+ * record matches only if that record is one of the control results in the loaded notices.
  */
 const affectsNotices: EventMatcher = (event, query) => {
   const results = (query.state.data as Schemas["ChangesAnswer"] | undefined)?.results;
@@ -155,8 +155,8 @@ const SOURCES: Record<string, Source> = {
 };
 
 /**
- * The queries that events never make outdated: they poll, their results never change, or their data is not on the
- * ledger.
+ * The queries that events never make outdated. Each of them either polls, or has a result that never changes, or reads
+ * data that is not on the ledger.
  */
 const UNAFFECTED_BY_EVENTS = new Set([
   ...["connection", "exchange", "mappings", "nodes", "problems", "training", "webhooks"],

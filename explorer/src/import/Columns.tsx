@@ -62,8 +62,8 @@ export function Columns({ kind, outdatedField, onChange, children, ...state }: P
 
   function fieldSelect(column: FileColumn, source: Source | undefined, index: number): ReactElement {
     const hasSeveralFields = sourcesUsing(column).length > 1;
-    // A field that the user has mapped to another column is disabled. The arrow keys select every option that they
-    // pass, and would otherwise overwrite that mapping.
+    // Disable a field that the user has mapped to another column. In a drop-down list, the arrow keys select every
+    // entry on their way. Merely moving past the field would otherwise take it from the other column.
     const isTaken = (it: Source): boolean => it !== source && it.columns.length > 0 && !!ruleOf(mapping, it.field);
     const group = (label: string, isRequired: boolean): ReactElement => (
       <optgroup label={label}>

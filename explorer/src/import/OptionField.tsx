@@ -1,4 +1,4 @@
-/** The form control for one import option. */
+/** The input field for one import option. */
 import { type ReactElement, useId } from "react";
 import { useText } from "../text";
 import { Check, Checks, Input, type Options, Select } from "../ui/fields";
@@ -27,7 +27,7 @@ const ENCODINGS = [
   ...["macintosh", "cp437", "cp850", "cp852", "euc-kr", "gb18030", "shift_jis"],
 ];
 
-/** Whether `OptionField` has a control for the option. For all other options, the page provides its own field. */
+/** Whether `OptionField` can show an input field for the import option. If not, the page provides its own field. */
 export const hasControl = (option: string): boolean =>
   [...Object.keys(CHOICES), ...LIST_OPTIONS, ...SWITCHES, ...TEXT_OPTIONS, "zone"].includes(option);
 

@@ -25,7 +25,7 @@ const UNIQUE_FIELDS = ["identifier", "number", "reference"];
 export function OtherFields({ sources, columns, words, conversionButton, onChange }: Props): ReactElement {
   const t = useText("import", "common");
   const format = useFormat();
-  // Fields that the user has added or edited here stay in the table, so that their controls keep the focus.
+  // Fields that the user has added or edited here stay in the table, so that their inputs keep the focus.
   const [pinned, setPinned] = useState<string[]>([]);
   const pin = (field: string): void => setPinned([...new Set([...pinned, field])]);
   const isFromFile = (it: Source): boolean => it.columns.length > 0 && it.columns.length === columnsOf(it.rule).length;
@@ -93,8 +93,8 @@ export function OtherFields({ sources, columns, words, conversionButton, onChang
       );
     }
     if (options.length > 0) {
-      // If the user only cleared a proposed value, the next draft would propose it again. The option "leave empty" lets
-      // the user reject it.
+      // If the user only cleared a proposed value, the node would propose it again. The choice "leave empty" lets the
+      // user reject the proposed value.
       const all: Options = isRequired ? options : [...options, ["", t("leaveEmpty")]];
       return <CodeSelect isClearable {...{ label, value }} options={all} onChange={set} />;
     }

@@ -23,7 +23,7 @@ export type Answers = Partial<Record<string, Answer>>;
 
 type ImportProblem = Omit<Question, "remedy"> & { remedy?: Remedy | null };
 
-/** The options that need no question, because the column step has controls for them. */
+/** The import options that need no question, because the user sets them while mapping columns to fields. */
 const COLUMN_STEP_OPTIONS = ["fields", "defaults"];
 
 const MAX_OFFERED_VALUES = 50;

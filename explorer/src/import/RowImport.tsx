@@ -121,7 +121,7 @@ export default function RowImport({ kind, listPath }: { kind: RowKind; listPath:
   const draft = drafted?.reading.draft ?? undefined;
   // Authorizations need no time zone, because their days are always in UTC.
   const zone = kind === "authorizations" ? undefined : browserZone();
-  // The page shows the user's mapping merged with the proposals: the node's unconfirmed guesses for it.
+  // The page shows the user's mapping, plus the rules that the node proposes and the user has not yet confirmed.
   const shown = withProposals(mapping, drafted?.mapping ?? {}, draft, zone);
 
   function changeMapping(mapping: Mapping): void {
@@ -183,7 +183,7 @@ export default function RowImport({ kind, listPath }: { kind: RowKind; listPath:
   const problem =
     !previewRequest.isPending && !error && isCurrent(latestPreview) ? latestPreview?.reading.problem : undefined;
   const questions = questionsOf([error, ...(draft?.questions ?? []), problem]);
-  // A half-typed option would fail, so the next draft waits until the text field loses the focus.
+  // The node would refuse a half-typed option, so the page requests no new draft while a text field has the focus.
   const onFocus = ({ target }: FocusEvent): void => setTyping(target.matches("input:not([type=checkbox])"));
   return (
     <Page title={t(`title.${kind}`)} lead={t(`lead.${kind}`)}>

@@ -97,7 +97,8 @@ export function Run({ kind, reading, restore, readAgain, listPath, onRestart }: 
       </>
     );
   }
-  // Suspending an authorization that is missing from the file (line 0) does not count as an imported row.
+  // A task with line 0 has no row: it suspends an authorization that is missing from the file. Such a task is counted
+  // only if the node refused it.
   const count = (outcome: Task["outcome"]): number =>
     countRows(tasks.filter((it) => it.outcome === outcome && (it.lines[0] !== 0 || outcome === "refused")));
   const unsavedNameCount = tasks.filter((it) => it.outcome === "imported" && it.errors.length > 0).length;

@@ -73,8 +73,9 @@ export function SavedMappings({ kind, mapping, onChange }: Props): ReactElement 
   }
 
   /**
-   * Awaits a change, and returns the updated list of mappings. After a version conflict, shows the stored version and
-   * throws. Returns undefined if the conflict arose because the mapping no longer exists.
+   * Awaits a request that saves or deletes a mapping, and returns the updated list of mappings. After a version
+   * conflict, shows the stored version and throws. Returns undefined if the conflict arose because the mapping no
+   * longer exists.
    */
   async function send(name: string, request: Promise<Schemas["MappingsAnswer"]>): Promise<SavedMapping[] | undefined> {
     try {

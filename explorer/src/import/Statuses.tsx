@@ -113,7 +113,7 @@ export function StatusResult({ tasks }: { tasks: Task[] }): ReactElement {
     tasks.filter(({ status }) => status?.isCommitted && codes.includes(status.code)).length;
   const counts = { suspended: count("suspend", "grant-suspended"), reinstated: count("reinstate") };
   const proposedCount = count("revoke");
-  // A new authorization may be on the ledger even if the node has not confirmed it.
+  // Also warn if the grant was sent but not confirmed, because the authorization might be on the ledger anyway.
   const unsuspendedNumbers = tasks.flatMap(({ status, request, isUnconfirmed, outcome }) => {
     const mayBeGranted = request ? isUnconfirmed : status?.isGranted || outcome === "imported";
     return status?.code === "grant-suspended" && !status.isCommitted && mayBeGranted ? [status.number] : [];

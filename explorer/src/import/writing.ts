@@ -102,8 +102,9 @@ export function reconcile(tasks: Task[], { rows, problem, absence }: FilePreview
       continue;
     }
     if (isBad(row) && !(task.status?.conflict && task.status.conflict === conflictOf(row))) {
-      // The row grants and then suspends an authorization, and the grant may already be on the ledger. With the outcome
-      // `imported`, `markRefused` sets `isGranted`, so that the page can warn about the missing suspension.
+      // A row can grant an authorization and then suspend it. If the grant was sent but not confirmed, it might be on
+      // the ledger. Set the outcome to `imported` in that case. `markRefused` then sets `isGranted`, and the page warns
+      // that the suspension is missing.
       if (task.status && task.request && task.isUnconfirmed) task.outcome = "imported";
       markRefused(task, row.errors);
       continue;
@@ -112,7 +113,7 @@ export function reconcile(tasks: Task[], { rows, problem, absence }: FilePreview
     Object.assign(task, { request: row.request && task.request, isUnconfirmed: false });
     if (task.status?.request && !row.status_change?.request) {
       if (task.status.isSent) confirmStatus(task);
-      // This import has not made the change, so a colleague has made it.
+      // The change is no longer needed, but this import did not send it. A colleague must have made it.
       else task.status = undefined;
     }
   }

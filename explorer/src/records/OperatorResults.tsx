@@ -1,7 +1,7 @@
 /**
  * This member's control results that mention any of an operator's identifiers. Partners' results are not listed,
- * because an agreement may restrict them to model training. The operator's page shows a partner's result only as a
- * finding, and only if the node permits that use.
+ * because an agreement may restrict them to model training. The operator's page shows a partner's result only in its
+ * separate list of findings, and only if the node permits that use.
  */
 import type { ReactElement } from "react";
 import { Link } from "wouter";

@@ -11,8 +11,9 @@ const UNORDERED_LISTS = ["/controls", "/measures"];
 const isAtomic = (value: JsonObject): boolean => ["amount", "scheme", "verdict"].some((name) => name in value);
 
 /**
- * Whether each entry of `base` still has the same index in `list`. An entry that differs counts as edited in place if
- * it has not moved, and its `line` and `type` are unchanged.
+ * Whether each entry of `base` still has the same index in `list`. If the two entries at an index differ, they count as
+ * one edited entry under two conditions: neither appears elsewhere in the other list, and their `line` and `type` are
+ * equal.
  */
 const isAligned = (base: Json[], list: Json[]): boolean =>
   base.every((entry, index) => {

@@ -12,8 +12,8 @@ export const AGREEMENTS = {
 };
 
 /**
- * The time for which initials stay valid. With four-eyes approval, one supervisor initials (pre-approves) an agreement,
- * and a second supervisor must sign the agreement within this time.
+ * The time for which the first approval of an agreement stays valid. With four-eyes approval, one supervisor initials
+ * (pre-approves) an agreement, and a second supervisor must sign the agreement within this time.
  */
 export const INITIALS_MS = 7 * DAY_MS;
 

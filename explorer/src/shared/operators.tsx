@@ -123,8 +123,8 @@ export const identifierText = (identifier: { scheme: string; value: string }): s
   `${identifier.scheme.replace(/^..-/, "").toUpperCase()} ${identifier.value}`;
 
 /**
- * Returns a function that describes a past period that keeps its old status, although the authorization's last day was
- * changed later. A change applies retroactively for at most 366 days, so it does not affect an earlier period.
+ * Returns a function that describes past days on which an authorization keeps its old status. A change of the last day
+ * of validity applies retroactively for at most 366 days. The days before that keep the status that they had.
  */
 export function useUnchangedPeriodText(): (period: Schemas["KeptStatusAnswer"]) => string {
   const t = useText("operators");

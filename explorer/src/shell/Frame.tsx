@@ -207,7 +207,10 @@ function SearchBox(): ReactElement {
   );
 }
 
-/** Catches a page that fails, for example because the node was upgraded and no longer has the page's script. */
+/**
+ * Catches the error of a page that cannot be shown, for example because the node was upgraded and no longer has the
+ * page's script.
+ */
 class ErrorBoundary extends Component<{ children: ReactNode }, { error?: Error }> {
   override state: { error?: Error } = {};
 

@@ -10,7 +10,7 @@ export interface Section {
   load: () => Promise<{ default: ComponentType }>;
   /** The roles that may use the section; every role if absent. */
   roles?: Role[];
-  /** The roles whose menu lists the section; every role if absent. Other roles find it under "More". */
+  /** The roles whose menu lists the section; every role if absent. Other roles that may use it find it under "More". */
   usedBy?: Role[];
 }
 

@@ -1,4 +1,6 @@
-/** Buttons and form fields. They are native controls, so that keyboards and screen readers work as users expect. */
+/**
+ * Buttons and form fields. They are native HTML elements, so that keyboards and screen readers work as users expect.
+ */
 import {
   type ComponentProps,
   createContext,
@@ -49,7 +51,7 @@ type Value = { value: string; onChange: (value: string) => void };
 type Props<Tag extends "input" | "select" | "textarea"> = FieldProps & Value & Omit<ComponentProps<Tag>, keyof Value>;
 type Control = { id: string; "aria-describedby": string; "aria-invalid": boolean };
 
-/** The label, hint and error around any control. */
+/** The label, hint and error around any input element. */
 export function Field(props: FieldProps & { children: (control: Control) => ReactNode }): ReactElement {
   const id = useId();
   const c = useText("common");
@@ -159,7 +161,7 @@ function TextInput({ label, hint, error, optional, onChange, ...props }: Props<"
 
 /**
  * A filter by day or month, which takes effect only when the value is complete. Browsers report partial values: the
- * year 0002 while the user types 2026, or every keystroke if they have no month control.
+ * year 0002 while the user types 2026, or every keystroke if they have no month picker.
  */
 export function DayInput({
   type = "date",

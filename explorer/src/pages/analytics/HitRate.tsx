@@ -1,6 +1,6 @@
 /**
- * Compares each model's monthly hit rate with that of the member's random controls. The numbers come from a summary, so
- * no record is read.
+ * Compares each model's monthly hit rate with that of the member's random controls (inspections). A hit rate is the
+ * share of controls that had a finding. The numbers come from a summary, so no record is read.
  */
 import * as Plot from "@observablehq/plot";
 import { useQuery } from "@tanstack/react-query";
@@ -15,7 +15,9 @@ import { Table } from "../../ui/tables";
 import css from "./analytics.module.css";
 import { useMetricFormat } from "./card";
 
-/** One month's controls that a model selected. A row without a `model` has the random controls. */
+/**
+ * The counts of the controls that one model selected in one month. A row without `model` counts the random controls.
+ */
 type Rate = Schemas["HitRateRow"];
 type Counts = Pick<Rate, "controls" | "findings">;
 

@@ -9,8 +9,8 @@ import { atBudget, type Evaluation, recallOf, type RiskCard, useBudget, useMetri
 import { BudgetSelect, Interval } from "./parts";
 
 /**
- * The results of an evaluation. Random controls come first, because only they are representative of all declarations at
- * a border. `card` is absent for an evaluation that ran after the training.
+ * The results of an evaluation. The results on random controls (inspections) come first, because only those controls
+ * are representative of all declarations at a border. `card` is absent for an evaluation that ran after the training.
  */
 export function Performance({ evaluation, card }: { evaluation: Evaluation; card?: RiskCard }): ReactElement {
   return (

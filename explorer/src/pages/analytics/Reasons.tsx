@@ -43,7 +43,7 @@ export function useWording(): Wording {
       const usualNote = findings > 0 && value <= 1 ? ` ${t("why.usual")}` : "";
       return t(recent ? "why.recent" : "why.rate", counts) + usualNote;
     }
-    // All other features are natural logarithms.
+    // For all other features, `value` is the natural logarithm of an amount or a ratio.
     const amount = format.number(Math.exp(value), { maximumSignificantDigits: relative ? 2 : 3 });
     const unit = feature === "log_mass" ? "kg" : currency;
     return t(relative ? "why.ratio" : "why.amount", { amount: unit ? `${amount} ${unit}` : amount });

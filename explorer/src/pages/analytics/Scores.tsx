@@ -295,8 +295,8 @@ function ExportScores({ outcome, rows }: { outcome: Outcome; rows: ScoredEntry[]
       columns.push(
         [t("atStake"), ({ at_stake }) => at_stake && Number(at_stake.amount)],
         [t("currency"), ({ at_stake }) => at_stake?.currency],
-        // The money at stake is always based on the customs value. The column is still exported, because applications
-        // that read the file expect it.
+        // This column has the same text for every amount: the money at stake is always based on the customs value. The
+        // column is exported anyway, because applications that read the file expect it.
         [t("stakeBasis"), ({ at_stake }) => at_stake && t("stake.value")],
       );
     }

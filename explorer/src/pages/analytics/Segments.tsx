@@ -35,8 +35,8 @@ export function Segments({ evaluation }: { evaluation: Evaluation }): ReactEleme
   }));
   type Row = (typeof rows)[number];
   const origins = rows.filter((it) => it.origin);
-  // The chart's title shows the most over-selected origin. Weight by the number of cases, so that a rare origin with a
-  // single selection does not rank first.
+  // The chart's title names the origin that the model selects most often beyond what its findings justify. The
+  // difference is multiplied by the number of cases, so that a rare origin with one selected case does not rank first.
   const excess = ({ cases, ratio }: Row): number => cases * (ratio.selected - ratio.irregular);
   const [mostOverSelected] = origins.toSorted((a, b) => excess(b) - excess(a));
   const table = (

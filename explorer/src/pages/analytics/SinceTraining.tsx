@@ -90,7 +90,10 @@ function Results({ review, card }: { review: Review; card: TestedCard }): ReactE
   );
 }
 
-/** The kinds of controls. Their dots are filled or hollow, so that colour is not the only difference. */
+/**
+ * The chart styles of random and of targeted (`selected`) inspections. Their dots are filled or hollow, so that colour
+ * is not the only difference.
+ */
 const KINDS = {
   random: { sign: "●", dx: -3, stroke: "var(--action)", fill: "var(--action)" },
   selected: { sign: "○", dx: 3, stroke: "var(--suspended)", fill: "var(--paper)" },

@@ -114,8 +114,9 @@ export function HealthVerdict({ model }: { model: Model }): ReactNode {
 }
 
 /**
- * The caveats of an evaluation. Lists the models for which a holdout model was tested instead (see
- * `ModelReview.holdout`), and the warnings that are not already in `cardWarnings`.
+ * The caveats of an evaluation. A model cannot be tested on cases that it was trained on, so the node then tests a
+ * second model that was trained without them (the holdout model). This component names each model to which that
+ * applies. It also lists the warnings that are not already in `cardWarnings`.
  */
 export function ReviewNotes({ review, cardWarnings }: { review: Review; cardWarnings: Warning[] }): ReactElement {
   const t = useText("analytics");

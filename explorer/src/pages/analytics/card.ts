@@ -33,7 +33,10 @@ export interface Evaluation {
   basis: string;
   cases: number;
   findings: number;
-  /** The results of each method. `curve` is the recall as the share of inspected cases rises to 100% in equal steps. */
+  /**
+   * The results of each method. `curve` lists the recall at evenly spaced inspection budgets. Its last entry is for a
+   * budget of 100%.
+   */
   methods: { method: string; metrics: Metrics; curve: string[] }[];
   /**
    * The gain from partners' data: the metrics of this model (the method `pooled`) minus the metrics of a model that was
@@ -95,13 +98,16 @@ export interface RiskCard extends CommonCard {
     sources: { member: string; agreement?: string; results: number; rows: number; findings: number }[];
     unlabelled: number;
     /**
-     * The number of partners' results that were left out because the agreement shares only results with a finding. Such
-     * a selection would distort the rates.
+     * The number of partners' results that were left out because the agreement shares only results with a finding.
+     * Training on those results alone would make findings look more frequent than they are.
      */
     findings_only: number;
     unbiased_controls: number;
     unbiased_findings: number;
-    /** The number of imported past results, each assumed to be known on the day after its control. */
+    /**
+     * The number of past control results that were imported later. Training assumes that each of them was known on the
+     * day after its control.
+     */
     assumed_known?: number;
     ignored_fields?: { member: string; field: string }[];
   };
@@ -131,7 +137,7 @@ export interface Classifier {
   taxonomy: { table: string; version: string };
   sources: ({ member: string; agreement?: string } & Record<(typeof NATURES)[number], number>)[];
   labels: { label: string; train: number; validation: number }[];
-  /** A result without a label is the mean over the labels. */
+  /** The test results. An entry without `label` is the mean over all labels. */
   results: {
     method: string;
     /** The validation images that count: `all`, or only this member's `own`. */
@@ -162,8 +168,8 @@ export interface ExternalCard extends CommonCard {
 export type Card = RiskCard | ClassifierCard | ExternalCard;
 
 /**
- * The card fields that are shown with an evaluation after training. An external model has only `reference` and
- * `warnings`.
+ * The card fields that are shown when a model is evaluated again after its training. An external model has only
+ * `reference` and `warnings`.
  */
 export type TestedCard = Pick<RiskCard, "reference" | "warnings" | "threats" | "evaluation" | "calibration">;
 

@@ -1,5 +1,5 @@
 /**
- * The node's evaluation of one or two models, using the member's own controls from a chosen period
+ * The node's evaluation of one or two models, using the member's own controls (inspections) from a chosen period
  * (node/analytics/src/review.rs).
  */
 import { useQuery, type UseQueryResult } from "@tanstack/react-query";
@@ -54,8 +54,8 @@ export interface Review {
 const TONES: Record<string, Tone> = { works: "valid", "too-few-cases": "neutral", pending: "neutral" };
 
 /**
- * Returns the display tone of a verdict. Every verdict that is not in `TONES` comes with a warning, so it gets the
- * warning tone.
+ * Returns the display tone of a verdict. Every verdict that is not in `TONES` comes with a warning, so it gets the tone
+ * for warnings, which is named `suspended`.
  */
 export const toneOf = (verdict: string): Tone => TONES[verdict] ?? "suspended";
 

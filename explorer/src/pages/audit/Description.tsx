@@ -102,8 +102,8 @@ function QueryForm(props: {
   const dayInputs = (["effective", "known"] as const).map((name) => {
     const fileTimeMs = description.asks[`${name}Ms`];
     if (fileTimeMs === undefined) return null;
-    // A chosen day means the end of that day. If the user chooses the day that the file stores, the file's exact time
-    // applies.
+    // A chosen day means the end of that day. The file has its own default time (`fileTimeMs`). If the user chooses the
+    // day of that time, the exact default time applies instead.
     const endOfDay = (day: string) => day && day !== isoDay(Number(fileTimeMs)) && BigInt(Date.parse(day) + DAY_MS - 1);
     const value = isoDay(Number(query[`${name}Ms`] ?? fileTimeMs));
     return (

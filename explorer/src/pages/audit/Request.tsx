@@ -125,8 +125,8 @@ function Search({ request, onStart }: { request: SearchRequest; onStart: (person
       </Actions>
     );
   }
-  // The node finds additional identifiers in records, and an erasure can remove those records. The search after an
-  // erasure therefore passes these identifiers explicitly.
+  // The node finds additional identifiers in records, and an erasure can remove those records. The node could then no
+  // longer find the identifiers, so the search after an erasure passes them explicitly.
   const afterErasure = { ...person, identifier: withIdentifiers(person.identifier, data.added.flat()) };
   return (
     <Stack>
@@ -163,8 +163,8 @@ function AddedIdentifiers({ firms, onExclude }: { firms: string[][]; onExclude: 
 type ResultProps = { result: SearchResult; person: Person; onStart: (person: Person) => void };
 
 /**
- * Checkboxes that add optional data to the export for the person: partners' data, the reasons for selection, and the
- * grounds of withholdings. Each change repeats the search.
+ * Checkboxes that add optional data to the export for the person: partners' data, the reasons why consignments were
+ * selected for inspection, and the grounds of withholdings. Each change repeats the search.
  */
 function InclusionOptions({ result: { mentions, ledger }, person, onStart }: ResultProps): ReactElement {
   const t = useText("request");
@@ -274,7 +274,7 @@ function Result(props: ResultProps & { onErased: () => void; children: ReactNode
             {rowLimit < mentions.length && (
               <Button onClick={() => setRowLimit(rowLimit + ROWS_PER_PAGE)}>{c("more")}</Button>
             )}
-            {/* Damaged documents prevent the export, because the file would not show that it is incomplete. */}
+            {/* Offer no export if documents are damaged: the exported file would omit them without saying so. */}
             {damaged === 0 && (
               <Export
                 label={t("export")}

@@ -1,4 +1,7 @@
-/** Charts of the control results that the member may use. They come from counters, so no record is read. */
+/**
+ * Charts of the control results that the member may use. The numbers come from the node's counters, so no record is
+ * read.
+ */
 import * as Plot from "@observablehq/plot";
 import { useQuery } from "@tanstack/react-query";
 import type { ReactElement } from "react";

@@ -143,8 +143,8 @@ function EntryForm({ name, initial, version = 0, correctedId, readNewest, onFile
     const refuseReference = (code: string): void =>
       showErrors(sentDocument, [{ pointer: "/reference", code, hint: "" }]);
     if (correctedId && isEqual(sentDocument, withoutBlanks(initial))) throw new Error(t("unchanged"));
-    // An operator without a scheme is still unresolved text. The user must see which firm the node finds for it before
-    // filing.
+    // An operator without a scheme is only text that the user typed, and is not yet matched to a firm. Refuse to file
+    // it, because the user must first see which firm the node finds.
     const isUnresolved = (operator: Json): boolean =>
       Boolean(textAt(operator, "/value")) && !textAt(operator, "/scheme");
     if (listAt(sentDocument, "/operators").some(isUnresolved)) throw new Error(t("firmOpen"));

@@ -21,7 +21,7 @@ const identifierOf = (it: Holder): Identifier => it.identifier ?? { scheme: "aeo
 
 /**
  * Returns the identifier to record. If the user typed the identifier of a firm's branch, the node returns the
- * identifier of the head office. The result must name the branch, so the typed text is recorded instead.
+ * identifier of the head office. The control result must name the branch, so the typed text is recorded instead.
  */
 function identifierToRecord({ evidence, read_as, authorization }: LookupResult, text: string): Identifier | undefined {
   if (!evidence?.includes("branch")) return read_as ?? (authorization ? identifierOf(authorization) : undefined);

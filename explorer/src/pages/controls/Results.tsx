@@ -70,8 +70,8 @@ export function Results(): ReactElement {
   const filters = useFilters(...FILTERS, "subjects");
   const schemes = useSchemeOptions();
   const { identifier, operator, hs, withdrawn, subjects, ...otherFilters } = filters.value;
-  // Withdrawn results are hidden only when the list is filtered by findings, so only then is there an option to include
-  // them.
+  // The list normally includes withdrawn results. A filter on findings hides them, so the option to include them is
+  // offered only with such a filter.
   const hasFindingFilter = Boolean(
     otherFilters.finding ?? otherFilters.category ?? otherFilters.drug ?? otherFilters.concealment,
   );

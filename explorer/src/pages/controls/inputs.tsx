@@ -1,6 +1,6 @@
 /**
- * Form controls that each edit one field of the draft, addressed by a JSON pointer. The schema determines the type of
- * control and its choices.
+ * Inputs that each edit one field of a drafted control result. A JSON pointer identifies the field, and the schema
+ * determines the type of input and its choices.
  */
 import {
   type ComponentProps,

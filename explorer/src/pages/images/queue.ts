@@ -24,8 +24,8 @@ export const scanPathInList = (scan: Scan, selection: Selection, extraParams = {
  * Returns the scans that follow the current scan in the list and belong to the same member. Skips each scan that has a
  * change awaiting approval.
  *
- * The cursor is built from the current scan, in the format of the node's `ScanKey`. The cursor therefore works even if
- * the scan has left the list, because the scan no longer matches the filters after it was saved.
+ * The cursor is built from the current scan, in the format of the node's `ScanKey`. A saved scan might no longer match
+ * the filters, and then leaves the list. The cursor works in that case too.
  */
 async function scansAfter({ member, id }: Scan, captured: string, filters: object): Promise<Scan[]> {
   const pendingIds = new Set((await allPending(type)).map((it) => it.id));

@@ -178,9 +178,9 @@ export function Operator(path: Id): ReactElement {
 }
 
 /**
- * A button that downloads a proof of eligibility. The proof that the page's seal verifies does not cover eligibility or
- * withholdings, but the proof of a list check does. The button therefore requests the proof for a list that contains
- * only this operator.
+ * A button that downloads a proof of eligibility. The page's own proof (see `Seal`) does not cover eligibility or
+ * withholdings. The proof for a checked list of operators covers both. The button therefore requests the proof for a
+ * list that contains only this operator.
  */
 function EligibilityProof({ state: { authorization, asOf } }: { state: State }): ReactElement {
   const t = useText("operators");

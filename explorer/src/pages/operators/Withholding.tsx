@@ -156,7 +156,8 @@ function DecisionDialog({
     const { reference, effective, result } = draft.value;
     const body = {
       ...{ member, number, class: draft.value.class, reference: reference.trim(), effective: effective || undefined },
-      // A restored draft may name a control result that the form no longer offers. Omit the result in that case.
+      // A restored draft may name a control result that the form no longer offers. Omit that control result from the
+      // request.
       result: results.find((it) => it.id === result)?.id,
     };
     const path = action === "withhold" ? "/v1/aeo/withholdings" : "/v1/aeo/withholdings/lift";

@@ -34,7 +34,8 @@ function useChangeText(replacedId: string): (change: Change) => string {
     text: (it) => (it ? `${it.slice(0, 8)}…` : t("noText")),
   };
   // `type` is a record type. If the new agreement begins to share a field, `staying` lists the parts of that field that
-  // stay withheld. With `except`, the change applies to all entries other than `values`.
+  // stay withheld. The change normally applies to the entries in `values`. With `except`, it applies to all other
+  // entries instead.
   return ({ effect, term, type, values = [], staying = [], except, before, after }) => {
     if (effect === "omits") return t("omitted", { partners: format.list(values.map(members.name)), id: replacedId });
     const title = [type && t.code("type", type), t.code("term", term)].filter(Boolean).join(", ");

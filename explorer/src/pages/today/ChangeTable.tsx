@@ -15,8 +15,8 @@ type Change = Schemas["StatusChange"];
 
 /**
  * Whether this member has an arrangement with the authorization's issuer. The pattern lists the reasons which mean that
- * no arrangement applies. An ended arrangement counts too, because it may have been in force on the day to which a
- * change is backdated.
+ * no arrangement applies. It leaves out `mra-ended` on purpose: an ended arrangement might have been in force on the
+ * day to which a change is backdated.
  */
 const hasArrangement = ({ decision }: Change): boolean =>
   Boolean(

@@ -133,9 +133,10 @@ function NamedHolder({
 }
 
 /**
- * Lists the authorizations against which this member has taken measures, such as a suspension, since the result was
- * first recorded. The node returns this list if it cannot determine which firms the earlier version of the finding
- * named, for example after an erasure. Any of these measures may then be based on that version.
+ * Lists the authorizations that this member has acted against, for example by a suspension, since the control result
+ * was first recorded. The node returns this list if it cannot determine which firms the earlier version of the finding
+ * named, for example after an erasure. Any of these actions might then be based on that version, so an officer should
+ * review them.
  */
 function UnlinkedMeasures({
   measures: { total, authorizations },

@@ -69,8 +69,9 @@ export function StatusChanges({ children }: { children: (hasNotices: boolean) =>
     } = notices;
     const count = countNotices(notices);
     const areResultsPending = total_results === undefined;
-    // Count the notices that "dismiss all" will dismiss. The request must name each withholding, each extension and
-    // each of this member's findings, so it covers only those that the page has loaded.
+    // Count the notices that "dismiss all" will dismiss. The request must list withholdings, their extensions to linked
+    // operators, and this member's findings one by one. Of these three kinds, it therefore dismisses only the notices
+    // that the page has loaded.
     const loadedCount = withholdings.length + extensions.length + own_findings.length;
     const dismissableCount = count - total_withholdings - total_extensions - total_own_findings + loadedCount;
     return (

@@ -16,8 +16,8 @@ export function useNotices(limit: number): UseQueryResult<Notices> {
   const query = useQuery({
     ...statusChanges(limit),
     placeholderData: keepPreviousData,
-    // Poll while the node updates its index. Its responses contain no names during that time, so they are not reported
-    // as reads.
+    // Poll while the node updates its index. The responses contain no names during that time, so the polling is not
+    // reported to the owners as reads.
     refetchInterval: ({ state }) => !!state.data?.indexing && RETRY_POLL_MS,
   });
   const { data, dataUpdatedAt, errorUpdatedAt, isFetching, refetch } = query;
@@ -25,8 +25,8 @@ export function useNotices(limit: number): UseQueryResult<Notices> {
     Boolean(data) && counts?.total_results !== undefined && counts.results_digest !== data?.results_digest;
   const counts = useQuery({
     ...NOTICE_COUNTS,
-    // If the digests differ, the outdated response may be the counts rather than the list. So refetch the counts first.
-    // `isStale` below refetches the list only if counts that are newer than the list still differ.
+    // If the two digests differ, either the counts or the list is outdated. Refetch the counts first. `isStale` below
+    // refetches the list only if the digests still differ once the counts are newer than the list.
     refetchInterval: ({ state }) => !query.isError && differsFromList(state.data) && RETRY_POLL_MS,
   });
   const isStale =
@@ -91,8 +91,8 @@ export const agreementDismissal = ({ change, ...notice }: Schemas["AgreementNoti
 
 /**
  * Builds the request that dismisses all notices. `until_ms` dismisses the changes up to `time_ms`, the time of the
- * newest block. At a node that is cut off, a change can take effect after that time, so the request lists such changes
- * explicitly.
+ * newest block. A node that is cut off gets no new blocks, but still reports the changes that take effect after
+ * `time_ms`, such as expiries. `until_ms` does not cover those changes, so the request lists them one by one.
  */
 export function dismissalOfAll(notices: Notices): Dismissal {
   const { changes, arrangements = [], results = [], total_results = 0, time_ms } = notices;

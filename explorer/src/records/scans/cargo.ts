@@ -14,7 +14,7 @@ export interface Cargo {
   concealment: string;
   /** The way in which the cargo's content is known, such as `opened` or `declared-only`. */
   confirmed: string;
-  /** The number of the scan's first container. */
+  /** The container number of the first container that the scan lists. */
   identifier: string;
 }
 

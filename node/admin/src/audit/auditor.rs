@@ -167,9 +167,9 @@ impl Auditor {
     }
 
     /// Replays the source's last `block_count` blocks with the replacement `modules`, which are
-    /// keyed by contract name. Each block starts from its real prior state. The stored audit
-    /// advances only to the start of the replayed blocks, so that later dry runs can reuse the
-    /// directory.
+    /// keyed by contract name. Each block is replayed on the state that the real ledger had before
+    /// that block. The stored audit advances only to the start of the replayed blocks, so that
+    /// later dry runs can reuse the directory.
     ///
     /// # Errors
     /// If a module is missing or fails admission, the stored audit is already past the first block

@@ -26,7 +26,7 @@ pub struct DryRun {
     pub from: u64,
     /// Height of the last block that was replayed.
     pub to: u64,
-    /// Number of transactions that called a replaced contract.
+    /// Number of transactions that called a contract for which a new module is proposed.
     pub compared: u64,
     /// The contracts that those transactions called.
     pub compared_contracts: BTreeSet<String>,

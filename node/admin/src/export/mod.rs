@@ -28,7 +28,8 @@ use crate::setup::{
 pub struct Options<'a> {
     /// File with the private key (an `age` identity) that decrypts a backup.
     pub identity: Option<PathBuf>,
-    /// Vault keys to try before the key of the node or backup itself.
+    /// Vault keys that the user supplied. They are tried before the vault key of the node or
+    /// backup.
     pub keys: &'a VaultKeys,
     /// The directory of a stopped node or of a ledger archive. For each channel, the export uses
     /// this directory's ledger if it is newer than the source's.

@@ -116,8 +116,8 @@ impl Output {
             line["secret"] = json!(hex::encode(secret));
         }
         // A missing file is normal in two cases. For a trade document, attaching the file is
-        // optional. For an older version of a record, a member's nodes do not copy the files from
-        // each other.
+        // optional. For an older version of a record, only some of the member's nodes might have
+        // the file, because they do not copy such files from each other.
         let is_file_required = is_importable && record_type != RecordType::Document;
         let record_label = format!("{record_type} {}", entry.id);
         for digest in &entry.files {

@@ -195,9 +195,10 @@ fn status_from_vault(
     })
 }
 
-/// Whether the file with the digest in `version` may be exported as a table: either no record
-/// refers to the file, or a reference table's record does. The check is needed because a member can
-/// publish any digest, including that of a partner's scanned image.
+/// Whether the file with the digest in `version` may be exported as a table. That is allowed if no
+/// record refers to the file, or if a reference table's record refers to it. Without this check, a
+/// member could publish the digest of a partner's scanned image as a table, and then export the
+/// image.
 fn is_table_file(vault: &Vault, ledger: &OfflineLedger, version: &TableVersion) -> bool {
     let describes_table = |entry: Entry| {
         record_of(&entry).is_ok_and(|record| {

@@ -238,7 +238,7 @@ impl Uri {
         } else {
             module.open_ro_session(slot)?
         };
-        // All sessions of a process share one login.
+        // All sessions of a process share one login, so this session might be logged in already.
         if matches!(
             session.get_session_info()?.session_state(),
             SessionState::RoUser | SessionState::RwUser

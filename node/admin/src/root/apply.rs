@@ -83,10 +83,12 @@ pub fn apply(file: &Path, dir: &Path, archive: Option<&Path>) -> anyhow::Result<
     let epoch = statement.checkpoint.epoch.saturating_add(1);
     // `recovery.survivors` lists the nodes that start the new Raft group. Despite its name, the
     // list can include successors. A successor that is not listed joins the group later.
-    let joins_group = successor.is_some() && !recovery.survivors.contains(node);
+    let joins_group_later = successor.is_some() && !recovery.survivors.contains(node);
     // A survivor stores the statement first and restarts its Raft log last. The recovery counts as
     // applied only if both steps are done, so that an interrupted run can be repeated.
-    if is_stored(&file, dir)? && (joins_group || storage.raft_log.mark().index >= recovery.index) {
+    if is_stored(&file, dir)?
+        && (joins_group_later || storage.raft_log.mark().index >= recovery.index)
+    {
         return Err(invalid_statement(format!(
             "the statement was already applied to node {node}, and started epoch {epoch}"
         )));
@@ -107,7 +109,7 @@ pub fn apply(file: &Path, dir: &Path, archive: Option<&Path>) -> anyhow::Result<
             "the statement registers another node {node} than the one in this directory"
         )));
     }
-    if joins_group {
+    if joins_group_later {
         return apply_to_successor(&file, dir, epoch).map(|()| report);
     }
     if successor.is_some() {
@@ -142,8 +144,9 @@ fn is_stored(file: &StatementFile, dir: &Path) -> anyhow::Result<bool> {
     if new == old || new.checkpoint.epoch != old.checkpoint.epoch {
         return Ok(new == old);
     }
-    // Each file carries its own configuration. A member has therefore signed both statements only
-    // if both files list the same root key for that member.
+    // Find the members that signed both statements. Each file is verified against the root keys in
+    // its own configuration, so the member's id alone proves nothing. Count a member only if both
+    // files list the same root key for it.
     let root_key = |file: &StatementFile, member: &str| {
         file.configuration.member(member).map(|it| it.root_key)
     };

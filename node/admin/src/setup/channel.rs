@@ -224,9 +224,8 @@ impl Draft {
     /// policy needs more members than the channel has, only that method is unavailable.
     pub fn warnings(&self) -> Vec<String> {
         let inherited = Configuration::of_genesis(&self.outline());
-        // Some problems arise only because the outline has no nodes. A configuration that inherits
-        // nothing from `main` has those problems too, so leave out every problem that such an empty
-        // configuration has.
+        // `outline` omits the nodes, and that alone causes some problems. To find them, check a
+        // configuration that also inherits nothing from `main`. Report only the other problems.
         let empty_configuration = Configuration {
             members: Vec::new(),
             contracts: Vec::new(),
@@ -483,8 +482,8 @@ p2p = \"{p2p}\"
     }
 }
 
-/// Refuses an admin key that is revoked or expired in `main`, because the new channel would accept
-/// it permanently.
+/// Refuses an admin key that is revoked or expired in `main`, because the new channel's genesis
+/// would enrol the key again, without an expiry date.
 fn check_admin(main: &NodeConfig, key: &[u8; 32], advice: &str) -> anyhow::Result<()> {
     let file = main.data.join(ADMINS_FILE);
     if !file.exists() {

@@ -9,8 +9,8 @@
 //!
 //! If a member's root and admin keys are on another machine, the member adds an unsigned entry and
 //! takes the draft to that machine for signing. Normally the root key signs the encrypted lookup
-//! key, and the admin key decrypts it. For such a member, the identity key of its first node does
-//! both.
+//! key, and the admin key decrypts it. If those two keys are on another machine, the identity key
+//! of the member's first node does both instead.
 
 use std::{fs, net::SocketAddr, path::Path};
 

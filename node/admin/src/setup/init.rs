@@ -32,7 +32,7 @@ pub fn node_dir(network: &Path, node: NodeId) -> PathBuf {
     if flat.join(NODE_FILE).exists() { flat } else { network.join("nodes").join(node.to_string()) }
 }
 
-/// Returns the directories that may belong to nodes, in either layout.
+/// Returns the directories that might belong to nodes, in either layout.
 fn node_dirs(network: &Path) -> Vec<PathBuf> {
     let parent_dirs = [network.join("nodes"), network.to_owned()];
     let entries = parent_dirs.into_iter().flat_map(fs::read_dir).flatten().flatten();

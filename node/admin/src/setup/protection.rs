@@ -54,9 +54,9 @@ pub fn protect(
         source.is_some() || configured.encrypts(),
         "the node has no key_source yet: specify --key-source"
     );
-    // Always call `configured.key()`, because that call reports its own failure to the running
-    // node. If `source` or `old_source` is specified, continue after a failure, because the key
-    // from either may still open the files.
+    // Call `configured.key()` even if its key is not needed, because a failed call is reported to
+    // the running node. If `source` or `old_source` is specified, continue after a failure: the key
+    // from one of them might still open the files.
     if let Err(error) = configured.key()
         && source.is_none()
         && old_source.is_none()
@@ -95,8 +95,8 @@ fn lock_raft_log(node: &NodeConfig) -> anyhow::Result<Option<fs::File>> {
         .map(Some)
 }
 
-/// Returns the keys that may have encrypted a node's files: that of `--old-key-source`, and that of
-/// the node's setting.
+/// Returns the keys that might have encrypted a node's files: that of `--old-key-source`, and that
+/// of the node's setting.
 pub(super) fn old_secrets_from(
     old_source: Option<&KeySource>,
     configured: &KeySource,

@@ -315,8 +315,9 @@ fn create_successor(
     }
     fs::write(&file, table.to_string())?;
     let config = NodeConfig::read(&file)?;
-    // `config.secrets` returns its key only if that key opens the node's key files, and those files
-    // may still be encrypted with the old key. `Secrets::new` has no such check.
+    // Do not use `config.secrets` directly. It returns its key only if that key opens the node's
+    // key files, and those files might still be encrypted with the old key. `Secrets::new` has no
+    // such check.
     let new_secrets = Secrets::new(config.secrets.source().clone());
     reencrypt(config.secret_files(), &old.secrets, &new_secrets).context(
         "cannot encrypt the old node's keys for the new node. If the old node had another key, repeat \

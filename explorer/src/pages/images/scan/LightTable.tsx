@@ -1,4 +1,4 @@
-/** The light table, which is the X-ray image viewer: one or two panes with the same view, and their shared controls. */
+/** The light table, which is the X-ray image viewer: one or two panes that share the view and its display settings. */
 import { type ReactElement, type ReactNode, useState } from "react";
 import { ApiError, baseUrl } from "../../../api/client";
 import { useSession } from "../../../api/session";
@@ -19,7 +19,7 @@ interface Props {
   viewer: Viewer;
   /** One entry for each pane. `shapes` holds SVG elements, in the pane's coordinates. */
   panes: { title?: ReactNode; shapes: ReactNode }[];
-  /** The editor's controls. If they are present, a pane takes the keyboard focus when it appears. */
+  /** The editor's tools. If they are present, a pane takes the keyboard focus when it appears. */
   tools?: ReactNode;
 }
 

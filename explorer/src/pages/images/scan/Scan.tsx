@@ -50,7 +50,7 @@ export default function Scan({ member, id }: Id): ReactElement {
     : [];
 
   const { pseudonym } = session.account;
-  // Only the newest version is loaded with a `review`.
+  // Only the newest version of a scan has a `review`, so its presence shows that this version is the newest.
   const isCurrent = firstView && scan?.review && !scan.record.withdrawn;
   const canEdit = isCurrent && member === session.member && session.hasAnyRole(...SCANS.authors);
   const allowedModes = {

@@ -33,7 +33,7 @@ export function Toolbar({ tools, choice }: Props): ReactElement {
           ))}
         </div>
         <div className={css.group}>
-          {/* With `disabled`, a button would lose the focus, and the keyboard shortcuts would stop working. */}
+          {/* Use `aria-disabled`: a `disabled` button would lose the focus, and the shortcuts would stop working. */}
           {Object.entries({ undo: tools.undo, redo: tools.redo, delete: tools.remove }).map(([name, action]) => (
             <Button key={name} aria-disabled={!action} onClick={action}>
               {t(name as "undo")}

@@ -13,8 +13,8 @@ export const copyOf = ({ id, image, label, shape }: Annotation): DraftMark => ({
 
 /**
  * Returns the initial state of an adjudication. An object with an accepted annotation starts as decided, with a copy of
- * that shape. The other objects start as undecided. If the scan was adjudicated before, they start as decided instead,
- * because that adjudication rejected them.
+ * that shape. An object without an accepted annotation starts as undecided, unless the scan was adjudicated before. In
+ * that case the earlier adjudication rejected the object, so it starts as decided, without a shape.
  */
 export function initialAdjudication(scan: ScanData): { marks: DraftMark[]; decided: string[] } {
   const objects = objectsOf(scan);

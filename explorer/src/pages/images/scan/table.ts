@@ -21,9 +21,9 @@ export interface TableChoice {
   classes: Classes;
   /** Creates a shape's label from a code of the chosen table. */
   createLabel: (code: string) => Label;
-  /** Returns the old and the new meaning of a label if the chosen table changes its meaning. */
+  /** Returns the old and the new meaning of a label if its code has a different meaning in the chosen table. */
   meaningChangeOf: (label: Label) => { before: LabelMeaning; now: LabelMeaning } | undefined;
-  /** Returns the label's code, or an empty string if the chosen table changes its meaning. */
+  /** Returns the label's code, or an empty string if that code has a different meaning in the chosen table. */
   labelOf: (label: Label) => string;
 }
 

@@ -121,8 +121,8 @@ impl BackupJob<'_> {
                     .iter()
                     .filter_map(|(file_name, _)| BackupName::parse(file_name)),
             );
-            // Keep the last complete and verified backup until a newer one exists. Only such a
-            // backup clears the node's `backup-overdue` problem.
+            // Keep the last complete and verified backup until a newer backup is complete and
+            // verified too. Only such a backup clears the node's `backup-overdue` problem.
             let name_at_verified_time = last_backup::read(&config.data)
                 .filter(|_| !is_complete_and_verified)
                 .map(|created_ms| BackupName::new(config.node, created_ms));
@@ -143,7 +143,7 @@ impl BackupJob<'_> {
     }
 }
 
-/// Returns a digest that identifies the data that is, or may be, missing from a backup: the
+/// Returns a digest that identifies the data that is, or might be, missing from a backup: the
 /// member's records, or early blocks. Returns `None` for a complete backup.
 fn missing_data_digest(description: &Description) -> Option<String> {
     let mut missing_data = Vec::new();
