@@ -43,8 +43,9 @@ impl RequiredRecords<'_> {
         Ok(report)
     }
 
-    /// Waits until the missing records have arrived. If `allow_incomplete` is true, prints a
-    /// notice instead of waiting. Records that their owner has lost only cause a notice.
+    /// Waits until the missing records have arrived. If `allow_incomplete` is true, prints a notice
+    /// instead of waiting. Never waits for a record that its owner has lost, but prints a notice
+    /// about such records.
     ///
     /// # Errors
     /// With the code `incomplete`, if records are missing and none has arrived for a while.

@@ -21,8 +21,8 @@ use crate::{
     remedy::{flags, quoted, with_flags},
 };
 
-/// Maximum number of values that are listed in detail. Longer lists of allowed codes omit the
-/// codes' names.
+/// Maximum number of values that the draft lists in detail. If a field allows more codes than this,
+/// the draft lists the codes without their names.
 const MAX_LISTED_VALUES: usize = 25;
 
 /// Lists of allowed values are wrapped at this line length.
@@ -342,7 +342,8 @@ fn write_question(
 fn write_field(out: &mut String, draft: &Draft, field: &DraftField) {
     let name = toml_key(field.key.as_ref().unwrap_or(&field.name));
     let source = field.key.as_ref().and_then(|it| draft.mapping.fields.get(it));
-    // A field that is supplied by a column with its exact heading needs no entry.
+    // A field needs no entry in the mapping if the import recognizes its column by the heading
+    // alone.
     if field.state == State::Given && source.is_none() {
         return;
     }

@@ -146,8 +146,8 @@ pub fn report(error: &anyhow::Error, json: bool) -> ExitCode {
     ExitCode::from(error_report.exit)
 }
 
-/// Finds the first path of a manual page mentioned in `text`, and returns the URL path at
-/// which nodes serve it.
+/// Finds the first page of the documentation that `text` mentions, such as `docs/using/CLI.md`.
+/// Returns the URL path at which nodes serve that page, such as `/manual/using/CLI.html`.
 fn served_page(text: &str) -> Option<String> {
     let words = text.split(|c: char| c.is_whitespace() || c == '(');
     let page = words.filter_map(|it| it.strip_prefix("docs/")?.split_once(".md")).next()?.0;

@@ -1,4 +1,5 @@
-//! Collects what a command's result may lack, for the final warning and for exported tables.
+//! Collects the data that might be missing from a command's result. The command's final warning and
+//! its exported tables name that data.
 
 use std::collections::BTreeSet;
 
@@ -6,11 +7,11 @@ use parking_lot::Mutex;
 
 use crate::output;
 
-/// The members whose records may be missing from this command's responses. The node lists these
+/// The members whose records might be missing from this command's responses. The node lists these
 /// members in the response header `Precinto-Incomplete`.
 static OWNERS: Mutex<BTreeSet<String>> = Mutex::new(BTreeSet::new());
 
-/// Descriptions of other data that the result may lack. The function `warn` ignores them, because
+/// Descriptions of other data that the result might lack. The function `warn` ignores them, because
 /// the command prints its own warning.
 static OMISSIONS: Mutex<Vec<String>> = Mutex::new(Vec::new());
 
@@ -18,7 +19,7 @@ pub(crate) fn record_header(header: &str) {
     OWNERS.lock().extend(header.split(',').map(|owner| owner.trim().to_owned()));
 }
 
-/// Makes exported tables say that they may lack this data, such as "drafts at node 4".
+/// Makes exported tables say that they might lack this data, such as "drafts at node 4".
 pub(crate) fn record_omission(data: String) {
     OMISSIONS.lock().push(data);
 }
@@ -28,7 +29,7 @@ fn missing_records() -> Option<String> {
     (!owners.is_empty()).then(|| format!("records of {}", owners.join(", ")))
 }
 
-/// Returns the value of [`precinto_import::INCOMPLETE_COLUMN`], if the result may lack anything.
+/// Returns the value of [`precinto_import::INCOMPLETE_COLUMN`], if the result might lack anything.
 pub(crate) fn column_value() -> Option<String> {
     let mut omissions = OMISSIONS.lock().clone();
     omissions.extend(missing_records());

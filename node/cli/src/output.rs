@@ -147,7 +147,8 @@ pub fn count_with_noun(count: usize, noun: &str) -> String {
 }
 
 /// Formats the time at which an authorization's status began. Returns `-` for an authorization that
-/// is not yet valid, because a reader would mistake its recording time for its first day.
+/// is not yet valid. `since_ms` is then the time at which the grant was recorded, and a reader
+/// would mistake it for the first day of validity.
 pub fn status_since(standing: &str, since_ms: u64) -> String {
     if standing == precinto_protocol::aeo::Standing::NotYetValid.name() {
         "-".into()

@@ -100,7 +100,7 @@ impl ProofArgs {
         let proof = match question.as_ref().filter(|_| !self.bare) {
             None => fetch(client, subject).await?.into(),
             Some(options) => match fetch_with(client, subject, options).await {
-                // Retry without the options: a node before release 0.4 cannot store the query in a
+                // Retry without the query: a node before release 0.4 cannot store a query in a
                 // proof.
                 Err(error)
                     if error.downcast_ref().and_then(ClientError::code)
@@ -182,8 +182,8 @@ pub async fn fetch_present<F: Future<Output = Result<Vec<u8>, ClientError>>>(
     client: &Client,
     request: impl Fn() -> F,
 ) -> anyhow::Result<ProofFile> {
-    // The command read its result before this call, so at this height or a lower one. A proof at
-    // this height is therefore not older than the result.
+    // The command read its result before this call, so the result comes from `result_height` or a
+    // lower height. A proof at `result_height` is therefore not older than the result.
     let result_height = client.status().await?.as_of.height;
     let deadline = Instant::now() + SIGNING_TIMEOUT;
     let older_proof = loop {

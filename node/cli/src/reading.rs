@@ -48,12 +48,12 @@ pub struct ReadOptions {
     /// Decimal sign of numbers such as 24.000
     #[arg(long, value_name = "SIGN", value_parser = by_name::<DecimalSign>(&["point", "comma"]))]
     decimal: Option<DecimalSign>,
-    /// Keep the typed dates of a workbook, or swap day and month back where a spreadsheet converted
-    /// only some dates
+    /// If a spreadsheet converted only some texts of a column to dates: keep these dates, or swap
+    /// their day and month back
     #[arg(long, value_name = "DECISION", value_parser = by_name::<TypedDates>(&["keep", "swap"]))]
     typed_dates: Option<TypedDates>,
-    /// Keep the typed numbers of a workbook, or read 24.5 as 24500 where a spreadsheet converted
-    /// only some numbers
+    /// If a spreadsheet converted only some texts of a column to numbers: keep these numbers, or
+    /// read 24.5 as 24500
     #[arg(long, value_name = "DECISION", value_parser = by_name::<TypedNumbers>(&["keep", "thousands"]))]
     typed_numbers: Option<TypedNumbers>,
     /// Read or skip the rows that the sheet hides [default: they are invalid]
@@ -62,7 +62,8 @@ pub struct ReadOptions {
     /// Read or skip the rows with a value that is struck through [default: they are invalid]
     #[arg(long, value_name = "DECISION", value_parser = by_name::<Decision>(&["read", "skip"]))]
     struck_rows: Option<Decision>,
-    /// Count or skip a row that repeats an amount of its record [default: the record is invalid]
+    /// Read or skip a row that repeats an amount from an earlier row of the same record [default:
+    /// the record is invalid]
     #[arg(long, value_name = "DECISION", value_parser = by_name::<Decision>(&["read", "skip"]))]
     equal_rows: Option<Decision>,
     /// Read this text, such as NULL, as an empty cell; may be repeated

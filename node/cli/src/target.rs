@@ -74,7 +74,7 @@ impl TargetArgs {
     }
 
     /// Returns the local paths of the channel's genesis file, and of a node's key directory for the
-    /// channel. The paths may not exist.
+    /// channel. The paths might not exist.
     pub fn genesis_and_keys(&self) -> (PathBuf, PathBuf) {
         let nodes = local_nodes(&self.dir).unwrap_or_default();
         let mut dirs = nodes.iter().map(|node| channel_dir(&self.dir, node.id, &self.channel));

@@ -10,7 +10,8 @@ use crate::output;
 pub(crate) enum Change {
     TokenRevoked,
     AccountDisabled,
-    /// A withholding or its lifting. The ledger carries the decision, but not its grounds.
+    /// A decision to withhold or to restore an operator's benefits. The other nodes get the
+    /// decision from the ledger, so only its grounds (reasons) can be missing there.
     Grounds,
     /// A change of an unshared account, which belongs to the target node alone. No other node will
     /// ever receive the change.
@@ -29,8 +30,8 @@ pub(crate) fn set_change(change: Change) {
     *CHANGE.lock() = change;
 }
 
-/// Runs a command, and then warns of each node that lacks its change. A command that fails gets the
-/// warning too, because its earlier requests may have succeeded.
+/// Runs a command, and then warns of each node that lacks the command's change. A command that
+/// fails gets the warning too, because its earlier requests may have succeeded.
 pub(crate) async fn run_and_warn<F: Future>(command: F) -> F::Output {
     let result =
         on_unconfirmed_nodes(|header| *LAST_HEADER.lock() = Some(header.to_owned()), command).await;

@@ -5,8 +5,8 @@
 //! disk must neither lead nor accept entries.
 //!
 //! Such nodes still vote and reply to heartbeats, so that they do not make an election or a read
-//! fail. If a majority of the disks are full, reads continue only under the current leader, because
-//! a new leader must commit an entry first.
+//! fail. If a majority of the disks are full, no entry can be committed. Reads then continue only
+//! under the current leader, because a new leader must commit an entry before it serves reads.
 
 use raft::StateRole;
 
@@ -73,9 +73,9 @@ impl<L: LogStore> Replica<L> {
     }
 
     /// Returns whether the election clock (the count of ticks without a leader) is stopped. For a
-    /// voter that must not campaign, the clock stops one tick before the voter would campaign. It
-    /// must run until then, because raft-rs ignores vote requests until the leader's lease has
-    /// ended.
+    /// voter that must not campaign, the clock stops one tick before the voter would campaign. The
+    /// clock must run until then, so that the voter can vote for another node: raft-rs ignores vote
+    /// requests until the clock reaches the minimum election timeout (the leader's lease).
     pub(crate) fn is_election_clock_stopped(&self) -> bool {
         let is_follower_or_candidate =
             matches!(self.role(), RaftRole::Follower | RaftRole::Candidate);

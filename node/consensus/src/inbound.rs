@@ -169,8 +169,9 @@ impl<L: LogStore> Replica<L> {
         self.raw_node.raft.prs().get(peer).is_some() || (!is_reply && is_registered())
     }
 
-    /// Returns whether a peer may be or become the leader. A registered learner may not, unless
-    /// peers report that it is now a voter: this node may not have executed the promotion yet.
+    /// Returns whether a peer is allowed to be or become the leader. A registered learner is not,
+    /// unless peers report that it is now a voter: this node might not have executed the promotion
+    /// yet.
     fn can_lead(&self, peer: NodeId) -> bool {
         let is_learner = |node: &Node| node.role == NodeRole::Learner;
         self.membership.voters.contains(&peer)
@@ -226,7 +227,7 @@ impl<L: LogStore> Replica<L> {
     /// is empty if raft-rs will reply without appending.
     ///
     /// If a block with an unknown signer comes after other new entries, the message is truncated
-    /// before that block. The signer's registration may be in the earlier blocks, which must be
+    /// before that block. The signer's registration might be in the earlier blocks, which must be
     /// executed first.
     fn verify_append(&self, message: &mut Message) -> Result<NewLinks, Alarm> {
         let raft = &self.raw_node.raft;
@@ -238,8 +239,9 @@ impl<L: LogStore> Replica<L> {
             return Ok(Vec::new());
         }
         // The commit index in the message is only the leader's claim that a quorum accepted the
-        // blocks. A node trusts the claim only if its own clock is known to be wrong
-        // (`Fitness::Follow`), because it could otherwise refuse valid blocks. A node with a
+        // blocks. If this node trusts the claim, it does not compare the times of these blocks with
+        // its clock. The node trusts the claim only if its clock is known to be wrong
+        // (`Fitness::Follow`), because that clock could make it refuse valid blocks. A node with a
         // correct clock does not need the claim: an honest quorum never accepts a block that is far
         // ahead of that clock.
         let claimed_commit = if self.fitness == Fitness::Follow { message.commit } else { 0 };

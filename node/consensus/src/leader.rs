@@ -115,9 +115,11 @@ impl<L: LogStore> Replica<L> {
     /// Transfers leadership to the active voter with the longest log.
     ///
     /// raft-rs abandons a failed transfer after an election timeout. The next attempt picks the
-    /// next voter, because the first may also be unfit to lead. Unless a majority replies and has
-    /// free disk space, this node remains the leader. A successor could commit nothing, and a new
-    /// leader serves no reads until it has committed an entry.
+    /// next voter, because the first might also be unfit to lead.
+    ///
+    /// The transfer starts only if a majority replies and has free disk space. Without such a
+    /// majority, a successor could commit nothing, and a new leader serves no reads until it has
+    /// committed an entry. This node can still serve reads, so it remains the leader.
     pub(crate) fn transfer_leadership(&mut self) {
         if !self.majority_has_disk_space() {
             return;
@@ -174,14 +176,14 @@ impl<L: LogStore> Replica<L> {
     /// Steps down if no pending entry was committed, or none was persisted locally, for six
     /// election timeouts.
     ///
-    /// Check-quorum misses both cases, because the followers still reply to heartbeats. They may
-    /// refuse the blocks because this node's clock is wrong. Or they commit the blocks while this
-    /// node's disk hangs, so that it executes nothing. Such a leader would otherwise never step
-    /// down.
+    /// The `check_quorum` option of raft-rs misses both cases, because the followers still reply to
+    /// heartbeats. In the first case, they refuse the blocks, for example because this node's clock
+    /// is wrong. In the second case, they accept the blocks, but this node's disk hangs, so this
+    /// node executes nothing. Such a leader would otherwise never step down.
     ///
-    /// The leader stays unless a majority has free disk space, because a successor could commit
-    /// nothing either, and a new leader serves no reads until it has committed an entry. Time
-    /// during which entries are in transit over a slow link to a voter is not counted, up to
+    /// The leader steps down only if a majority has free disk space. Otherwise a successor could
+    /// commit nothing either, and a new leader serves no reads until it has committed an entry.
+    /// Time during which entries are in transit over a slow link to a voter is not counted, up to
     /// [`SLOW_LINK_TICKS`].
     pub(crate) fn check_stall(&mut self) {
         let is_delayed_by_slow_link = self.raw_node.raft.prs().iter().any(|(node, progress)| {

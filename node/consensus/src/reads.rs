@@ -196,7 +196,7 @@ impl<L: LogStore> Replica<L> {
         }
     }
 
-    /// Fails all rounds, because the node that they were sent to may no longer be the leader.
+    /// Fails all rounds, because the node that they were sent to might no longer be the leader.
     pub(crate) fn fail_read_rounds(&mut self) {
         let reads = self.reads.take_rounds_up_to(self.ticks);
         self.complete_reads(reads, false);

@@ -91,9 +91,10 @@ impl<L: LogStore> Replica<L> {
 
     /// Returns whether the current term is persisted, and so would survive a crash.
     ///
-    /// Only the sole voter of a group can lead before that, because it needs no other votes. After
-    /// a crash it would lead in the same term again. It therefore proposes no block and sends no
-    /// message until its term is persisted.
+    /// A node can become the leader before its term is persisted only if it is the group's sole
+    /// voter, because it then needs no other votes. After a crash, it would lead in the same term
+    /// again, and could sign a different block for the same index. It therefore proposes no block
+    /// and sends no message until its term is persisted.
     pub(crate) fn term_is_on_disk(&self) -> bool {
         self.raw_node.raft.term == self.written_hard_state.term
             && self.pending_writes.iter().all(|write| !write.begins_term)
@@ -120,9 +121,9 @@ impl<L: LogStore> Replica<L> {
         });
         let log_entries = log_entries.collect();
         let truncate_from = self.raw_node.mut_store().append(number, entries);
-        // The commit index is written with the entries. A node that has a membership change on disk
-        // must know after a crash that the membership change before it is committed. Otherwise it
-        // would campaign with an outdated membership.
+        // The commit index is written with the entries. If the log on disk holds two membership
+        // changes, the node must know after a crash that the first one is committed. Otherwise the
+        // node would campaign with an outdated membership.
         let state = self.raw_node.raft.hard_state();
         let state = HardState { term: state.term, vote: state.vote, commit: state.commit };
         let hard_state = (state != self.written_hard_state).then_some(state);

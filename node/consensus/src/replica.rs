@@ -40,9 +40,9 @@ pub struct Replica<L: LogStore> {
     // This node's identity, the registered nodes and the Raft group's membership.
     pub(crate) node: NodeId,
     pub(crate) nodes: BTreeMap<NodeId, Node>,
-    /// Nodes that peers report as registered. This node's registry may not list them yet.
+    /// Nodes that peers report as registered. This node's registry might not list them yet.
     pub(crate) contacts: BTreeSet<NodeId>,
-    /// Public keys of all nodes. Retired nodes are included, because their blocks may still arrive.
+    /// Public keys of all nodes. Retired nodes are included, because their blocks can still arrive.
     pub(crate) keys: BTreeMap<KeyId, PublicKey>,
     pub(crate) membership: Arc<Membership>,
     pub(crate) signing_key: SigningKey,
@@ -56,7 +56,7 @@ pub struct Replica<L: LogStore> {
     pub(crate) raw_node: RawNode<TailedLog<L>>,
     pub(crate) chain: Chain,
     pub(crate) pending_writes: VecDeque<PendingWrite>,
-    /// The hard state as of the last write task, which may not be persisted yet.
+    /// The hard state as of the last write task, which might not be persisted yet.
     pub(crate) written_hard_state: HardState,
     pub(crate) applied: Applied,
     pub(crate) delivery: Delivery,
@@ -286,11 +286,12 @@ impl<L: LogStore> Replica<L> {
         let safe_index = synced_index.min(self.applied.index);
         let cutoff_by_count = safe_index.saturating_sub(self.margin.entries);
         let cutoff_by_bytes = log.cutoff_for_size(safe_index, self.margin.bytes);
-        // A change of the commit index alone causes no write, so the stored commit index may be
+        // A change of the commit index alone causes no write, so the stored commit index can be
         // below the applied index. The log must not drop entries above the stored commit index.
         let mut index = cutoff_by_count.max(cutoff_by_bytes).min(self.written_hard_state.commit);
         if let Some(catch_up_limit) = self.snapshots.compaction_limit(self.ticks) {
-            // Retain the entries that followers need after their snapshots, up to a size limit.
+            // A follower that installs a snapshot then needs the entries after that snapshot.
+            // Retain these entries, up to a size limit.
             let size_cutoff = log.cutoff_for_size(safe_index, CATCH_UP_MARGINS * self.margin.bytes);
             index = index.min(catch_up_limit.max(size_cutoff));
         }

@@ -6,7 +6,7 @@ use precinto_protocol::limits::MAX_BLOCK_BYTES;
 pub const TICK_MS: u64 = 50;
 
 /// A slow link can delay an election, a leader's step-down or the failure of a read round by at
-/// most this many ticks (30 s). A limit is needed because a node whose Raft thread hangs may still
+/// most this many ticks (30 s). A limit is needed because a node whose Raft thread hangs can still
 /// send bulk data, and then looks like a working node on a slow link.
 pub const SLOW_LINK_TICKS: u64 = 30_000 / TICK_MS;
 
@@ -108,15 +108,16 @@ pub const MAX_READ_ROUNDS: usize = 8;
 pub const MAX_FORWARDED_READS: usize = 1_024;
 
 /// The multiple of [`MARGIN_BYTES`] that is retained while a follower catches up from a snapshot.
-/// It covers the entries that may be written while the follower downloads gigabytes.
+/// It covers the entries that are written while the follower downloads gigabytes.
 pub const CATCH_UP_MARGINS: u64 = 8;
 
-/// After a follower is offered a snapshot, the log retains the later entries for this many ticks
-/// (one hour).
+/// After a follower is offered a snapshot, the log retains the entries after that snapshot for this
+/// many ticks (one hour).
 pub const CATCH_UP_TICKS: u64 = 72_000;
 
-/// After a follower has downloaded a snapshot, the log retains the later entries for at most this
-/// many ticks (15 minutes). In this time the follower verifies and installs the snapshot.
+/// After a follower has downloaded a snapshot, the log retains the entries after that snapshot for
+/// at most this many ticks (15 minutes). In this time the follower verifies and installs the
+/// snapshot.
 pub const INSTALL_TICKS: u64 = 18_000;
 
 /// Maximum amount by which a peer's term may exceed this node's term. An election takes about a

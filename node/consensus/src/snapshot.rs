@@ -169,9 +169,10 @@ impl<L: LogStore> Replica<L> {
     pub(crate) fn on_snapshot_delivered(&mut self, node: NodeId, is_complete: bool) {
         self.snapshots.waiting_since.remove(&node);
         if let Some(catch_up) = self.snapshots.catch_ups.get_mut(&node).filter(|_| is_complete) {
-            // Shorten the retention, because the follower may be unable to use this snapshot. The
+            // Shorten the time for which the log retains the entries after this snapshot. The
+            // follower might be unable to use the snapshot, and then needs a newer one. But the
             // leader requests a newer snapshot only after the log is compacted past this one, and
-            // the retention delays that.
+            // that cannot happen while the entries are retained.
             catch_up.until_tick = catch_up.until_tick.min(self.ticks + INSTALL_TICKS);
         }
         let status = if is_complete { SnapshotStatus::Finish } else { SnapshotStatus::Failure };

@@ -114,10 +114,10 @@ pub enum ApplyError {
 /// The result of a job whose effects are now in the ledger. Call `remove_finished_from` first, then
 /// pass `inputs` to the replica, and only then publish `nodes` and `height`.
 pub struct JobResult {
-    /// The registry's nodes, if the job may have changed them. In [`JobResult::inputs`], they come
-    /// before the input that reports the entry as applied.
+    /// The registry's nodes, if the job might have changed them. In [`JobResult::inputs`], they
+    /// come before the input that reports the entry as applied.
     pub nodes: Option<Vec<Node>>,
-    /// The active protocol version, if the job may have changed it.
+    /// The active protocol version, if the job might have changed it.
     protocol: Option<u32>,
     /// The effects of a block, without the parts that moved into the ledger: writes, leaves and log
     /// nodes.
@@ -276,9 +276,10 @@ impl Applier {
         let took_effect = self.executor.change_members(change, &view);
         let took_effect = took_effect.map_err(|error| ApplyError::Execution { index, error })?;
         self.advance(index, term)?;
-        // Unlike a block, a membership change is synced immediately. A new commit index alone
-        // causes no write to the Raft log, so a crash could make the node forget the change. The
-        // node would then keep requesting votes from former voters that may be permanently gone.
+        // Unlike a block, a membership change is synced immediately. The Raft log is not enough,
+        // because a new commit index alone causes no write to it. After a crash, the node might
+        // therefore not know that the change is committed. The node would then keep requesting
+        // votes from former voters that may be permanently gone.
         self.ledger.get().sync()?;
         let membership = self.executor.membership().clone();
         let result =

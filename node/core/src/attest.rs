@@ -223,8 +223,8 @@ impl Attestation {
         let Some(Head { mut block, .. }) = ledger.head() else { return Ok(None) };
         if !is_idle {
             let view = ledger.view();
-            // Skip a slot in which this node has already signed a block. The signed block must
-            // still be in the ledger, which may have been replaced since.
+            // Skip a slot in which this node has already signed a block. Skip it only if that block
+            // is still in the ledger, because a snapshot might have replaced the ledger since.
             if let Some(signed) = &self.newest_block
                 && !opens_slot(signed, &block)
                 && view.summary(signed.height)?.as_ref() == Some(signed)
@@ -366,7 +366,7 @@ impl Attestation {
     }
 
     /// Whether this node is active in the registry, so that its signature counts. A joining node
-    /// may not have reached its own registration yet.
+    /// might not have reached its own registration yet.
     fn is_active_in_registry(&self) -> bool {
         self.nodes.iter().any(|node| node.id == self.attester.node && node.is_active())
     }
@@ -379,8 +379,8 @@ impl Attestation {
             }
             Boundary::At(_) => self.record_contradiction(signed)?,
             Boundary::Ahead => self.comparison.add_waiting(signed),
-            // No honest node signs inside a block, but such a checkpoint misleads nobody if its
-            // root is correct.
+            // No honest node signs a log size that ends inside a block, but such a checkpoint
+            // misleads nobody if its root is correct.
             Boundary::Within => match root_at(&view, signed.checkpoint.size)? {
                 Some(root) if root != signed.checkpoint.root => {
                     self.record_contradiction(signed)?

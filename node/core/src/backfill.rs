@@ -383,8 +383,9 @@ impl Backfill {
             }
             attempt.failed_sources.clear();
             if attempt.refused_blocks == 0 && self.failed_attempts >= DISTRUST_AFTER_FAILURES {
-                // Start a new attempt: the replaced ledger that was distrusted may be the only
-                // source after all.
+                // After this many failed attempts, `start_attempt` ignores replaced ledgers. But no
+                // other source supplies the next block. So reset the count, and let the next
+                // attempt use a replaced ledger again.
                 self.attempt = None;
                 self.failed_attempts = 0;
             }

@@ -45,8 +45,8 @@ pub enum IntakeError {
     /// Admission refused the transaction, because it would not be executed.
     #[error(transparent)]
     Refused(#[from] AdmissionError),
-    /// The transaction has expired by this node's clock, which may be wrong, but not by ledger
-    /// time. Another node may have accepted it, so it may still be executed.
+    /// The transaction has expired by this node's clock, which might be wrong, but not by ledger
+    /// time. Another node might have accepted it, so it can still be executed.
     #[error("the transaction has expired by this node's clock, but not yet by ledger time")]
     ExpiredByClock,
     /// The transaction has expired, but may have been executed in a block that this node lacks
@@ -247,8 +247,9 @@ struct RequestContext<'a> {
 impl RequestContext<'_> {
     fn accept(&mut self, bytes: Vec<u8>) -> Result<TransactionId, IntakeError> {
         let Intake { pending, limiter, keys, .. } = self.intake;
-        // Check the rate limit before the signature, which is the main cost of a flood. Admission
-        // reports the error for bytes that do not decode, and for an unknown author.
+        // Check the rate limit before the signature, because checking signatures is the main cost
+        // of a flood of transactions. Admission reports the error for bytes that do not decode, and
+        // for an unknown author.
         let (item, id_and_member) = match Transaction::decode(&bytes) {
             Ok(transaction) => {
                 let id = transaction.id();
@@ -287,7 +288,7 @@ impl RequestContext<'_> {
     ///
     /// An expired transaction that this node knows is a late retry, so the client gets its status,
     /// which may be `committed`. The error `expired` is returned only once ledger time has passed
-    /// the expiry. That error must be final, because a client that receives it may repeat the
+    /// the expiry. That error must be final, because a client that receives it might repeat the
     /// operation in a new transaction.
     fn refine_error(&self, refusal: AdmissionError, bytes: &[u8]) -> IntakeError {
         let Intake { pending, ledger, .. } = self.intake;
@@ -296,9 +297,10 @@ impl RequestContext<'_> {
             return refusal.into();
         };
         let id = transaction.id();
-        // Use the same view for `outcome` and `may_be_before_snapshot`, because the backfill may
-        // add the transaction's block between the two calls. With two views, both calls could miss
-        // the block, and an executed transaction would be reported as expired.
+        // Use the same view for `outcome` and `may_be_before_snapshot`, because the backfill, which
+        // fetches the blocks from before a snapshot, might add the transaction's block between the
+        // two calls. With two views, both calls could miss the block, and an executed transaction
+        // would be reported as expired.
         let is_pending = pending.contains(&id);
         let view = ledger.view();
         if is_pending || view.outcome(&id.0).is_ok_and(|outcome| outcome.is_some()) {

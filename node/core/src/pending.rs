@@ -179,9 +179,9 @@ impl Pending {
     /// Removes and returns the transactions whose outcome is unknown after a snapshot replaced the
     /// ledger. `time_ms` is the snapshot's ledger time.
     ///
-    /// A transaction that expires before `time_ms` may or may not have been executed. A transaction
-    /// that `is_executed` finds in the snapshot's state has an outcome that this node does not
-    /// hold.
+    /// There are two cases. If a transaction expires before `time_ms`, the snapshot does not show
+    /// whether it was executed. If `is_executed` finds a transaction in the snapshot's state, it
+    /// was executed, but the snapshot does not contain its outcome.
     ///
     /// # Errors
     /// Any error of `is_executed`, which receives the expiry and the id.

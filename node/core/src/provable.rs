@@ -2,12 +2,14 @@
 //! signed.
 //!
 //! Writes continue while signatures are in transit. The node therefore retains the state after each
-//! block that may be signed, until more than half of the members have signed one of these states.
-//! That state is retained until a newer signed state replaces it. A retained state is a version of
-//! the state tree and a view of the ledger; both share unchanged data with the newest state.
+//! block that nodes might sign, until more than half of the members have signed one of these
+//! states. The signed state is then retained until a newer signed state replaces it. A retained
+//! state is a version of the state tree and a view of the ledger; both share unchanged data with
+//! the newest state.
 //!
-//! Every write copies a part of the tree, and an old version keeps the original. The waiting
-//! versions are therefore bounded by an estimate of the memory that these originals use.
+//! Every write copies a part of the tree, and the original part stays in memory as long as an older
+//! state is retained. The node therefore estimates the memory that these originals use, and drops
+//! the oldest waiting states when the estimate exceeds a limit.
 
 use std::{
     collections::{BTreeMap, BTreeSet, VecDeque},

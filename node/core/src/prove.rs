@@ -116,9 +116,9 @@ impl SignedVersion {
     }
 
     /// Returns an encoded bundle, provided that its results are not out of date. `requested` is the
-    /// version that was newest when the request arrived. If this version is older, it must give the
-    /// same results as `requested`. Transactions are read from `live_view`, which may hold more
-    /// history.
+    /// version that was newest when the request arrived. If `self` is older than `requested`, both
+    /// must give the same results. Transactions are read from `live_view`, which can hold more
+    /// history than `self`.
     ///
     /// # Errors
     /// [`ProveError::Outdated`] and [`ProveError::NotCovered`] until members sign a later version;

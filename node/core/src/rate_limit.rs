@@ -11,8 +11,8 @@ use parking_lot::Mutex;
 use precinto_execution::{Registry, ViewError};
 use precinto_protocol::{identity::MemberId, registry::parameter};
 
-/// Default limit of transactions per second. It exceeds the total throughput of two cores (about
-/// 6,000), so the limit has an effect only if a network sets the parameter.
+/// Default limit of transactions per second. It is more than two processor cores can handle (about
+/// 6,000 per second in total), so the limit has an effect only if a network sets a lower value.
 const DEFAULT_TRANSACTIONS_PER_SECOND: u64 = 20_000;
 
 /// Default limit of bytes per second: the default transaction rate at about 1.5 kB each.

@@ -330,7 +330,7 @@ impl Survivor<'_> {
             ))
             .into());
         }
-        // A survivor may hold the last blocks before the cut without knowing that they were
+        // A survivor might hold the last blocks before the cut without knowing that they were
         // committed. They are then only in its Raft log, so execute them from there.
         let mut blocks = Vec::new();
         let mut last = head.block;

@@ -181,9 +181,9 @@ impl Replay {
             return Ok((default_executor, default_effects));
         }
         let target_membership = Membership::wanted(&Registry::new(&view).nodes()?);
-        // First apply the changes in the order in which a leader usually proposes them. With seven
-        // or more changes, the search below reaches `MAX_MEMBERSHIPS` before it has tried every
-        // combination.
+        // First apply the changes in the order in which a leader usually proposes them. The search
+        // below could miss these memberships: with seven or more changes, it reaches
+        // `MAX_MEMBERSHIPS` before it has tried every combination.
         let mut in_usual_order = self.executor.clone();
         while let Some(change) = { in_usual_order.membership().steps_to(&target_membership).next() }
             && in_usual_order.change_members(change, &view)?

@@ -11,7 +11,7 @@
 //! the watermark.
 //!
 //! # Invariants
-//! * The watermark is written after the sync and is not synced itself. It may lag after a power
+//! * The watermark is written after the sync and is not synced itself. It can lag after a power
 //!   failure, but it is never ahead of what was on disk, so a crash cannot cause a refusal.
 //! * [`verify`] changes no file. It must run before the database is opened for writing, which
 //!   discards the WAL.
@@ -77,7 +77,7 @@ pub fn verify(directory: &Path) -> Result<DB, VerifyError> {
     let mut db = DB::open_for_read_only(&options, directory, false)?;
     if db.latest_sequence_number() < synced_sequence.unwrap_or(0) {
         // Try again with all tables. RocksDB skips a WAL that the opened tables no longer need,
-        // although other tables may have writes in it.
+        // although other tables might have writes in it.
         let tables = DB::list_cf(&options, directory)?;
         // If opening all tables fails, keep the first result, so that the error reports the missing
         // writes.
@@ -127,7 +127,7 @@ impl Watermark {
     /// # Errors
     /// If RocksDB refuses the write.
     pub fn write_synced(&self, db: &DB, batch: WriteBatch) -> Result<(), rocksdb::Error> {
-        // Read the sequence number before the write: afterwards it may include unsynced writes of
+        // Read the sequence number before the write: afterwards it might include unsynced writes of
         // other threads.
         let sequence = db.latest_sequence_number() + batch.len() as u64;
         let mut options = WriteOptions::default();

@@ -1,5 +1,5 @@
-//! The secret keys that a member's nodes use to derive record ids, to select random controls, and
-//! to encrypt notes for the ledger.
+//! The secret keys that a member's nodes use to derive record ids, to select declarations for
+//! random inspection, and to encrypt notes for the ledger.
 //!
 //! A member usually has one key. Nodes of earlier releases each had their own, so the keys form a
 //! set that only grows. Merging is commutative and idempotent, so nodes that exchange their sets
@@ -82,9 +82,10 @@ impl IdKeys {
         self.0.iter().map(|it| RecordId(it.digest(record_type.name(), reference))).collect()
     }
 
-    /// Maps a declaration's reference to a pseudorandom value between 0 and 1, which is used to
-    /// select random controls. Returns `None` if there is no key. The value depends on a secret
-    /// key, so that a trader cannot choose a reference that avoids selection.
+    /// Maps a declaration's reference to a pseudorandom value between 0 and 1, which decides
+    /// whether customs selects the declaration for a random inspection (a *control*). Returns
+    /// `None` if there is no key. The value depends on a secret key, so that a trader cannot choose
+    /// a reference that avoids selection.
     pub fn random_control_value(&self, reference: &str) -> Option<f64> {
         let number = u32::from_be_bytes(self.0.first()?.digest("random-control", reference));
         Some(f64::from(number) / 2_f64.powi(32))

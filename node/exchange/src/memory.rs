@@ -38,8 +38,8 @@ struct Disk {
 }
 
 /// Stores records and delivery bookkeeping in memory. A simulated power failure loses the writes
-/// that a vault may lose. Clones share one store, which outlives its users as a disk outlives a
-/// process.
+/// that a real vault could lose. Clones share one store, which outlives its users as a disk
+/// outlives a process.
 #[derive(Clone, Default)]
 pub struct MemoryStore(Arc<Mutex<Disk>>);
 

@@ -22,7 +22,7 @@ pub const MAX_RECORD_REPLY_BYTES: u64 = (MAX_RECORD_BYTES + MAX_FIELDS * 64) as 
 pub const LATER: &str = "later";
 /// Reason code: the requesting member has used up its quota for now.
 pub(crate) const OVER_QUOTA: &str = "over-quota";
-/// Reason code: this node does not have the record, but another node of its member may.
+/// Reason code: this node does not have the record, but another node of its member might have it.
 pub const NOT_HELD: &str = "not-held";
 /// Reason code: the owner has lost the record, and no partner could return it.
 pub const LOST: &str = "lost";
@@ -95,7 +95,7 @@ pub enum RecordReply {
         /// The disclosed fields.
         #[n(0)]
         shown: Disclosure,
-        /// The withheld fields, as listed in the agreement. Another agreement may disclose more.
+        /// The withheld fields, as listed in the agreement. Another agreement might disclose more.
         #[n(1)]
         withheld: Vec<String>,
     },
@@ -113,7 +113,7 @@ impl RecordReply {
         matches!(self, RecordReply::Nothing(code) if code == reason)
     }
 
-    /// Whether repeating the request soon may succeed.
+    /// Whether repeating the request soon might succeed.
     pub(crate) fn is_retryable(&self) -> bool {
         matches!(self, RecordReply::Nothing(code) if [LATER, OVER_QUOTA].contains(&&**code))
     }
@@ -181,10 +181,12 @@ pub struct DeliveryEntry {
 
 impl DeliveryEntry {
     /// Raises `delivered_ms` to the time of the last delivery of this version to any node of the
-    /// same member. A node that acknowledges a version again may have erased it, and then copied it
-    /// from the sibling that got that delivery. The node's earlier declaration of erasure must not
-    /// count for the new copy. Raising the time ensures that, because a declaration counts only if
-    /// it is not older than `delivered_ms`.
+    /// same member.
+    ///
+    /// Call this when a node acknowledges a version again. That node might have erased the version,
+    /// declared the erasure on the ledger, and then copied the version from a sibling that got a
+    /// later delivery. The old declaration must not count for the new copy. A declaration counts
+    /// only if it is not older than `delivered_ms`, so raising that time excludes it.
     pub(crate) fn renew_from(&mut self, deliveries: &[DeliveryEntry]) {
         let same =
             deliveries.iter().filter(|it| it.member == self.member && it.record == self.record);

@@ -1,7 +1,7 @@
 //! Admission: checks a transaction before it is ordered, so that the sender gets an error early.
 //! The checks are the same as in execution.
 //!
-//! Admission guarantees nothing, because the state may change before the transaction is executed.
+//! Admission guarantees nothing, because the state can change before the transaction is executed.
 //! It keeps a transaction out of blocks only if the transaction would be void, expired, a
 //! duplicate, or rejected before the contract call.
 //!

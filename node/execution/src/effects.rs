@@ -52,7 +52,7 @@ pub struct EmittedEvent {
 }
 
 /// State changes for the store. The store must apply `plain` before `record_logs`, because one
-/// block may remove a plain key and start a record log under the same key.
+/// block can remove a plain key and start a record log under the same key.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct StateWrites {
     /// New values of plain keys. `None` removes the key, which may already be absent.

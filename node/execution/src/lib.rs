@@ -7,7 +7,7 @@
 //!              (any thread)                (state)               (contract)
 //! Block + items --Ledger::execute--> BlockEffects --store, one atomic write--> next StateView
 //! ```
-//! An *item* is one encoded transaction in a block, which may be invalid. The module `validator`
+//! An *item* is one encoded transaction in a block. An item can be invalid. The module `validator`
 //! lists the checks of an item, their order, and the result of each failure. A *void* item fails
 //! a check that does not consume its transaction id, such as the check of its signature.
 //!

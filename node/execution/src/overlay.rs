@@ -169,7 +169,7 @@ impl StateView for Overlay<'_> {
         let mut after = after.cloned();
         while items.len() < limit {
             let page = self.base.scan(prefix, after.as_ref(), limit)?;
-            // The base may have more keys after a full page, so merge only up to the page's last
+            // The base might have more keys after a full page, so merge only up to the page's last
             // key.
             let until = (page.len() == limit).then(|| page[limit - 1].0.clone());
             items.extend(self.apply_to_page(page, prefix, (after.as_ref(), until.as_ref())));

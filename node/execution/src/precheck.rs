@@ -111,7 +111,8 @@ impl KeyCache {
         id: &TransactionId,
         key: impl FnOnce() -> Option<PublicKey>,
     ) -> Option<bool> {
-        // The id covers the key id and the message, so the statement is not hashed a second time.
+        // The transaction id is already a hash over the key id and the signed message. The cache's
+        // digest therefore uses the id, which avoids hashing the statement again.
         let digest = sha256(&[b"s", id.0.as_bytes(), statement.signature()]);
         self.check_once(digest, || {
             let key = key()?;
@@ -147,7 +148,7 @@ pub struct PrecheckedItem {
 
 impl PrecheckedItem {
     /// Returns the transaction and its id, or `None` if the item is malformed. The transaction's
-    /// signatures may be invalid.
+    /// signatures might be invalid.
     pub fn transaction(&self) -> Option<(&TransactionId, &Transaction)> {
         self.content.as_ref().ok().map(|checked| (&checked.id, &checked.transaction))
     }

@@ -21,7 +21,7 @@ const PAGE_SIZE: usize = 256;
 /// The registry at one height.
 ///
 /// An entry that does not decode as the type for its key counts as absent. Such an entry grants no
-/// rights, and a vote cannot halt the network by writing one.
+/// rights, and a governance proposal that writes one cannot halt the network.
 #[derive(Clone, Copy)]
 pub struct Registry<'a>(&'a dyn StateView);
 
@@ -178,8 +178,8 @@ impl<'a> Registry<'a> {
 
     /// Returns the members that are not signers yet, because none of their nodes has run.
     pub fn awaited_members(&self) -> Result<Vec<MemberId>, ViewError> {
-        // Before `REPAIRABLE_VERSION`, a new member becomes a signer even if none of its nodes has
-        // run.
+        // In protocol versions before `REPAIRABLE_VERSION`, a new member becomes a signer even if
+        // none of its nodes has run.
         if self.protocol()? < REPAIRABLE_VERSION {
             return Ok(Vec::new());
         }

@@ -59,7 +59,8 @@ pub fn verify_root_statement(
     let Ok(signed) = cbor::decode::<SignedStatement>(args) else {
         return Ok(Err(bad_statement("not a signed root statement")));
     };
-    // A repair replaces the governance module or a lost root key, and needs `REPAIRABLE_VERSION`.
+    // A *repair* is a statement that replaces the governance module or a lost root key. It needs
+    // the protocol version `REPAIRABLE_VERSION`.
     let is_repair = signed.statement.action.protocol() >= REPAIRABLE_VERSION;
     let verify = || {
         let statement = &signed.statement;
@@ -102,9 +103,9 @@ pub fn verify_root_statement(
         signed.verify(&configuration, &verify_signature)?;
         Ok(VerifiedStatement { signed, writes })
     };
-    // Until `REPAIRABLE_VERSION` is active, some nodes may run an older binary, which cannot decode
-    // a repair. All nodes must return the same rejection code, so until then this binary also
-    // rejects a repair with the code for an undecodable statement.
+    // Until `REPAIRABLE_VERSION` is active, some nodes might run an older binary, which cannot
+    // decode a repair. All nodes must return the same rejection code, so until then this binary
+    // also rejects a repair with the code for an undecodable statement.
     let is_premature_repair = is_repair && configuration.protocol < REPAIRABLE_VERSION;
     Ok(verify().map_err(|objection| {
         if is_premature_repair { bad_statement(&objection.message) } else { objection }

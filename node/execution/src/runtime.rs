@@ -57,7 +57,7 @@ impl Runtime {
     }
 
     /// Creates a runtime that compiles each contract at its first call. This suits a replay of
-    /// history, which may call only a few of the contracts.
+    /// history, which might call only a few of the contracts.
     pub fn on_demand(modules: ModuleCache, code: Box<dyn CodeSource>) -> Runtime {
         Runtime { modules, code, compiles_ahead: false }
     }
@@ -70,7 +70,7 @@ impl Runtime {
         self.modules.load(module).map(drop)
     }
 
-    /// Prepares a contract that may be called from now on: compiles it, unless this runtime
+    /// Prepares a contract that can be called from now on: compiles it, unless this runtime
     /// compiles on demand.
     ///
     /// # Errors

@@ -2,7 +2,7 @@
 //! endorsements.
 //!
 //! An endorser signs only a transaction whose simulation succeeded. Like admission, a simulation
-//! guarantees nothing, because the state may change before the transaction is executed.
+//! guarantees nothing, because the state can change before the transaction is executed.
 
 use precinto_protocol::{
     call::{CallContext, ContractInput, Signer},

@@ -24,11 +24,11 @@
 //! duplicate is already consumed. The leader is to blame for an item that fails one of the checks 1
 //! to 4.
 //!
-//! Between checks 10 and 11, execution accepts a valid root statement without a policy (`root.rs`).
-//! Under protocol version 1, an invalid root statement continues with check 11, as in releases
-//! without root statements. Later versions reject it with the code of the failed verification.
-//! While a recovery awaits its signatures, every call except a root statement is rejected with
-//! `recovery-pending`.
+//! Between checks 10 and 11, execution accepts a valid root statement (`root.rs`), which therefore
+//! needs no endorsement policy. Under protocol version 1, an invalid root statement continues with
+//! check 11, as in releases without root statements. Later versions reject it with the code of the
+//! failed verification. While a recovery awaits its signatures, every call except a root statement
+//! is rejected with `recovery-pending`.
 //!
 //! Reasons for this order:
 //! * Before check 4 passes, nothing proves that the author created the item, so the author's

@@ -252,8 +252,8 @@ pub async fn run(command: UserCommand, target: &Target, json: bool) -> anyhow::R
             }
             if created.decode::<additions::NewToken>()?.unshared {
                 unconfirmed::set_change(Change::Unshared);
-                // Restore and monitoring tokens need no warning, because they are meant for one
-                // node anyway.
+                // A token created with `--restore` or `--monitoring` needs no warning, because it
+                // is meant for one node anyway.
                 if !restore && !monitoring {
                     warn_of_unshared_account(&user, "the token works only at this node");
                 }
@@ -268,7 +268,7 @@ pub async fn run(command: UserCommand, target: &Target, json: bool) -> anyhow::R
     // that a change of such an account stays at this node. The revocation of a token needs no such
     // warning, because it always reaches the other nodes.
     if change != Change::TokenRevoked && user.decode::<additions::User>()?.unshared {
-        // A command normally warns of each node that has not confirmed its change.
+        // A command normally warns of each node that has not stored the command's change yet.
         // `Change::Unshared` turns that warning off. Keep the warning for disabling and enabling,
         // because these changes do reach the copies that `user export` made at other nodes.
         if change != Change::AccountDisabled && !is_enabling {

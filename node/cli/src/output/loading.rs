@@ -58,8 +58,8 @@ impl Index {
     }
 
     /// Works like [`Index::when_loaded`], but also repeats the request while `is_partial` is true
-    /// for the response. Returns a partial response if the node is not loading, for example when it
-    /// has no leader.
+    /// for the response. If the node is not loading, waiting would not help, so the partial
+    /// response is returned. That happens, for example, when the node has no leader.
     pub(crate) async fn when_complete<T, F: Future<Output = Result<T, ClientError>>>(
         self,
         client: &Client,

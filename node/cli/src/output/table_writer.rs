@@ -79,7 +79,8 @@ impl Destination {
 /// Writes a table row by row. The output is complete only after [`TableWriter::finish`].
 pub(crate) struct TableWriter<W: Write> {
     encoder: Encoder<W>,
-    /// The cells that end every row if the node is cut off or the result may be incomplete.
+    /// Extra cells at the end of every row. They say that the node is cut off, or that the result
+    /// might be incomplete.
     caveats: Vec<String>,
 }
 

@@ -1,8 +1,8 @@
 //! Determines which node is at fault when histories differ.
 //!
-//! A voter that was restored from a disk copy can elect a leader that lacks acknowledged blocks.
-//! The majority then contradicts the nodes that hold those blocks, although they did nothing wrong.
-//! Therefore:
+//! A voter that was restored from an old disk copy has lost blocks that it acknowledged. Its vote
+//! can therefore elect a leader that lacks those blocks. The majority then contradicts the nodes
+//! that still hold the blocks, although these nodes did nothing wrong. Therefore:
 //!
 //! * Every node regularly sends its peers the header of the block that it signed last. The
 //!   majority's checkpoints are evidence against a node (`Misconduct::Outvoted`) if it computed a
@@ -57,8 +57,9 @@ pub enum Dispute {
         #[n(3)]
         lacks_block: bool,
     },
-    /// The last checkpoint with which some node confirmed the sender's history. The checkpoint may
-    /// be outdated, so it never counts towards a halt.
+    /// A checkpoint that agrees with the sender's history: the newest one that the sender has
+    /// stored for one of its peers. The checkpoint might be outdated, so it never counts towards a
+    /// halt.
     #[n(1)]
     Signed(#[n(0)] SignedCheckpoint),
     /// Evidence that a node signed two histories. The sender may be unable to record the evidence
@@ -81,8 +82,8 @@ pub(super) struct Disputes {
 struct PeerDispute {
     /// The newest header that the peer sent.
     header: Option<SignedHeader>,
-    /// Whether that header arrived after at least [`GRACE_REVIEWS`] reviews, so that it cannot be
-    /// older than the contradiction.
+    /// Whether that header arrived when `review_count` was at least [`GRACE_REVIEWS`]. Peers send a
+    /// header at every review interval, so such a header cannot be older than the contradiction.
     header_is_current: bool,
     /// Number of calls of [`Attestation::review_disputes`] since the peer first contradicted this
     /// node.
@@ -238,7 +239,7 @@ impl Attestation {
     }
 
     /// Whether a majority's checkpoints may serve as evidence against the signer of `signed`. They
-    /// may not if the signer could have executed different blocks, because an honest node would
+    /// must not if the signer could have executed different blocks, because an honest node would
     /// then contradict this ledger too.
     pub(super) fn may_outvote(
         &self,
@@ -254,7 +255,7 @@ impl Attestation {
                 true
             }
             // The peer has sent no header that covers the contradiction. A missing header alone
-            // proves nothing: the peer may have crashed, or may run an earlier release.
+            // proves nothing: the peer might have crashed, or might run an earlier release.
             PeerBlock::Same(_) | PeerBlock::Unknown => {
                 peer_dispute.review_count >= GRACE_REVIEWS
                     && agreed_in_this_term(view, signed.node)?

@@ -23,8 +23,8 @@ pub enum RequiredAction {
     /// shared.
     Fetch(VersionRef),
     /// Erase all versions. Either the retention period has ended, or the member must not hold the
-    /// record: it was withdrawn on grounds of rights, its erasure was ordered, or consent is
-    /// missing.
+    /// record: the owner withdrew it after losing the right to use or share it, its erasure was
+    /// ordered, or consent is missing.
     Destroy,
 }
 

@@ -17,7 +17,8 @@ use crate::{
 };
 
 /// A node delivers records only if its view of the agreements was confirmed as current less than
-/// this long ago. A suspension may therefore take this long to apply on every node.
+/// this long ago. The suspension of an agreement can therefore take this long to apply on every
+/// node.
 const MAX_CONFIRMATION_AGE: Duration = Duration::from_secs(1);
 
 /// Size in bytes at which a reply accepts no more records. The reply then still fits into a frame,
@@ -27,8 +28,9 @@ pub(super) const FULL_REPLY_BYTES: usize = 512 * 1024;
 /// Maximum size of a record inside a reply, in bytes. A larger record is delivered in chunks.
 pub(super) const MAX_INLINE_BYTES: usize = 1400 * 1024;
 
-/// Prefix of the fields that link a control result to the partner's result that prompted the
-/// control. Only that partner receives these fields. Its id is in the field `LINKED_MEMBER`.
+/// Prefix of the fields in a control result that say which result of a partner prompted the
+/// inspection. Only that partner receives these fields. The partner's id is in the field
+/// `LINKED_MEMBER`.
 const LINK: &str = "/prompted_by/";
 const LINKED_MEMBER: &str = "/prompted_by/member";
 
@@ -109,7 +111,7 @@ impl<'a, L: Ledger, S: Store> ExchangeRules<'a, L, S> {
             let (reply, grant) = match self.grant_for(member, &record)? {
                 Ok(grant) => match self.shared_content(member, &record, grant.map(|it| it.share)) {
                     Ok(reply) => (reply, grant),
-                    // Do not block the other records. Another node of this member may have a
+                    // Do not block the other records. Another node of this member might have a
                     // readable copy.
                     Err(error) => {
                         delivery.unreadable.push((record, error));
@@ -124,7 +126,8 @@ impl<'a, L: Ledger, S: Store> ExchangeRules<'a, L, S> {
             }
             log_entries.push(self.delivery_entry(record, (member, node), grant));
             let size = cbor::encode(&reply).len();
-            // A record that will be sent in chunks counts too, because building it took time.
+            // A record that will be sent in chunks also counts towards `FULL_REPLY_BYTES`, because
+            // building it took time.
             built_bytes += size;
             if size > MAX_INLINE_BYTES {
                 delivery.replies.push(RecordReply::InChunks);
@@ -140,8 +143,8 @@ impl<'a, L: Ledger, S: Store> ExchangeRules<'a, L, S> {
 
     /// Builds log entries for acknowledged records that this node did not deliver. Either another
     /// node of the owner delivered them, or the receiver has them from another node of its member.
-    /// Skips records that the member neither is entitled to nor has received earlier, so that it
-    /// cannot fill this node's disk.
+    /// Skips a record if the member is not entitled to it and has never received it. Otherwise the
+    /// member could fill this node's disk with false acknowledgements.
     fn entries_for_acks(
         &self,
         (member, node): (&MemberId, NodeId),
@@ -150,12 +153,15 @@ impl<'a, L: Ledger, S: Store> ExchangeRules<'a, L, S> {
         let mut log_entries = Vec::new();
         for DeliveryAck { record, error_code } in acks {
             let entry = match self.grant_for(member, &record)? {
+                // The owner has never had another node that could have delivered the record. The
+                // receiver's copy therefore normally came from one of the receiver's siblings.
                 Ok(grant) if self.is_sole_node => self
                     .entry_for_copy_from_sibling(record, (member, node))?
                     .or_else(|| Some(self.delivery_entry(record, (member, node), grant))),
-                // Use the current time, not that of an earlier delivery. The receiver may have
-                // erased the record, and then fetched it again from another node of the owner. Its
-                // earlier declaration of erasure must not count for that new copy.
+                // The owner has had other nodes, so use the current time, not that of an earlier
+                // delivery. The receiver might have erased the record, declared the erasure on the
+                // ledger, and then fetched the record again from one of those nodes. With the
+                // current time, that declaration does not count for the new copy.
                 Ok(grant) => Some(self.delivery_entry(record, (member, node), grant)),
                 Err(_) => self.entry_for_copy_from_sibling(record, (member, node))?,
             };
@@ -168,7 +174,7 @@ impl<'a, L: Ledger, S: Store> ExchangeRules<'a, L, S> {
     /// Builds the log entry for a copy that came from another node of the receiver's member. The
     /// entry has the time of the original delivery, not the current time. The reason is that a
     /// declaration of erasure counts only if it is not older than the entry's time, and the
-    /// receiver may declare an erasure before its acknowledgement arrives.
+    /// receiver might declare an erasure before its acknowledgement arrives.
     fn entry_for_copy_from_sibling(
         &self,
         record: VersionRef,

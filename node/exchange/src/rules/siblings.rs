@@ -114,7 +114,8 @@ impl<L: Ledger, S: Store> ExchangeRules<'_, L, S> {
         if self.version_if_newest(owner, record)?.is_none() {
             return Ok(CopyReply::OtherVersion);
         }
-        // `true` means that the copy may be sent back to its owner. Only such a copy is supplied.
+        // `true` means that this node may pass the copy on: the ledger still allows the member to
+        // read the copy, and its retention period has not ended.
         let Some((entry, true)) = self.copy_of(owner, record)? else {
             return Ok(CopyReply::Absent);
         };
@@ -148,7 +149,8 @@ impl<L: Ledger, S: Store> ExchangeRules<'_, L, S> {
                 continue;
             };
             let Some(version) = self.version_if_newest(owner, &record)? else { continue };
-            // The owner may have delivered meanwhile, perhaps with more fields.
+            // Keep a copy that is already stored. The owner might have delivered the record
+            // meanwhile, perhaps with more fields.
             if self.store.withheld_if_stored(&record.commitment)?.is_some() {
                 continue;
             }

@@ -66,7 +66,8 @@ impl Vault {
                 self.db.get_pinned_cf_opt(self.table(RECORDS), row_key, options).ok()??;
             Entry::unpack(&Cipher::new(&record_key).decrypt(row_key, &encrypted)?)?
         };
-        // If the next key has the same prefix, the record may not be the only one at this position.
+        // If the next key has the same prefix, the record might not be the only one at this
+        // position.
         wrapped_keys.next();
         wrapped_keys.status().ok()?;
         wrapped_keys

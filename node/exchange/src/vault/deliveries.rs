@@ -1,4 +1,5 @@
-//! Delivery bookkeeping: delivered records, acknowledgements to send, and erasures to declare.
+//! Delivery bookkeeping: delivered records, acknowledgements to send, and erasures to declare. A
+//! node that erases a partner's record *declares* the erasure to the owner, on the ledger.
 //!
 //! These tables are plaintext. Beyond what the ledger shows, they reveal only which member received
 //! which record.

@@ -165,7 +165,7 @@ impl Vault {
         self.flush()?;
         self.rewrite_secret_tables()?;
         // A new manifest starts with a copy of the previous state, so the manifest that the first
-        // flush started may still contain erased keys. A second flush replaces that manifest.
+        // flush started might still contain erased keys. A second flush replaces that manifest.
         // `obsolete_files` also gets the table files that are still in use, which
         // `wait_until_deleted` skips.
         obsolete_files
@@ -237,7 +237,7 @@ impl Vault {
         let deadline = Instant::now() + DELETE_TIMEOUT;
         loop {
             let live = self.live_files(&tables)?;
-            // Ignore empty files: RocksDB may keep the empty write-ahead log of an earlier run for
+            // Ignore empty files: RocksDB can keep the empty write-ahead log of an earlier run for
             // hours.
             let has_data =
                 |name: &String| self.db.path().join(name).metadata().is_ok_and(|it| it.len() > 0);

@@ -178,8 +178,8 @@ impl Vault {
             if let Err(error) =
                 open_writer.add(&cipher.encrypt(&associated_data(digest, index), content), content)
             {
-                // The chunk may be partly written. The next attempt reopens the file at the end of
-                // its last whole chunk.
+                // The chunk might be partly written. The next attempt reopens the file at the end
+                // of its last whole chunk.
                 *writer = None;
                 return Err(error.into());
             }
@@ -407,7 +407,7 @@ impl Vault {
 
     /// Opens a file at the end of its last whole chunk.
     fn reopen_file(&self, digest: &Hash, cipher: &Cipher) -> Result<FileWriter, VaultError> {
-        // Create the directory: a restored vault may lack it, but still have the row of an
+        // Create the directory: a restored vault might lack it, but still have the row of an
         // unfinished file.
         fs::create_dir_all(&self.contents_directory)?;
         let path = self.content_path(digest);

@@ -93,8 +93,8 @@ const REPORTS: &str = "lists";
 const REPORT_PROGRESS: &str = "tellers";
 /// [`ReceivedReport`] by transaction.
 const RECEIVED_REPORTS: &str = "heard";
-/// [`ReportedReads`] rows: reads of this member's records at other members. They are keyed like
-/// [`crate::DeliveryEntry`]s, then newest first.
+/// [`ReportedReads`] rows: reads of this member's records at other members. A key starts like the
+/// key of a [`crate::DeliveryEntry`]. Rows with the same start sort newest first.
 const READERS: &str = "readers";
 /// [`Entry::withheld`] of partially delivered records, by commitment.
 const WITHHELD_FIELDS: &str = "parts";
@@ -173,7 +173,7 @@ pub enum VaultError {
     /// The content of a completely stored file is gone, truncated or damaged.
     #[error("the content of the file {0} is missing from the vault, or damaged")]
     MissingFile(Hash),
-    /// Files of the database may still contain erased keys. The wipe must be repeated.
+    /// Files of the database might still contain erased keys. The wipe must be repeated.
     #[error("failed to wipe erased keys from the vault: {0}")]
     NotWiped(String),
     /// A file of a record cannot be read or written.

@@ -32,13 +32,13 @@ const MAX_USUAL_TRAINING_RUNS: u32 = 50;
 /// Progress in collecting access reports from one node of another member.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Encode, Decode)]
 pub struct ReportProgress {
-    /// Number of periods whose reports were already requested from the partner node. The periods
-    /// that it notarized before this node began to track it also count, so their reports are never
-    /// requested.
+    /// Number of periods whose reports were already requested from the partner node. The count
+    /// starts at the number of periods that the partner node had notarized when tracking began, so
+    /// the reports of those periods are never requested.
     #[n(0)]
     pub requested_periods: u64,
-    /// Number of requested periods for which the node had no report, or a report that differs from
-    /// the notarized one.
+    /// Number of requested periods for which the partner node had no report, or a report that
+    /// differs from the notarized one.
     #[n(1)]
     pub unreported_periods: u64,
     /// End of the last reported period, in ledger time (Unix time in milliseconds); 0 before the
@@ -69,7 +69,7 @@ impl ReportProgress {
         is_unusual
     }
 
-    /// Records a period for which the node had no report, or a report that differs from the
+    /// Records a period for which the partner node had no report, or a report that differs from the
     /// notarized one.
     pub fn add_missing_report(&mut self) {
         self.requested_periods += 1;

@@ -120,8 +120,9 @@ impl Vault {
         self.read(REPORTS, report_key(until_ms, owner))
     }
 
-    /// Returns the oldest unreported reads of an owner's records, so that every read is eventually
-    /// reported. Reads for model training come last, so that they cannot delay the others.
+    /// Returns the unreported reads of an owner's records that fit into one report. Takes the
+    /// oldest first, so that every read is eventually reported. Reads for model training come last,
+    /// so that they cannot delay the others.
     fn oldest_unreported(&self, owner: &MemberId) -> Result<Vec<Reads>, VaultError> {
         let mut oldest = BTreeMap::new();
         let prefix = owner_key(owner);

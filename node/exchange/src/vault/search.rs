@@ -36,7 +36,7 @@ pub struct Search {
     pub oldest_first: bool,
 }
 
-/// A page of records, newest first unless the search reverses the order. It may include records
+/// A page of records, newest first unless the search reverses the order. It can include records
 /// that are not on the ledger.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct SearchPage {
@@ -62,7 +62,7 @@ impl Vault {
         let mut versions = Vec::new();
         for item in self.scan(&token, &token) {
             for commitment in self.commitments_at(index::position(&item?.0)?)? {
-                // Skip other records that share the position: the caller may be about to erase
+                // Skip other records that share the position: the caller might be about to erase
                 // every version that this function returns.
                 match self.get(&commitment) {
                     Ok(Some(entry)) if (&*entry.member, &entry.id) != (member, id) => {}

@@ -280,10 +280,13 @@ impl<'a> Fields<'a> {
         tag.or_else(|| self.reject(OPERATOR, "wrong-form", "is not a valid lookup tag", hint))
     }
 
-    /// Reads the identifier. An XML message or a row with a lookup tag may come from an export, and
-    /// an export contains the irregular RFCs that a user accepted earlier. An irregular RFC is
-    /// therefore accepted here. The comparison with the ledger later refuses a new grant for it,
-    /// unless the user accepts it.
+    /// Reads the identifier.
+    ///
+    /// An *irregular RFC* is a Mexican tax id whose check digit is wrong. An export contains the
+    /// irregular RFCs that a user accepted earlier. So they are accepted here in every row that
+    /// might come from an export: a row of an XML message, or a row with a lookup tag. The
+    /// comparison with the ledger later refuses a new grant for such an RFC, unless the user
+    /// accepts the RFC.
     fn identifier(&mut self, has_tag: bool) -> Option<(Scheme, String)> {
         if self.get("scheme").or(self.get("identifier")).is_none() && self.get(OPERATOR).is_some() {
             return None;

@@ -334,9 +334,10 @@ impl Columns {
         if errors.is_empty() { Ok(()) } else { Err(errors) }
     }
 
-    /// Refuses a former member's row that lacks `own_status`, because the authorization may be
-    /// suspended. The status `issuer-left` marks such a row. The check looks for it in the file's
-    /// original cells, so that a mapping cannot hide it by ignoring or translating the column.
+    /// Refuses a row that has the status `issuer-left` but no `own_status`. Such a row is an export
+    /// of a former member's authorization, and does not show whether the authorization is
+    /// suspended. The check looks for `issuer-left` in the file's original cells, so that a mapping
+    /// cannot hide it by ignoring or translating the column.
     pub(super) fn check_former_member_row(
         &self,
         row: &Row,
@@ -357,7 +358,7 @@ impl Columns {
     /// Examines the unread cells of a row that would be a valid authorization.
     ///
     /// # Errors
-    /// If such a cell may hold a status that the import would lose.
+    /// If such a cell might hold a status that the import would lose.
     pub(super) fn check_unread(&mut self, row: &Row) -> Result<(), Error> {
         let check = |column: &mut UnreadColumn| {
             column.check(&row.cells[column.index], &self.binding.spelling)

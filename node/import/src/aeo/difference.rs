@@ -180,8 +180,8 @@ impl Verdict {
                 return Verdict::conflict("similar-number", reason, hint);
             }
             if let Some((scheme, identifier)) = &row.identifier {
-                // An export may contain an irregular RFC, but a new grant needs the user to accept
-                // it explicitly.
+                // An export can contain an irregular RFC: a Mexican tax id whose check digit is
+                // wrong. A new grant for such an RFC needs the user to accept it explicitly.
                 if *scheme == Scheme::MxRfc
                     && !row.accepts_irregular_rfc
                     && scheme.normalize(identifier).is_err()
@@ -238,9 +238,9 @@ impl Verdict {
             });
         }
         let (latest_from, latest_terms) = recorded.latest_version();
-        // A withdrawal of consent applies immediately, even if a future period is recorded. In that
-        // case this import only withdraws the consent, and the next import applies the row's other
-        // changes.
+        // A withdrawal of consent applies immediately, even if a future period is recorded. If a
+        // future period is recorded, this import only withdraws the consent, and the next import
+        // applies the row's other changes.
         if let Some(consent_withdrawal) =
             consent_withdrawal().filter(|_| latest_from != recorded.valid_from)
         {
@@ -271,8 +271,8 @@ impl Verdict {
         };
         let amendment = match (row.valid_from.cmp(&latest_from), first_day_choice) {
             (Ordering::Equal, _) if latest_from != recorded.valid_from => Amendment::FuturePeriod,
-            // Refuse the row: an amendment made now would replace the pending amendment, which may
-            // be a scheduled renewal.
+            // Refuse the row: an amendment made now would replace the pending amendment, which
+            // might be a scheduled renewal.
             (Ordering::Equal, _) if recorded.pending_amendment.is_some() => {
                 return later_amendment();
             }
@@ -287,14 +287,14 @@ impl Verdict {
                 ));
             }
             _ if row.valid_from == recorded.valid_from => return later_amendment(),
-            // The row has an earlier version's first day, so the file is outdated. This correction
-            // is never applied: the `earlier-terms` check below refuses the row.
+            // The row has an earlier version's first day, so the file is outdated. `Correction` is
+            // only a placeholder here: the `earlier-terms` check below refuses the row.
             _ if reverting_changes.iter().any(|it| it.field == "valid_from") => {
                 Amendment::Correction
             }
             // Accept a correction if the new first day is in the first half of the recorded period,
-            // which is too early for a renewal. This holds even if the last day is later: the
-            // typing error may have shifted both dates.
+            // which is too early for a renewal. Accept it even if the row's last day is later than
+            // the recorded one too: the typing error might have shifted both dates.
             (Ordering::Greater, Some(FirstDayChoice::Correct))
                 if row.valid_from.0 - latest_from.0
                     < (last_day(latest_terms).0 - latest_from.0) / 2 =>
@@ -325,8 +325,9 @@ impl Verdict {
                 );
             }
         };
-        // Keep only the forbidden returns to earlier values. A renewal may repeat earlier terms,
-        // but must not restore a consent that was withdrawn.
+        // A change in `reverting_changes` restores a value of an earlier version, and makes the row
+        // a conflict. A renewal is an exception: it may repeat earlier terms, but must not restore
+        // a consent that was withdrawn.
         reverting_changes.retain(|change| {
             amendment != Amendment::Renewal || (change.field == "consent" && change.to == "yes")
         });

@@ -36,8 +36,8 @@ impl Ledger {
         self.by_number.get_mut(number)
     }
 
-    /// Finds an authorization of `operator` whose number is nearly `number`. The two may differ by
-    /// leading zeros, or by a prefix that a spreadsheet's display format added.
+    /// Finds an authorization of `operator` whose number is nearly `number`. The two numbers can
+    /// differ by leading zeros, or by a prefix that a spreadsheet's display format added.
     pub(super) fn similar_number(&self, operator: Hash, number: &str) -> Option<&String> {
         let unpadded = without_leading_zeros(number);
         let unprefixed = unpadded.trim_start_matches(|it: char| !it.is_ascii_digit());

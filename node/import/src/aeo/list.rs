@@ -67,7 +67,7 @@ impl List {
     }
 
     /// Reads a file. `is_trial` is set when a draft mapping is being tested. The unread columns are
-    /// then checked in invalid rows too, because those rows may become valid in a later run.
+    /// then checked in invalid rows too, because those rows might become valid in a later run.
     pub(super) fn read_with_options(
         mut input: impl Read + Seek,
         mapping: &Mapping,
@@ -255,7 +255,7 @@ fn remove_repeated(
     for (index, row) in rows.iter().enumerate() {
         let first = *first_by_number.entry(&row.number).or_insert(index);
         // In a row with a lookup tag, leading zeros are significant. Such a row comes from an
-        // export, and the ledger may really hold both spellings of the number.
+        // export, and the ledger might really hold both spellings of the number.
         let first =
             equivalent_rows.get(&index).filter(|_| row.operator.is_none()).map_or(first, |it| *it);
         keep_row.push(first == index);

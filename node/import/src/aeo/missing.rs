@@ -11,8 +11,9 @@ use super::{
     succession::{is_in_force, successor},
 };
 
-/// The reference that marks a suspension caused by absence from an import file. A later file that
-/// lists the authorization again reinstates it.
+/// The text that an import writes into the `reference` field of a suspension if it suspends an
+/// authorization because the file lacks it. A later file that lists the authorization again
+/// reinstates it.
 pub(super) const NOT_LISTED: &str = "not-listed";
 
 /// The [`MISSING_SHARE_DIVISOR`] check applies only if more than this many authorizations are
@@ -75,9 +76,9 @@ impl MissingAuthorizations {
                 absent.push((current, version_count));
             }
         }
-        // If `T-1` was granted to a mistyped operator, its successor `T-1-R1` is granted to the
-        // right operator, while the file still lists `T-1`. So if a listed authorization is no
-        // longer in force, its successor counts as listed too.
+        // If `T-1` was granted to the wrong operator because of a typing error, the issuer annuls
+        // it, and grants a *successor* `T-1-R1` to the right operator. The file still lists `T-1`.
+        // So if a listed authorization is no longer in force, its successor counts as listed too.
         while let Some(StandingAuthorization { authorization: old, .. }) = may_have_successor.pop()
         {
             let next = successor(&old.number).and_then(|it| unlisted.get(it.as_str()).copied());

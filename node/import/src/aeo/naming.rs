@@ -16,8 +16,8 @@ pub enum DetailsRecordState<'a> {
     Filed(&'a Value),
     /// The node has no such record.
     Absent {
-        /// Whether the node still lacks some of its member's `aeo` records, so that this record may
-        /// exist at a sibling.
+        /// Whether the node still lacks some of its member's `aeo` records, so that this record
+        /// might exist at a sibling.
         is_behind: bool,
     },
 }
@@ -82,7 +82,7 @@ impl Naming {
                 let renamed = with_legal_name(filed, name, may_be_truncated);
                 Ok(renamed.map_or(Naming::Unchanged, |document| Naming::Renamed { from, document }))
             }
-            // Refuse until the node has caught up: one of the records that it lacks may be this
+            // Refuse until the node has caught up: one of the records that it lacks might be this
             // operator's. This check precedes the `no-identifier` check, because the row needs no
             // identifier if that record exists.
             (DetailsRecordState::Absent { is_behind: true }, _) => refuse(

@@ -50,7 +50,8 @@ pub struct Facts {
     /// The identifier of `operator`, if it differs from the row's identifier and the caller may see
     /// it.
     pub identifier: Option<(Scheme, String)>,
-    /// The operators of which the row's identifier is an alias, as this member has declared.
+    /// The operators to which the row's identifier refers through an alias that this member has
+    /// declared.
     pub(super) aliased_operators: Vec<Hash>,
     /// Whether the authorization was annulled as a correction, and had no manual suspension at that
     /// time. Only then may the import grant a successor with the row's identifier.
@@ -194,14 +195,15 @@ impl Facts {
 }
 
 /// Returns the start of the latest manual suspension, meaning one that no import made. A suspension
-/// counts if it is in effect at `now_ms`, is scheduled for later, or was replaced by another status
-/// change and no reinstatement has ended it since.
+/// counts if it is in effect at `now_ms`, or is scheduled for later. It also counts if another
+/// status change replaced it, unless a reinstatement has ended the suspension since.
 fn manual_suspension_ms(history: &[standing::Recorded], now_ms: u64) -> Option<u64> {
     let moments: Vec<Moment> = history.iter().map(Moment::of).collect();
     let at_ms = now_ms.max(moments.first()?.effective_ms);
     let mut candidate_indexes = statuses_after(&moments, at_ms);
     candidate_indexes.push(deciding_at(&moments, at_ms).status);
-    // A version is replaced if a status change that was recorded after it takes effect before it.
+    // A version is replaced if a status change has a later recorded time, but an earlier effective
+    // time, than that version.
     let is_replaced = |index: usize| {
         let mut later = moments[index + 1..].iter().filter(|it| it.status.is_some());
         later.any(|it| it.effective_ms < moments[index].effective_ms)
@@ -313,7 +315,7 @@ impl Refusal {
         }
         match decision {
             Ok(status) => Refusal { status: status.filter(StatusChange::suspends), ..self },
-            // Keep the original error. The authorization may belong to another firm, so an error
+            // Keep the original error. The authorization might belong to another firm, so an error
             // about its status would mislead.
             Err(_)
                 if matches!(self.cause, Some("number-taken" | "other-tag" | "similar-number")) =>
@@ -397,7 +399,7 @@ impl Plan {
                 return Err(conflict("number-taken", reason, &hint));
             }
             // A contract without renewals supports only ordinary changes of terms. `name()` returns
-            // `None` for such amendments.
+            // `None` for an ordinary change, and `Some` for every other kind of amendment.
             Verdict::Amend(..)
                 if !supports_renewals
                     && applied_amendment.is_some_and(|it| it.name().is_some()) =>
@@ -420,8 +422,8 @@ impl Plan {
             Some(((recorded, _), amendment)) => Some(row.request(Some((recorded, amendment)))),
             None => (verdict == "new" && !is_skipped).then(|| row.request(None)),
         };
-        // An extension may leave a gap after the old last day. Validity resumes at the row's
-        // `status_since`, but no earlier than the contract allows backdating.
+        // An extension of an expired authorization can leave a gap after the old last day. Validity
+        // resumes at the row's `status_since`, but no earlier than the contract allows backdating.
         let old_end = existing
             .and_then(|(recorded, _)| recorded.terms.valid_until)
             .filter(|_| applied_amendment == Some(Amendment::Extension));

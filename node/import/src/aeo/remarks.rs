@@ -17,7 +17,7 @@ use crate::{
 /// Maximum number of remarks listed in one error.
 const MAX_LISTED_REMARKS: usize = 50;
 
-/// The remarks in an import file that may state a status. Each remark stops the import until the
+/// The remarks in an import file that might state a status. Each remark stops the import until the
 /// user declares it harmless.
 pub(super) struct Remarks<'a> {
     mapping: &'a Mapping,
@@ -30,7 +30,7 @@ pub(super) struct Remarks<'a> {
 
 impl<'a> Remarks<'a> {
     /// Checks the sheet's name and the titles and comments above the rows. In a file without a
-    /// status column, such a text may state the status of all rows.
+    /// status column, such a text might state the status of all rows.
     pub(super) fn new(head: &Head, mapping: &'a Mapping, has_status_column: bool) -> Remarks<'a> {
         let mut remarks = Remarks {
             mapping,
@@ -52,8 +52,9 @@ impl<'a> Remarks<'a> {
         remarks
     }
 
-    /// Checks a note or an invalid row for status words. Such a row may apply to other rows, as a
-    /// subheading "Suspended" does. Skipping it would import those rows as valid.
+    /// Checks a note or an invalid row for status words. Such a row might state the status of other
+    /// rows: for example, a subheading "Suspended" applies to the rows below it. If the import
+    /// skipped the subheading, it would import those rows as valid.
     pub(super) fn add_row(&mut self, row: &Row) {
         if is_remark(row) && row.cells.iter().any(|it| suggests_not_valid(it.text())) {
             let kind = if row.kind == RowKind::Note { "note" } else { "subheading" };
@@ -63,7 +64,7 @@ impl<'a> Remarks<'a> {
 
     /// Adds a remark. For a cell comment, `number` is the row's authorization number. The error
     /// then asks the user to declare `NUMBER: text` harmless, not the text alone, because the same
-    /// text may later appear on another row and state a real status there.
+    /// text might later appear on another row and state a real status there.
     pub(super) fn add(&mut self, kind: &str, line: Option<u64>, text: &str, number: Option<&str>) {
         let text = text.split_whitespace().collect::<Vec<_>>().join(" ");
         let name = number.map_or(text.clone(), |it| format!("{it}: {text}"));

@@ -3,7 +3,7 @@
 //!
 //! An authorization never changes its operator. After a merger, the issuer declares the new
 //! identifier as an alias. After a typing error, the issuer annuls the authorization, and grants a
-//! *successor* with the number `NUMBER-R1`. Import files may still list `NUMBER`: the import
+//! *successor* with the number `NUMBER-R1`. Import files can still list `NUMBER`: the import
 //! applies such a row to the successor.
 
 use std::borrow::Cow;
@@ -68,7 +68,7 @@ impl Facts {
         self.ledger.similar_number(self.row_operator_tag(row).filter(|_| is_unknown)?, &self.number)
     }
 
-    /// Returns the successor's number if the row may apply to a successor.
+    /// Returns the successor's number if the row might apply to a successor.
     /// [`Facts::applies_to_successor`] makes the final decision.
     pub fn successor(&self, row: &Row) -> Option<String> {
         let standing = self.ledger.get(&self.number)?.standing;

@@ -22,8 +22,8 @@ use crate::RowError;
 /// have that authorization.
 const NOT_GRANTED: &str = "not-granted";
 
-/// The reference that marks a status change as made by an import. A row without a date is allowed
-/// to end a suspension that has this reference.
+/// The text that an import writes into the `reference` field of a status change that a row states.
+/// A row without a status date is allowed to end a suspension that has this reference.
 pub(super) const FROM_LIST: &str = "from-list";
 
 /// The parts of an authorization's history that a status change depends on.
@@ -195,7 +195,7 @@ impl StatusRules {
                 self.with_request(
                     row,
                     change,
-                    // The suspension follows version 1, the grant.
+                    // The grant will be version 1, so the suspension is based on that version.
                     (Action::Suspend, 1),
                     self.effective_ms(row, row.valid_from.start_ms())?,
                 )
@@ -210,9 +210,9 @@ impl StatusRules {
     /// Decides the status change for an existing authorization. Returns `None` if no change leads
     /// to the listed status.
     ///
-    /// The decision uses the timeline, because [`RecordedAuthorization::standing`] may be less
-    /// recent than the timeline. The request's `follows` field makes the contract refuse the
-    /// request if the timeline has changed since.
+    /// The decision uses the timeline, because [`RecordedAuthorization::standing`] might be older
+    /// than the timeline. The request's `follows` field makes the contract refuse the request if
+    /// the timeline has changed since.
     fn decide_existing(
         self,
         row: &Row,

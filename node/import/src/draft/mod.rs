@@ -35,7 +35,7 @@ use crate::{
 const MAX_SAMPLES: usize = 3;
 
 /// Maximum number of values that a draft lists for an unread column. The limit does not apply if
-/// the values are known names of codes.
+/// most values are labels of known codes, such as the names of countries.
 const MAX_LISTED_VALUES: usize = 25;
 
 /// The kind of data in an import file.
@@ -126,8 +126,9 @@ pub struct DraftField {
     /// The condition under which this field is required: another field, and its values that trigger
     /// the requirement.
     pub condition: Option<(String, Vec<String>)>,
-    /// A related field that is empty in some rows. If the user sets this field to a constant, name
-    /// the related field in [`Rule::when`], so that the constant is left out in those rows.
+    /// The name of a related field that is empty in some rows. If the user sets the field `name` to
+    /// a constant, the rule should have the related field in [`Rule::when`]. The constant is then
+    /// left out in the rows where the related field is empty.
     pub when: Option<String>,
     /// Suggested sources for a field that has none, the most likely first.
     pub suggested_sources: Vec<Rule>,
@@ -370,7 +371,8 @@ fn translate(
 /// second draft.
 ///
 /// Returns all values if they are few, or if most of them are code labels for one of the fields in
-/// `unassigned_fields`. Otherwise returns only translations for the column's placeholders.
+/// `unassigned_fields`. Otherwise returns only the column's placeholders, such as "unknown", each
+/// translated to an empty value.
 fn suggest_codes(
     target: &dyn ImportTarget,
     unassigned_fields: &[&str],
@@ -486,8 +488,8 @@ impl Draft {
         let required =
             fields.iter().filter(|it| it.state == State::Required).map(|it| it.name.as_str());
         let notices = questions.run_trial_imports(&mut input, target, required);
-        // Record the detected conventions in the mapping, because the next file may lack the values
-        // that reveal them.
+        // Record the detected conventions in the mapping, because the next file might lack the
+        // values that reveal them.
         for cause in notices.iter().filter(|it| it.remedy.is_none()).filter_map(|it| it.cause) {
             match cause {
                 "day-first" => mapping.days = Some(DayOrder::DayFirst),

@@ -20,7 +20,7 @@ const MAX_TRIALS: usize = 24;
 const MAX_ENTRIES: usize = 50;
 
 /// Codes of the row errors that become questions, because they always need a decision. Other errors
-/// may also suggest an option, but their cause may simply be a wrong value.
+/// can also suggest a mapping option, but their cause might simply be a wrong value.
 const CODES_NEEDING_DECISION: [&str; 12] = [
     "ambiguous-date",
     "ambiguous-number",
@@ -136,8 +136,9 @@ impl Questions {
         let empty_value_source = Source(Rule { value: Some("".into()), ..Rule::default() });
         for name in unmapped_required_fields {
             self.answers.fields.insert(name.into(), empty_value_source.clone());
-            // Ask for the time zone now. The field `controlled`, the time of a customs control, has
-            // no column yet. No trial import would therefore read a time and raise this question.
+            // Ask for the time zone now. The field `controlled`, the time of a customs inspection,
+            // has no column yet. The trial imports therefore read no time, and would never raise
+            // this question.
             if name == "controlled" && self.answers.zone.is_none() {
                 self.add(Question {
                     code: "no-zone".into(),

@@ -119,7 +119,7 @@ pub async fn collect(
     Ok(())
 }
 
-/// Fetches the receipts of a transaction. Retries temporary errors, because the node may not have
+/// Fetches the receipts of a transaction. Retries temporary errors, because the node might not have
 /// signed a checkpoint that covers the transaction yet.
 async fn fetch_receipts(client: &Client, id: TransactionId) -> anyhow::Result<Vec<u8>> {
     let deadline = Instant::now() + SIGNING_TIMEOUT;

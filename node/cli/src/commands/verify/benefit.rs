@@ -74,7 +74,8 @@ struct ShownDecision {
     /// Whether the operator is eligible for the benefit.
     due: bool,
     reason: &'static str,
-    /// Whether the proof has all the data that could make the operator eligible.
+    /// Whether the proof has all the data that could make the operator eligible. If not,
+    /// `due: false` does not prove that the operator is ineligible.
     complete: bool,
     results: Vec<ShownResult>,
 }
@@ -204,8 +205,8 @@ fn shown_result(eligibility: Eligibility, removals: &Removals) -> ShownResult {
     }
 }
 
-/// Describes the arrangement `id`. Includes only the acceptances and departures that were recorded
-/// up to `as_of.recorded_ms`.
+/// Describes the arrangement `id`. A party counts as having accepted or left the arrangement only
+/// if that was recorded up to `as_of.recorded_ms`.
 pub(super) fn interpret(id: String, mra: Option<Mra>, as_of: AsOf) -> ShownClaim {
     let Some(Mra { terms, proposed_by, mut acceptances, mut departures, .. }) = mra.clone() else {
         let terms = ShownTerms::Absent { id };

@@ -217,14 +217,15 @@ impl Verify {
         let subject_check = subject.map_or(Ok(()), |subject| subject.check(&shown, has_files));
         let mut warnings = Vec::new();
         // Look for a contract that the bundle uses and the trust file does not list. If the bundle
-        // itself proves that contract's name, its keys and values can still be printed. That is not
-        // enough to answer a query, so with a query the contract counts as unknown.
+        // itself proves that contract's name, the contract's keys and values can still be printed.
+        // The name is not enough to answer a query, so with a query the contract still counts as
+        // unknown.
         let has_query = subject.is_some() || stored_answer.is_some();
         let proven_contracts = contract_state::proven_contracts(bundle);
         let unknown_contract = trust::unlisted_contracts(trusted, bundle)
             .find(|id| has_query || !proven_contracts.contains_key(id));
         if let Some(id) = unknown_contract {
-            // Fail instead of answering "no": the real answer may be in the state entries that
+            // Fail instead of answering "no": the real answer might be in the state entries that
             // cannot be interpreted.
             let is_undecided = stored_answer
                 .as_ref()
@@ -269,8 +270,8 @@ impl Verify {
             .map_or(in_force, |it| it.yes == Some(true) && (in_force || !is_user_query));
         // The times in the file's question are not signed, so anyone who holds the file can edit
         // them. If the user asks their own question, `--check` must not rely on these times. So
-        // answer again with the time of the proof in their place (`--effective` still applies), and
-        // require another yes.
+        // answer again with the time of the proof in place of these times (`--effective` still
+        // applies). `--check` passes only if that second answer is yes too.
         if let Some(answer) = final_answer.filter(|_| {
             passes_check && self.known.is_none() && (is_user_query || self.effective.is_some())
         }) {

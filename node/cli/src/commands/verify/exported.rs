@@ -48,8 +48,8 @@ pub(super) struct ShownRecord {
     altered: Vec<AlteredField>,
 }
 
-/// A field whose value in the file differs from the notarized value. `None` means that the field is
-/// missing from that document.
+/// A field whose value in the file differs from the notarized value. A value is `None` if the field
+/// is missing on that side: in the notarized version, or in the file.
 #[serde_with::skip_serializing_none]
 #[derive(Debug, Serialize)]
 struct AlteredField {

@@ -255,8 +255,9 @@ impl ShownList<'_> {
         )
     }
 
-    /// Returns up to two notes. One explains why the totals differ from the officer's result. The
-    /// other counts the rows whose link to an authorization is only the officer's claim.
+    /// Returns up to two notes. One explains why the totals differ from those that
+    /// `precinto aeo check` showed to the officer. The other counts the rows whose link to an
+    /// authorization is only the officer's claim.
     fn notes(&self) -> impl Iterator<Item = String> {
         let no_authorization_count = self.count(|it| it.proven && it.number.is_none());
         let unidentified_count = self.count(|it| it.reason == "not-identified");

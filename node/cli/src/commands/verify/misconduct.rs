@@ -133,7 +133,7 @@ fn verify_with_genesis(
 }
 
 /// Removes the cosignatures of nodes that joined after the genesis, because the genesis lacks their
-/// keys. Returns how many were removed. The remaining cosignatures may still form a majority.
+/// keys. Returns how many were removed. The remaining cosignatures might still form a majority.
 fn remove_later_cosigners(misconduct: &mut Misconduct, genesis: &Genesis) -> usize {
     let Misconduct::Outvoted { cosignatures, .. } = misconduct else { return 0 };
     let is_in_genesis = |id: NodeId| genesis.nodes.iter().any(|node| node.id == id);

@@ -243,9 +243,9 @@ impl Verify {
             self.find_local_lookup_key(target, verifier.trust.channel)
                 .filter(|it| keyfile::read(it).is_ok())
         };
-        // With --operator, ignore --lookup-key here: `subject` reads that key instead, to compute
-        // the operator's lookup tag. If the proof lacks the tag, the error can then say that the
-        // key may belong to another channel.
+        // With --operator, ignore --lookup-key here. The method `subject` reads that key instead,
+        // to compute the operator's lookup tag, and remembers the key's file. If the proof lacks
+        // the tag, the error can then say that the key might belong to another channel.
         let lookup_key_file =
             self.lookup_key.clone().filter(|_| self.operator.is_none()).or_else(default_key_file);
         Ok(VerifyContext {
@@ -445,8 +445,8 @@ impl Verify {
         }
         let stored =
             stored.unwrap_or(AsOf { effective_ms: proof_time_ms, recorded_ms: proof_time_ms });
-        // If the two default times are equal, they stay equal: `--known` then sets the effective
-        // time too, unless `--effective` is specified.
+        // If the default effective time equals the default recorded time, `--known` sets both
+        // times, unless `--effective` is specified.
         let implied_effective = known_ms.filter(|_| stored.effective_ms == stored.recorded_ms);
         Ok(AsOf {
             effective_ms: effective_ms.or(implied_effective).unwrap_or(stored.effective_ms),

@@ -75,7 +75,8 @@ struct FileListing {
 #[derive(Default)]
 pub(super) struct NewestData {
     listings: BTreeMap<StateKey, FileListing>,
-    /// The prefixes of the listings of removed members. A removal can affect any answer.
+    /// The prefixes of the listings that show whether a member was removed from the channel. A
+    /// removal can affect any answer.
     removals: BTreeSet<StateKey>,
     /// The newest head (the signed block that a proof refers to) of all files, and a signer set
     /// that is merged from all files. If a member has a signer in any file, it has one in the

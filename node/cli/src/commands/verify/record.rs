@@ -36,8 +36,9 @@ pub(super) struct ShownVersion {
 }
 
 impl ShownVersion {
-    /// Whether this is a version of the given record. The contract must match too. An owner could
-    /// otherwise hide a withdrawal by notarizing the same id and commitment in another contract.
+    /// Whether this is a version of the given record. The contract must match too. Otherwise an
+    /// owner could make a withdrawn record look current, by notarizing the same id and commitment
+    /// again in another contract.
     fn is_of(&self, contract: &str, member: &str, id: &str) -> bool {
         self.contract == contract && self.member == member && self.id == id
     }

@@ -213,8 +213,9 @@ impl ShownClaim {
             Some(contract) => ShownClaim::ContractState(ShownState::new(listing, contract)),
             None => uninterpreted_records(listing),
         };
-        // A claim may only prove a contract's name, with the contract's entry in the registry. Such
-        // a claim is not shown separately, because `ContractState` includes that entry.
+        // Some claims hold only a contract's entry in the registry, and serve to prove the
+        // contract's name. Such a claim is not shown separately, because `ContractState` includes
+        // that entry.
         let names_contract = |claim: &Claim| {
             let Claim::Listing(listing) = claim else { return false };
             registry_entry(listing).is_some_and(|it| proven_contracts.contains_key(&it.id))
@@ -536,7 +537,7 @@ fn print_authorizations(claim: &ShownAuthorizations, operator: &str) {
 }
 
 /// Describes the authorizations that a listing covers, such as `authorization by uy-dna`. A listing
-/// may cover only some of an operator's authorizations, and proves absence only for those.
+/// might cover only some of an operator's authorizations, and proves absence only for those.
 fn describe_coverage(ShownAuthorizations { by, number, .. }: &ShownAuthorizations) -> String {
     let number = number.as_ref().map(|number| format!(" {number}")).unwrap_or_default();
     format!("authorization{number} by {}", by.as_deref().unwrap_or("any member"))

@@ -131,8 +131,9 @@ pub(super) fn chain_failure(error: ChainError) -> Failure {
     Failure::failed("proof-refused", format!("PROVES NOTHING: {error}"), hint)
 }
 
-/// Explains why receipts or a signed note were refused. Too few signatures may only mean that the
-/// trust file lacks the seals that introduce newer signers.
+/// Explains why receipts or a signed note were refused. If there are too few signatures, the file
+/// might still be genuine: an outdated trust file lacks the seals that introduce newer signers, so
+/// their signatures do not count.
 pub(super) fn signatures_failure(error: ChainError) -> Failure {
     if !matches!(error, ChainError::Proof(ProofError::TooFewMembers { .. })) {
         return chain_failure(error);
@@ -155,8 +156,8 @@ pub(super) fn describe_proven(
     let mut warnings = Vec::new();
     for member in bundle.named_members() {
         let is_signer_in = |set: &SignerSet| set.signers.iter().any(|it| it.member == member);
-        // Walk back from the newest seal while its signer set lacks the member. The last seal of
-        // this walk is the one that removed the member.
+        // Walk back through the seals, newest first, as long as a seal's new signer set lacks the
+        // member. The last seal of this walk is the one that removed the member.
         let seals_without_member = verifier.seals.iter().rev().take_while(|dated_seal| {
             dated_seal.seal.next.version > proof_signers.version
                 && !is_signer_in(&dated_seal.seal.next)

@@ -91,8 +91,9 @@ pub(super) fn read_file(file: &Path) -> anyhow::Result<TrustFile> {
 pub(super) fn write_with_pin(trusted: &TrustFile, pin: &Pin, file: &Path) -> anyhow::Result<()> {
     let Pin { version, signers, size, root } = *pin;
     let root = root.map(|root| root.to_hex());
-    // Keep the existing pin if it is newer than the proof. Such an older proof is accepted if its
-    // log is known to be a prefix of the pinned log (the trust file's `linked`).
+    // Keep the existing pin if it is newer than the proof. This case can occur, because
+    // verification accepts an older proof whose checkpoint is in the trust file's `linked`. The log
+    // of such a proof is known to be a prefix of the pinned log.
     let newer_pin = trusted.pin.clone().filter(|it| it.size > size);
     let pin = newer_pin.or(Some(PinEntry { version, signers: signers.to_hex(), size, root }));
     write(&TrustFile { pin, ..trusted.clone() }, file)

@@ -335,8 +335,9 @@ impl MessageParser<'_> {
             rules.find(|(key, _)| field(key).as_deref() == Some(name)).map(|(_, source)| &source.0);
         let mapped = |key: &str| rule.and_then(|it| it.codes.get(key)).map(String::as_str);
         let has_constant_value = rule.is_some_and(|it| it.value.is_some());
-        // As a key, `*` matches any other non-empty code. As a translation, it keeps the standard
-        // meaning, or else the code itself.
+        // In the mapping's `codes`, the key `*` matches every non-empty code that has neither its
+        // own key nor a standard meaning. The translation `*` stands for the standard meaning, or
+        // for the code itself if it has none.
         match mapped(code).or(standard).or(mapped("*").filter(|_| !code.is_empty())) {
             Some("*") => Ok(cell(standard.unwrap_or(code))),
             Some(value) => Ok(cell(value)),
