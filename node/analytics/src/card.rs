@@ -24,7 +24,7 @@ pub struct Card {
     pub parameters: ModelSize,
     /// The file that contains the trees.
     pub file: File,
-    /// The training manifest.
+    /// The training manifest: the list of the records that the model was trained on.
     pub manifest: File,
     /// Root of the manifest's Merkle tree.
     pub manifest_root: String,
@@ -117,11 +117,11 @@ pub struct Data {
     pub sources: Vec<Source>,
     /// Results left out because they have no label.
     pub unlabelled: u64,
-    /// Results left out because their agreement shares findings only.
+    /// Results left out because their agreement shares only the controls that had a finding.
     pub findings_only: u64,
-    /// Random and campaign controls.
+    /// Number of controls that were selected without regard to risk: at random, or in a campaign.
     pub unbiased_controls: u64,
-    /// Random and campaign controls with a finding.
+    /// Number of `unbiased_controls` that had a finding.
     pub unbiased_findings: u64,
     /// Past results that were imported later. Each is assumed to have been known on the day after
     /// its control.
@@ -221,7 +221,8 @@ pub struct Recovered {
     pub currency: Currency,
     /// Test cases with a recovered amount.
     pub findings: u64,
-    /// The shares at 1, 2, 5 and 10 % of the cases.
+    /// The shares of the total amount that are recovered if the top 1, 2, 5 and 10 % of the cases
+    /// are inspected.
     pub budgets: Vec<RecoveredShares>,
 }
 
@@ -229,13 +230,13 @@ pub struct Recovered {
 /// rankings.
 #[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
 pub struct RecoveredShares {
-    /// The share of the cases, in percent.
+    /// The share of the cases that is inspected, in percent.
     pub percent: u8,
-    /// The share when cases are ranked by the money at stake.
+    /// The share of the amount when cases are ranked by the money at stake.
     pub at_stake: Figure,
-    /// The share when cases are ranked by the revenue score.
+    /// The share of the amount when cases are ranked by the revenue score.
     pub score: Figure,
-    /// The share when cases are ranked by the declared value alone.
+    /// The share of the amount when cases are ranked by the declared value alone.
     pub value: Figure,
 }
 
@@ -312,7 +313,7 @@ pub struct Segment {
     pub findings: u64,
     /// Cases among the top 5 % of all scores.
     pub selected: u64,
-    /// AUC; `None` unless both classes occur.
+    /// AUC; `None` unless some cases are irregular and some are not.
     pub auc: Option<Figure>,
 }
 

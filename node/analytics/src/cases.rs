@@ -150,7 +150,7 @@ impl Results {
         removed.chain(added.into_iter().map(|it| (Cow::Owned(it), 1))).collect()
     }
 
-    /// Returns the other records whose cases may change when `record` is added or removed.
+    /// Returns the other records whose cases might change when `record` is added or removed.
     fn affected_records(
         &self,
         record: Fingerprint,
@@ -255,8 +255,8 @@ impl Results {
 
     /// Merges results into one case, and returns the case with the record of its first control.
     ///
-    /// Later controls contribute only their findings. They take place only after a finding, so
-    /// their kinds and details would leak the outcome.
+    /// A later control contributes only its findings. It usually takes place because the first
+    /// control found something, so its kind and its details would reveal the outcome to the model.
     fn merge(&self, records: &[Fingerprint]) -> (Fingerprint, ControlResult) {
         let mut results: Vec<_> = records.iter().map(|it| (*it, self.unpacked(*it))).collect();
         results.sort_by_key(|(_, it)| (it.controlled_ms, it.known_ms, it.seed));

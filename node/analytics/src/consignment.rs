@@ -100,9 +100,9 @@ impl Consignment {
         Consignment::read(declaration, member, declaration["accepted"].as_str(), 0)
     }
 
-    /// Reads a declaration or a control result whose RFC 3339 timestamp is `time`. Without a
-    /// timestamp, its day starts 24 hours before `fallback_ms`. A document without lines gets one
-    /// empty line.
+    /// Reads a declaration or a control result whose RFC 3339 timestamp is `time`. If `time` is
+    /// `None`, the consignment's day is taken to start 24 hours before `fallback_ms`. A document
+    /// without lines gets one empty line.
     pub(crate) fn read(
         document: &Value,
         member: &str,

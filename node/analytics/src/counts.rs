@@ -88,8 +88,8 @@ pub(crate) struct IrregularityCount {
     pub(crate) count: i64,
 }
 
-/// A sum of results. A result with several lines contributes the share of its lines that belong to
-/// the group.
+/// A sum over the control results of one group. `results` counts each result as 1. `shares` counts
+/// only the part of the result that belongs to the group, such as 0.25 for one of four lines.
 #[derive(Clone, Copy, Default)]
 pub(crate) struct Sum {
     pub(crate) results: i64,

@@ -35,7 +35,8 @@ use crate::{
     training::FEW_RANDOM_FINDINGS,
 };
 
-/// If the [`LookupBaseline`] exceeds this AUC, the labels may have leaked.
+/// If the [`LookupBaseline`] exceeds this AUC, the training data might reveal the test cases'
+/// outcomes (label leakage).
 const LEAK_AUC: f64 = 0.9;
 /// The metrics are unreliable if the test cases have fewer findings than this.
 pub(crate) const FEW_TEST_FINDINGS: u64 = 30;
@@ -315,8 +316,8 @@ impl Prediction {
 }
 
 impl<'a> Case<'a> {
-    /// Creates a test case from a control result. `presence` must cover all cases of the result's
-    /// member.
+    /// Creates a test case from a control result. `presence` must have counted the filled-in fields
+    /// of all cases of the result's member.
     pub(crate) fn from_control_result(
         result: &'a ControlResult,
         presence: &FieldPresence,
@@ -405,7 +406,8 @@ impl LookupBaseline {
         )))
     }
 
-    /// Returns the highest rate among the lines that were seen before.
+    /// Returns the highest rate of findings among the consignment's lines; `None` if no line's key
+    /// occurred in an earlier case.
     fn rate(&self, consignment: &Consignment) -> Option<f64> {
         let seen = LookupBaseline::keys(consignment).filter_map(|key| self.seen.get(&key?));
         seen.map(|(lines, findings)| findings / lines).reduce(f64::max)

@@ -43,8 +43,8 @@ impl TrainingSet {
                 "disagrees with the model: the correlation of their scores is {correlation:.2}, and must be at least {MIN_CORRELATION}"
             ));
         }
-        // The file does not say whether the rows were weighted. Compute the share of rows before
-        // the test period both ways, and use the larger share.
+        // The model file does not say whether training used the weights of the rows. Compute the
+        // share of rows before the test period with and without weights, and use the larger share.
         let rows = self.rows();
         // `is_holdout` marks the rows of the test period, which the holdout model must not see.
         let share_before_test = |weight: fn(&Row<'_>) -> f64| {

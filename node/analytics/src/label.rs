@@ -24,7 +24,7 @@ const SATISFACTORY: &str = "A1";
 /// a control (a *dismissal*).
 const CONSIDERED_SATISFACTORY: &str = "A2";
 
-/// A result that is entered more than this many days after its control is late, and may belong to
+/// A result that is entered more than this many days after its control is late, and might belong to
 /// a bulk import of past results.
 pub(crate) const LATE_DAYS: u64 = 30;
 
@@ -119,7 +119,8 @@ pub(crate) struct Irregularity {
     pub(crate) line: Option<usize>,
     #[cbor(n(1), with = "crate::assignment::text")]
     pub(crate) kind: Arc<str>,
-    /// The model's heads for which this counts as a finding. Each *head* computes one score.
+    /// The model's heads for which this irregularity counts as a finding. Each *head* computes one
+    /// score.
     #[n(2)]
     pub(crate) heads: Heads,
 }

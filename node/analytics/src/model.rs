@@ -191,8 +191,8 @@ impl Head {
         }
         let (labels, weights): (Vec<f64>, Vec<f64>) =
             rows.iter().map(|row| (f64::from(row.label), row.weight)).unzip();
-        // Require about one expected finding in each leaf. With fewer than ten findings in total,
-        // require a tenth of them.
+        // Make each leaf large enough that about one finding is expected among its rows. If there
+        // are fewer than ten findings in total, the minimum is a tenth of their number instead.
         let findings: f64 = rows.iter().filter(|it| it.label).map(|it| it.weight).sum();
         let rarer_class_weight = findings.min(weights.iter().sum::<f64>() - findings);
         let monotone = constraints.into_iter().enumerate().collect();

@@ -10,7 +10,7 @@ use serde::Serialize;
 
 use crate::{ControlResult, label::Selection};
 
-/// The controls that one method selected in one month.
+/// The controls of one month that were selected by one model, or at random.
 #[derive(Clone, PartialEq, Eq, Debug, Default, Serialize)]
 pub struct HitRate {
     /// Month of the controls, `YYYY-MM`.
@@ -21,7 +21,8 @@ pub struct HitRate {
     pub controls: u64,
     /// Controls with a finding.
     pub findings: u64,
-    /// Selections after which nothing was checked, such as dismissals.
+    /// Number of selected consignments whose outcome is unknown, for example because the officer
+    /// dismissed the suspicion without a check.
     pub unlabelled: u64,
 }
 

@@ -35,7 +35,8 @@ pub(crate) const AMOUNT_COLUMNS: [usize; 3] =
 /// The declarations whose score or amount is above, or below, a quantile of the test period.
 struct Band {
     name: &'static str,
-    /// The phrase that describes the band in a warning. In it, "its" means the test period's.
+    /// The phrase that describes the band in a warning. The word "its" in a phrase, as in "above
+    /// its median", refers to the test period.
     phrase: &'static str,
     /// Index in [`AMOUNT_COLUMNS`]; `None` for the score.
     amount_index: Option<usize>,
@@ -88,8 +89,9 @@ impl Band {
             > 1e-4 * threshold.abs()
     }
 
-    /// Whether the band's share is about the same in selected controls as in all declarations. This
-    /// is false for scores and values, which tend to be higher in selected controls.
+    /// Whether the band's share is about the same among the consignments that were selected for
+    /// their risk as among all declarations. This is false for scores and customs values, which
+    /// tend to be higher in selected consignments.
     fn is_unaffected_by_selection(&self) -> bool {
         self.amount_index.is_some_and(|index| AMOUNT_COLUMNS[index] != VALUE_COLUMN)
     }
@@ -103,9 +105,11 @@ pub(crate) const MIN_CASES: usize = 30;
 /// high share.
 const UNUSUAL_RATIO: f64 = 0.25;
 
-/// A low count of known values is reported only if at least this many were expected.
+/// A warning about too few known values is given only if at least this many known values were
+/// expected.
 const MIN_EXPECTED_KNOWN: f64 = 8.0;
-/// A low count of declarations in a band is reported only if at least this many were expected.
+/// A warning about too few declarations in a band is given only if at least this many were expected
+/// in the band.
 const MIN_EXPECTED_IN_BAND: f64 = 20.0;
 
 /// [`DriftMonitor::decay_counts`] halves all counts once there are more declarations than this.

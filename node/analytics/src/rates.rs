@@ -8,7 +8,7 @@
 //!
 //! A *group* is the set of lines that have the same values in some fields, such as the HS code and
 //! the origin. A *head* is one output of the model: one for all findings, and one for each threat.
-//! In `shares`, each result counts as the fraction of its lines that belong to the group.
+//! The sums named `shares` count each result as the fraction of its lines that belong to the group.
 
 use std::{
     array,

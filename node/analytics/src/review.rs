@@ -1,8 +1,9 @@
 //! The evaluation of trained models on a period of the member's own results.
 //!
 //! All models of a review are tested on the same cases, which are newer than every model's training
-//! data. For a model that was just trained, no such cases exist. The review then uses its holdout
-//! model, which was trained without the newest results and whose evaluation is on the model card.
+//! data. For a model that was just trained, no such cases exist. The review then tests that model's
+//! holdout model instead: a second model that was trained without the newest results. The
+//! evaluation on the model card comes from the holdout model.
 
 use std::{collections::BTreeMap, sync::Arc};
 
@@ -85,7 +86,7 @@ pub struct ReviewedModel {
     pub selected: Controls,
 }
 
-/// A model's performance on one kind of control: random or selected.
+/// A model's performance on one kind of control: the random controls, or all others.
 #[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
 pub struct Controls {
     /// By month, `YYYY-MM`.
@@ -289,8 +290,8 @@ fn apply_external_scores(
     test.from = test.cases.first().map_or(test.from, |it| it.consignment.day);
 }
 
-/// Whether the review may use holdout models. For a single model and the default period it may not,
-/// because the result would only repeat the model's card.
+/// Whether the review may use holdout models. They are not used for a single model and the default
+/// period, because the result would only repeat the model's card.
 pub(crate) fn allows_holdouts(models: usize, period: Period) -> bool {
     models > 1 || period != Period::default()
 }

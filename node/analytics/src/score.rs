@@ -35,7 +35,7 @@ pub struct Score {
     pub at_stake: Option<AtStake>,
     /// Fields that the model relies on but that are missing or incomplete in at least one line.
     pub absent: Vec<&'static str>,
-    /// Fields that are stated, but cannot be compared with earlier results.
+    /// Fields that the declaration has, but that cannot be compared with earlier control results.
     pub unchecked: Vec<&'static str>,
     /// Whether the score uses controls that took place after the day of the declaration.
     pub later_results: bool,
@@ -228,7 +228,7 @@ impl Scorer<'_> {
     }
 
     /// Whether the history has a control from at least one full day after the declaration. A
-    /// smaller gap may be only a difference between time zones.
+    /// smaller gap might be only a difference between time zones.
     fn has_later_results(&self, declaration: &Consignment) -> bool {
         let next_day_ms = declaration.day_ms + precinto_protocol::aeo::DAY_MS;
         self.history.counts.newest_day_ms().is_some_and(|it| it >= next_day_ms)

@@ -1,5 +1,6 @@
-//! Evaluates a model in use by comparing the hit rate of its selections with the hit rate of random
-//! controls.
+//! Evaluates a model that is in use, by comparing the hit rate of its selections with the hit rate
+//! of random controls. A *selection* is a consignment that the model chose for a control. The *hit
+//! rate* is the share of the controls that found an irregularity.
 
 use std::fmt;
 
@@ -77,8 +78,9 @@ impl Selections {
             }
         };
         let random = count_cases_and_findings(MAX_AGE_DAYS, &Selection::Random);
-        // Fall back to the random controls on the card, but only for `NotBetterThanRandom`. They
-        // are too old to show that the model works.
+        // If the recent random controls give no verdict, compare with the random controls on the
+        // card. Those are too old to show that the model works, so accept only the verdict
+        // `NotBetterThanRandom`.
         let compare_with_card = || {
             let card_controls = card_evaluation?.random.as_ref()?;
             compare(RECENT_DAYS, (card_controls.cases, card_controls.findings))

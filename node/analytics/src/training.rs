@@ -72,14 +72,15 @@ pub enum DataError {
 pub enum Part {
     /// All rows, for the final model.
     All,
-    /// The rows known before the test period, for the holdout model that is evaluated.
+    /// The rows known before the test period. The *holdout model* is trained on these rows, and
+    /// then evaluated on the test period.
     BeforeTest,
 }
 
 /// A row of the feature table.
 #[derive(Clone, Copy, Debug)]
 pub struct Row<'a> {
-    /// The first result about the row's consignment.
+    /// The record of the first control result about the row's consignment.
     pub record: &'a TrainingRecord,
     /// Number of the line, if the result has lines.
     pub line: Option<u16>,
@@ -89,8 +90,8 @@ pub struct Row<'a> {
     pub is_holdout: bool,
     /// Whether the line had a finding.
     pub label: bool,
-    /// The sample weight. It makes each result count once, and gives all members and kinds of
-    /// checks the same hit rate.
+    /// The sample weight. It is chosen so that a result with many lines weighs no more than a
+    /// result with one line, and so that all members and kinds of checks have the same hit rate.
     pub weight: f64,
     /// The features.
     pub features: &'a Features,
@@ -243,7 +244,8 @@ impl TrainingSet {
 
     fn rows_of(&self, threat: Option<Threat>, part: Part) -> Vec<Row<'_>> {
         let head = threat.map_or(OVERALL, Threat::head_index);
-        // `head` indexes all possible heads, but `features` holds only the heads of this set.
+        // `head` is an index among all possible heads. A case's `features` has entries only for the
+        // overall head and for `self.threats`, so find the head's position among those.
         let head_position =
             self.threats.iter().position(|it| Some(*it) == threat).map_or(0, |index| index + 1);
         let mut rows = Vec::new();

@@ -16,8 +16,8 @@ use crate::{
     threat::OVERALL,
 };
 
-/// A verdict uses the cases of the newest `RECENT_DAYS` days. Earlier cases are added until there
-/// are [`RECENT_FINDINGS`] findings.
+/// A verdict uses the cases of the newest `RECENT_DAYS` days. If these cases have fewer than
+/// [`RECENT_FINDINGS`] findings, earlier cases are added until that number is reached.
 pub(crate) const RECENT_DAYS: u32 = 90;
 const RECENT_FINDINGS: u64 = 100;
 
@@ -47,7 +47,7 @@ const MIN_CASES_FOR_RECALL: u64 = 200;
 const MIN_AUC_DROP: f64 = 0.05;
 const MIN_DROP_STANDARD_ERRORS: f64 = 2.58;
 
-/// A case with the model's score. The score of an external model may be missing.
+/// A case with the model's score. The score of an external model can be missing.
 pub(crate) type ScoredCase<'a> = (&'a Case<'a>, Option<f64>);
 
 /// The result of a test on the newest controls.
@@ -104,7 +104,8 @@ pub struct Judgement {
     pub summary: String,
     /// The cases.
     pub recent: RecentCases,
-    /// The hit rates, if they decide the verdict.
+    /// The hit rates of the controls that the model selected and of random controls. Present only
+    /// if these rates decide the verdict.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub selections: Option<Selections>,
     /// The warnings `not-better-than-random` and `worse-than-card`, where they apply.
@@ -188,8 +189,8 @@ impl Judgement {
         let judge = |include_outdated| Judgement::from_ranking(cases, model, include_outdated);
         let mut judgement = judge(false);
         // Without enough recent cases, use outdated cases, but only for a verdict against the
-        // model. They cannot show that a model works now, but a failed model does not recover
-        // merely because controls have paused.
+        // model. Outdated cases cannot show that a model works now. But if they show that it
+        // failed, a pause in the controls must not make that verdict disappear.
         if judgement.recent.metrics.is_none() {
             judgement = Some(judge(true)).filter(|it| !it.warnings.is_empty()).unwrap_or(judgement);
         }
@@ -207,7 +208,9 @@ impl Judgement {
         judgement
     }
 
-    /// Overrides the verdict of the ranking with the verdict of the hit rates, if they disagree.
+    /// Replaces `self.verdict` with `verdict` if they disagree. `self.verdict` comes from how well
+    /// the scores rank the cases. `verdict` comes from the hit rate of the controls that the model
+    /// selected.
     fn apply_hit_rates(&mut self, verdict: Verdict, selections: Selections) {
         let not_better = Verdict::NotBetterThanRandom;
         // If the ranking says that the model is not better than random choice, a good hit rate can
@@ -280,7 +283,7 @@ impl Judgement {
             };
         };
         // The card is usually based on more cases than `recent`. A metric's interval on `recent`
-        // may be so wide that it includes both the card's value and the value of random choice.
+        // can be so wide that it includes both the card's value and the value of random choice.
         // Such a metric is inconclusive, and does not count against the model.
         let reliable_card =
             card.filter(|it| it.findings >= FEW_TEST_FINDINGS && it.weakness_warning().is_none());
@@ -330,7 +333,8 @@ impl Evaluation {
     pub(crate) fn metrics(&self, random: bool) -> Option<&Metrics> {
         match &self.random {
             Some(controls) if random => controls.metrics.as_ref(),
-            // The evaluation used a synthetic sample, which has only unbiased cases.
+            // `self.random` is `None` if the evaluation used a synthetic sample. All its cases are
+            // unbiased, so it has no metrics on the member's controls.
             None if !random => None,
             _ => Some(&self.performance_of(Method::Pooled)?.metrics),
         }

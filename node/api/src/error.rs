@@ -139,7 +139,7 @@ impl ApiError {
         )
     }
 
-    /// Returns the error of a rejected or expired transaction; `None` if it has committed or may
+    /// Returns the error of a rejected or expired transaction; `None` if it has committed or might
     /// still commit.
     pub(crate) fn from_failed_transaction(view: &TransactionView) -> Option<ApiError> {
         let error = match (view.status, &view.outcome) {

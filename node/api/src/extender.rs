@@ -185,7 +185,7 @@ impl Extender {
     }
 
     /// Runs `learn`, which passes the operator links found by a query to [`Extensions::learn`].
-    /// Returns whether a new link may change the query's result.
+    /// Returns whether a new link might change the query's result.
     pub(crate) async fn learn_links(&self, learn: impl FnOnce(&mut Extensions) -> bool) -> bool {
         learn(&mut *self.extensions.lock().await) && self.has_withheld.load(Ordering::Relaxed)
     }
@@ -202,8 +202,10 @@ impl Extender {
             if has_withheld {
                 return self.extend(snapshot).await;
             }
-            // Start again if the member's first withholding has just appeared. Extending it needs
-            // the name index, which must be locked before the register.
+            // `recorded_removals` updates `has_withheld`. If the flag is still false, the snapshot
+            // is complete. Otherwise the member's first withholding has just appeared. Extending it
+            // needs the name index, which must be locked before the register, so the loop starts
+            // again.
             if !self.has_withheld.load(Ordering::Relaxed) {
                 return Ok(snapshot);
             }

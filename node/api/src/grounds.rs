@@ -164,7 +164,7 @@ impl Grounds {
     }
 
     /// Erases the grounds of all decisions on an operator. `unavailable` lists the placeholders of
-    /// the decisions whose grounds this node lacks. A sibling may hold those grounds, so they are
+    /// the decisions whose grounds this node lacks. A sibling might hold those grounds, so they are
     /// marked as deleted too.
     pub(crate) fn erase(&self, operator: Hash, unavailable: &[&str]) -> Result<(), ApiError> {
         self.store.delete_permanently(SECTION, unavailable)?;

@@ -37,7 +37,7 @@ pub(crate) struct TransactionAnswer {
     /// the required number. Present after execution.
     attested: Option<bool>,
     /// Error code, if the transaction was rejected. With the status `unknown`, `history-not-held`
-    /// says that the transaction may be in an earlier block that this node lacks.
+    /// says that the transaction might be in an earlier block that this node lacks.
     code: Option<String>,
     /// The contract's message about the rejection, or the explanation of `history-not-held`.
     message: Option<String>,

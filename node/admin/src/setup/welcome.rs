@@ -117,12 +117,13 @@ pub fn create(
     Ok(ReadyNodes { network: genesis.name, channel, fingerprint, nodes: vec![node] })
 }
 
-/// Whether a file for `network join` is a welcome.
+/// Whether the file that was passed to `network join` is a welcome, and not a network draft.
 pub fn is_welcome(file: &Path) -> anyhow::Result<bool> {
     Ok(Handover::read(file, "network draft or welcome")?.kind == KIND)
 }
 
-/// Completes the node that `network request` prepared in `dir`. A complete node stays as it is.
+/// Completes the node that `network request` prepared in `dir`. A node that is already complete is
+/// not changed.
 pub fn join(file: &Path, options: &JoinOptions, dir: &Path) -> anyhow::Result<ReadyNodes> {
     let member = options.member.as_deref();
     let Welcome { channel, node: id, registry, modules, encrypted_key } =

@@ -128,8 +128,9 @@ impl<S: Send + Sync> FromRequestParts<S> for Caller {
 pub(crate) fn require_account(state: &AppState, request: &mut Request) -> Result<(), ApiError> {
     let caller = authenticate_request(state, request)?;
     scope::check_route(&caller, request)?;
-    // A sibling may have revoked this credential, so refuse it while this node awaits its first
-    // exchange with a sibling. The accounts that were created with the node are exempt.
+    // A sibling might have revoked this credential while this node was offline. So refuse the
+    // credential until this node has received the siblings' changes after its start. The accounts
+    // that were created with the node are exempt.
     if !caller.login().account.is_initial() && state.account_siblings().is_starting() {
         let detail = "this node has not received the accounts from its member's other nodes yet";
         return Err(ApiError::new(codes::NOT_CAUGHT_UP, detail).retryable());

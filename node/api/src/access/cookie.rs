@@ -60,7 +60,7 @@ fn set_cookie_header(
     HeaderValue::try_from(cookie).expect("names and tokens are printable ASCII")
 }
 
-/// Refuses a request that a page of another origin may have caused.
+/// Refuses a request that a page of another origin might have caused.
 pub(crate) fn check_origin(method: &Method, headers: &HeaderMap) -> Result<(), ApiError> {
     let is_read = matches!(*method, Method::GET | Method::HEAD);
     let detail = match header_text(headers, "sec-fetch-site") {

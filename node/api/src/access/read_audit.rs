@@ -35,7 +35,7 @@ use crate::{
 /// After this much idle time, an account's next chunk request counts as a new read of the file.
 const FILE_READ_TIMEOUT: Duration = Duration::from_secs(10 * 60);
 
-/// Maximum tracked reads, a few hundred bytes each. At the limit all are forgotten, so a read may
+/// Maximum tracked reads, a few hundred bytes each. At the limit all are forgotten, so a read might
 /// be reported twice to the record's owner.
 const MAX_TRACKED_READS: usize = 10_000;
 

@@ -43,7 +43,8 @@ pub(crate) fn finding_answer(finding: &Finding) -> FindingAnswer {
     }
 }
 
-/// Returns the measures taken against an authorization's holder, as the API shows them.
+/// Returns the actions that this member has taken against an authorization's holder, such as a
+/// suspension, as the API shows them.
 pub(crate) fn measures_against(holder: &Holder) -> Measures {
     Measures {
         former: holder.is_former,
@@ -143,8 +144,9 @@ impl FindingLinker {
         }))
     }
 
-    /// Counts the recent serious findings about each entry's firm. Each counted finding is reported
-    /// to its owner as read. Also returns the owners of the findings that the node lacks.
+    /// Counts the recent serious findings about the firm in each entry of a list check. Each
+    /// counted finding is reported to its owner as read. Also returns the owners of the findings
+    /// that the node lacks.
     pub(crate) async fn count_serious_findings(
         &self,
         caller: &Caller,

@@ -30,8 +30,9 @@ pub(crate) struct FeedPage {
     /// Whether more changes follow. If `false`, a copy that has applied these items equals the
     /// node's state.
     pub(super) more: bool,
-    /// The owners of selected records that this node lacks, and that another node of its member may
-    /// hold. The feed withholds `synced` meanwhile, so a copy keeps those records.
+    /// The owners of requested records that this node lacks, and that another node of its member
+    /// might hold. The feed delays `synced` while it waits for those records, so that your copy
+    /// does not delete them.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     #[schema(required = false)]
     pub(super) incomplete: Vec<String>,
@@ -102,8 +103,9 @@ struct FeedAuthorization {
     /// `lookups` from `/v1/aeo/tags`.
     #[schema(required = false)]
     tags: Vec<String>,
-    /// True if a supervisor of this member has ever released the operator from a withholding that
-    /// was extended to it; otherwise absent.
+    /// A withholding of benefits also applies to linked operators, such as a company's branches.
+    /// True if a supervisor of this member has ever released this operator from such an extended
+    /// withholding; otherwise absent.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     #[schema(required = false)]
     released: bool,

@@ -11,10 +11,10 @@
 //! cursor, and `items.rs` defines its JSON. `GET /v1/feed` (`routes::feed`) and webhooks
 //! (`webhooks::pages`) deliver the pages. Nothing is stored, so a restart resets all cursors.
 //!
-//! A consumer that switches here from another node of the member may hold records that this node
-//! lacks. The consumer must not delete those records. The feed therefore holds back the two items
-//! that cause deletions: `gone` for each such record, and the marker `synced`, which ends the full
-//! list. `waiting.rs` reports the wait.
+//! A consumer can switch to this node from another node of the member. The consumer might then hold
+//! records that this node lacks, and must not delete them. The feed therefore holds back the two
+//! items that cause deletions: `gone` for each such record, and the marker `synced`, which ends the
+//! full list. `waiting.rs` reports the wait.
 
 pub(crate) mod findings;
 mod items;

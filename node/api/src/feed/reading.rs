@@ -37,13 +37,14 @@ use crate::{
 /// index, so that a change of status is not delayed while the node scans all records.
 const POLL_INTERVAL: Duration = Duration::from_millis(200);
 
-/// A consumer may have seen a newer state at another node. A request waits at most this long for
+/// A consumer might have seen a newer state at another node. A request waits at most this long for
 /// this node to catch up.
 const CATCH_UP_TIMEOUT: Duration = Duration::from_secs(2);
 
-/// Longest wait for records from a sibling, if the request specifies no wait. After it, the request
-/// fails instead of returning an empty page: with `more` true, the client would repeat the request
-/// without a pause, and with `more` false, it would treat the list as complete.
+/// Longest wait for records from a sibling, if the request specifies no wait. After this time the
+/// request fails, because an empty page would mislead the client. With `more` true, the client
+/// would repeat the request without a pause. With `more` false, it would treat the list as
+/// complete.
 const SIBLING_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// The feed of one channel.
@@ -79,7 +80,8 @@ struct FeedCursor {
     #[n(4)]
     findings: u64,
     /// The number of the newest change in the findings journal at the consumer's first read. The
-    /// consumer needs deletions only for later changes.
+    /// consumer never received a finding that was removed before then, so it needs `gone` items
+    /// only for later changes.
     #[n(5)]
     findings_at_first_read: Option<u64>,
     /// The newest state that the consumer has seen at any node.
@@ -257,7 +259,7 @@ impl StateFeed {
         }
     }
 
-    /// Returns the owners of the selected records that may still come from another node of the
+    /// Returns the owners of the selected records that might still come from another node of the
     /// member; `None` while the node cannot determine them yet.
     async fn awaited_owners(
         &self,
@@ -366,7 +368,8 @@ impl StateFeed {
             for (change_number, key, linked) in linking.links.changes_after(page.cursor.findings) {
                 let absence = linking.findings.absence(key);
                 if absence == Some(Absence::Awaited) {
-                    // The finding may arrive at any moment, so this page must not end a listing.
+                    // The finding can arrive at any moment, so this page must not end the full list
+                    // with `synced`.
                     page.has_more = true;
                     page.cursor.findings = change_number;
                     continue;

@@ -1,5 +1,5 @@
 //! The response header that marks a result as possibly incomplete. It is set if this node lacks
-//! records that a sibling may hold, and the route derives its result from records of that type.
+//! records that a sibling might hold, and the route derives its result from records of that type.
 
 use axum::{
     extract::{Query, Request},
@@ -44,8 +44,9 @@ struct OwnerFilter {
     member: MemberId,
 }
 
-/// Returns the owners of the records that the result of a request may lack. Call this before the
-/// handler, because a record that arrives later may still be absent from the result.
+/// Returns the owners of the records that the result of a request might lack. Call this before the
+/// handler. A record that arrives while the handler runs can be absent from the result, but a later
+/// call would no longer report that record as missing.
 pub(super) fn owners_for(state: &AppState, request: &Request) -> Vec<MemberId> {
     let uri = request.uri();
     let types = source_types(request.method(), uri.path());

@@ -99,8 +99,8 @@ pub const MAX_BLOCKS_BYTES: usize = 4 * 1024 * 1024;
 /// bodies, which are read only after authentication.
 pub const MAX_REQUESTS: usize = 1_024;
 
-/// Maximum concurrent requests to the routes that shed load. The remainder of [`MAX_REQUESTS`] is
-/// left for queries and governance.
+/// Maximum concurrent requests to the write routes that the node refuses under overload (load
+/// shedding). The remainder of [`MAX_REQUESTS`] is left for queries and governance.
 pub const MAX_WRITES: usize = 960;
 
 /// Lowest value of the limit on the backlog (the accepted but unfinished transactions). The limit

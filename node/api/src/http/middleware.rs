@@ -61,8 +61,8 @@ pub(crate) async fn observe(
     let mut response = next.run(request).instrument(span.clone()).await;
     let headers = response.headers_mut();
     headers.insert(X_REQUEST_ID, id_header);
-    // Also mark the response if the outage ended during the request, which may have read stale
-    // data.
+    // Add the outage header even if the outage ended during the request, because the request might
+    // have read stale data.
     cut_off::add_header(headers, state.node.cut_off().or(cut_off_at_start));
     headers.entry(header::CACHE_CONTROL).or_insert(HeaderValue::from_static("no-store"));
     headers.insert(header::X_CONTENT_TYPE_OPTIONS, HeaderValue::from_static("nosniff"));

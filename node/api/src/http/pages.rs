@@ -43,8 +43,8 @@ async fn serve(State(pages): State<Pages>, request: Request, next: Next) -> Resp
     match is_read.then(|| page_response(pages, request.uri().path(), request.headers())).flatten() {
         Some(mut response) => {
             if request.uri().path() == CALLBACK_PATH {
-                // The query holds an authorization code, which must not reach a cache or a Referer
-                // header.
+                // The query string holds the authorization code of a single sign-on login, which
+                // must not reach a cache or a Referer header.
                 let headers = response.headers_mut();
                 headers.insert(header::CACHE_CONTROL, HeaderValue::from_static("no-store"));
                 headers.insert(header::REFERRER_POLICY, HeaderValue::from_static("strict-origin"));

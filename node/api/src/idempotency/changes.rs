@@ -58,7 +58,8 @@ impl Change {
         }
     }
 
-    /// Returns the operator, and the last component of the log's key.
+    /// Returns the two values that identify the call's record log: the operator, and either the
+    /// authorization number or, for a withholding, [`WITHHELD`].
     pub(super) fn record_log_id(&self) -> (Hash, &[u8]) {
         match self {
             Change::Grant(args) => (args.operator, args.number.as_bytes()),

@@ -53,7 +53,8 @@ pub(super) struct Entry {
 }
 
 impl Entry {
-    /// Whether the request may have had an effect. Otherwise its key is still free.
+    /// Whether the request might have had an effect. If not, its key can still be used for another
+    /// request.
     pub(super) fn is_used(&self) -> bool {
         self.is_submitting
             || self.calls.iter().any(Option::is_some)

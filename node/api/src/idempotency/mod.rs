@@ -23,11 +23,11 @@
 //! # Invariants
 //! * Attempts with one key submit one after the other, and a submission completes even if its
 //!   client disconnects.
-//! * The key is on disk before a call without a version is signed. If the node stops before it has
-//!   recorded the transactions, a repetition fails with `outcome-unknown`, unless the ledger has
-//!   the call.
-//! * For calls with a version and for changes of records, the key is stored only after the
-//!   submission. If such a change's transaction was lost, a repetition sends the change again.
+//! * A call that states no expected version could commit twice, so its key is on disk before the
+//!   call is signed. If the node stops before it has recorded the transactions, a repetition fails
+//!   with `outcome-unknown`, unless the ledger has the call.
+//! * For calls with an expected version and for changes of records, the key is stored only after
+//!   the submission. If such a change's transaction was lost, a repetition sends the change again.
 
 mod changes;
 mod journal;
@@ -203,7 +203,7 @@ async fn serve_with_key(
         return Err(ApiError::new(codes::OUTCOME_UNKNOWN, detail).with_hint(hint));
     }
     // A command is a request whose response is the transaction of its only call. Return that
-    // transaction and skip the handler, because the handler's checks may refuse a command that is
+    // transaction and skip the handler, because the handler's checks might refuse a command that is
     // already applied.
     if let (true, &[Some(id)]) = (entry.is_command, &entry.calls[..]) {
         drop(key_guard);

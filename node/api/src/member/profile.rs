@@ -68,8 +68,8 @@ impl Siblings {
     }
 
     /// Removes the profiles of retired nodes, once every active sibling has published a profile or
-    /// is outdated. A replaced node's safeguards thus stay in force until its successor has
-    /// published its own.
+    /// runs release 0.5, which publishes none. A replaced node's safeguards thus stay in force
+    /// until its successor has published its own.
     ///
     /// # Errors
     /// If the store cannot be written.
@@ -147,8 +147,8 @@ impl Siblings {
         self.active().into_iter().filter_map(count_at).collect()
     }
 
-    /// Whether a sibling has stopped exchanging updates. An outdated sibling never exchanges any,
-    /// and does not count.
+    /// Whether a sibling has stopped exchanging updates. A sibling that runs release 0.5 never
+    /// exchanges any, and does not count as unreachable.
     pub(crate) fn is_unreachable(&self, node: NodeId) -> bool {
         let is_silent = self.state.borrow().links.get(&node).is_some_and(|link| {
             link.complete_at
@@ -157,12 +157,13 @@ impl Siblings {
         is_silent && !self.is_outdated(node)
     }
 
-    /// Returns the names of the accounts that a node has kept to itself since its upgrade.
+    /// Returns the names of the accounts that a node created under an earlier release, and has not
+    /// shared with its siblings yet.
     pub(crate) fn unshared_accounts(&self, node: NodeId) -> Vec<String> {
         self.field("unshared-accounts", node).unwrap_or_default()
     }
 
-    /// Describes the ways in which a sibling may answer differently from this node.
+    /// Describes the ways in which a sibling might respond differently from this node.
     pub(crate) fn differences(&self) -> Vec<String> {
         let links = self.state.borrow().links.clone();
         let mut differences = Vec::new();

@@ -150,7 +150,8 @@ pub(crate) fn with_prefix<T: DeserializeOwned>(
     matching.filter_map(|(key, rest)| Some((rest.to_owned(), decode(values, key)?))).collect()
 }
 
-/// Replaces the keys of `before` with those of `after`, and leaves all other keys unchanged.
+/// Removes the keys of `before` from `values`, and then inserts the entries of `after`. All other
+/// keys stay unchanged.
 pub(crate) fn apply_difference(values: &mut Values, before: &Values, after: Values) {
     for key in before.keys() {
         values.remove(key);

@@ -21,7 +21,8 @@ const START_WAIT: Duration = Duration::from_secs(10);
 /// Maximum time for which a write waits until the siblings have stored it.
 const CONFIRMATION_WAIT: Duration = Duration::from_secs(2);
 
-/// A sibling that has not been ready for this long loses its work to another node.
+/// If a sibling has not reported being up to date with the ledger for this long, another node takes
+/// over its work, such as the delivery of its webhooks.
 const TAKEOVER_AFTER: Duration = Duration::from_secs(30);
 
 /// The replication of one channel's [`MemberStore`]. Clones share the same state.
@@ -29,7 +30,8 @@ const TAKEOVER_AFTER: Duration = Duration::from_secs(30);
 pub struct Siblings {
     pub(crate) node: NodeId,
     pub(crate) store: MemberStore,
-    /// A random number that identifies this process. Sequence numbers are valid within one run.
+    /// A random number that identifies this process. The store's sequence numbers start again after
+    /// a restart, so they are valid only together with this number.
     pub(super) run: u64,
     /// The accounts, if this channel's store has them.
     pub(super) accounts: Option<Accounts>,
@@ -101,7 +103,8 @@ impl Siblings {
             for node in active {
                 state.links.entry(*node).or_insert(new_link);
             }
-            // Once this node is up to date, the list of active siblings is complete.
+            // Stop awaiting retired nodes. Once this node is up to date, `active` lists every
+            // sibling, so also stop awaiting any node that is not in `active`.
             state
                 .awaited
                 .retain(|node| !retired.contains(node) && (!is_ready || active.contains(node)));
@@ -150,8 +153,9 @@ impl Siblings {
         if timeout(START_WAIT, self.state.subscribe().wait_for(is_settled)).await.is_err() {
             tracing::warn!("starting without the latest decisions of the member's other nodes");
         }
-        // Stop waiting for the active siblings. A restored node's ledger may not list a newer
-        // sibling yet, so the node could not request its changes. Such a sibling stays awaited.
+        // Stop waiting for the siblings that this node's ledger lists as active. Keep waiting for
+        // any other: after a restore, the ledger might not list a newer sibling yet, so this node
+        // has had no chance to request that sibling's changes.
         self.state.send_modify(|State { awaited, links, .. }| {
             awaited.retain(|node| !links.contains_key(node))
         });
@@ -183,8 +187,9 @@ impl Siblings {
         links.into_keys().collect()
     }
 
-    /// Returns the node that does the work of `owner` now. That is `owner` itself while it is
-    /// available, and otherwise the available node with the lowest id.
+    /// Returns the node that does the work of the node `owner` now, such as delivering its
+    /// webhooks. That is `owner` itself while it is available, and otherwise the available node
+    /// with the lowest id.
     pub(crate) fn acting_node(&self, owner: NodeId) -> NodeId {
         let state = self.state.borrow();
         let is_available = |node: &NodeId| {

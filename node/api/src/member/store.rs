@@ -85,7 +85,8 @@ struct Shared {
     directory: PathBuf,
     key: Option<FileKey>,
     sections: RwLock<BTreeMap<String, Arc<Section>>>,
-    /// Held from reading a section to replacing it. Readers never wait for the disk.
+    /// A writer holds this lock from reading a section until it has replaced the section. Readers
+    /// do not take this lock, so they never wait for the disk.
     write_lock: Mutex<()>,
     /// The sequence number of the newest entry. It changes only while `sections` is locked.
     sequence: watch::Sender<u64>,
@@ -178,9 +179,9 @@ impl MemberStore {
         Ok(result)
     }
 
-    /// Deletes keys, even if this node has not received them yet. Use it only for keys that are
-    /// never written a second time: the deletions are dated a day ahead, so that they also win
-    /// against a write by a sibling with a fast clock.
+    /// Deletes keys, even if this node has not received them yet. The deletions are dated a day
+    /// ahead, so that they also win against a write by a sibling with a fast clock. Use this method
+    /// only for keys that are never written a second time.
     pub(crate) fn delete_permanently(&self, name: &str, keys: &[&str]) -> Result<(), StoreError> {
         let time_ms = now_ms() + DAY_MS;
         self.merge(name, keys.iter().map(|key| Entry::new(key, None, time_ms)).collect())

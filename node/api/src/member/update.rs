@@ -2,9 +2,9 @@
 //!
 //! Each process numbers the entries of its store in the order in which it got them. An update
 //! carries the next page of entries that the receiver has not confirmed. It also confirms the
-//! entries that the sender has got from the receiver. After a restart of either node, both start
-//! again at 0. The protocol therefore tolerates lost, repeated and reordered updates, and a node
-//! restored from any backup.
+//! entries that the sender has got from the receiver. After a restart of either node, both nodes
+//! send all their entries again, from number 0. The protocol therefore tolerates lost, repeated and
+//! reordered updates, and a node restored from any backup.
 
 use precinto_protocol::{
     aeo::DAY_MS,
@@ -97,7 +97,8 @@ impl Siblings {
             if update.receiver_run == self.run {
                 link.confirmed = update.received;
             }
-            // The page leaves a gap if the sender does not know yet that this node has restarted.
+            // If the sender does not know yet that this node has restarted, its page starts after
+            // entries that this process has not received. Such a page must not advance `received`.
             let is_contiguous = after <= link.received;
             if is_contiguous {
                 link.received = link.received.max(until);

@@ -70,7 +70,8 @@ pub struct TrainingResult {
     pub version: Version<Facts>,
     /// The agreement that allows training; `None` if the node's member owns the result.
     pub agreement: Option<String>,
-    /// Whether the agreement shares findings only. Such a result is excluded from hit rates.
+    /// Whether the agreement shares only the controls that had a finding. Such a result is excluded
+    /// from hit rates.
     pub findings_only: bool,
     /// The document without the fields that the agreement withholds; `None` if the query leaves
     /// documents out.

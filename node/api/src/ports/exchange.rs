@@ -75,7 +75,7 @@ pub struct LostRecord {
 }
 
 /// The progress of record recovery. After each start, a node queries other nodes for copies of its
-/// member's records. Until it has finished, the lists of holders and of outstanding erasures may be
+/// member's records. Until it has finished, the lists of holders and of outstanding erasures can be
 /// incomplete.
 #[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, ToSchema)]
 #[schema(as = RecordRecovery)]
@@ -83,7 +83,7 @@ pub struct Recovery {
     /// Number of this member's records that were still missing after the last pass; 0 during the
     /// first pass.
     pub missing: u64,
-    /// The nodes that may hold copies, and did not reply in the last pass.
+    /// The nodes that might hold copies, and did not reply in the last pass.
     pub awaited: Vec<u64>,
 }
 
@@ -144,7 +144,8 @@ pub struct Holder {
     pub node: NodeId,
     /// Id of the agreement under which the record was delivered.
     pub agreement: String,
-    /// Time of the delivery, or the later time at which this node learned of a sibling's delivery.
+    /// Time of the delivery. If a sibling delivered the record, this is the time at which this node
+    /// learned of the delivery.
     pub delivered_ms: u64,
     /// Whether the member has acknowledged that its copy matches the notarized record.
     pub verified: bool,
@@ -152,9 +153,10 @@ pub struct Holder {
     pub destroyed_ms: Option<u64>,
     /// The order to erase the record's replaced versions, if there is one.
     pub replaced_erasure: Option<ReplacedErasure>,
-    /// The reads in the node's notarized and delivered access reports, newest first.
+    /// The reads of the record, newest first. They come from the access reports that the holder has
+    /// notarized and delivered.
     pub readers: Vec<ReportedReads>,
-    /// The member's other nodes that may have copied the record from this holder, and that have
+    /// The member's other nodes that might have copied the record from this holder, and that have
     /// reported neither a copy nor an erasure. Retired nodes are included.
     pub possible_copies: Vec<NodeId>,
 }

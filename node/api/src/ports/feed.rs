@@ -20,7 +20,8 @@ pub struct ChangesQuery {
     pub types: Vec<RecordType>,
     /// The purpose for which [`ShownRecord::permitted_use`] is decided.
     pub purpose: Option<Purpose>,
-    /// Whether to include the erased and expired records that this node has never listed.
+    /// Whether to include the records that were already erased or expired when this node first saw
+    /// them after its start. A consumer might have got such records from another node.
     pub lists_removed: bool,
     /// Maximum number of changes.
     pub limit: usize,
@@ -28,8 +29,8 @@ pub struct ChangesQuery {
     pub timeout: Duration,
 }
 
-/// A query for the *awaited* records: this node lacks them, but another node of the member may hold
-/// them, so a consumer of the feed must not delete them.
+/// A query for the *awaited* records: this node lacks them, but another node of the member might
+/// hold them, so a consumer of the feed must not delete them.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct AwaitedQuery {
     /// The selected record types.

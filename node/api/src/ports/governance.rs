@@ -113,7 +113,8 @@ pub struct AppliedStatement {
     pub time_ms: u64,
 }
 
-/// A change of the signer set that awaits its seal.
+/// A change of the signer set that awaits its seal: the signatures with which the current signers
+/// hand over to the next set.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, ToSchema)]
 pub struct PendingSeal {
     /// Version of the next signer set.
@@ -122,9 +123,10 @@ pub struct PendingSeal {
     pub needed: usize,
     /// Members that have a connected node in the current signer set.
     pub signing: Vec<String>,
-    /// Members whose nodes in that set are not connected.
+    /// Members whose nodes in the current signer set are not connected.
     pub offline: Vec<String>,
-    /// Members whose nodes in that set are all retired.
+    /// Members whose nodes in the current signer set are all retired. They can sign only with their
+    /// root keys.
     pub root_key_only: Vec<String>,
     /// Whether the seal is overdue.
     pub stuck: bool,

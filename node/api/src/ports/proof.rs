@@ -122,7 +122,7 @@ pub(crate) enum Recipient {
 }
 
 impl Recipient {
-    /// Whether the client must get a bare bundle, because the request may come from an SDK older
+    /// Whether the client must get a bare bundle, because the request might come from an SDK older
     /// than release 0.4.
     fn expects_bare(self, request: &ProofRequest) -> bool {
         request.details.is_empty()
@@ -280,8 +280,9 @@ fn operator_claim(operator: &Hash) -> ProofOf {
     aeo_claim([aeo::HISTORY, operator.as_bytes()])
 }
 
-/// Selects the history of the operator with this `tag`. If the identifier also resolves to other
-/// operators, adds their histories and the alias declarations for `tag`.
+/// Selects the history of the operator with this `tag`. `operators` are the operators that the tag
+/// resolves to. If they include other operators, adds their histories and the alias declarations
+/// for `tag`.
 pub(crate) fn identifier_claims(tag: Hash, operators: impl Iterator<Item = Hash>) -> Vec<ProofOf> {
     let alias_targets: BTreeSet<Hash> = operators.filter(|operator| *operator != tag).collect();
     let mut claims = vec![operator_claim(&tag)];

@@ -50,8 +50,8 @@ pub trait RecordsPort: Send + Sync + 'static {
     /// nothing is filed if any is invalid.
     ///
     /// A document with [`Submission::follows`] fails with `not-newest` if that version is not the
-    /// newest, and with `pending-exists` if another person's change awaits approval. Any other
-    /// document fails with `earlier-version` if it repeats a replaced version.
+    /// newest, and with `pending-exists` if another person's change awaits approval. A document
+    /// without `follows` fails with `earlier-version` if it repeats a replaced version.
     fn file(
         &self,
         officer: OnBehalf,
@@ -199,7 +199,7 @@ pub trait RecordsPort: Send + Sync + 'static {
     ) -> PortFuture<'_, Arc<Correlation>>;
 
     /// Returns the other members that can fetch a table's file. `common` is true for a common
-    /// table, and false for a table of the node's member.
+    /// table, which has no owning member, and false for a table that the node's member owns.
     fn table_receivers(&self, file: Hash, common: bool) -> PortFuture<'_, TableReceivers>;
 
     /// Stores and notarizes the `reference-table` record that describes a table version. The node
@@ -456,8 +456,8 @@ pub struct StoredRecord {
     /// The version as the ledger records it.
     pub version: Version<Facts>,
     /// The time at which the document was filed. It can be earlier than the time of `version`,
-    /// because a withdrawal, or a partner's call of `agree`, adds a version without changing the
-    /// document.
+    /// because some versions do not change the document. A withdrawal adds such a version, and so
+    /// does a partner that confirms the record's content with the contract's method `agree`.
     pub filed_ms: u64,
     /// The state of this member's copy.
     pub state: CopyState,
@@ -527,9 +527,10 @@ pub struct MentioningDocument {
     pub document: String,
     /// JSON pointers of the fields that match.
     pub matching_fields: Vec<String>,
-    /// If this member owns the document: the nodes that may have received one of the
+    /// If this member owns the document: the nodes that might have received one of the
     /// `matching_fields`. The flag is `true` if the node certainly received one.
     pub holders: Vec<(Holder, bool)>,
-    /// For a partner's record: the rule for onward transfer of each agreement that covers it.
+    /// For a partner's record: one entry for each agreement that covers the record. The entry is
+    /// that agreement's rule for onward transfer.
     pub onward: Vec<Option<precinto_protocol::agreements::Onward>>,
 }

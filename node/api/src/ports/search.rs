@@ -69,8 +69,9 @@ pub trait SearchPort: Send + Sync + 'static {
     fn awaited_owners(&self, query: AwaitedQuery) -> PortFuture<'_, Option<BTreeSet<MemberId>>>;
 
     /// Returns the owners of the records that this node lacks and that another node of the member
-    /// may hold. `owner` limits the result to one member. Call this before reading the records,
-    /// because a missing one may arrive during the read.
+    /// might hold. `owner` limits the result to one member. Call this before reading the records,
+    /// because a record that arrives during the read can be absent from the result, although the
+    /// node no longer lacks it.
     fn incomplete_owners(&self, types: &[RecordType], owner: Option<&str>) -> Vec<MemberId>;
 
     /// Finds up to `limit` operators whose name matches `text`, and up to `limit` whose name is
@@ -103,7 +104,7 @@ pub struct NameMatches {
     pub authorizations: Vec<(MemberId, String)>,
     /// Member and number of each authorization with a similar name.
     pub similar: Vec<(MemberId, String)>,
-    /// Whether there may be further matches.
+    /// Whether there might be further matches.
     pub has_more: bool,
     /// Whether the index is incomplete.
     pub indexing: bool,
@@ -131,7 +132,7 @@ impl SummaryScope {
 pub struct ControlSummary {
     /// Whether the counts are incomplete because the node is still reading its records.
     pub indexing: bool,
-    /// Counts by month, member, finding and selection.
+    /// Counts by month, member, finding, and whether the consignment was selected at random.
     pub rows: Vec<SummaryRow>,
     /// Counts by category of irregularity. A result counts once in each of its categories.
     pub categories: Vec<CategoryCount>,
@@ -144,8 +145,9 @@ pub struct ControlSummary {
     /// Outcomes of the controls that were selected by a model or at random, by member, month and
     /// model. Only results that may be used for training are counted.
     pub hit_rates: Vec<HitRateRow>,
-    /// The partners whose results are excluded from all rates. Their agreements share a result, or
-    /// its fields, only for some findings, which would bias the rates.
+    /// The partners whose results are excluded from all rates. Under their agreements, the outcome
+    /// of a control decides whether its result, or some of its fields, are shared. Such results
+    /// would bias the rates.
     #[schema(required = false)]
     pub left_out: Vec<LeftOut>,
     /// The seized quantities by goods and by the countries of dispatch and destination.
@@ -169,8 +171,9 @@ pub struct LeftOut {
     pub count: u64,
 }
 
-/// The total quantity of one kind of goods, in results with the measure `seized` or `destroyed`. A
-/// country or a method is absent if the results do not state it, or if it is withheld.
+/// The total quantity of one kind of goods, in results where the action taken is `seized` or
+/// `destroyed`. A country or a method of concealment is absent if the results do not state it, or
+/// if it is withheld.
 #[serde_with::skip_serializing_none]
 #[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, ToSchema)]
 pub struct SeizedQuantity {
@@ -213,7 +216,8 @@ pub struct HitRateRow {
     pub unlabelled: u64,
 }
 
-/// The number of control results with one month, member, finding and selection.
+/// The number of control results that have the same month, member and finding, and the same value
+/// of `random`.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, ToSchema)]
 pub struct SummaryRow {
     /// Month of the control, YYYY-MM.
@@ -222,7 +226,8 @@ pub struct SummaryRow {
     pub member: String,
     /// Finding: `conforming`, `minor`, `discrepancy` or `not-verified`.
     pub finding: &'static str,
-    /// Whether the consignments were selected at random; absent if the selection is withheld.
+    /// Whether the consignments were selected at random; absent if an agreement withholds how they
+    /// were selected.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub random: Option<bool>,
     /// Number of results.

@@ -12,8 +12,9 @@ pub(super) fn changes(old: &Agreement, parties: &[String], new: &Terms) -> Vec<T
     let old_parties = Vec::from_iter(old.parties.iter().map(|it| it.member.clone()));
     let old = &old.terms;
     let mut party_changes = list_changes("parties", &old_parties, parties);
-    // Report a missing party as omitted, not removed: the successor replaces the old agreement only
-    // among the successor's parties.
+    // Report a party that the successor lacks as omitted, not as removed. The successor replaces
+    // the old agreement only among its own parties, so the old agreement still applies to the
+    // omitted party.
     party_changes
         .iter_mut()
         .filter(|it| it.effect == "removes")
@@ -111,7 +112,8 @@ fn share_changes(old: &Share, new: &Share) -> Vec<TermChange> {
 /// `withheld`, unless the parties chose to share them.
 fn with_photos_as_field(share: &Share) -> Share {
     let mut share = share.clone();
-    // `take_photos` removes the marker that shares photos, and returns whether it was present.
+    // A special entry in `withheld` marks that photos are shared. `take_photos` removes that entry,
+    // and returns whether it was present.
     if !share.take_photos()
         && share.record_type == RecordType::ControlResult
         && !share.withholds(Share::PHOTOS)

@@ -70,8 +70,9 @@ pub(crate) struct TermsForm {
     /// Id of an agreement that this agreement replaces between the parties that sign the new one.
     #[serde(default)]
     replaces: Option<String>,
-    /// Rule for onward transfer of records by a receiver: `with-consent` (of the owner) or
-    /// `national-authorities` (to these authorities). If absent, onward transfer is not allowed.
+    /// Rule for onward transfer of records by a receiver: `with-consent` (allowed with the owner's
+    /// consent) or `national-authorities` (allowed to other authorities of the receiver's country).
+    /// If absent, onward transfer is not allowed.
     #[serde(default)]
     onward: Option<String>,
     /// Whether each party needs four-eyes approval: one supervisor initials the agreement, and
@@ -291,8 +292,8 @@ pub(crate) struct AgreementAnswer {
     parties: Vec<PartyAnswer>,
     /// `in-force` if the agreement binds all its parties now. Otherwise `not-signed`,
     /// `not-yet-valid`, `agreement-suspended` or `agreement-ended` (left, expired or replaced).
-    /// Some of the parties may then still share records with each other. Nodes before release 0.4
-    /// omit this field.
+    /// Even then, the agreement can still be in force between some of the parties. Nodes before
+    /// release 0.4 omit this field.
     #[schema(required = false)]
     among_all: &'static str,
     /// The differences from the agreement that this one replaces; absent if it replaces none.

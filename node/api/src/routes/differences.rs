@@ -196,7 +196,7 @@ fn compare(main: &Keys, channel_keys: &Keys, name: &str, member: &str) -> Vec<Ch
     let keys_ended_in_main: Vec<_> = valid_keys()
         .filter(|identity| main.find_same_key(identity).is_some_and(|in_main| !is_valid(in_main)))
         .collect();
-    // An admin key that is revoked or expired in `main` may have enrolled other keys in this
+    // An admin key that is revoked or expired in `main` might have enrolled other keys in this
     // channel, where it is still valid. All of the member's admin keys in this channel must then be
     // replaced, unless one of those keys is also valid in `main`.
     let mut must_replace_admins = keys_ended_in_main.iter().any(is_admin)

@@ -7,8 +7,9 @@
 //! are disabled, never deleted, so that their past actions stay attributable.
 //!
 //! A *shared* account is in the member store, and works at all nodes of the member. A *local*
-//! account is in this node's accounts file: it is an initial account, or dates from an earlier
-//! release. The manual calls it *unshared*. Sessions are always local.
+//! account is in this node's accounts file: it was created with the node (an *initial* account), or
+//! dates from an earlier release. The manual calls a local account *unshared*. Sessions are always
+//! local.
 
 mod account;
 mod account_set;

@@ -155,7 +155,7 @@ fn dummy_hash() -> String {
 
 /// Checks a password, with the Argon2 parameters of the stored hash.
 fn verify(password: &str, stored: &str) -> bool {
-    // A longer password cannot match, so it is not hashed.
+    // No stored password exceeds the limit, so a longer one cannot match and is not hashed.
     if password.len() > MAX_PASSWORD_BYTES {
         return false;
     }
@@ -185,7 +185,8 @@ mod tests {
         let real = hash("correct horse battery");
         assert_eq!(lengths(&dummy_hash), lengths(&real));
         assert!(dummy_hash.split('$').take(4).eq(real.split('$').take(4)), "{dummy_hash}");
-        // Any other error would return before the hash is computed.
+        // The error must be `PasswordInvalid`. Argon2 returns any other error before it computes
+        // the hash, so the check would be faster than for a real account.
         let checked = argon2().verify_password(b"x", &PasswordHash::new(&dummy_hash).unwrap());
         assert_eq!(checked, Err(argon2::password_hash::Error::PasswordInvalid));
     }

@@ -63,7 +63,7 @@ fn disable_and_reissue(
         let (secret, token) =
             ApiToken::new(token_name, old_token.roles.clone(), now_ms, lifetime_ms);
         let token = ApiToken { monitoring: old_token.monitoring, ..token };
-        // Work on a copy, because a refused change may be partly applied.
+        // Work on a copy, because a refused change can leave the set partly modified.
         let mut updated_set = account_set.clone();
         match updated_set.change(name, |account| account.add_token(token)) {
             Ok(()) => {

@@ -8,8 +8,9 @@
 //! | `token/<seed>/<digest>` | An API token |
 //! | `revoked/<digest>` | The names of a revoked token and of its account |
 //!
-//! The keys identify an account by its pseudonym seed, not by its name. If two admins create the
-//! same name at two nodes, one account wins whole, and never gets the other's roles or password.
+//! The keys identify an account by its pseudonym seed, not by its name. If two admins create
+//! accounts of the same name at two nodes, one account wins. The two are not merged, so the winner
+//! never gets the other account's roles or password.
 //!
 //! A `revoked` key is never deleted, and applies to the tokens of local accounts too. A revocation
 //! therefore wins over every copy of the token.
@@ -31,10 +32,12 @@ pub(crate) const SECTION: &str = "accounts";
 
 pub(crate) const REVOCATION_PREFIX: &str = "revoked/";
 
-/// The initial account that no sibling can replace, so that each node's operator keeps access.
+/// The local account that is created with the node, and that no shared account can replace. The
+/// node's operator therefore always keeps access.
 pub(super) const EMERGENCY_ACCOUNT: &str = "admin";
 
-/// A shared account's claim to its name. Among accounts of one name, the greatest claim wins.
+/// A shared account's claim to its name. If several shared accounts have the same name, one with
+/// `replaces_local` wins over one without. Otherwise the later claim wins.
 #[derive(Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub(super) struct Claim {
     /// Whether the account also replaces local accounts of its name. This is true for an account
@@ -145,9 +148,10 @@ pub(super) fn combine(local: &[Account], values: &Values) -> AccountSet {
     for mut account in candidates {
         let name_of_person = account.sso.as_ref().and_then(|it| names_by_identity.get(it));
         if let Some(winner) = winners.get_mut(name_of_person.unwrap_or(&account.name)) {
-            // The winner inherits the losing account's seed, unless the two accounts belong to
-            // different people at the identity provider who have the same name. The losing person
-            // then gets an account with another name at their next login.
+            // The winner inherits the losing account's seed, so that the loser's past actions can
+            // still be attributed. The exception is two different people who have the same name at
+            // the identity provider. The person whose account lost gets an account with another
+            // name at their next login.
             let is_other_person =
                 winner.uses_sso() && account.uses_sso() && winner.sso != account.sso;
             if !is_other_person && winner.pseudonym_seed != account.pseudonym_seed {

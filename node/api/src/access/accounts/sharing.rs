@@ -1,7 +1,8 @@
 //! Turns local accounts into shared ones, and applies the changes that siblings make.
 //!
-//! Release 0.5 recorded no revocations. Merging two nodes' versions of an account could therefore
-//! revive a token, so an admin chooses one version.
+//! Two nodes can hold different versions of a local account, and these are never merged: an admin
+//! chooses the version to share. Release 0.5 deleted a revoked token without recording the
+//! revocation, so a merge could bring that token back from the other node.
 
 use precinto_protocol::hash::Hash;
 
@@ -18,8 +19,9 @@ impl Accounts {
         self.change_account(name, None, claim_name).await
     }
 
-    /// Shares all accounts except the initial ones. The caller must know that this node has no
-    /// sibling, which could hold other versions.
+    /// Shares all accounts except the initial ones, which were created with the node. Call this
+    /// only if the node has no sibling, because a sibling could hold other versions of the
+    /// accounts.
     ///
     /// # Errors
     /// If the accounts cannot be written.
@@ -47,7 +49,8 @@ impl Accounts {
     }
 
     /// Whether two pseudonyms in a channel belong to one person. A person has several pseudonyms if
-    /// a shared account has replaced their account at another node.
+    /// they had separate accounts at two nodes, and one account was then shared and replaced the
+    /// other.
     pub fn is_same_person(&self, channel: &Hash, pseudonyms: [[u8; 16]; 2]) -> bool {
         let has_both = |account: &Account| {
             !account.former_seeds.is_empty()

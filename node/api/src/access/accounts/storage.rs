@@ -47,8 +47,8 @@ impl Storage {
         shared::combine(&self.local, &self.store.read(SECTION))
     }
 
-    /// Applies a change, and stores its effects. New accounts are shared, and every token that the
-    /// change removes is revoked.
+    /// Applies a change, and stores its effects. A new account always becomes a shared account, and
+    /// every token that the change removes is revoked.
     ///
     /// The member store is written before the file. A crash between the two leaves only outdated
     /// local data that the store overrides.

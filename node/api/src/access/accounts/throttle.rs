@@ -134,8 +134,8 @@ impl Throttle {
         }
     }
 
-    /// Clears the failures from `source` whose name differs from `account` by one typo. Failures
-    /// for the name of an existing account still count.
+    /// Clears the failures from `source` in which the user mistyped the name `account` by one
+    /// character. If the mistyped name belongs to another account, the failure still counts.
     pub(super) fn clear_misspelled_attempts(
         &mut self,
         account: &str,

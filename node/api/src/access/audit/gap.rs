@@ -57,8 +57,8 @@ impl Succession {
     /// # Errors
     /// If the file cannot be written.
     pub fn write_marker(self, directory: &Path) -> io::Result<()> {
-        // If the backup is of a restored node that never started, a marker already exists. Keep its
-        // gap, which begins earlier.
+        // The backup can come from a node that was itself restored, and never started. That node's
+        // marker then already exists. Keep the gap that it describes, which begins earlier.
         let pending = Succession::read_marker(directory)?;
         let succession = Succession { node: self.node, ..pending.unwrap_or(self) };
         json_file::write(&marker_file(directory), &succession)

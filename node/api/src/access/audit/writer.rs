@@ -109,7 +109,8 @@ impl TrailWriter {
             last_write_day,
             unsynced_since: None,
         };
-        // The newest lines are in a file that was moved away, so continue in a new file.
+        // If the files do not end at `head`, the newest lines are in a file that was moved away.
+        // Continue in a new file.
         if head_in_files != Some(head) {
             writer.begin_file().map_err(io_error)?;
         }

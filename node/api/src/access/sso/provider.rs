@@ -122,7 +122,7 @@ impl Provider {
             token.ok_or_else(|| Failure::Unavailable("the provider sent no ID token".into()))?;
         let mut verified = id_token::verify(token, &metadata, &self.client_id, &attempt.nonce);
         if matches!(verified, Err(ClaimsVerificationError::SignatureVerification(_))) {
-            // The provider may have rotated its keys.
+            // The provider might have rotated its keys.
             metadata = self.metadata(true).await?;
             verified = id_token::verify(token, &metadata, &self.client_id, &attempt.nonce);
         }

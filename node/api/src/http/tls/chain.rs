@@ -86,15 +86,16 @@ pub(super) fn defects(
         });
     };
     let mut issuers = RootCertStore::empty();
-    // Whether the chain must include the issuer of the server's certificate. A single certificate
-    // may have been issued directly by a CA that the clients trust.
+    // Whether the chain must include the issuer of the server's certificate. This is false for a
+    // chain of one certificate, because a CA that the clients trust might have issued it directly.
     let mut needs_issuer = false;
     for (index, certificate) in chain.iter().enumerate() {
         if index > 0 && issuers.add(certificate.clone()).is_err() {
             report(Defect::Chain, index, "is damaged");
         }
-        // Skip the root CA's certificate, which may be in the X.509 version 1 format: clients use
-        // their own copy of it.
+        // Skip the root CA's certificate, because clients use their own copy of it. That
+        // certificate can be in the X.509 version 1 format, so a failure to parse it is ignored
+        // too.
         let fields =
             Fields::parse(certificate).ok().filter(|fields| index == 0 || !fields.is_self_issued());
         let Some(fields) = fields else { continue };

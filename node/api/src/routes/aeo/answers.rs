@@ -112,8 +112,8 @@ pub(crate) struct StandingAnswer {
     #[serde(flatten)]
     authorization: AuthorizationAnswer,
     /// Status at the effective time: `not-yet-valid`, `valid`, `suspended`, `expired`, `revoked`,
-    /// `withdrawn` or `annulled`. From the issuer's removal on, `issuer-left` replaces the first
-    /// three.
+    /// `withdrawn` or `annulled`. Once the issuer is removed from the network, `issuer-left`
+    /// replaces `not-yet-valid`, `valid` and `suspended`.
     standing: String,
     /// Whether the authorization was in force, that is, `standing` is `valid`.
     in_force: bool,

@@ -54,8 +54,8 @@ pub(crate) enum BatchMode {
 pub(crate) struct BatchAnswer {
     /// Number of rows whose transaction was accepted (and, with `wait`, not refused).
     accepted: usize,
-    /// Number of accepted rows whose transaction is not committed yet, and may never be. The batch
-    /// is done only if this is 0.
+    /// Number of accepted rows whose transaction is not committed yet, and might never be. The
+    /// batch is done only if this is 0.
     #[schema(required = false)]
     pending: usize,
     /// Number of rows that were refused before or after submission.
@@ -90,7 +90,7 @@ pub(crate) async fn run(
         rows.push(read_row(&*node, row).await);
     }
     // A repeated request continues despite invalid rows, because a row that its first attempt
-    // applied may no longer pass the checks.
+    // applied might no longer pass the checks.
     let fails_strict_mode = rows.iter().any(Result::is_err) && !is_repetition();
     let results =
         if form.mode == BatchMode::Check || (form.mode == BatchMode::Strict && fails_strict_mode) {

@@ -107,8 +107,8 @@ pub(crate) struct BenefitAnswer {
     withheld: Option<WithholdingAnswer>,
     /// Time at which the issuer was removed from the network, if it was, Unix time in milliseconds.
     issuer_left_ms: Option<u64>,
-    /// Time at which the granting party was removed from the network, if it was, Unix time in
-    /// milliseconds.
+    /// Time at which the member that would grant the benefit was removed from the network, if it
+    /// was, Unix time in milliseconds.
     party_left_ms: Option<u64>,
     /// The identifier of the head office. Present if the requested identifier belongs to a branch
     /// that is covered by its company's authorizations. The decision and any proof then refer to

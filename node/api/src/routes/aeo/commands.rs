@@ -36,7 +36,8 @@ pub(crate) async fn certify(
 ///
 /// An expired authorization can be extended or renewed. The holder's consent can be withdrawn in
 /// every status. A change to the last day of validity applies retroactively for at most 366 days.
-/// Earlier days keep their status; the list of the authorization's versions shows them in `kept`.
+/// Days before that limit keep their status. The list of the authorization's versions shows those
+/// days in `kept`.
 #[utoipa::path(
     post, path = "/v1/aeo/authorizations/amend", tag = "aeo", params(WaitParams), request_body = AmendForm,
     responses(Submitted),

@@ -18,7 +18,7 @@ use crate::{codes, error::ApiError, ports::port::NodePort};
 
 /// Sets the consent in `args` so that the amendment leaves the holder's consent unchanged at all
 /// effective times. Returns the version of the authorization, or 0 if the authorization does not
-/// exist yet: an earlier row of the same batch may grant it.
+/// exist yet: an earlier row of the same batch might grant it.
 pub(super) async fn fill_in_stored_consent(
     node: &dyn NodePort,
     args: &mut Amend,
@@ -37,10 +37,11 @@ pub(super) async fn fill_in_stored_consent(
         changes_later |= history.terms(index).consent != consent;
         consent = history.terms(index).consent;
     }
-    // `consent` now has the value after the last amendment. The contract applies a correction or a
-    // renewal as a difference from the last terms, so this value preserves the later changes. The
-    // exception is a renewal with `consent` false: the contract withdraws the consent immediately,
-    // even if the withdrawal was scheduled for later.
+    // `consent` now has the value after the last amendment. For a correction or a renewal, the
+    // contract changes only the terms that differ from the last ones. This value does not differ,
+    // so the later changes of the consent are preserved. The exception is a renewal with `consent`
+    // false: the contract withdraws the consent immediately, even if the withdrawal was scheduled
+    // for later.
     let keeps_later_changes =
         guard.corrected_from.is_some() || (guard.renews_from.is_some() && consent);
     if changes_later && !keeps_later_changes {
@@ -56,7 +57,7 @@ pub(crate) async fn encode_with_stored_consent(
     node: &dyn NodePort,
     encoded_args: &[u8],
 ) -> Result<Vec<u8>, ApiError> {
-    // The earliest contract module takes no guard.
+    // The arguments have no `Guard` if the channel runs the earliest contract module.
     let unguarded_args = cbor::decode::<Amend>(encoded_args).ok();
     if let Some(mut args) = unguarded_args {
         fill_in_stored_consent(node, &mut args, &Guard::default()).await?;

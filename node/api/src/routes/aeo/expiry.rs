@@ -47,12 +47,12 @@ pub(in crate::routes) async fn correct_status_times(
 /// change took effect only after that period. A change applies retroactively for at most 366 days.
 #[derive(Serialize, ToSchema)]
 pub(crate) struct KeptStatusAnswer {
-    /// The status during the span: `valid` or `suspended` after the last day, or `expired` before
-    /// it.
+    /// The status during the period. It is `valid` or `suspended` if the period comes after the new
+    /// last day of validity, and `expired` if the period comes before that day.
     standing: &'static str,
-    /// Start of the span, Unix time in milliseconds.
+    /// Start of the period, Unix time in milliseconds.
     from_ms: u64,
-    /// First time after the span, Unix time in milliseconds.
+    /// End of the period (exclusive), Unix time in milliseconds.
     until_ms: u64,
 }
 

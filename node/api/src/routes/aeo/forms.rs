@@ -101,8 +101,8 @@ impl CertifyForm {
     }
 }
 
-/// New terms for an authorization. Specify all terms, including those that do not change. Only
-/// `consent` always stays unchanged if it is omitted.
+/// New terms for an authorization. Specify all terms, including those that do not change. The
+/// exception is `consent`, which stays unchanged if you omit it.
 #[derive(Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct AmendForm {
@@ -134,8 +134,9 @@ pub(crate) struct AmendForm {
     publish: Option<bool>,
     /// Commitment of the private record, 64 hexadecimal characters, if there is one.
     record: Option<String>,
-    /// Effective time of the new terms. Default: now. If the old or the new `valid_until` is in the
-    /// past, the default is the end of that day.
+    /// Effective time of the new terms. Default: now. If the amendment changes `valid_until`, and
+    /// the old or the new date is in the past, the default is the end of the earlier of those two
+    /// days.
     effective: Option<TimeForm>,
     /// To renew the authorization: the first day (UTC) of the new period, from which the terms
     /// apply. Earlier days keep their status. Cannot be combined with `effective`.
@@ -149,8 +150,9 @@ pub(crate) struct AmendForm {
     /// authorization has another version, the request fails with `not-newest`.
     follows: Option<u32>,
     /// The terms that this amendment may overwrite, even if an amendment with a later effective
-    /// time has set them: `types`, `roles`, `valid_until`, `consent`, `publish` or `record`. If it
-    /// would overwrite any other such term, the request fails with `later-amendment`.
+    /// time has set them: `types`, `roles`, `valid_until`, `consent`, `publish` or `record`. If
+    /// this amendment would overwrite a term that such an amendment has set, and the term is not in
+    /// this list, the request fails with `later-amendment`.
     #[serde(default)]
     overwrite: Vec<String>,
 }

@@ -1,7 +1,7 @@
 //! Builds the calls that change an authorization, each with its [`Guard`]: the preconditions of the
 //! change.
 //!
-//! The contract checks the guard when it executes the change. A channel may still run a contract
+//! The contract checks the guard when it executes the change. A channel might still run a contract
 //! module from before [`GUARDED_REVISION`], which has no guards. The node then makes the same
 //! checks against its own state before it signs. Those checks miss a change that commits between
 //! the check and the execution.
@@ -35,8 +35,9 @@ pub(super) fn guard_for_version(version: Option<u32>) -> Guard {
     guard
 }
 
-/// Builds the contract call for an amendment. With `needs_version`, the call includes even an empty
-/// guard, so that the node can later write the authorization's version into that guard.
+/// Builds the contract call for an amendment. An empty guard is normally left out. With
+/// `needs_version` it is included, so that the node can later write the authorization's version
+/// into that guard.
 pub(super) async fn amendment_call(
     node: &dyn NodePort,
     args: Amend,
@@ -172,7 +173,7 @@ fn contract_outdated_error(change: &str) -> ApiError {
 
 /// Checks that the authorization has the version that `guard` requires. Returns the history and the
 /// change's effective time. Returns `None` if this node does not know the authorization. That is
-/// not an error, because an earlier row of the same batch may grant it.
+/// not an error, because an earlier row of the same batch might grant it.
 async fn checked_history(
     node: &dyn NodePort,
     operator: Hash,

@@ -317,7 +317,7 @@ impl ListCursor {
 
     /// Applies the conditions that the contract cannot check: `ends_from`, and the wanted status.
     /// The contract's status ignores whether the issuer was removed from the channel, so the real
-    /// status may be `issuer-left` instead.
+    /// status might be `issuer-left` instead.
     fn matches_filter(
         &self,
         standing: &StandingAuthorization,

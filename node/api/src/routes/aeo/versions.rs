@@ -120,9 +120,9 @@ struct AuthorizationVersion {
     action: String,
     /// Effective time, Unix time in milliseconds.
     effective_ms: u64,
-    /// `applied`; `scheduled`: the change will take effect; `replaced`: the change was cancelled or
-    /// replaced before its effective time; `cancellation`: the version only cancels a scheduled
-    /// change.
+    /// State of the change: `applied` (it has taken effect), `scheduled` (it will take effect),
+    /// `replaced` (it was cancelled or replaced before its effective time) or `cancellation` (the
+    /// version only cancels a scheduled change).
     phase: String,
     /// First day (UTC) of the period to which this version belongs.
     #[schema(format = Date)]
@@ -158,7 +158,7 @@ fn format_term(term: Term, terms: &Terms) -> String {
 
 fn describe_version(history: &History, index: usize, phase: Phase) -> AuthorizationVersion {
     let transition = &history.entries[index].transition;
-    // A scheduled amendment may replace another one with the same effective time, whose terms then
+    // A scheduled amendment can replace another one with the same effective time, whose terms then
     // never apply. So compare a scheduled amendment with the terms in force 1 ms before its
     // effective time.
     let was_scheduled = transition.effective_ms > history.entries[index].recorded_ms;

@@ -70,7 +70,8 @@ struct ResultAnswer {
     recorded_ms: u64,
     /// The agreement that allows training; absent if the caller's member owns the result.
     agreement: Option<String>,
-    /// Whether the agreement shares findings only. Do not use such results to compute rates.
+    /// Whether the agreement shares only the controls that had a finding. Do not use such results
+    /// to compute rates.
     findings_only: bool,
     /// The document without the fields that the agreement withholds; absent in an outline.
     #[schema(value_type = Option<Object>)]

@@ -62,7 +62,7 @@ pub(crate) struct DocumentParams {
 #[serde_with::skip_serializing_none]
 #[derive(Serialize, ToSchema)]
 pub(crate) struct DocumentView {
-    /// SHA-256 of the file. A file with this hash is unchanged.
+    /// SHA-256 of the file. If a presented file has this hash, it is the file that was issued.
     pub(super) document: String,
     /// Kind of document: `certificate-of-origin`, `ata-carnet`, `phytosanitary`, `bill-of-lading`
     /// or `other`.
