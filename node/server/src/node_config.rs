@@ -88,7 +88,7 @@ pub fn is_channel_name(name: &str) -> bool {
     is_member_id(name) && name != MAIN_CHANNEL
 }
 
-/// A node's configuration. Relative paths in the file are relative to the file.
+/// A node's configuration. Relative paths in `node.toml` start from the directory of that file.
 #[derive(Debug, Clone)]
 pub struct NodeConfig {
     /// The node's id in genesis.

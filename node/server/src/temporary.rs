@@ -50,8 +50,9 @@ impl Temporary {
             let name = format!("precinto-{}.unfinished", hex::encode(keyfile::random::<8>()));
             let mut directory = Temporary::adopt(parent.join(name));
             with_cleanup_lock(|| DirBuilder::new().mode(0o700).create(&directory.path))?;
-            // Until the lock is held, another command may remove the directory as abandoned. On a
-            // file system without locks, no command removes it.
+            // Until the lock is held, another command might take the directory for abandoned and
+            // remove it. The loop then tries again. A failure to lock is harmless: on a file system
+            // without locks, no command removes the directory.
             directory._lock = File::open(&directory.path).ok().filter(|it| it.lock().is_ok());
             if let Ok(metadata) = fs::metadata(&directory.path) {
                 remove_abandoned(parent, &directory.path, metadata.uid());

@@ -274,8 +274,8 @@ impl ChannelDirectory {
 }
 
 /// Whether the Raft log holds the snapshot's last entry, or starts after that entry. If so, the
-/// later entries were acknowledged to peers and must stay. Otherwise the snapshot supersedes the
-/// whole Raft log.
+/// entries after the snapshot must stay, because this node has acknowledged them to its peers.
+/// Otherwise the snapshot supersedes the whole Raft log.
 fn log_covers(raft_log: &RaftLog, mark: SnapshotMark) -> Result<bool, StorageError> {
     match raft_log.term(mark.index) {
         Ok(term) => Ok(term == mark.term),

@@ -88,8 +88,8 @@ pub enum StorageError {
         /// The last index.
         last: u64,
     },
-    /// The checkpoint covers a shorter log than one that this node has signed, or conflicts with
-    /// that checkpoint.
+    /// The checkpoint contradicts the last checkpoint that this node signed: it covers a shorter
+    /// log, or has a different root at the same size.
     #[error(
         "cannot sign a checkpoint of size {requested}: it conflicts with the signed checkpoint of size {signed}"
     )]

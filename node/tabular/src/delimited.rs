@@ -61,7 +61,8 @@ fn check_separator(options: &Options) -> Result<(), Error> {
 }
 
 /// Detects the separator and the headings. Prefers the separator under which the most headings are
-/// recognized. Ties go to the separator that gives the most regular rows.
+/// recognized. If several separators are equal in that, prefers the one that gives the most lines
+/// with as many cells as the heading row.
 fn detect_layout(
     source: &mut Source<'_>,
     options: &Options,

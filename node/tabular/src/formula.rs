@@ -33,7 +33,7 @@ pub(crate) fn unescape_formulas(text: &str) -> Cow<'_, str> {
 }
 
 /// Whether the text starts with `=`, `+`, `-`, `@` or a full-width form of these. Leading
-/// whitespace, quotes and ASCII separator controls are ignored.
+/// whitespace, quotes and the ASCII control characters U+001C to U+001F are ignored.
 fn is_formula(part: &str) -> bool {
     part.trim_start_matches(|character: char| {
         character.is_whitespace() || matches!(character, '\'' | '"' | '\u{1c}'..='\u{1f}')

@@ -28,9 +28,9 @@ use crate::{
     stack::{Frame, STACK_EXPORT, add_stack_metering, frame_bytes},
 };
 
-/// The features that a module may use: WebAssembly 1.0 without floats, plus sign extension. Other
-/// later features (bulk memory, multi-value, reference types, SIMD, threads, exceptions) are
-/// refused, so that there is less to meter and less risk of error.
+/// The features that a module may use: WebAssembly 1.0 without floats, plus sign extension. All
+/// other features that came after 1.0 (bulk memory, multi-value, reference types, SIMD, threads,
+/// exceptions) are refused, so that there is less to meter and less risk of error.
 pub(crate) const FEATURES: WasmFeatures =
     WasmFeatures::MUTABLE_GLOBAL.union(WasmFeatures::SIGN_EXTENSION);
 

@@ -56,8 +56,9 @@ pub(crate) fn operator_costs() -> OperatorCost {
         I64RemS: 16,
         I64RemU: 16,
         MemoryGrow: 200,
-        // Charge the most that this field can hold. The real cost of a WASM page is higher, because
-        // it causes 16 native page faults. The instance's memory limit bounds this uncharged work.
+        // For each WASM page that `memory.grow` adds, charge 255, the most that the engine's
+        // setting can hold. The real cost is higher, because one WASM page causes 16 native page
+        // faults. The instance's memory limit bounds this uncharged work.
         variable: VariableOperatorCost {
             memory_grow_per_page: u8::MAX,
             ..VariableOperatorCost::new()

@@ -32,7 +32,8 @@ pub struct Agreements {
 pub struct Agreement {
     /// The terms.
     pub terms: Terms,
-    /// The status among all parties, such as `in-force`.
+    /// `in-force` if the agreement binds all its parties now. Otherwise the reason why it does not,
+    /// such as `not-signed`.
     pub among_all: Option<String>,
     /// The differences from the agreement that this one replaces.
     pub changes: Option<Vec<TermChange>>,

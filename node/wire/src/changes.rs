@@ -29,7 +29,7 @@ pub struct ChangesAnswer {
     #[serde(default)]
     #[schema(required = false)]
     pub withholdings: Vec<WithholdingRow>,
-    /// Number of withholdings and liftings, including those beyond `limit`.
+    /// Number of withholdings, lifted or not, including those beyond `limit`.
     #[serde(default)]
     #[schema(required = false)]
     pub total_withholdings: usize,
@@ -55,12 +55,14 @@ pub struct ChangesAnswer {
     pub results: Vec<ResultNotice>,
     /// Number of results, including those beyond `limit`; absent while the node cannot list them.
     pub total_results: Option<usize>,
-    /// A digest that changes whenever the complete list of results changes. Poll it with `limit=0`
-    /// to detect changes: no read is then reported to the results' owners.
+    /// A digest that changes whenever the complete list of results changes. To detect changes, poll
+    /// with `limit=0`. The response then contains no results, so the node reports no read to their
+    /// owners.
     pub results_digest: Option<String>,
     /// For a supervisor: the member's own serious findings of the last 90 days whose exporter or
     /// importer is an eligible partner operator, newest first. An operator leaves this list when a
-    /// withholding or a lifting is recorded for it. Dismiss an entry by naming it in `findings`.
+    /// withholding of its benefits is recorded or lifted. Dismiss an entry by naming it in
+    /// `findings`.
     #[serde(default)]
     #[schema(required = false)]
     pub own_findings: Vec<FindingNotice>,

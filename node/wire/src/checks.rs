@@ -72,8 +72,8 @@ pub struct CheckedAnswer {
     /// The eligibility, with its reason.
     #[serde(flatten)]
     pub decision: DecisionAnswer,
-    /// Always absent. A withholding extends to the firm's other identifiers, so `withheld` already
-    /// reports it.
+    /// Always absent; use `withheld` instead. A withholding extends to all identifiers of a firm,
+    /// so `withheld` also reports a withholding that was made under another identifier.
     #[schema(deprecated)]
     pub firm_withheld: Option<WithholdingAnswer>,
     /// With a decision, the parts of the entry that fit the operator: `identifier`, `branch` (the

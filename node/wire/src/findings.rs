@@ -71,13 +71,13 @@ pub struct NamedHolder {
     pub decision: DecisionAnswer,
     /// Whether the operator is on the caller's watch list.
     pub watched: bool,
-    /// This member's measures against the holder.
+    /// The actions that this member has taken against the holder, such as a suspension.
     #[serde(flatten)]
     pub measures: Measures,
 }
 
 /// The consequences for a firm after a finding about it was replaced: whether the firm is still
-/// mentioned, and which measures against it remain in force.
+/// mentioned, and which of this member's actions against it, such as a suspension, remain in force.
 #[serde_with::skip_serializing_none]
 #[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
 pub struct Measures {
@@ -127,9 +127,9 @@ pub struct ResultNotice {
     /// The authorizations of the operators that appear in the result, or appeared in a replaced
     /// version.
     pub operators: Vec<NamedHolder>,
-    /// This member's measures since the result was first recorded, if there are any. Present only
-    /// if the node cannot determine which firms a replaced finding mentioned, for example after an
-    /// erasure.
+    /// This member's suspensions, revocations, annulments and withholdings since the result was
+    /// first recorded, if there are any. Present only if the node cannot determine which firms a
+    /// replaced finding mentioned, for example after an erasure.
     pub unlinked_measures: Option<UnlinkedMeasures>,
 }
 
@@ -156,11 +156,12 @@ pub struct NoticedFinding {
 pub struct UnlinkedMeasures {
     /// Total number of affected authorizations.
     pub total: usize,
-    /// The first ten authorizations, in the order of the measures.
+    /// The first ten authorizations, in the order of this member's decisions.
     pub authorizations: Vec<MeasuredAuthorization>,
 }
 
-/// An authorization against which this member has taken a measure.
+/// An authorization that this member has suspended, revoked or annulled, or whose benefits it
+/// withholds.
 #[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
 pub struct MeasuredAuthorization {
     /// Id of the issuer.
@@ -169,7 +170,7 @@ pub struct MeasuredAuthorization {
     pub number: String,
 }
 
-/// The members whose control results are not all among the findings.
+/// The members whose control results are partly or wholly missing from the findings.
 #[derive(Clone, Debug, Default, Serialize, Deserialize, ToSchema)]
 #[schema(as = Unpermitted)]
 pub struct FindingGaps {
@@ -178,8 +179,9 @@ pub struct FindingGaps {
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schema(required = false)]
     pub findings_not_permitted: Vec<String>,
-    /// Ids of the members, possibly including this node's, with findings of the last 90 days that
-    /// this node may use but does not hold. A count of findings may be too low.
+    /// Ids of the members, possibly including this node's, whose findings of the last 90 days are
+    /// incomplete at this node. The node is allowed to use the missing findings, but does not hold
+    /// them. A count of findings might be too low.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schema(required = false)]
     pub findings_incomplete: Vec<String>,

@@ -33,7 +33,7 @@ pub struct HolderAnswer {
     /// Reads of the record at the receiving node, newest first. They come from the access reports
     /// that the node notarized and delivered.
     pub readers: Vec<ReadByAnswer>,
-    /// The receiving member's other nodes that may have copied the record from this holder, and
+    /// The receiving member's other nodes that might have copied the record from this holder, and
     /// that have reported neither a copy nor an erasure. Retired nodes are included.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schema(required = false)]

@@ -26,8 +26,8 @@ pub struct MentionParams {
     /// Comma-separated ids of partners. Their records are included in the answer to the data
     /// subject, which by default includes only this member's records.
     pub include_owners: Option<String>,
-    /// Whether the answer includes the reasons for which consignments were selected, and the
-    /// grounds of withholdings.
+    /// Whether the answer to the data subject includes the reasons for which consignments were
+    /// selected for control, and the grounds of withholdings.
     pub include_selection: Option<bool>,
     /// Pagination cursor: `next` from the previous page. Omit for the first page.
     pub cursor: Option<String>,
@@ -39,8 +39,8 @@ pub struct MentionsAnswer {
     /// The documents.
     pub mentions: Vec<MentionAnswer>,
     /// The identifiers that the search has added, such as `duns 271828182`, with one list for each
-    /// matching firm. An erasure can remove their link to the person, so pass them as `identifier`
-    /// when you search again afterwards.
+    /// matching firm. An erasure can remove the records that link these identifiers to the person.
+    /// If you search again after an erasure, pass them as `identifier`.
     #[serde(default)]
     #[schema(required = false)]
     pub added: Vec<Vec<String>>,
@@ -108,9 +108,9 @@ pub struct MentionAnswer {
     pub record: Box<RawValue>,
     /// Terms of use of a partner's record; absent for this member's records.
     pub sharing: Option<Sharing>,
-    /// If this member owns the record: the nodes that may have received the matching fields of this
-    /// version, with their reads of the record. For a partner's record, only that partner knows the
-    /// holders.
+    /// If this member owns the record: the nodes that might have received the matching fields of
+    /// this version, with their reads of the record. For a partner's record, only that partner
+    /// knows the holders.
     pub holders: Vec<HolderAnswer>,
     /// The rows that this document contributes to the answer to the data subject.
     pub answer: AnswerPart,
@@ -147,7 +147,7 @@ pub struct LedgerMention {
     /// Time at which the ledger recorded the last entry, Unix time in milliseconds.
     pub recorded_ms: u64,
     /// Whether this node keeps grounds of the decisions outside the ledger. A supervisor can erase
-    /// those.
+    /// such grounds.
     pub erasable_grounds: bool,
     /// Whether grounds of the decisions are stored on the ledger itself, as release 0.5 stored
     /// them.

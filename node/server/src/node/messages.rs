@@ -66,8 +66,8 @@ pub enum PeerRequest {
         #[n(2)]
         index: u32,
     },
-    /// Requests the height of the node's first block. The reply is that number, 0 for the whole
-    /// history, or null if unknown.
+    /// Requests the height of the node's first block. The reply is that height, or 0 if the node
+    /// has the whole history, or null if the height is unknown.
     #[n(10)]
     History,
     /// Sends the id keys (the secret keys from which a member derives its record ids) to another
@@ -175,14 +175,16 @@ pub enum Gossip {
     /// The sender's newest checkpoint.
     #[n(0)]
     Checkpoint(#[n(0)] SignedCheckpoint),
-    /// The active nodes. A peer that was offline may not know them, or their roles and addresses.
+    /// The active nodes. A peer that was offline might not know these nodes, or their current roles
+    /// and addresses.
     #[n(1)]
     Nodes(#[n(0)] Vec<Node>),
     /// A block header from the sender's ledger. It is either the last block that the sender signed,
     /// or the block for which another node signed a conflicting checkpoint.
     #[n(2)]
     Block(#[n(0)] SignedHeader),
-    /// Sent only after histories have diverged. Earlier releases drop it as malformed.
+    /// A message about conflicting histories, which a node sends only after the nodes' ledgers have
+    /// diverged. Nodes of earlier releases drop this frame as malformed.
     #[n(3)]
     Dispute(#[n(0)] Dispute),
 }

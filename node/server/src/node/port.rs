@@ -94,7 +94,7 @@ pub(super) struct Port {
     pub signer: NodeSigner,
     /// Transactions that this node has accepted and that have no outcome yet.
     pub pending: Arc<Pending>,
-    /// Counts of the transactions of this node's own clients.
+    /// Counters of the transactions that this node's own clients submit.
     pub submissions: Submissions,
     /// The clients that wait for transactions to finish.
     pub waiters: Arc<Waiters>,
@@ -104,7 +104,7 @@ pub(super) struct Port {
     pub network: NetworkHandle,
     /// The applied height.
     pub heights: watch::Receiver<u64>,
-    /// The progress of the members' signatures.
+    /// The progress of the members in signing checkpoints.
     pub signature_progress: watch::Receiver<SignatureProgress>,
     /// The states for which this node can build proofs.
     pub provable: Provable,

@@ -61,7 +61,7 @@ use super::{
 use crate::node_config::{NodeConfig, RECOVERY_FILE};
 
 /// Number of times a stopping leader tries to transfer leadership. Each attempt goes to the next
-/// voter, because a voter may be unfit to lead, or may not have replied recently.
+/// voter, because a voter might be unfit to lead, or might not have replied recently.
 const TRANSFER_ATTEMPTS: u32 = 3;
 
 /// Timeout of each attempt. A leadership transfer takes one round trip.

@@ -42,7 +42,8 @@ pub(super) fn public_url(fields: &mut Fields<'_>) -> Option<String> {
         "/" => Ok(url.origin().ascii_serialization()),
         _ => Err("the URL must have no path"),
     });
-    // Keep an invalid value, so that `[sso]` does not also report it as missing.
+    // Return the text even if it is invalid. Single sign-on needs `public_url`, so `None` would
+    // cause a second error, which says that the setting is missing.
     Some(origin.unwrap_or_else(|reason| {
         fields.add_problem("public_url", format_args!("{text:?}: {reason}"));
         text

@@ -53,7 +53,8 @@ impl NodeConfig {
             tls: node.tls.clone(),
             outbound_ca: node.outbound_ca.clone(),
             sso: node.sso.clone(),
-            // The node's backup includes its channels.
+            // The node's backup includes its channels, so a channel needs no check for an overdue
+            // backup.
             backup_max_age: None,
             audit: node.audit.clone(),
             code: node.code.clone(),

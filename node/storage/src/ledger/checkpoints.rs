@@ -96,8 +96,8 @@ impl Ledger {
         self.shared.current.write(batch, None)
     }
 
-    /// Deletes a node's checkpoints below `size`. The size and root that this node signed last are
-    /// retained.
+    /// Deletes the checkpoints of `node` whose log size is below `size`. The size and root that
+    /// this node signed last are stored separately, and are never deleted.
     ///
     /// # Errors
     /// I/O errors.

@@ -144,8 +144,8 @@ impl Ledger {
 fn put_history(batch: &mut Batch, block: &BlockBatch) {
     let height = keys::number(block.summary.height);
     batch.put(Table::Blocks, height, &block.block);
-    // If this subtraction saturates, `assert_follows_head_with_history` panics before the batch is
-    // written.
+    // This subtraction saturates only for an invalid block. The wrong index is never stored,
+    // because `assert_follows_head_with_history` then panics before the batch is written.
     let first_leaf = block.summary.log_size.saturating_sub(block.leaves.len() as u64);
     pages::put(batch, Table::Leaves, &[], first_leaf, &block.leaves);
     put_log_nodes(batch, block.log_nodes.clone());

@@ -29,8 +29,8 @@ pub(super) struct CurrentView {
     /// whenever the mutex is free.
     cached: Mutex<Arc<ViewCache>>,
     /// The view taken after the last write. Readers clone it, so they need not wait for a write or
-    /// take their own snapshot. Always `None` if retaining a view would slow down the store's
-    /// writes.
+    /// take their own snapshot. Always `None` for a store that must copy its tables on every write
+    /// while a view exists.
     view: RwLock<Option<LedgerView>>,
 }
 

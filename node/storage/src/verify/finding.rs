@@ -82,7 +82,7 @@ pub enum Problem {
     OutOfOrder,
     /// The Raft log ends before the commit index.
     LogTailLost,
-    /// The hard state is older than the log.
+    /// The stored term or commit index (Raft's hard state) is lower than the Raft log requires.
     HardStateBehind,
     /// The Raft log starts after the ledger's last applied entry.
     LogStartsAfterLedger,
@@ -264,7 +264,8 @@ impl Findings {
             if self.retained.iter().any(|retained| retained.severity >= finding.severity) {
                 return;
             }
-            // Retain the most severe finding, because it determines what can be repaired.
+            // The list is full, but the new finding is more severe than all that it holds. Replace
+            // the last one, because the most severe finding determines what can be repaired.
             self.retained.pop();
         }
         self.retained.push(finding);

@@ -21,8 +21,8 @@ pub(super) enum Lookup<T> {
     Absent,
 }
 
-/// An ascending scan of a table whose keys are heights or Raft indices. Rows that the caller does
-/// not request are reported as surplus.
+/// An ascending scan of a table whose keys are heights or Raft indices. The caller requests each
+/// row that should exist. Any other row is reported as surplus.
 pub(super) struct NumberedScan<'a> {
     table: Table,
     rows: Peekable<Rows<'a>>,
@@ -71,8 +71,8 @@ impl<'a> NumberedScan<'a> {
     }
 }
 
-/// An ascending scan of a paged table. A *page* is a row that holds several consecutive items.
-/// Items that the caller does not request are reported as surplus.
+/// An ascending scan of a paged table. A *page* is a row that holds several consecutive items. The
+/// caller requests each item that should exist. Any other item is reported as surplus.
 pub(super) struct PageScan<'a> {
     table: Table,
     rows: Rows<'a>,

@@ -92,7 +92,8 @@ impl Words {
             Charset::Web(MACINTOSH),
             Charset::Dos852,
         ];
-        // Reversed so that the earlier candidate wins a tie: `max_by_key` returns the last maximum.
+        // Reverse the list, so that the earlier candidate wins if two scores are equal:
+        // `max_by_key` returns the last maximum.
         let scored =
             candidates.into_iter().rev().map(|charset| (self.score(charset, false), charset));
         // Most Western words also look plausible in windows-1250. Therefore windows-1250 wins only

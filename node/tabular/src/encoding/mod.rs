@@ -153,8 +153,9 @@ fn detect(input: &mut dyn Input, as_stored: bool) -> Result<Charset, Error> {
     if !run.is_empty() {
         runs.add(&run, previous_ascii.is_ascii_alphabetic(), lines.current());
     }
-    // If at least three quarters of the legacy runs look Western European, assume windows-1252.
-    // Such a table has too few accented letters for the detector to be reliable.
+    // A legacy run is a sequence of non-ASCII bytes that is not valid UTF-8. If at least three
+    // quarters of these runs look Western European, assume windows-1252. Such a table has too few
+    // accented letters for the detector to be reliable.
     let is_western = runs.western_count > 0 && runs.western_count * 4 >= runs.legacy_count * 3;
     let encoding =
         if is_western { WINDOWS_1252 } else { detector.guess(None, Utf8Detection::Deny) };

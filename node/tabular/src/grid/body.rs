@@ -62,7 +62,7 @@ impl Body {
         line: Line,
         mut emit: impl FnMut(Row) -> Result<(), E>,
     ) -> Result<(), E> {
-        // Skip the lines down to the headings, and any later repetition of a heading row.
+        // Skip the headings and the lines above them, and any later repetition of a heading row.
         let texts = || line.cells[..line.width()].iter().map(Cell::text);
         if line.number <= self.headings.line
             || self.headings.rows.iter().any(|heading_row| texts().eq(heading_row))
@@ -139,8 +139,8 @@ impl Body {
         if !is_set_apart && line.cells.iter().take(first_column + 1).all(Cell::is_empty) {
             return false;
         }
-        // A note that is set apart may fill up to three cells: its label can be in a separate cell,
-        // and unquoted text is split at commas.
+        // A note that is set apart, for example by an empty line, can fill up to three cells: its
+        // label can be in a separate cell, and unquoted text is split at commas.
         if filled > if is_set_apart { 3 } else { 1 } {
             return false;
         }

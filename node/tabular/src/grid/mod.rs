@@ -12,10 +12,10 @@ use crate::{Cell, Error, Format, Head, MAX_ROW_BYTES, Options, Remedy};
 
 /// The search for the heading row examines at most this many non-empty lines.
 const SAMPLE_LINES: usize = 100;
-/// Guards against mistaking data for headings. If no line has more than one recognized heading, a
-/// data row may have matched by chance. The matching line is then rejected if more than this number
-/// of wide lines are above it. A line is *wide* if it has at least as many values as the matching
-/// line.
+/// A limit that keeps a row of data from being mistaken for the headings. If no line has more than
+/// one recognized heading, a data row may have matched by chance. The matching line is then
+/// rejected if more than this number of wide lines are above it. A line is *wide* if it has at
+/// least as many values as the matching line.
 const MAX_WIDE_TITLES: usize = 10;
 
 /// The cells of a line, before the headings are known.

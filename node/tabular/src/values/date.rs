@@ -115,7 +115,8 @@ pub(super) fn read(text: &str, order: DayOrder) -> Result<Date, Misread> {
         }
     };
     parsed_date.ok_or_else(|| match !is_digits(second) && month_number(second).is_none() {
-        // Do not suggest `date_format`, because a pattern supports only English month names.
+        // The month is a word that is not a known month name. Do not suggest the option
+        // `date_format`, because it would not help: a pattern supports only English month names.
         true => Misread {
             hint: "write the month as a number, as in YYYY-MM-DD".into(),
             remedy: None,
@@ -175,8 +176,9 @@ pub(crate) fn serial_date(days: f64, is_1904: bool) -> Option<DateTime> {
     epoch.at(0, 0, 0, 0).checked_add(elapsed).ok()
 }
 
-/// Checks that `pattern` describes a complete date, and returns its order of day and month. Returns
-/// `YearFirst`, which stands for no order, unless the year follows both.
+/// Checks that `pattern` describes a complete date, and returns its order of day and month. The
+/// order matters only if the year comes after both day and month. For any other pattern, returns
+/// `YearFirst`, which stands for no order.
 pub(super) fn order_of_pattern(pattern: &str) -> Result<DayOrder, Error> {
     if pattern == SERIAL {
         return Ok(DayOrder::YearFirst);

@@ -41,13 +41,15 @@ pub struct ConversionEvidence {
     /// A text whose meaning depends on a convention: a date that ends with its year, or a number
     /// with a decimal sign.
     text: Option<Example>,
-    /// A typed value that has another meaning under the other convention.
+    /// A typed value that a wrong conversion could have produced: a date whose day and month
+    /// differ, or a number with up to three decimals.
     typed: Option<Example>,
-    /// A typed whole number, which may have been `12.000` or `1,250`.
+    /// A typed whole number. The original text might have been `12.000` or `1,250`, and a
+    /// spreadsheet might have misread its separator.
     typed_integer: Option<Example>,
     /// Whether a text cell has a date that any spreadsheet could have converted, such as
-    /// `04/05/2026`. Since that date stayed text, the column's text is no evidence that other
-    /// columns were converted.
+    /// `04/05/2026`. Since even that date stayed text, no spreadsheet has tried to convert this
+    /// column. Its text cells are then no evidence that other columns were converted.
     has_convertible_text: bool,
     /// Whether a typed date has a day above 12. A swap cannot produce such a date, because its day
     /// would have been the month. So a person entered the date. The column may then hold other

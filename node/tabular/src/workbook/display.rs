@@ -51,7 +51,8 @@ struct Section {
     tokens: Vec<Token>,
     /// A comparison such as `<=`, and its operand.
     condition: Option<(String, f64)>,
-    /// The power of ten by which the shown number is multiplied, such as 2 for a percentage.
+    /// The power of ten by which the format multiplies the stored number, such as 2 for a
+    /// percentage.
     scale: i16,
     /// Whether the number is shown as a fraction or in scientific notation. Such sections are
     /// ignored, because they do not change the number's meaning.
@@ -184,7 +185,7 @@ impl DisplayFormat {
         if !padded && !has_text && *scale == 0 && !value.contains('.') {
             return None;
         }
-        // Keep a plain zero, which accounting formats would show as a dash.
+        // Do not format the number 0 here, because an accounting format would show it as a dash.
         if number == 0.0 && tokens.contains(&Token::Digit) && !tokens.contains(&Token::Zero) {
             return None;
         }

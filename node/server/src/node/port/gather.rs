@@ -14,7 +14,7 @@ use tokio::{sync::oneshot, time::timeout};
 const LOAD_THRESHOLD: usize = 16;
 
 /// A load peak is remembered for at least this long. The load drops briefly after each block, until
-/// the finished clients send their next requests.
+/// the clients whose transactions finished in that block send their next requests.
 const LOAD_WINDOW: Duration = Duration::from_millis(100);
 
 /// Maximum time for which a request waits for other requests.

@@ -97,7 +97,8 @@ impl KeyIndex {
         summary: &BlockSummary,
         member: &str,
     ) -> anyhow::Result<()> {
-        // The nonce of a keyed call ends with `MARKER`, so bytes without it need no decoding.
+        // The nonce of a keyed call ends with `MARKER`. Encoded data that does not contain the
+        // marker therefore holds no keyed call, and need not be decoded.
         let has_marker = |bytes: &[u8]| memchr::memmem::find(bytes, &MARKER).is_some();
         let block = view.shared_block(summary.height)?.context("a block is missing")?;
         if !has_marker(&block) {

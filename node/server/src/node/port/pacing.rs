@@ -22,7 +22,7 @@ const OFFLINE_AFTER: Duration = Duration::from_secs(5);
 /// not noticeably slower.
 const DELAY_PER_TRANSACTION: Duration = Duration::from_millis(4);
 
-/// Upper limit on a request's total delay, so that a lagging member cannot block the others'
+/// Upper limit on a request's total delay, so that a lagging member cannot block the other members'
 /// writes.
 const MAX_DELAY: Duration = Duration::from_secs(2);
 

@@ -57,8 +57,8 @@ impl SharedPort {
         read(ids).await
     }
 
-    /// Returns, for each transaction, whether it may still finish. A pending transaction will
-    /// finish, so the ledger is read only if some are not pending.
+    /// Returns, for each transaction, whether it might still finish, which is the case if it is
+    /// pending or unknown. The ledger is read only if some of the transactions are not pending.
     async fn may_still_finish(&self, ids: &[TransactionId]) -> Result<Vec<bool>, NodeError> {
         let pending: Vec<bool> = ids.iter().map(|id| self.0.pending.contains(id)).collect();
         if pending.iter().all(|pending| *pending) {

@@ -91,8 +91,9 @@ impl Port {
 
 impl SharedPort {
     /// Returns an error if the node is cut off, or if its clock is wrong and would give the write a
-    /// wrong expiry. Returns `None` if writes are stopped, for example by a halt or a full disk,
-    /// because a later step returns the specific error for that.
+    /// wrong expiry. If writes are stopped, for example by a halt or a full disk, the write is
+    /// refused too, but by a later step that has a more specific error. This function then returns
+    /// `None`.
     fn write_refusal(&self) -> Option<NodeError> {
         if self.0.halt.writes_stopped().is_some() {
             return None;

@@ -30,7 +30,7 @@ use crate::{
 
 /// The results of checking the signatures of the members' nodes.
 pub(super) struct Signatures {
-    /// The progress of the signatures, as this node computed it.
+    /// The progress of the members in signing checkpoints, as this node computed it.
     pub(super) signature_progress: watch::Receiver<SignatureProgress>,
     /// Evidence of misconduct: data that a node should not have signed.
     pub(super) evidence_store: watch::Receiver<EvidenceStore>,
@@ -165,8 +165,9 @@ impl Shared {
 }
 
 /// Returns a receiver that mirrors `heights`, and closes when the node stops. The values are block
-/// heights, or the numbers of records' arrivals. When the receiver closes, the event streams that
-/// watch it end with a final message, instead of breaking off.
+/// heights, or the sequence numbers that the vault gives to the records that it receives. When the
+/// receiver closes, the event streams that watch it end with a final message, instead of breaking
+/// off.
 fn until_stopped(
     mut heights: watch::Receiver<u64>,
     mut stopping: watch::Receiver<bool>,

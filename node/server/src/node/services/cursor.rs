@@ -1,4 +1,4 @@
-//! Cursors for listings that return records in the ledger's order.
+//! Pagination cursors for requests that list records in the ledger's order.
 
 use std::{fmt, str::FromStr};
 

@@ -55,7 +55,8 @@ pub(in crate::node) trait Tracker: Default + Send + Sync + 'static {
     /// The record types from which the value is computed.
     const TYPES: &[RecordType];
 
-    /// Whether a record is also reconsidered when the node delivers or erases it.
+    /// Whether a record is also reconsidered when its delivery status changes, or when a node
+    /// declares its erasure.
     const FOLLOWS_DELIVERIES: bool;
 
     /// Updates the value from the newest versions in `records`. No record occurs twice.
@@ -74,9 +75,9 @@ pub(in crate::node) type Schedule = Vec<(usize, Recheck)>;
 pub(in crate::node) enum Recheck {
     /// Unix time in milliseconds.
     At(u64),
-    /// The next delivery to this node. The vault lists each received record of a partner as an
-    /// *arrival*, but not this member's own records that come from a sibling. Such a record
-    /// therefore needs this recheck.
+    /// The next time that any record is delivered to this node. A partner's record is reconsidered
+    /// automatically, because the vault lists it as an *arrival*. This member's own records are not
+    /// listed when they come from a sibling, so they need this recheck.
     OnDelivery,
 }
 
@@ -342,8 +343,8 @@ impl<T: Tracker> Follower<T> {
             return Ok(true);
         }
         // Start a pass if an installed snapshot has left a gap in the events. A missing block
-        // summary shows such a gap. Check the block before `next_event`, because the snapshot's own
-        // block has a summary although its events are missing.
+        // summary shows such a gap. Check the block before `next_event`, because `next_event` might
+        // be in the snapshot's own block, which has a summary although its events are missing.
         let previous_summary = view
             .summary(self.next_event.height.saturating_sub(1))
             .map_err(|error| internal(&error.into()))?;

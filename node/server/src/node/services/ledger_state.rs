@@ -283,8 +283,9 @@ impl LedgerState {
         Ok(or_internal(period_ms)?.filter(|it| *it > 0).unwrap_or(PERIOD_MS))
     }
 
-    /// Whether `until_ms` is the end of a reporting period. Checks the current period length, and
-    /// every earlier length that governance has replaced since `until_ms`.
+    /// Whether `until_ms` is the end of a reporting period. Periods end at multiples of the period
+    /// length. Governance can change that length, so this function tries the current length, and
+    /// every length that was replaced at or after `until_ms`.
     pub(in crate::node) fn ends_report_period(&self, until_ms: u64) -> Result<bool, NodeError> {
         if until_ms.is_multiple_of(self.report_period_ms()?) {
             return Ok(true);

@@ -85,7 +85,8 @@ impl MemberService {
     /// Passes the member's nodes to the replication, and publishes this node's profile.
     fn refresh(&self) -> anyhow::Result<()> {
         let Exchange { siblings, member, link, halt, nodes, .. } = &*self.exchange;
-        // Read the readiness first: the list of nodes is complete only once the node is up to date.
+        // Compute `is_ready` before reading the list of nodes. That list is complete only if it is
+        // read after this node has become up to date.
         let is_ready = link.cut_off().is_none() && halt.reason().is_none();
         let nodes = nodes.borrow().clone();
         let other_nodes =
@@ -157,8 +158,8 @@ impl MemberService {
         }
     }
 
-    /// Marks a refusing sibling as outdated, unless it may only be busy. Returns the pause before
-    /// the next attempt.
+    /// Marks a sibling that refuses updates as running an earlier release, unless the sibling might
+    /// just be busy. Returns the pause before the next attempt.
     async fn handle_refusal(&self, node: NodeId, refusing_since: Instant) -> Duration {
         let siblings = self.exchange.siblings.clone();
         if siblings.has_profile(node) && refusing_since.elapsed() < DOWNGRADED_AFTER {

@@ -131,7 +131,8 @@ impl Xls {
                 self.sheets.extend(is_worksheet.then_some(SheetEntry { sheet, offset }));
             }
             SST => {
-                // Skip the counts, which some writers get wrong.
+                // The record starts with two counts of strings. Skip them, because some
+                // applications write wrong counts.
                 record.u64()?;
                 while record.has_more() {
                     if self.shared_strings.len() == MAX_TEXTS {

@@ -36,8 +36,8 @@ const MAX_VERDICT_AGE: Duration = Duration::from_secs(24 * 3600);
 const PAUSE_FACTOR: u32 = 10;
 const MIN_PAUSE: Duration = Duration::from_secs(5);
 
-/// A failed evaluation is not retried for at least this long. A finished one stays valid this long
-/// for the client that requested it.
+/// A failed evaluation is not retried for at least this long. A successful evaluation stays valid
+/// this long for the client that requested it, even if more control results have arrived.
 const OUTCOME_GRACE_PERIOD: Duration = Duration::from_secs(30);
 
 /// An evaluation query: one or two models, and a period.
@@ -78,8 +78,8 @@ impl RatesVersion {
 /// The purpose of an evaluation, which determines how recent the evaluation must be.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Freshness {
-    /// Metrics. They must include every control result that the node had when the client first
-    /// requested them.
+    /// A client requests the model's metrics. They must include every control result that the node
+    /// had when the client first requested them.
     Metrics,
     /// A verdict for which a client waits.
     Verdict,
@@ -110,7 +110,7 @@ struct Entry {
     /// The query, while it is queued or being evaluated.
     pending_job: Option<EvaluationJob>,
     /// The value of `RatesVersion::changes` when a client first requested the metrics. An
-    /// evaluation of at least this version satisfies that client.
+    /// evaluation satisfies that client if the evaluated rates include at least this many changes.
     required_changes: Option<u64>,
 }
 

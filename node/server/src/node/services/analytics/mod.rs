@@ -68,9 +68,9 @@ const WAIT_TIMEOUT: Duration = Duration::from_secs(15);
 /// starve consensus.
 const CONCURRENT_REQUESTS: usize = 4;
 
-/// Maximum work for a request that asks for reasons. This much work takes a few seconds. Work is
-/// measured as the number of declarations times the number of tree nodes that compute the overall
-/// score.
+/// Maximum work for a request that asks for the reasons behind each score. This much work takes a
+/// few seconds. Work is measured as the number of declarations times the number of tree nodes that
+/// compute the overall score.
 const MAX_EXPLAINED_NODES: usize = 10_000_000;
 
 const NO_REGISTRY_HINT: &str =
@@ -157,7 +157,8 @@ impl Analytics {
                 Some(id) => self.lineages.load(id).await.ok(),
                 None => None,
             };
-            // Pause after a failed load, so that the model is not read again twice a second.
+            // If the model failed to load, skip it for `WAIT_TIMEOUT`. Otherwise this loop would
+            // read it again twice a second.
             let model = match active.filter(|active_id| {
                 last_failed_load.is_none_or(|(id, failed_at)| {
                     id != *active_id || failed_at.elapsed() > WAIT_TIMEOUT
@@ -433,7 +434,8 @@ impl AnalyticsPort for Analytics {
 
     fn check_card(&self, card: String) -> PortFuture<'_, ()> {
         Box::pin(async move {
-            // Schema validation refuses a card that cannot be parsed.
+            // Only the card of an external model is checked here. If the card cannot be parsed,
+            // return `Ok` too, because schema validation refuses such a card.
             let Ok(AnyCard::External(card)) = AnyCard::read(&card) else { return Ok(()) };
             self.exchange.check_caught_up().await?;
             let permit = self.lock_manifests().await?;

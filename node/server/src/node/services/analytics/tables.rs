@@ -33,7 +33,8 @@ use crate::{
     table_cache::{CORRELATIONS, Cache, EXCHANGE_RATES, ReadCorrelation, ReadExchangeRates},
 };
 
-/// Number of recent effective dates for which every date's exchange rates are loaded.
+/// The exchange rates of the most recent effective dates are all loaded. This is the number of
+/// those dates.
 const DAILY_VERSIONS: usize = 100;
 
 /// For dates older than the last [`DAILY_VERSIONS`], only the first exchange rates of each month
@@ -122,7 +123,8 @@ impl Tables {
         let mut tables = PublishedTables::default();
         let mut should_retry = false;
         for (version, editions) in &versions {
-            // `version.edition` describes the published file. `editions` are years of the HS.
+            // The two similar names are unrelated. `version.edition` describes the published file.
+            // `editions` are two editions of the Harmonized System (HS), such as 2017 and 2022.
             let digest = version.edition.digest;
             let source = version.edition.source.clone();
             let result = if let Some(editions) = *editions {

@@ -62,8 +62,9 @@ impl Exchange {
         purpose: Option<Purpose>,
     ) -> Result<Option<ReadTerms<'a>>, NodeError> {
         let agreements = agreement_view.agreements.for_version(version);
-        // If no agreement covers an earlier version, apply the agreements of the newest version.
-        // Otherwise the earlier version would reveal fields that those agreements withhold.
+        // If `version` is not the newest and no agreement covers it, apply the agreements that
+        // cover the newest version. Otherwise a read of `version` would reveal fields that those
+        // agreements withhold.
         if grants.is_empty() && version.number != newest.number {
             grants = agreement_view.ledger.grants(agreements, &self.member, record_type, newest)?;
         }

@@ -1,5 +1,5 @@
-//! The purposes for which a partner's control result may raise an alert, or count against a named
-//! firm.
+//! Decides whether a partner's control result may raise an alert, or count against a firm that it
+//! names. That depends on the purposes for which the partner shares the result.
 
 use std::collections::BTreeSet;
 
@@ -58,8 +58,10 @@ impl Exchange {
         let terms = agreement_view.copy_terms(&self.member, subject, Some(&copy))?;
         let (basis, copy) = match select_alert_basis(&terms.grants) {
             Some(basis) => (Some(basis), terms.state.is_readable().then_some(copy)),
-            // Fall back to a former agreement, so that the alert still shows which firm a retracted
-            // finding was about. The alert then shows no more than the result's own page does.
+            // No agreement in force permits an alert from this replaced version. Fall back to a
+            // former agreement, so that the alert still shows which firm a retracted finding was
+            // about. `access` limits the alert to the fields that an ordinary read of the result
+            // returns.
             None if version.number != newest.number => (
                 self.former_alert_basis(agreement_view, version),
                 self.access(agreement_view, subject, copy, None)?.map(|it| it.entry),

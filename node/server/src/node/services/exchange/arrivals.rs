@@ -10,7 +10,8 @@ use crate::node::services::ledger_state::LedgerState;
 
 impl Exchange {
     /// Returns at most `limit` of the `<contract>.received` events, starting at the cursor `from`.
-    /// The height of each event is its arrival number.
+    /// The vault numbers the records that it receives in order of arrival. In these cursors, the
+    /// field `height` holds that arrival number, not a block height.
     pub(in crate::node) fn received_events(
         &self,
         from: Cursor,

@@ -61,7 +61,8 @@ type Key = (RecordType, RecordId);
 #[derive(Default)]
 struct Tally {
     count: u64,
-    /// Number of records by recorded time. Filled only for a class with an outstanding delivery.
+    /// Number of records for each time at which the ledger recorded them. Filled only for a class
+    /// with an outstanding delivery.
     counts_by_time: BTreeMap<u64, u64>,
 }
 
@@ -108,8 +109,9 @@ impl Counters {
         let is_own = version.member == exchange.member;
         let grants = receiver_grants(exchange, agreement_view, record_type, version)?;
         let record = RecordKey::of(version).into_record_ref(record_type);
-        // Partners may have to erase an operator's details (if consent is missing), a withdrawn
-        // record, or replaced versions whose erasure was ordered.
+        // A partner can owe an erasure in three cases: the record holds an operator's details,
+        // which can need the operator's consent; the record is withdrawn; or the erasure of its
+        // replaced versions was ordered.
         let partners_may_owe_erasure = is_own
             && (record_type == RecordType::Aeo
                 || version.withdrawn.is_some()

@@ -3,8 +3,8 @@
 //!
 //! After a withdrawal for the reason `rights`, every holder, including the owner, erases all
 //! versions of the record. Each holder declares the erasure on the ledger, where a missing
-//! declaration is visible. A node declares only for its own copy, and only after the vault has
-//! wiped the keys and search tokens from all of its files.
+//! declaration is visible. A node declares only the erasure of its own copy, and only after the
+//! vault has wiped the keys and search tokens from all of its files.
 //!
 //! A partner also erases an operator's details if the operator's required consent is missing, and
 //! fetches them again if the operator consents again. A supervisor can order the erasure of the

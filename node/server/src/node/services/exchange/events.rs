@@ -71,8 +71,9 @@ impl EventReader {
         details: &DetailsIndex,
     ) -> Result<Option<EventPage>, NodeError> {
         let read = |start| read_page(view, start, details);
-        // Skip nothing for a task that watches authorizations. The other tasks ignore authorization
-        // events, so the irrelevant range may contain some.
+        // A task with a non-empty `details` index needs authorization events, so it must not skip
+        // the irrelevant range. That range can contain authorization events, because the tasks that
+        // found the range ignore them.
         if details.is_empty() { self.read_with(from, read) } else { read(from) }
     }
 

@@ -213,8 +213,8 @@ impl Exchange {
         if is_own {
             requests.extend(self.active_holders(&wanted.record)?.into_iter().map(|it| (it, true)));
         }
-        // Start with another node after each rejected chunk, so that one node with wrong content
-        // cannot block the file.
+        // Each time that the vault has rejected a chunk, a different node is asked first. One node
+        // that sends wrong content thus cannot block the file.
         let first_index = self.rejected_chunk_count.load(Ordering::Relaxed) % requests.len().max(1);
         requests.rotate_left(first_index);
         for (node, is_reclaim) in requests {
@@ -232,8 +232,8 @@ impl Exchange {
                         self.chunk_rejection_error(error)
                     });
                 }
-                // The node replies that it does not have the file. For a partner's record, that
-                // node belongs to the owner, and replies so only if the file is lost.
+                // The node replies that it does not have the file. For a partner's record, only the
+                // owner's nodes are asked, and they give this reply only if the file is lost.
                 Some(None) => is_lost |= !is_own,
                 // A holder that did not reply may still have the file.
                 None => is_lost &= !is_reclaim,

@@ -88,9 +88,9 @@ impl GapFiller {
         filler
     }
 
-    /// Returns the owners of the *awaited* records: this node lacks them, but a consumer of the
-    /// feed may have them, so the feed waits for the siblings' copies. Returns `None` while the
-    /// node is still finding its gaps.
+    /// Returns the owners of the *awaited* records. A record is awaited if this node lacks it,
+    /// although a consumer of the feed might already have it. The feed then waits until a sibling
+    /// has supplied or denied the record. Returns `None` while the node is still finding its gaps.
     pub(in crate::node) async fn awaited_owners(
         &self,
         query: AwaitedQuery,
@@ -121,8 +121,8 @@ impl GapFiller {
         Ok(Some(owners))
     }
 
-    /// Returns the owners of the records that this node lacks and a sibling may hold. Until the
-    /// node has found its gaps, that may be any member.
+    /// Returns the owners of the records that this node lacks and a sibling might hold. Until the
+    /// node has found its gaps, it cannot rule out any owner, and returns all members.
     pub(in crate::node) fn incomplete_owners(&self, types: &[RecordType]) -> BTreeSet<MemberId> {
         let siblings = self.exchange.supplying_siblings();
         if siblings.is_empty() || !types.iter().any(|it| GapFinder::TYPES.contains(it)) {
@@ -176,7 +176,7 @@ impl GapFiller {
         }
         if siblings.is_empty() {
             // Clear the finder's progress report. If the last sibling left while the finder was
-            // scanning the records, that scan is never finished.
+            // scanning the records, that scan never finishes, and the report would remain.
             self.exchange.loading.set(GapFinder::NAME, None);
             sleep(OWNER_HEAD_START).await;
             return Ok(Duration::ZERO);

@@ -1,11 +1,11 @@
 //! The *gaps* of a vault: the newest versions of records that this node is allowed to hold but
-//! lacks, and that a sibling may have. There is at most one entry per record, and none at a member
-//! with one node.
+//! lacks, and that a sibling might have. There is at most one gap per record. A node without
+//! siblings has no gaps.
 //!
-//! A sibling *denies* a version by replying that it does not have it. The sibling may still receive
-//! it from the owner a moment later, so a denial is final only if the owner no longer delivers the
-//! version. Any other gap stays open. A *sweep* is one pass that requests the open gaps from the
-//! siblings.
+//! A sibling *denies* a version by replying that it does not have it. The sibling might still
+//! receive it from the owner a moment later, so a denial is final only if the owner no longer
+//! delivers the version. Any other gap stays open. A *sweep* is one pass that requests the open
+//! gaps from the siblings.
 //!
 //! A *listing* is the phase in which the feed sends a consumer the full list of records. If there
 //! are open gaps, the listing waits for a sweep that began after the listing began.
@@ -39,10 +39,11 @@ struct Gap {
     /// Number of the missing version.
     version: u32,
     noticed: Instant,
-    /// Whether the owner may still deliver the version to a sibling.
+    /// Whether the owner might still deliver the version to a sibling.
     is_deliverable: bool,
-    /// Whether the missing document *replaces* one that a consumer of this node's feed may already
-    /// have. That is the case if the version is a correction, or if the stored copy is damaged.
+    /// Whether the missing document *replaces* one that a consumer of this node's feed might
+    /// already have. That is the case if the version is a correction, or if the stored copy is
+    /// damaged.
     is_replacement: bool,
 }
 
@@ -109,7 +110,7 @@ impl GapGroup {
         !self.open.is_empty()
     }
 
-    /// Whether a sibling may hold a version that this node lacks.
+    /// Whether a sibling might hold a version that this node lacks.
     pub(super) fn is_incomplete(&self) -> bool {
         !self.undenied.is_empty() || (self.has_unfinished_sweep && self.has_open_gaps())
     }
@@ -121,7 +122,8 @@ impl GapGroup {
         known.map(|(id, _)| *id).take(MAX_REQUESTED).collect()
     }
 
-    /// Whether a consumer of the feed may have a record that only a sibling holds.
+    /// Whether the feed must wait for a sibling's copy, because a consumer might already have a
+    /// record that this node lacks.
     pub(super) fn is_awaited(&self, listing_began: Option<Instant>) -> bool {
         let is_unswept = listing_began.is_some_and(|began| self.swept.is_none_or(|it| it < began));
         !self.awaited_replacements.is_empty() || (is_unswept && self.has_open_gaps())
@@ -180,9 +182,10 @@ impl Exchange {
         self.newest_arrival.send_modify(|_| {});
     }
 
-    /// Whether consumers of the feed must keep a record that this node cannot show, because a
-    /// sibling may have its newest version. Returns false if the owner has ordered the erasure of
-    /// the previous version, because consumers must then delete their copy of it.
+    /// Whether consumers of the feed must keep their copy of a record although this node cannot
+    /// show the record. That is the case while a sibling might still supply the newest version.
+    /// Returns false if the owner has ordered the erasure of the previous version, because
+    /// consumers must then delete their copy of it.
     pub(in crate::node) fn awaits_replacement(
         &self,
         agreement_view: &AgreementView,
@@ -192,7 +195,8 @@ impl Exchange {
             return Ok(false);
         }
         if !self.review_gap(agreement_view, newest)? {
-            // The document may have arrived since the caller looked for it.
+            // There is no gap, but the document might have arrived since the caller looked for it.
+            // Consumers must then keep their copy too, provided that the document is readable.
             let Some(copy) = self.copy_of(version)? else { return Ok(false) };
             return Ok(self.access(agreement_view, newest.into(), copy, None)?.is_some());
         }
@@ -216,7 +220,9 @@ impl Exchange {
             return Ok(true);
         }
         let filing = agreement_view.ledger.filing_of(record_type, version)?;
-        // The scope of an operator's details depends on the authorization, which may have changed.
+        // Pass no facts for an `aeo` record, so that the agreements' limits on types and roles are
+        // ignored. Those limits depend on the authorization, which might have changed since the
+        // record was delivered.
         let facts =
             (record_type != RecordType::Aeo).then(|| filing.facts.scope(filing.recorded_ms));
         let query = Asked { owner: &version.member, receiver: &self.member, record_type, facts };

@@ -51,8 +51,9 @@ fn original_delivery<'a>(
         .max_by_key(|it| it.delivered_ms)
 }
 
-/// Returns the nodes of `member` that have no delivery, and were not retired before `filed_ms`.
-/// Each may have copied the record from another node of the member without reaching the owner.
+/// Returns the nodes of `member` that have no recorded delivery, and were not retired before
+/// `filed_ms`. Each might have copied the record from another node of `member`, without contacting
+/// the owner.
 fn possible_copies(
     nodes: &[Node],
     deliveries: &[DeliveryEntry],
@@ -121,7 +122,8 @@ impl Erasures {
             .filter(|_| got_only_replaced_versions))
     }
 
-    /// Returns the order to erase the replaced versions, with a node's declaration.
+    /// Returns the order to erase the replaced versions. The result includes the time at which the
+    /// node that received `delivery` declared that erasure, if it has done so.
     pub(super) fn replaced(&self, delivery: &DeliveryEntry) -> Option<ReplacedErasure> {
         let (order, declarations) = self.replaced.as_ref()?;
         let declaration = declarations
@@ -167,7 +169,9 @@ impl Exchange {
             })
         };
         let mut deliveries = self.vault.deliveries_of(record_type, &id).map_err(vault_error)?;
-        // The member's own nodes are not recipients, and each logs only what it has sent itself.
+        // Omit the deliveries to this member's own nodes, which do not count as recipients. That
+        // list would also be incomplete, because each node logs only the deliveries that it has
+        // made.
         deliveries.retain(|it| it.member != self.member);
         let logged_count = deliveries.len();
         // Reconstruct deliveries from the erasure declarations: a restored vault lacks the

@@ -2,8 +2,9 @@
 //! of the vault. An *id key* is a secret with which a record's id is derived from its reference.
 //!
 //! A node without a key gets the keys from another node of its member. It creates a key only if no
-//! older node can supply one. Before that, it waits until the member's records are recovered: a new
-//! key derives different ids, so only the search index can then find those records by reference.
+//! older node can supply one. A new key derives different ids, so the node can then find the
+//! existing records by their reference only through the vault's search index. Before it creates a
+//! key, the node therefore waits until the member's records are recovered into the vault.
 
 use std::{collections::BTreeMap, fs, path::PathBuf, sync::Arc, time::Duration};
 
@@ -94,7 +95,8 @@ impl IdStore {
         self.add(vault, &IdKeys::default());
     }
 
-    /// Adds keys, which are used only once they are stored. Returns whether that succeeded.
+    /// Stores additional keys in the vault, and only then starts to use them. Returns `false` if
+    /// the vault could not store them.
     fn add(&self, vault: &Vault, new_keys: &IdKeys) -> bool {
         let file = self.file.lock();
         let keys = self.current_keys().merged(new_keys);
@@ -111,7 +113,8 @@ impl IdStore {
         let _ = fs::remove_file(&temporary_path);
         let encoded = self.secrets.encode(&Zeroizing::new(hex::encode(Zeroizing::new(copy))));
         let write_result = encoded.and_then(|it| keyfile::write_new(&temporary_path, &it));
-        // Only warn about a failure, because the key directory may be read-only.
+        // A failure to write the copy causes only a warning, because the key directory might be
+        // read-only.
         if let Err(error) =
             write_result.and_then(|()| Ok(files::sync_and_rename(&temporary_path, &file)?))
         {
@@ -187,7 +190,7 @@ impl Exchange {
                 if is_done {
                     last_offers.insert(node, (known_keys, Instant::now()));
                 }
-                // Wait only for older nodes, which have lower ids.
+                // Only an older node, which has a lower id, can delay the creation of a key.
                 may_create_key &= is_done || node > self.node;
             }
             if may_create_key && self.id_key_store.current_keys().is_empty() {

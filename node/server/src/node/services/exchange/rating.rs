@@ -2,8 +2,9 @@
 //! scoring.
 //!
 //! An agreement can be limited to certain categories of irregularity. It then delivers only results
-//! with findings, whose hit rate would be 100 %. A partner's result therefore counts only under an
-//! agreement without that limit, and only with the fields that the unlimited agreement shares.
+//! with findings, whose hit rate would be 100 %. A partner's result therefore counts only if an
+//! agreement without that limit covers it. Only the fields that this unlimited agreement shares are
+//! used.
 
 use precinto_api::NodeError;
 use precinto_protocol::{

@@ -245,8 +245,8 @@ impl Exchange {
         let head = view.head().map_err(|error| internal(&error.into()))?;
         let height = head.map_or(0, |head| head.block.height);
         // Scan everything if an installed snapshot has left a gap in the events. A missing block
-        // summary shows such a gap. Check the block before `next`, because the snapshot's own block
-        // has a summary although its events are missing.
+        // summary shows such a gap. Check the block before `next`, because `next` might be in the
+        // snapshot's own block, which has a summary although its events are missing.
         is_full_scan |= next.height <= height
             && view
                 .summary(next.height.saturating_sub(1))
@@ -352,7 +352,8 @@ impl Exchange {
             for commitment in self.stored_commitments(&record)? {
                 let withheld = self.vault.withheld_fields(&commitment).map_err(vault_error)?;
                 if agreement_view.forbids_copy(&self.member, version, &withheld)? {
-                    // Check again soon, because another agreement may share a part of the record.
+                    // Check again soon after the erasure. Another agreement might still share a
+                    // part of the record, and the node must then fetch that part.
                     watched_details.scheduled_checks.insert(next_check);
                     return Ok(RequiredAction::Destroy);
                 }

@@ -51,7 +51,7 @@ const MAX_INDEX_WAIT: Duration = Duration::from_secs(180);
 /// filed document is compared with earlier versions.
 const MAX_EARLIER_VERSIONS: u32 = 1000;
 
-/// A node that may hold copies.
+/// A node that might hold copies.
 #[derive(Clone)]
 struct Source {
     member: MemberId,
@@ -73,8 +73,8 @@ struct OwnRecord {
     versions: Vec<OwnVersion>,
     /// The nodes with a recorded delivery of the newest version.
     known_holders: Vec<NodeId>,
-    /// Whether another node of the member has the newest version, which the ordinary exchange then
-    /// fetches.
+    /// Whether a sibling has the newest version. If so, the ordinary exchange of records fetches
+    /// that version, and the recovery does not.
     is_at_sibling: bool,
 }
 
@@ -116,8 +116,8 @@ impl Page {
             let needs_survey =
                 !is_sibling && !was_surveyed && !record.known_holders.contains(&node);
             let is_left_to_exchange = record.is_missing() && (is_sibling || record.is_at_sibling);
-            // Query the oldest version first, so that the delivery that is recorded last refers to
-            // the newest copy.
+            // Query the oldest version first. The vault keeps only the last delivery that is
+            // recorded for each source, and that delivery should refer to the newest copy.
             for (version_index, OwnVersion { is_absent, .. }) in
                 record.versions.iter().enumerate().rev()
             {

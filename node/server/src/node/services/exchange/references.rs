@@ -74,8 +74,8 @@ impl<'a> Duplicates<'a> {
         Ok(Duplicates { ledger: LedgerState::from_view(view)?, vault, keys })
     }
 
-    /// If another record has the same reference as `entry`, returns a message that says so. Ignores
-    /// a record that was withdrawn without an erasure.
+    /// If another record has the same reference as `entry`, returns a message that says so. The
+    /// other record is ignored if it was withdrawn without an erasure.
     pub fn describe_duplicate(
         &self,
         record_type: RecordType,

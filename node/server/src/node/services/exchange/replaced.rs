@@ -25,11 +25,11 @@ use crate::node::{
     services::{cursor::RecordKey, ledger_state::LedgerState},
 };
 
-/// Time within which a signed call may still reach the ledger, in milliseconds. A call expires
+/// Time within which a signed call might still reach the ledger, in milliseconds. A call expires
 /// after five minutes of ledger time, and this node's clock may differ from ledger time.
 pub(in crate::node) const IN_FLIGHT_MS: u64 = 6 * 60 * 1000;
 
-/// A stored correction that may not be on the ledger yet.
+/// A stored correction that might not be on the ledger yet.
 struct Correction {
     commitment: Hash,
     /// The version number that the correction replaces.
@@ -67,7 +67,8 @@ impl ReplacedVersions {
 impl Exchange {
     /// Erases those replaced versions of a record that this node may no longer hold. Returns
     /// whether the caller must instead erase the whole record and declare that erasure. That is the
-    /// case if all stored versions have expired without an erasure order. Nothing is erased then.
+    /// case if all stored versions have expired, and the owner has not ordered their erasure. This
+    /// function then erases nothing itself.
     pub(super) fn erase_replaced(
         &self,
         agreement_view: &AgreementView,

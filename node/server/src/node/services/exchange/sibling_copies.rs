@@ -70,7 +70,8 @@ impl Exchange {
                 return Ok(None);
             };
             let mut replies: Vec<_> = wanted.drain(..replies.len()).zip(replies).collect();
-            // A large copy fills a message, so only the last reply can need chunks.
+            // A copy that is too large for a message must be fetched in chunks. The sibling ends
+            // its list of replies at such a copy, so only the last reply needs this check.
             if let Some((record, reply)) = replies.last_mut()
                 && *reply == CopyReply::InChunks
             {

@@ -96,8 +96,9 @@ impl Status {
             partners.iter_mut().try_for_each(|it| exchange.count_reports(&ledger, it))?;
             let recovery = exchange.recovery.borrow().clone();
             // Here, recovery is the fetching of missing records, not the recovery of a channel.
-            // Report an empty recovery status until the first pass has ended. Omit the status once
-            // a pass has left nothing to recover.
+            // Until the node has checked all records once, report an empty recovery status, which
+            // shows that the recovery is not finished. Omit the status once a check has left
+            // nothing to recover.
             let recovery = recovery
                 .map_or(Some(Recovery::default()), |it| (it != Recovery::default()).then_some(it));
             Ok(ExchangeStatus {

@@ -196,8 +196,8 @@ impl Exchange {
             .find(|it| self.entry_with_file(it, *file).is_ok())
     }
 
-    /// Whether a file is here only as part of a partner's record, so that the agreements apply to
-    /// it.
+    /// Whether the vault holds a file only as part of a partner's reference-table record, so that
+    /// the agreements apply to it.
     pub(in crate::node) fn is_partners_table(&self, file: &Hash) -> Result<bool, NodeError> {
         let is_table_record = |lookup: Result<Hash, VaultError>| {
             lookup.and_then(|commitment| self.vault.get(&commitment)).is_ok_and(|entry| {
@@ -215,8 +215,10 @@ impl Exchange {
     /// Whether a file must not be served as a table. That is the case if it belongs to a record
     /// that is not a reference table.
     ///
-    /// With `is_common`, the file of a partner's table is private too, with two exceptions: this
-    /// member has the same table, or the file was published before the partner's record was filed.
+    /// If `is_common` is true, the caller wants to serve the file to all members. The file of a
+    /// partner's reference-table record is then private too, with two exceptions: this member has
+    /// its own record with that file, or the file was published before the partner's record was
+    /// filed.
     pub(in crate::node) fn is_private(
         &self,
         file: &Hash,

@@ -31,8 +31,9 @@ impl Exchange {
     ) -> Result<Vec<Upload>, NodeError> {
         let ledger = LedgerState::newest(&self.ledger)?;
         let mut uploads = Vec::new();
-        // `enable_upload_expiry` stores the time of its first call, and always returns it. For
-        // a file that was uploaded earlier, retention starts at that time.
+        // `enable_upload_expiry` stores the time of its first call, and always returns it. For a
+        // file that was uploaded before that time, the retention period starts at that time instead
+        // of at the upload.
         let expiry_enabled_ms =
             self.vault.enable_upload_expiry(wall_clock_ms()).map_err(vault_error)?;
         for file in self.vault.unreferenced_files(after) {

@@ -22,7 +22,8 @@ use crate::node::{
 /// Number of commitments that are looked up in the vault in one batch. They take 1 MiB.
 const COUNT_BATCH: usize = 32_768;
 
-/// The basis on which a record may be used. The default is ownership.
+/// The basis on which this member may use a record: ownership or an agreement. The `Default` value
+/// stands for ownership.
 #[derive(Clone, Copy, Default)]
 pub(in crate::node) struct Basis<'a> {
     /// The agreement in force; `None` if this member owns the record.
@@ -88,7 +89,7 @@ impl<'a> Basis<'a> {
     }
 
     /// Returns a copy's document without the withheld fields. `already_absent` lists the fields
-    /// that need not be removed.
+    /// that the copy already lacks.
     pub(in crate::node) fn visible_document<'d>(
         self,
         document: &'d Value,

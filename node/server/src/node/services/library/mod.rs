@@ -146,8 +146,8 @@ impl LibraryPort for Library {
             let exchange = self.exchange.clone();
             owner::blocking(move || {
                 let report = scans.catalogue.report(&tables, &exchange.member, gap_threshold);
-                // Count unshared images only if the catalogue is complete. Otherwise shared scans
-                // would look unshared.
+                // A partner's image counts as unshared if it is on the ledger but not in the
+                // catalogue. The count is therefore correct only once the catalogue is complete.
                 let unshared = if is_current {
                     count_unshared_images(&exchange, &scans.catalogue)?
                 } else {

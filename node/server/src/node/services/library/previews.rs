@@ -120,7 +120,8 @@ impl Library {
     }
 
     /// Renders the missing thumbnails of the newest scans. Uses only files that the node already
-    /// has, because a partner would interpret a request as a user's interest in the scan.
+    /// has, because a partner would take a request for a file as a sign that a user wants to see
+    /// the scan.
     async fn prerender_newest(&self) -> Result<(), NodeError> {
         let (scans, _) = self.scans.latest().await?;
         let exchange = self.exchange.clone();

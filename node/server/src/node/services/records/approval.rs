@@ -74,9 +74,9 @@ impl Inner {
         let step = if self.needs_approval(record_type)? {
             let _guard = self.proposal_lock.lock();
             self.check_no_approval_in_flight(&ledger, record_type, &id)?;
-            // A request with `follows` must not replace another person's proposal. Without
-            // `follows`, no officer is passed to `check_replaceable`, which then protects only a
-            // proposed erasure.
+            // A request with `follows` must not replace another person's proposal. A request
+            // without `follows` may replace any proposal except a proposed erasure.
+            // `check_replaceable` applies the stricter rule only if it gets an officer.
             let replacing_officer = Some(officer).filter(|_| follows.is_some());
             // Skip the check for a withdrawal for `Rights` without `follows`. It erases the whole
             // record, so it may replace any other proposal.
@@ -131,8 +131,8 @@ impl Inner {
             .ledger()?
             .version_by_number(&record_ref, follows)?
             .map(|(version, _)| version.commitment);
-        // Also accept the proposal's own commitment. The approval is then a repetition, which the
-        // contract recognizes.
+        // Also accept the proposal if the current version already has the proposed document. The
+        // approval then repeats an earlier one, and the contract recognizes the repetition.
         if [base_commitment, Some(proposal.record.commitment)].contains(&Some(current.commitment)) {
             return Ok(());
         }
@@ -317,9 +317,9 @@ impl Inner {
         }
         let Some(filed) = self.stored_document(&newest.commitment)? else { return Ok(false) };
         let Some(proposed) = self.stored_document(&commitment)? else { return Ok(false) };
-        // Each node fills in these fields itself, so two equal proposals can differ in them. Ignore
-        // such a difference, unless the base version is unknown: the proposal may then be a
-        // correction of just these fields.
+        // Each node fills in the two fields below itself, so two equal proposals can differ in
+        // them. Ignore such a difference, unless it is unknown on which version the proposal is
+        // based. The proposal might then be a correction of just these fields.
         let is_filled_in = |pointer: &str| {
             record_type == RecordType::ControlResult
                 && proposal.base_version.is_some()
@@ -436,8 +436,9 @@ impl Inner {
     }
 }
 
-/// Returns the id by which a client decides a proposal. A withdrawal's id depends on its reason, so
-/// that a repeated approval of the filing, or of another withdrawal, cannot approve it.
+/// Returns the id with which a client approves or declines a proposal. A filing's id is the
+/// document's commitment. A withdrawal's id also depends on its reason. Otherwise a client that
+/// repeats its approval of the filing, or of another withdrawal, would approve this withdrawal.
 fn proposal_id(proposal: &Proposal) -> Hash {
     let commitment = proposal.record.commitment;
     proposal.withdrawal.map_or(commitment, |reason| {

@@ -22,12 +22,12 @@ use crate::node::{
     },
 };
 
-/// Placeholder fingerprint of a record whose newest version this node lacks, but may still get from
-/// a sibling.
+/// Placeholder fingerprint of a record whose newest version this node lacks, but might still get
+/// from a sibling.
 const AWAITED: Fingerprint = [0; 16];
 
-/// Placeholder fingerprint of an erased or expired record that a consumer of the feed may have read
-/// from a sibling.
+/// Placeholder fingerprint of an erased or expired record that a consumer of the feed might have
+/// read from a sibling.
 const REMOVED: Fingerprint = [1; 16];
 
 /// The change journal of all records whose document is or was visible at this node.
@@ -66,7 +66,7 @@ impl Exchange {
     }
 
     /// Returns the fingerprint that the journal stores for a record that this node does not show,
-    /// and the time at which the record expires. Both matter only if a sibling may have shown the
+    /// and the time at which the record expires. Both matter only if a sibling might have shown the
     /// record.
     fn absent_state(
         &self,
@@ -168,8 +168,8 @@ impl Inner {
         let journal = changes.journal.lock();
         // Skip a record that was already erased or expired when it entered the journal. A consumer
         // normally needs no notice of it: at the feed's marker `synced`, the consumer deletes every
-        // record that this node has not listed. The feed sets `lists_removed` while that marker is
-        // delayed.
+        // record that this node has not listed. While that marker is delayed, the feed sets
+        // `lists_removed`, and such records are listed too.
         let is_skipped_removal = |record: &RecordRef| {
             !query.lists_removed
                 && journal.is_new(record)

@@ -95,7 +95,8 @@ impl Inner {
             return Ok(with_verdict(RecordVerdict::Unchanged));
         }
         // If the vault lacks the newest version, the document might be identical to it. Make the
-        // client retry, unless `follows` is set to an existing version.
+        // client retry, unless the client has set `follows` to an existing version, and thus
+        // accepts that the document is not compared.
         if changes.is_none()
             && submitted.follows.is_none_or(|it| it > current.number)
             && self.may_arrive(record.record_type, current)
@@ -109,8 +110,9 @@ impl Inner {
         }
         check_follows(submitted.follows, current.number)?;
         let mut changes = changes.unwrap_or_default();
-        // If only the legal name changed, search the history for that name alone. An import file
-        // contains only the name, so the other fields do not show whether the file is outdated.
+        // The search below detects an outdated document, which repeats a replaced version. If only
+        // the legal name changed, compare that name alone. An import file supplies only the name,
+        // so the other fields do not show whether the file is outdated.
         let name = match (record.record_type, &changes[..]) {
             (RecordType::Aeo, [only]) if only.pointer == LEGAL_NAME => only.after.as_ref(),
             _ => None,

@@ -55,7 +55,8 @@ impl Inner {
             check_not_withdrawn(&newest)?;
         }
         check_follows(follows, newest.number)?;
-        // The versions before the one that filed the current document are the replaced versions.
+        // Several versions can have the current document. Only the versions before the first of
+        // them count as replaced.
         let before = ledger.filing_of(record_type, &newest)?.number;
         if before == 1 && self.exchange.erase_abandoned_drafts(&record)? {
             return Ok(Draft { id, version: newest.number, step: Step::Nothing });

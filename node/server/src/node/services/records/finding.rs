@@ -77,8 +77,8 @@ impl Inner {
                 so a search by operator, code, route or text would be incomplete";
             return Err(NodeError::new(codes::INDEX_INCOMPLETE, message).retryable());
         }
-        // Read the arrival number first, so that every record that this listing misses has that
-        // number or a higher one.
+        // Read the next arrival number before any record. A record that arrives too late for this
+        // page then has that number or a higher one, so a client that resumes there gets it.
         let arrival = Some(self.exchange.vault.newest_arrival() + 1);
         let agreement_view = AgreementView::newest(&self.exchange.ledger, &self.exchange.member)?;
         let resume = ChangedSince { time_ms: agreement_view.ledger.time_ms()? + 1, arrival };
@@ -227,9 +227,9 @@ impl PageBuilder<'_> {
         Ok(matches)
     }
 
-    /// Adds a partner's record without a document, when this node holds an earlier `copy` but not
-    /// its correction. A search for the copy's reference must still find the record, so that the
-    /// reader learns that the copy is outdated.
+    /// Adds a partner's corrected record to the page, without a document. Applies when this node
+    /// holds `copy`, an earlier version, but not the correction. A search for the copy's reference
+    /// must still find the record, so that the reader learns that the copy is outdated.
     fn add_corrected(&mut self, recorded: RecordedVersion, copy: &Entry) -> Result<(), NodeError> {
         let exchange = &self.inner.exchange;
         let correction = &recorded.0.clone();
@@ -393,8 +393,8 @@ impl PageBuilder<'_> {
         Ok(false)
     }
 
-    /// Returns the readable part of a copy, if that part matches the search. A match in a withheld
-    /// field would disclose the field.
+    /// Returns the readable part of a copy, if that part matches the search. Withheld fields are
+    /// not searched, because a match would disclose their content.
     fn matching_part(
         &self,
         version: &Version<Facts>,
@@ -411,8 +411,8 @@ impl PageBuilder<'_> {
         Ok(access.filter(|it| self.is_match(&it.entry)))
     }
 
-    /// Adds a record with the fields that are shared for the search's purpose. Counts the record as
-    /// excluded if it matches only without that purpose.
+    /// Adds a record with the fields that are shared for the search's purpose. If the record
+    /// matches the search only when the purpose is ignored, counts it in `excluded` instead.
     fn add(&mut self, recorded: RecordedVersion, entry: Option<Entry>) -> Result<(), NodeError> {
         let (version, _) = &recorded;
         let has_document = entry.is_some();

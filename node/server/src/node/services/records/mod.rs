@@ -391,7 +391,8 @@ impl RecordsPort for RecordService {
                 let chunk = chunk.map_err(|error| internal(&error.into()))?;
                 return Ok(chunk.unwrap_or_default());
             }
-            // Otherwise, read the file through a reference-table record that shares it.
+            // The file is incomplete here, or the agreements apply to it. Read it through a
+            // reference-table record that shares it.
             let mut terms = Terms::default();
             terms.add_reference(&file.to_hex());
             let query = RecordSearch {

@@ -49,8 +49,9 @@ impl Fields<'_> {
         {
             return Received::Yes;
         }
-        // After an order to erase the replaced versions, this node can no longer read them. They
-        // may have had the same fields, so consider all earlier deliveries too.
+        // After an order to erase the replaced versions, this node can no longer read those
+        // versions. They might have had the same values in these fields, so a delivery of any
+        // earlier version counts too.
         let has_erasure_order = holder.replaced_erasure.is_some();
         if !has_erasure_order && delivered_version.is_some_and(|it| it < self.version) {
             return Received::No;

@@ -53,8 +53,8 @@ enum Content {
     Codes(Codes),
     /// No node can validate records against the file.
     Unusable,
-    /// This node cannot read the file but other nodes may, so this node refuses the table's codes.
-    /// Holds the time of the next attempt, if one is planned.
+    /// This node cannot read the file, but other nodes might be able to, so this node refuses the
+    /// table's codes. Holds the time of the next attempt, if one is planned.
     Unknown(Option<Instant>),
 }
 
@@ -85,12 +85,12 @@ struct Source {
     code_kind: tables::List,
     /// Digest of the file with the codes.
     file: Hash,
-    /// The version's `source` field. Its end may specify the layout of the file.
+    /// The version's `source` field. The text can end with a description of the file's layout.
     source_field: String,
     /// Whether this node has the file, and the file is within the size limit.
     is_available: bool,
-    /// Whether this node lacks the file although other nodes may be validating records against it.
-    /// This is not the opposite of `is_available`: both are false for an oversized file, for
+    /// Whether this node lacks the file although other nodes might be validating records against
+    /// it. This is not the opposite of `is_available`: both are false for an oversized file, for
     /// example.
     is_missing: bool,
     /// The member that published the table, or [`COMMON`].
@@ -420,7 +420,8 @@ pub(in crate::node) fn taxonomies(
             continue;
         }
         let is_partner_table = ![member, COMMON].contains(&table.owner.as_str());
-        // All tables of one partner share a counter, so its key has no table name.
+        // All tables of one partner count towards one limit, so a partner's key in `counts` has no
+        // table name.
         let name = (!is_partner_table).then(|| table.name.clone());
         let count = counts.entry((table.owner.clone(), name)).or_default();
         if *count < MAX_TAXONOMY_VERSIONS {

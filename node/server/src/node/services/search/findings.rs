@@ -54,8 +54,9 @@ impl Tracker for Alerts {
                 );
                 let ends_ms = basis.and_then(|it| it.keep_until_ms(newest));
                 schedule.extend(ends_ms.map(|it| (index, Recheck::At(it))));
-                // A consumer of the feed may have received a partner's finding from a sibling. For
-                // that case, record why this node lacks the finding.
+                // A consumer of the feed might have received a partner's finding from a sibling.
+                // Record why this node lacks the finding, so that the feed can decide whether the
+                // consumer must keep it or delete it.
                 let absence =
                     if !node_lacks_finding || !has_siblings || newest.member == exchange.member {
                         None

@@ -131,8 +131,8 @@ impl Follower {
             view.head()?.map_or((0, 0), |it| (it.block.height, it.block.time_ms));
         let end = Position { height: height + 1, index: 0 };
         // Reload the register if an installed snapshot has left a gap in the events. A missing
-        // block summary shows such a gap. Check the block before `next`, because the snapshot's own
-        // block has a summary although its events are missing.
+        // block summary shows such a gap. Check the block before `next`, because `next` might be in
+        // the snapshot's own block, which has a summary although its events are missing.
         let next = match self.next_event {
             Some(next) if next >= end || view.summary(next.height - 1)?.is_some() => next,
             _ => {

@@ -31,7 +31,8 @@ const OUTCOMES: [Finding; 4] =
 /// result, so the type must stay small. The first key in that list holds the month.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(in crate::node) enum Key {
-    /// Month, index into [`OUTCOMES`], and whether the selection was random.
+    /// The month, an index into [`OUTCOMES`], and whether the consignment was selected for control
+    /// at random (`None` if that is unknown).
     Row(Month, u8, Option<bool>),
     /// The month of a result that is excluded from rates. The only other keys of such a result are
     /// its categories.
