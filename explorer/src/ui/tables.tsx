@@ -121,7 +121,7 @@ const MAX_EMPTY_PAGES = 20;
  */
 const EXPORT_LIMITS = { rows: 100_000, pages: 10_000, pageSize: 100 };
 
-/** Limits of sorting in the browser: the maximum number of rows, and how many more rows each click shows. */
+/** Limits of sorting in the browser: the maximum number of rows, and how many rows the More button adds. */
 const SORT_LIMITS = { rows: 10_000, step: 50 };
 
 /** Remembers how many rows each browser-sorted list shows, so that Back can restore them. */

@@ -1,4 +1,5 @@
-//! The rows and correlations of published tables, decoded once and kept in memory for a short time.
+//! The decoded contents of published tables, kept in memory for a short time: their rows, the
+//! mappings of codes between HS editions, and exchange rates.
 //!
 //! All channels share the caches, which do no access control: a caller must first check that it may
 //! read the file.

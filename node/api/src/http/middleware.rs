@@ -89,13 +89,13 @@ pub(crate) async fn for_account(
     if cut_off::is_ledger_query(&request) {
         cut_off::check_age(request.headers(), state.node.cut_off())?;
     }
-    let incomplete_owners = incomplete::owners_for(&state, &request);
+    let owners_of_missing_records = incomplete::owners_for(&state, &request);
     let siblings = state.siblings_affected_by(&request);
     let mut response = with_limits(&state, idempotency::serve(&state, request, next)).await;
     if let Some(siblings) = siblings.filter(|_| response.status().is_success()) {
         confirmation::await_and_mark(&siblings, response.headers_mut()).await;
     }
-    Ok(incomplete::mark(response, &incomplete_owners))
+    Ok(incomplete::mark(response, &owners_of_missing_records))
 }
 
 /// Serves an authenticated request that must add an entry to the audit trail.
@@ -106,9 +106,9 @@ pub(crate) async fn for_reader(
 ) -> Result<Response, ApiError> {
     require_account(&state, &mut request)?;
     cut_off::check_age(request.headers(), state.node.cut_off())?;
-    let incomplete_owners = incomplete::owners_for(&state, &request);
+    let owners_of_missing_records = incomplete::owners_for(&state, &request);
     let response = with_limits(&state, require_read_audit(request, next)).await;
-    Ok(incomplete::mark(response, &incomplete_owners))
+    Ok(incomplete::mark(response, &owners_of_missing_records))
 }
 
 /// Serves the preview of an import: a read that may take minutes.
@@ -119,10 +119,10 @@ pub(crate) async fn for_preview(
 ) -> Result<Response, ApiError> {
     require_account(&state, &mut request)?;
     cut_off::check_age(request.headers(), state.node.cut_off())?;
-    let incomplete_owners = incomplete::owners_for(&state, &request);
+    let owners_of_missing_records = incomplete::owners_for(&state, &request);
     let response = with_deadline(&state, PREVIEW_TIMEOUT, require_read_audit(request, next)).await;
     response
-        .map(|it| incomplete::mark(it, &incomplete_owners))
+        .map(|it| incomplete::mark(it, &owners_of_missing_records))
         .ok_or_else(|| preview_timed_out("reading the file", PREVIEW_TIMEOUT))
 }
 

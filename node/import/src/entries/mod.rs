@@ -248,9 +248,9 @@ impl Sheet {
         self.rows().iter().map(move |it| it.cell(column)).filter(|it| !it.is_empty())
     }
 
-    /// Returns the entries of one party to the consignments, such as the shipper. That is the party
-    /// of the column that the user requested, or else the file's only party, or else the party with
-    /// `role`.
+    /// Returns one entry for each row. A row can describe several parties, such as a shipper and a
+    /// consignee, but only one party's columns are read. That is the party of the column that the
+    /// user requested, or else the file's only party, or else the party with `role`.
     ///
     /// `parts` maps a part to the column that the user chose for it; an empty string means that the
     /// part is not read.

@@ -99,7 +99,8 @@ fn check_root(
     }
     let Some(first_height) = context.earlier_results.first_height else { return };
     // Skip the check if the log's root at this size is unknown. That happens if the ledger started
-    // from a snapshot that is newer than the checkpoint, or if a summary is damaged.
+    // from a snapshot that is newer than the checkpoint, or if a stored `BlockSummary` cannot be
+    // read.
     let Some(boundary) = find_block_at_log_size(context.ledger, (first_height, head.height), size)
     else {
         return;

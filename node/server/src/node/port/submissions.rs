@@ -30,7 +30,7 @@ impl Submissions {
 
     /// Returns the approximate number of transactions that are being prepared or are waiting for a
     /// block.
-    pub(super) fn load(&self, pending: &Pending) -> usize {
+    pub(super) fn in_flight_count(&self, pending: &Pending) -> usize {
         self.preparing.load(Ordering::Relaxed) as usize + pending.pending_count()
     }
 

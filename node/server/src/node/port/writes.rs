@@ -125,7 +125,7 @@ impl SharedPort {
             return vec![Err(refusal); count];
         }
         let Port { submissions, pending, batcher, halt, .. } = &*self.0;
-        let in_flight_count = submissions.load(pending);
+        let in_flight_count = submissions.in_flight_count(pending);
         let _preparing = submissions.start_preparing(count);
         self.pace(count).await;
         let (transactions, slots) = split_errors(signed.await);

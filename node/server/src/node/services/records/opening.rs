@@ -19,7 +19,7 @@ impl Inner {
         record: &RecordRef,
         version: Option<u32>,
     ) -> Result<RecordOpening, NodeError> {
-        match self.readable_copy(record, version)? {
+        match self.visible_part(record, version)? {
             (version, Entry { schema, text, opening: Opening::Secret(secret), .. }) => {
                 Ok(RecordOpening { version, schema, document: text, secret })
             }
@@ -35,19 +35,20 @@ impl Inner {
         version: Option<u32>,
         pointers: &[String],
     ) -> Result<Disclosure, NodeError> {
-        let (_, readable_entry) = self.readable_copy(record, version)?;
+        let (_, visible_entry) = self.visible_part(record, version)?;
         // Build the disclosure from the copy as it was delivered. Only that copy matches the
         // commitment, even if an agreement now withholds more fields.
-        let copy = self
+        let delivered_copy = self
             .exchange
-            .readable_entry(&readable_entry.commitment)?
+            .readable_entry(&visible_entry.commitment)?
             .ok_or_else(|| not_held_error(record))?;
         let invalid_fields_error =
             |cause| NodeError::new(codes::INVALID_PARAMETER, format!("fields: {cause}"));
-        let disclosure = match copy.opening {
+        let disclosure = match delivered_copy.opening {
             Opening::Part(part) => part,
             Opening::Secret(secret) => {
-                let full_record = Record::read(record.record_type, copy.schema, &copy.text);
+                let full_record =
+                    Record::read(record.record_type, delivered_copy.schema, &delivered_copy.text);
                 let full_record = full_record.map_err(|error| internal(&error.into()))?;
                 let pointers = Vec::from_iter(pointers.iter().map(String::as_str));
                 let disclosed = full_record.disclose(&Secret::new(secret), &pointers);
@@ -55,7 +56,7 @@ impl Inner {
             }
         };
         let visible_document: Value =
-            serde_json::from_str(&readable_entry.text).map_err(|error| internal(&error.into()))?;
+            serde_json::from_str(&visible_entry.text).map_err(|error| internal(&error.into()))?;
         let is_chosen = |field: &Field| {
             let path = format!("{}/", field.pointer);
             pointers.iter().any(|it| path.starts_with(&format!("{it}/")))
@@ -68,7 +69,7 @@ impl Inner {
 
     /// Returns the version number and the readable part of `version`, or of the newest version if
     /// that is `None`.
-    fn readable_copy(
+    fn visible_part(
         &self,
         record: &RecordRef,
         version: Option<u32>,

@@ -64,8 +64,8 @@ def _add_labels(command: argparse.ArgumentParser) -> None:
     add(
         "--table",
         metavar="OWNER/NAME",
-        help="published label table (default: the only own or common one); --correct moves scans on record"
-        " to this table, or to --table-version",
+        help="published label table; optional if there is only one among your member's tables and the"
+        " common ones. With --correct, filed scans switch to this table",
     )
     add("--table-version", metavar="LABEL", help="version of that table (default: the one in force today)")
     _add_pairs(group, "--rename", "LABEL=CODE", "file a label of the collection as this code of the table")
@@ -74,8 +74,8 @@ def _add_labels(command: argparse.ArgumentParser) -> None:
         action="append",
         default=[],
         metavar="CODE",
-        help="with --correct, state that the labels on record with this code mean what the new table or"
-        " version says; repeatable",
+        help="with --correct, keep this code on filed scans, although the new table or version gives it"
+        " another meaning; repeatable",
     )
     add(
         "--clean-label",
