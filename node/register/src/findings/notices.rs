@@ -281,10 +281,10 @@ impl View<'_> {
     }
 
     /// Returns the time at which the member recorded a suspension, revocation or annulment of the
-    /// authorization. Returns `None` unless the member is the issuer, and that is the last status
-    /// that it recorded.
-    fn suspended_ms(&self, member: &str, number: &str) -> Option<u64> {
-        let position = self.register.position(member, number)?;
+    /// authorization. Returns `None` unless the member (`self.party`) is the `issuer`, and that
+    /// decision is the last status that it recorded.
+    fn suspended_ms(&self, issuer: &str, number: &str) -> Option<u64> {
+        let position = self.register.position(issuer, number)?;
         self.sanctioned_ms(&self.register.entries[position])
     }
 

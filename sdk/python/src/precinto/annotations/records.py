@@ -117,11 +117,15 @@ def _image_json(image: Image) -> dict[str, Any]:
 
 def annotation_json(it: Annotation) -> dict[str, Any]:
     """Returns the annotation `it` in the format of records, with decimals as strings."""
-    return {"image": it.image, "label": it.label, "shape": _shape_json(it.shape), **told_json(it)}
+    metadata = told_json(it)
+    return {"image": it.image, "label": it.label, "shape": _shape_json(it.shape), **metadata}
 
 
 def told_json(it: Annotation) -> dict[str, Any]:
-    """Returns the metadata of the annotation `it`: all fields except image, label and shape."""
+    """Returns the metadata of the annotation `it`: all fields except image, label and shape.
+
+    In this module, "told" means this metadata, such as the author, the tool and the review.
+    """
     fields = {
         "id": it.id,
         "author": it.author,
@@ -195,7 +199,11 @@ def read_image(source: Value, name: Value) -> Image | None:
 def read_annotation(
     told: Value, id: str | None, image: int | None, label: str | None, shape: Shape | None
 ) -> Annotation | None:
-    """Builds an annotation from these parts and the optional metadata in `told` (see `told_json`)."""
+    """Builds an annotation from these parts.
+
+    `told` is the JSON object with the annotation's optional metadata: author, method, tool, review and
+    confidence.
+    """
     metadata = told
     author = None if metadata["author"].value is None else metadata["author"].text()
     tool = metadata["tool"].text() if metadata["method"].value == "tool" else None

@@ -87,6 +87,7 @@ def _predict(args: argparse.Namespace) -> int:
             status = 1
             continue
         if image.is_dark and not args.bit_depth:
+            # `image.estimate` is the bit depth that the pixel values suggest.
             depths = (
                 f"read as {image.depth} bits like the training images, but its values fit {image.estimate}"
             )
@@ -106,6 +107,7 @@ def _parser() -> argparse.ArgumentParser:
         prog="python -m precinto.training", description="Train and apply classifiers of X-ray images."
     )
     commands = parser.add_subparsers(required=True, dest="command", metavar="COMMAND")
+    # A training set can include partners' images. "Own images" are those of the user's administration.
     add = commands.add_parser(
         "train",
         help="train and evaluate a classifier",
