@@ -70,8 +70,9 @@ pub enum UserCommand {
         #[allow(missing_docs, reason = "a doc comment here would become the command's help")]
         from: PasswordInput,
     },
-    /// Share initial accounts, or accounts from before release 0.6, with your member's other nodes.
-    /// This node's version replaces theirs, including the password and the tokens
+    /// Share accounts with your member's other nodes. Use this for accounts that were created with
+    /// the node, such as `officer`, or before release 0.6. This node's version of an account
+    /// replaces the other nodes' versions, including the password and the tokens
     Share {
         /// Names of the accounts
         #[arg(required = true, value_name = "NAME")]

@@ -252,7 +252,8 @@ fn record_key(record_type: RecordType, id: &RecordId) -> Vec<u8> {
     [&[record_type as u8], &id.0[..]].concat()
 }
 
-/// Returns the key of a record's delivery to one node.
+/// Returns the key of a record's delivery to one node. `member` is the recipient, not the record's
+/// owner: `owner_key` encodes the id of any member.
 pub(super) fn delivery_key(
     record_type: RecordType,
     id: &RecordId,

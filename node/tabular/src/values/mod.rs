@@ -93,7 +93,8 @@ pub(crate) fn is_digits(text: &str) -> bool {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum DayOrder {
-    /// No order is specified. A date that ends with the year is accepted only if it is unambiguous.
+    /// No order is specified. Despite the name, a date does not have to start with the year:
+    /// `24/10/2025` is accepted too. The ambiguous `04/05/2025` is refused.
     #[default]
     YearFirst,
     /// `24/10/2025`

@@ -205,6 +205,7 @@ export function documents(
         [words.t("digest"), code(document.digest)],
         [words.t("issuedAt"), words.time(document.issuedMs)],
         [words.t("validity"), words.period(document.validFrom, document.validUntil)],
+        // `document.title` is the ownership of a transferable document, not a heading.
         [words.t("holder"), document.title?.holder && code(document.title.holder)],
         [words.t("revocation"), document.reason && words.t(`revocation.${document.reason}`)],
         [words.t("replacedBy"), document.replacedBy && code(document.replacedBy)],

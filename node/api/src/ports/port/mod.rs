@@ -168,8 +168,9 @@ pub trait NodePort: crate::ProofPort + Send + Sync + 'static {
     /// cursor before [`NodePort::first_height`] is refused with `history-not-held`.
     fn events(&self, from: Cursor, limit: usize) -> PortFuture<'_, Vec<EventView>>;
 
-    /// Returns the height of the first block that the node has, or will have. The height rises when
-    /// the node installs a snapshot, and falls again as the node fetches the earlier blocks.
+    /// Returns the height of the node's oldest block, or of the next block if the node has none
+    /// yet. The height rises when the node installs a snapshot, and falls again as the node fetches
+    /// the earlier blocks.
     fn first_height(&self) -> PortFuture<'_, u64>;
 
     /// Whether the node expects to receive the blocks below [`NodePort::first_height`].

@@ -33,7 +33,8 @@ pub(crate) struct DismissForm {
     /// Individual changes of arrangements to dismiss.
     #[serde(default)]
     arrangements: Vec<DismissedArrangement>,
-    /// Individual entries of `results`, `findings` or `own_findings` to dismiss.
+    /// Individual findings to dismiss. `/v1/aeo/changes` returns them in its lists `results`,
+    /// `findings` and `own_findings`.
     findings: Option<Vec<DismissedFinding>>,
     /// With `until_ms`: dismiss every entry of `results` that was recorded by then.
     #[serde(default)]
@@ -164,6 +165,7 @@ pub(crate) async fn dismiss(
         return Err(ApiError::field("all_results", "requires until_ms"));
     }
     if let Some(until_ms) = until_ms.filter(|_| form.findings.is_none() || form.all_results) {
+        // A control result is *open* until the account dismisses it.
         // If the node cannot list the findings, the caller has not seen them, so none is dismissed.
         let undismissed =
             open_results(&state, &caller, &state.watch_lists.read(caller.name()), 0).await;

@@ -13,7 +13,7 @@ pub(in crate::node) struct Simulator {
     pub channel: Hash,
     /// The ledger.
     pub ledger: LedgerCell,
-    /// Contract engine and parsed keys.
+    /// The contract engine, and the cache of parsed public keys.
     pub tools: Tools,
 }
 
