@@ -132,7 +132,7 @@ impl Vault {
         owner: &MemberId,
         limit: usize,
     ) -> Result<Vec<DeliveryAck>, VaultError> {
-        self.rows_with_prefix(PENDING_ACKS, &owner_key(owner), limit)
+        self.rows_with_prefix(PENDING_ACKS, &member_prefix(owner), limit)
     }
 
     /// Queues an acknowledgement for every record in the arrival log that is still stored, unless
@@ -252,22 +252,21 @@ fn record_key(record_type: RecordType, id: &RecordId) -> Vec<u8> {
     [&[record_type as u8], &id.0[..]].concat()
 }
 
-/// Returns the key of a record's delivery to one node. `member` is the recipient, not the record's
-/// owner: `owner_key` encodes the id of any member.
+/// Returns the key of a record's delivery to one node. `member` is the recipient.
 pub(super) fn delivery_key(
     record_type: RecordType,
     id: &RecordId,
     (member, node): (&MemberId, NodeId),
 ) -> Vec<u8> {
-    [record_key(record_type, id), owner_key(member), node.to_be_bytes().into()].concat()
+    [record_key(record_type, id), member_prefix(member), node.to_be_bytes().into()].concat()
 }
 
 fn ack_key(owner: &MemberId, ack: &DeliveryAck) -> Vec<u8> {
-    [&owner_key(owner)[..], &[ack.record.record_type as u8], &ack.record.id.0].concat()
+    [&member_prefix(owner)[..], &[ack.record.record_type as u8], &ack.record.id.0].concat()
 }
 
 /// Returns a member's key prefix: its id, terminated by a zero byte. Member ids never contain that
 /// byte.
-pub(super) fn owner_key(owner: &MemberId) -> Vec<u8> {
-    [owner.as_bytes(), &[0]].concat()
+pub(super) fn member_prefix(member: &MemberId) -> Vec<u8> {
+    [member.as_bytes(), &[0]].concat()
 }

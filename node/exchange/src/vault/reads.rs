@@ -13,7 +13,7 @@ use precinto_protocol::{
 use rocksdb::{Direction, IteratorMode, WriteBatch};
 
 use super::{
-    READS, REPORTS, Synced, Vault, VaultError, cipher::random, decode, deliveries::owner_key,
+    READS, REPORTS, Synced, Vault, VaultError, cipher::random, decode, deliveries::member_prefix,
 };
 
 /// Maximum number of entries in an access report, which must fit into a peer message. The rest go
@@ -125,7 +125,7 @@ impl Vault {
     /// so that they cannot delay the others.
     fn oldest_unreported(&self, owner: &MemberId) -> Result<Vec<Reads>, VaultError> {
         let mut oldest = BTreeMap::new();
-        let prefix = owner_key(owner);
+        let prefix = member_prefix(owner);
         let from = IteratorMode::From(&prefix, Direction::Forward);
         for row in self.db.iterator_cf(self.table(READS), from) {
             let (key, value) = row?;
@@ -144,7 +144,7 @@ impl Vault {
 
 /// Returns a key that ignores the count, so that otherwise equal reads share one row.
 fn unreported_key(owner: &MemberId, reads: &Reads) -> Vec<u8> {
-    [owner_key(owner), cbor::encode(&Reads { count: 0, ..reads.clone() })].concat()
+    [member_prefix(owner), cbor::encode(&Reads { count: 0, ..reads.clone() })].concat()
 }
 
 fn report_key(until_ms: u64, owner: &MemberId) -> Vec<u8> {

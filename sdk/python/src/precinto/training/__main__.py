@@ -111,8 +111,8 @@ def _parser() -> argparse.ArgumentParser:
     add = commands.add_parser(
         "train",
         help="train and evaluate a classifier",
-        description="Train a classifier on the CPU, compare it with a classifier of own images only and"
-        " with a grey-value histogram, and write the files for `precinto model register`.",
+        description="Train a classifier on the CPU, compare it with one that is trained on your own images"
+        " only and with a grey-value histogram, and write the files for `precinto model register`.",
     ).add_argument
     add("set", type=Path, metavar="SET", help="directory that `python -m precinto.library build` wrote")
     # The older spelling, --out, still works, because argparse accepts abbreviations.
