@@ -44,7 +44,8 @@ pub const ALIAS_EXISTS: &str = "alias-exists";
 pub const UNKNOWN_ALIAS: &str = "unknown-alias";
 /// The member has reached the limit of declarations for this operator or this alias.
 pub const TOO_MANY_ALIASES: &str = "too-many-aliases";
-/// Only a member that authorized the operator may declare an alias in this mode.
+/// The member has not authorized the operator, so it may only declare an alias that affects its own
+/// lookups (the alias mode `receiver`).
 pub const NOT_YOUR_OPERATOR: &str = "not-your-operator";
 /// An arrangement with this id already exists.
 pub const MRA_EXISTS: &str = "mra-exists";

@@ -143,8 +143,9 @@ impl Readings {
                 Err(_) => {}
             }
         }
-        // The scheme `aeo` accepts any letters and digits, so an error here means that a
-        // spreadsheet damaged the number.
+        // Detect a number that a spreadsheet damaged, such as `7.77E11` or `1027770011.0`. Every
+        // scheme detects such damage; use `aeo`, which has no check digit. The error's `expected`
+        // describes either the damage or the scheme's normal format. Ignore the second case.
         if let Err(IdentifierError::Shape { expected, .. }) = Scheme::Aeo.normalize_lenient(text)
             && expected != Scheme::Aeo.expected()
         {

@@ -74,7 +74,7 @@ const READ_TIMEOUT: Duration = Duration::from_secs(5);
 pub(super) struct Port {
     /// The channel's genesis.
     pub genesis: Genesis,
-    /// Ledger and epoch.
+    /// The channel's genesis hash and its epoch.
     pub origin: Origin,
     /// This node, as it was registered when it started.
     pub node: Node,

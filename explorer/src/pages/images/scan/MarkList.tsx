@@ -15,6 +15,7 @@ import type { Viewer } from "./viewer";
 interface Props {
   viewer: Viewer;
   marks: Marks;
+  /** The label table that is chosen for this scan. It lists the labels that a mark can have. */
   choice: TableChoice;
 }
 

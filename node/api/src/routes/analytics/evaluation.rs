@@ -41,8 +41,13 @@ pub(crate) struct EvaluationParams {
 /// The response has `from`, `until`, `cases`, `findings` and `warnings`. With two models, it also
 /// has their `difference`. Each entry of `models` has a `verdict`, and `evaluation` and `threats`
 /// in the same format as a model card. It also reports `months` and `calibration`, separately for
-/// `random` and `selected` controls. `holdout` is true if the model was trained on the cases. The
-/// node then tests the holdout model instead, which is the one that produced the card's evaluation.
+/// `random` and `selected` controls.
+///
+/// A test normally starts after the last day of the models' training data. If that leaves too few
+/// findings, and the request has two models or a period, the test may start earlier. The node then
+/// replaces a model that was trained on the test's cases with its holdout model, and sets `holdout`
+/// to true. A holdout model was trained without the newest results, and produced the evaluation in
+/// the model card.
 ///
 /// If a test takes longer than 15 seconds, the request fails with the retryable error
 /// `evaluation-running`, and the test continues.
