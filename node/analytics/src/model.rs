@@ -172,10 +172,10 @@ impl Head {
     /// Trains a head. One thread does the work, which leaves the other cores to a node on the same
     /// machine.
     pub(crate) fn fit(rows: &[Example<'_>], parameters: Parameters) -> Result<Head, ModelError> {
-        // More findings in a group must never lower the score. `forust-ml` enforces this only if
-        // the splits higher in the tree are on constrained columns too. Each amount (a feature of
-        // mass or value) therefore gets two columns: one constrained to raise the score, and one to
-        // lower it.
+        // Some features are rates of findings, such as the rate of the line's importer. A higher
+        // rate must never lower the score. `forust-ml` enforces this only if the splits higher in
+        // the tree are on constrained columns too. Each amount (a feature of mass or value)
+        // therefore gets two columns: one constrained to raise the score, and one to lower it.
         let rising = (0..FEATURES.len()).map(|index| (index, Constraint::Positive));
         let amounts =
             (0..FEATURES.len()).filter(|index| !matches!(FEATURES[*index].kind, Kind::Rate(..)));

@@ -17,7 +17,7 @@ import { RESULTS } from "../results";
 import { cargoOf, containersOf, isIrregular, proposedCargo, withCargo } from "./cargo";
 import { Losses } from "./Losses";
 import { useConflictHandler } from "./saving";
-import { SCANS, type StoredRecord, type } from "./scans";
+import { SCANS, type StoredRecord, type as scanType } from "./scans";
 import { ThreatFields, useCodes } from "./ThreatFields";
 
 interface Props {
@@ -38,7 +38,7 @@ export function Correction(props: Props): ReactElement {
     queryKey: [SCANS.section, "facts", id, link],
     gcTime: 0,
     queryFn: async () => ({
-      scan: await readRecord(type, id),
+      scan: await readRecord(scanType, id),
       result: link ? documentOf(await readRecord(RESULTS.type, link)) : undefined,
     }),
   });
@@ -75,7 +75,8 @@ function Fields(props: Props & { scan: StoredRecord; document: JsonObject; resul
     const corrected = withCargo(document, draft.value);
     const record = link === undefined ? corrected : put(corrected, "/control_result", link ?? undefined);
     const body = { records: [record], follows: [scan.version] };
-    const { outcome } = await ok(api.POST("/v1/records/{type}", { params: { ...WAIT, path: { type } }, body }))
+    const path = { type: scanType };
+    const { outcome } = await ok(api.POST("/v1/records/{type}", { params: { ...WAIT, path }, body }))
       .then(({ results }) => requireFiled(results[0]))
       .catch(handleConflict);
     announce(scanText.code("outcome", outcome));

@@ -53,9 +53,10 @@ struct Shared {
     identity: StorageIdentity,
     /// Held while a block is written, so that blocks are written in order.
     progress: Mutex<Progress>,
-    /// Held while this node's own checkpoint, evidence or earlier blocks are written, and while the
-    /// local data is transferred to a new ledger. This lock is separate from `progress`, so that a
-    /// checkpoint's fsync does not delay new blocks.
+    /// Held while this node stores its own checkpoint, stores evidence, or adds blocks from before
+    /// the snapshot that the ledger started from. Also held while the checkpoints and the evidence,
+    /// which snapshots omit, are copied to a ledger that replaces this one. This lock is separate
+    /// from `progress`, so that a checkpoint's fsync does not delay new blocks.
     signing: Mutex<()>,
 }
 

@@ -1,4 +1,8 @@
-//! Summaries of the claims in a proof that stores no question.
+//! Summaries of the claims in a proof.
+//!
+//! A proof file can store the *question* that it was made to answer, such as whether an
+//! authorization was valid at a given time. If the file stores no question, `verify` builds its
+//! conclusion from these summaries.
 
 use precinto_protocol::aeo;
 
