@@ -99,6 +99,7 @@ function RootStatements({ governance }: { governance: Governance }): ReactElemen
         columns={[
           {
             title: t("statement"),
+            // `cut_off` is the number of transactions that a recovery is known to have discarded.
             cell: ({ action, epoch, cut_off }) => (
               <div className={css.lines}>
                 {action === "recover" ? t("recovered", { epoch: epoch + 1 }) : t.code("statement", action)}

@@ -46,7 +46,8 @@ impl Vault {
         let mut new_marks = Vec::new();
         for &VersionRef { record_type, id, commitment } in versions {
             let record = RecordRef { owner: owner.clone(), record_type, id };
-            // `withheld_if_stored` returns `None` if the vault has no usable copy.
+            // `withheld_if_stored` lists the fields that the stored copy lacks. Only its `None`
+            // matters here, which means that the vault has no usable copy.
             if losses.get(&record) != Some(&commitment)
                 && self.withheld_if_stored(&commitment)?.is_none()
             {

@@ -51,8 +51,9 @@ pub(crate) struct ImportDraftFieldAnswer {
     codes: Vec<ImportDraftCodeAnswer>,
     /// The condition under which this field is required.
     condition: Option<ImportDraftConditionAnswer>,
-    /// The name of a related field that is empty in some rows. If this field gets a constant, add
-    /// this name as the rule's `when`, so that the constant does not apply to those rows.
+    /// The name of a related field that is empty in some rows. If the user sets the field `name` to
+    /// a constant, put the related field in the `when` of that rule. The constant is then left out
+    /// in the rows where the related field is empty.
     when: Option<String>,
     /// For a field without a source: the rules among which the user may choose, the most likely
     /// first.

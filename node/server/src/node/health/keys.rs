@@ -110,6 +110,9 @@ mod tests {
 
         supply("01");
         assert_eq!(watch.check(Duration::ZERO), None);
+        // The failure that the command recorded above must remain, although the node's own check
+        // now succeeds. A running node keeps the credential with which it started, so its success
+        // does not show that a new process could open the keys.
         assert!(monitor.problem().is_some(), "the node's own check may see an outdated credential");
         assert_eq!(KeyMonitor::start(&secrets).unwrap().problem(), None);
     }
