@@ -41,6 +41,7 @@ export function Columns({ kind, outdatedField, onChange, children, ...state }: P
   const [reviewNames, setReviewNames] = useState<string[]>([]);
   const { mapping, previewMapping, preview } = state;
   const columns = fileColumns(state);
+  // There is one `Source` for each field. It names the field, and the columns that supply the field's value.
   const sources = sourcesOf(state, columns);
   const titles = new Map(sources.map((it) => [it.field, words.title(it.field)]));
   const errors = errorsOf(preview);
@@ -100,6 +101,7 @@ export function Columns({ kind, outdatedField, onChange, children, ...state }: P
     const stepsKey = (rule?: Rule): string => JSON.stringify({ ...rule, column: undefined });
     const isCurrent = ({ field, rule }: Source): boolean =>
       field !== outdatedField && stepsKey(rule) === stepsKey(ruleOf(previewMapping, field));
+    // `mapping` is the user's own mapping. `state.shown` is that mapping with the node's suggestions added.
     const isUnchanged = [mapping, state.shown ?? mapping].some((it) => optionsKey(it) === optionsKey(previewMapping));
     const columnErrors = isUnchanged && sourcesUsing(column).some(isCurrent) ? errorsAt(column) : [];
     const [first] = columnErrors;

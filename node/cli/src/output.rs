@@ -84,7 +84,8 @@ pub fn table(table: &Table) {
     }
 }
 
-/// Prints a value as indented JSON.
+/// Prints a value as indented JSON. If the node is cut off from its quorum, `with_cut_off_column`
+/// adds a field that says since when.
 pub fn json<T: serde::Serialize>(value: &T) {
     // Streamed, because the report of an import may list a million rows.
     let mut out = io::BufWriter::new(io::stdout().lock());

@@ -194,7 +194,7 @@ impl Ledger {
         }
         for table in LOCAL_TABLES {
             for row in damaged.rows(table, Vec::new(), None) {
-                // Skip the rest of the table, which is unreadable. `verify` reports this damage.
+                // Skip the rest of the table, which is unreadable. `fsck` reports this damage.
                 let Ok(row) = row else { break };
                 let Ok(body) = row.body else { continue };
                 batch.put(table, row.key, &body);
