@@ -66,8 +66,9 @@ pub struct ControlResult {
     pub(crate) recovered: Option<Money>,
     #[n(10)]
     pub(crate) selection: Selection,
-    /// Seed for sampling and masking this result. It depends only on the member and the content, so
-    /// it is the same on every network.
+    /// Seed for sampling this result, and for choosing which of its fields are hidden from the
+    /// model in training and evaluation. The seed depends only on the member and the content, so it
+    /// is the same on every network.
     #[n(11)]
     pub(crate) seed: u64,
     /// The scores that a risk system gave the consignment, each with the name of its model.

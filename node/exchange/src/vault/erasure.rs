@@ -164,8 +164,9 @@ impl Vault {
         let mut obsolete_files = self.files_named(|name| name.ends_with(".log"))?;
         self.flush()?;
         self.rewrite_secret_tables()?;
-        // A new manifest starts with a copy of the previous state, so the manifest that the first
-        // flush started might still contain erased keys. A second flush replaces that manifest.
+        // A manifest holds the first and the last row key of each table file that it lists, and
+        // such a row key may contain an erased token. The current manifest might still list the
+        // files from before the rewrite, so a second flush replaces that manifest.
         // `obsolete_files` also gets the table files that are still in use, which
         // `wait_until_deleted` skips.
         obsolete_files

@@ -277,7 +277,10 @@ impl Findings {
     }
 }
 
-/// Formats a key for display. A page's key shows the index of the page's first item.
+/// Formats a key for display.
+///
+/// Some tables store several consecutive items in one value, a *page*. The text for such a key ends
+/// with the index of the page's first item.
 fn format_key(table: Table, key: &[u8]) -> String {
     let number = |key: &[u8]| keys::parse_number(key).map(|number| number.to_string());
     let page = |key: &[u8]| {

@@ -159,11 +159,11 @@ pub struct AliasRequest {
     pub alias: WrittenIdentifier,
     /// The identifier under which the operator was authorized.
     pub operator: WrittenIdentifier,
-    /// The identity model, which says how two members identify the same operator. With `receiver`,
-    /// the receiving member translates the sender's identifier into its own. With `sender`, the
-    /// granting member translates its identifier into the partner's. With `adopted`, the granting
-    /// member uses an identifier that a partner assigned. With `common`, both use one identifier,
-    /// such as a DUNS number.
+    /// The identity model, which says how two members identify the same operator. The *sender* is
+    /// the member that authorized the operator, and the *receiver* is its partner. With `receiver`,
+    /// the receiver translates the sender's identifier into its own. With `sender`, the sender
+    /// translates its identifier into the receiver's. With `adopted`, the sender uses an identifier
+    /// that a partner assigned. With `common`, both use one identifier, such as a DUNS number.
     pub mode: String,
     /// Whether the member's national law makes the alias public.
     pub publish: bool,
