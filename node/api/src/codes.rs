@@ -162,7 +162,8 @@ pub const FILE_MISSING: &str = "file-missing";
 pub const FILE_LOST: &str = "file-lost";
 /// Data in the vault, the node's encrypted store of records, is corrupt.
 pub const VAULT_DAMAGED: &str = "vault-damaged";
-/// This node has not received an access report for this transaction from another member.
+/// This node has not received the requested access report. Such a report lists a partner's reads of
+/// this member's records, and is identified by the transaction that notarized it.
 pub const UNKNOWN_READING: &str = "unknown-reading";
 /// A chunk of a file is out of order, or has the wrong length.
 pub const WRONG_CHUNK: &str = "wrong-chunk";

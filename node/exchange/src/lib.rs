@@ -3,7 +3,9 @@
 //!
 //! # Mental model
 //! The ledger holds only a record's commitment. The document and the commitment's secret are in the
-//! [`Vault`] of the owner's node, encrypted under their own key and addressed by the commitment.
+//! [`Vault`] of the owner's node, addressed by the commitment. The vault encrypts each record with
+//! a separate key.
+//!
 //! Only the ledger says whether a version is notarized, corrected or withdrawn, so the vault and
 //! the ledger cannot disagree. A version is stored before its transaction is sent; if the
 //! transaction never commits, the vault entry is merely unused.

@@ -50,8 +50,9 @@ pub struct ReceiveOutcome {
     pub finished_records: Vec<VersionRef>,
     /// Whether the reply made progress. If not, the next request would be the same.
     pub made_progress: bool,
-    /// The new acknowledgements to send to the owner. `None` if one of the owner's nodes did not
-    /// reply. The acknowledgements that the request carried are then still pending too.
+    /// The new acknowledgements to send to the owner, if all of the owner's nodes replied. `None`
+    /// means that a node did not reply, not that there is nothing to send: the store then holds
+    /// the new acknowledgements, and also keeps those that the request carried.
     pub pending_acks: Option<Vec<DeliveryAck>>,
 }
 
