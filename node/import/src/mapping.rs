@@ -100,8 +100,8 @@ pub struct Rule {
     pub columns: Vec<String>,
     /// Text between the joined values; a space by default.
     pub join: Option<String>,
-    /// For a table without a reference column: the columns whose values are hashed to generate a
-    /// reference.
+    /// Columns whose values are hashed to generate the field `reference`, which identifies a
+    /// record. Use this if no column of the table identifies the records.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub digest: Vec<String>,
     /// A constant in place of a column.

@@ -302,7 +302,7 @@ pub(crate) struct MraParams {
     #[serde(default)]
     #[param(inline)]
     consistency: ConsistencyParam,
-    /// The proof file covers the arrangement.
+    /// Return a proof file of the arrangement in this format, instead of JSON.
     #[param(inline)]
     proof: Option<ProofParam>,
 }

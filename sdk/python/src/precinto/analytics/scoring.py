@@ -75,7 +75,8 @@ class Analytics:
         """Scores any number of declarations in batches, and yields one result for each, in order.
 
         All batches use the model of the first batch, even if a supervisor activates another model
-        meanwhile. Lower `batch_size` if the node refuses to explain a large model (`too-many-items`).
+        meanwhile. The larger the model, the fewer scores the node can give reasons for in one request.
+        If the node refuses a batch with `too-many-items`, use a smaller `batch_size`.
         """
         if not 1 <= batch_size <= MAX_BATCH:
             message = f"batch_size is {batch_size}; it must be 1 to {MAX_BATCH}"

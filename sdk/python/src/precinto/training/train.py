@@ -238,7 +238,10 @@ def sources_of(cases: Sequence[Case]) -> list[dict[str, Any]]:
 
 
 def _results(comparisons: Sequence[Comparison]) -> tuple[list[dict[str, Any]], int]:
-    """Returns the results that fit into the card, the means first, and the number of omitted results."""
+    """Returns the results that fit into the card, and the number of omitted results.
+
+    The averages over the labels, whose `label` is `None`, come before the results of single labels.
+    """
     sorted_comparisons = sorted(comparisons, key=lambda it: it.label is not None)
     results = [result for it in sorted_comparisons for result in it.results()]
     # Round down to a multiple of the number of methods, so that no comparison is included in part.
