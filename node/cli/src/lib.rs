@@ -92,8 +92,8 @@ enum Command {
     Proposal(proposal::ProposalCommand),
     /// Verify a proof offline and show what it proves
     Verify(verify::Verify),
-    /// Write or update the current trust file, with which `verify` accepts short proofs and detects
-    /// replaced signers
+    /// Write or update a trust file with the channel's current signers. `verify` needs it to detect
+    /// replaced signers, and to accept proofs that omit the changes of signers (short proofs)
     Trust(verify::current::TrustArgs),
     /// List the evidence of node misconduct that the target node holds
     Evidence(evidence::EvidenceArgs),

@@ -46,9 +46,9 @@ pub struct CheckRow {
     #[serde(flatten)]
     pub result: CheckedAnswer,
     /// With `findings=true`: the number of serious findings of the last 90 days, by this member or
-    /// its partners, that name the firm as exporter or importer. Present only if the entry has one
-    /// identifier, authorization number, legal name or confirmed name. Each counted finding is
-    /// reported to its owner as a read.
+    /// its partners, that name the firm as exporter or importer. Present only if the entry
+    /// identifies a single firm: by an identifier, an authorization number, a legal name or a
+    /// confirmed spelling. Each counted finding is reported to its owner as a read.
     pub findings: Option<usize>,
     /// Id of the name's spelling; present if the name is ambiguous or only similar to an
     /// operator's. A confirmation with `POST /v1/aeo/spellings` applies to all rows with this id.

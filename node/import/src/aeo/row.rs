@@ -44,8 +44,8 @@ pub struct Omissions {
     pub end_of_name: bool,
 }
 
-/// A valid row. Rows share equal terms, statuses and addresses, because a file may have a million
-/// rows.
+/// A valid row. A file may have a million rows, so to save memory, rows with the same terms point
+/// to one `Arc`. Statuses and addresses are shared in the same way.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 #[serde(into = "ListedRow", try_from = "ListedRow")]
 pub struct Row {
