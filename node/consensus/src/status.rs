@@ -97,9 +97,11 @@ impl<L: LogStore> Replica<L> {
     /// Returns the leader of this term, if known.
     ///
     /// A learner cannot campaign, so raft-rs never makes it forget a silent leader. This method
-    /// returns `None` for a learner after two election timeouts of silence. For a voter that must
-    /// not campaign, it returns `None` once the election clock has stopped, one tick before the
-    /// voter would otherwise campaign.
+    /// returns `None` for a learner after two election timeouts of silence.
+    ///
+    /// A voter can also be barred from campaigning, for example while its disk is full. The replica
+    /// then stops counting ticks of silence (the *election clock*) one tick before the voter would
+    /// campaign. From that tick on, this method returns `None` for the voter too.
     pub(crate) fn leader(&self) -> Option<NodeId> {
         let is_leader_silent =
             self.raw_node.raft.election_elapsed >= 2 * self.timing.election_ticks();

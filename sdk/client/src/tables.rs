@@ -16,7 +16,8 @@ use crate::{
     },
 };
 
-/// In these methods, `owner` is a member's id, or the text `"common"` for tables of all members.
+/// In these methods, `owner` is a member's id, or the text `"common"` for a *common table*: one
+/// that all members own together.
 impl Client {
     /// Publishes a version of a table. The member's own tables need the role `officer`. Common
     /// tables need the role `supervisor`, and the endorsements that the method's policy requires.
@@ -129,7 +130,8 @@ impl Client {
         self.get(&["v1", "tables", owner, name, "versions"], &[("cursor", cursor)]).await
     }
 
-    /// Returns a page of the tables of all members. `cursor` is `next` of the previous page.
+    /// Returns a page of the list of all tables: each member's own tables, and the common tables.
+    /// `cursor` is `next` of the previous page.
     ///
     /// # Errors
     /// See [`ClientError`].

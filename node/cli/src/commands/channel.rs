@@ -39,8 +39,8 @@ pub enum ChannelCommand {
         #[arg(long = "output", short = 'o', alias = "to", value_name = "FILE")]
         to: PathBuf,
     },
-    /// Add a node to a channel draft. Once the draft has all its nodes, create the channel in the
-    /// node's directory; the running node then opens the channel
+    /// Add a node to a channel draft. Once the draft has all its nodes, this command also creates
+    /// the channel in the node's directory; the running node then opens the channel
     Join {
         /// Draft file; pass it on to the other members afterwards
         draft: PathBuf,

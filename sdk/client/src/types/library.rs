@@ -216,7 +216,7 @@ pub struct AnnotatorAgreement {
     pub objects: u64,
     /// Objects on which all annotators agree.
     pub unanimous: u64,
-    /// The mean of [`ScanObject::overlap`] for these objects.
+    /// The mean of [`ScanObject::overlap`] for all annotated objects, unanimous or not.
     pub overlap: f64,
 }
 
