@@ -3,8 +3,8 @@
 use minicbor::{Decode, Encode};
 use precinto_protocol::{hash::Hash, identity::NodeId};
 
-/// The random id that a node's storage gets when it is created. A copied, restored or wiped disk
-/// appears with a different id.
+/// The unique id that a node's storage gets when it is created. Storage that is created anew, after
+/// the loss of a disk or from a backup, gets a new id, so peers do not mistake it for the old one.
 pub type StorageId = [u8; 16];
 
 /// Maximum size of an encoded hello, in bytes: two hashes, three numbers, an id, and space for
@@ -18,8 +18,9 @@ pub struct Hello {
     /// Hash of the channel's genesis; after a recovery, a hash of the genesis and the epoch.
     #[n(0)]
     pub genesis: Hash,
-    /// The protocol version, which must be equal on both peers. Every node sends the oldest
-    /// protocol version here, even if the channel has activated a newer one.
+    /// Always the constant [`precinto_protocol::limits::PROTOCOL_VERSION`], which is the first
+    /// version of the protocol. It does not change when the channel activates a newer version. A
+    /// peer that sends another value is refused.
     #[n(1)]
     pub protocol_version: u32,
     /// Fingerprint of the contract engine. A mismatch only causes a warning, because the ledger's

@@ -72,9 +72,10 @@ impl Exchange {
         if purpose.is_some() && basis.is_none() {
             return Ok(None);
         }
-        // If no agreement covers the copy, apply the agreement that the owner signed last, but only
-        // if that agreement replaced an older one. The fields that it withholds must stay hidden
-        // even after a party suspends or leaves it.
+        // A replacement agreement can withhold fields that were already delivered under the old
+        // agreement. The receiver must not see them again by suspending or leaving the replacement.
+        // So if no agreement covers the copy, take the agreement that the owner signed last. If it
+        // is a replacement, hide the fields that it withholds.
         let basis = basis.or_else(|| {
             let last_signed = agreement_view.last_signed_with(&version.member, record_type)?;
             let agreement = agreements.iter().find(|agreement| {
@@ -233,8 +234,9 @@ impl Exchange {
         self.vault.record_reads(&reads, wall_clock_ms()).map_err(vault_error)
     }
 
-    /// Whether every readable file of a record is shared for `purpose`. All files are checked,
-    /// because a download is not limited to the files of one purpose.
+    /// Whether every readable file of a record is shared for `purpose`. A client can download any
+    /// of these files, whatever its purpose, and [`Self::report_reads`] is not told which file was
+    /// read. So the read is reported under `purpose` only if all files are shared for it.
     fn shares_files_for(
         &self,
         agreement_view: &AgreementView,
