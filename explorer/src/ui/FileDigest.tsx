@@ -34,8 +34,8 @@ export function FileDigest({ label, value, onChange, optional }: Props): ReactEl
     setFailed(!digest);
     if (digest) onChange({ name: file.name, digest });
   }
-  // A form must not submit the previous file's digest while the next file is read.
-  const isIncomplete = fractionRead !== undefined || (!optional && !value);
+  // A form must not submit the previous file's digest while the next file is read, or if that file is unreadable.
+  const isIncomplete = fractionRead !== undefined || (value ? hasFailed : !optional);
   return (
     <Field label={label} optional={optional} hint={t("staysHere")} error={hasFailed ? t("unreadable") : undefined}>
       {(control) => (
