@@ -3,7 +3,7 @@
 use minicbor::{Decode, Encode};
 use precinto_protocol::{hash::Hash, identity::NodeId};
 
-/// The unique id that a node's storage gets when it is created. Storage that is created anew, after
+/// The unique id that a node's storage gets when it is created. Storage that is created again, after
 /// the loss of a disk or from a backup, gets a new id, so peers do not mistake it for the old one.
 pub type StorageId = [u8; 16];
 
@@ -50,8 +50,8 @@ pub enum Refusal {
     /// The peer claims a node id that does not belong to its key.
     #[error("the peer claims to be node {0}, but its key belongs to another node")]
     Node(NodeId),
-    /// The peer's storage id is not the one known for that node: its disk was wiped, restored or
-    /// copied. Such a node must join as a new node.
+    /// The peer's storage id is not the one known for that node: its storage was created again,
+    /// empty or from a backup. Such a node must join as a new node.
     #[error("the peer's storage id differs from the one known for that node")]
     Storage,
 }
