@@ -313,7 +313,7 @@ const EXECUTION: &[CodeInfo] = &[
     info("expired", 422, "Expired", "Build and sign the transaction again with a later `expires_ms`."),
     info("expiry-too-far", 422, "Expires too far ahead", "Set `expires_ms` within ten minutes (the channel's max-expiry-ms) of the time in /v1/status."),
     info("unknown-contract", 404, "Unknown contract", "/v1/contracts lists the active contracts."),
-    info("unknown-method", 404, "Unknown method", "/v1/contracts lists the methods of each contract."),
+    info("unknown-method", 404, "Unknown method", "/v1/contracts lists the methods that can be called. A contract's queries are only in its source."),
     info("contract-changed", 409, "Contract version changed", "Sign again for the version that /v1/contracts shows."),
     info("contract-trapped", 422, "Contract trapped", "The call hit a defect of the contract; report it with the transaction id."),
     info("out-of-fuel", 422, "Out of fuel", "Split the work into smaller calls."),
@@ -335,7 +335,7 @@ const EXECUTION: &[CodeInfo] = &[
 const CONTRACTS: &[CodeInfo] = &[
     info("no-author", 422, "No author", "Submit the call as a transaction, not as a query."),
     info("corrupt-state", 500, "Corrupt state", "Report the error, with the transaction id, to the node's operator."),
-    info("bad-arguments", 422, "Bad arguments", "Correct the field named in the detail."),
+    info("bad-arguments", 422, "Bad arguments", "Correct the field that the detail names. If it names none, compare the number and the types of the arguments with the method's."),
     info(UNKNOWN_AUTHORIZATION, 404, "Unknown authorization", "Check the scheme, identifier, number and issuing member. Only the issuer can change an authorization."),
     info("number-taken", 409, "Number taken", "Your member has already used this number. Use another number, or amend the existing authorization."),
     info("terminal-status", 409, "Authorization ended", "A revoked, withdrawn or annulled authorization cannot be reinstated; certify the operator under a new number. A future end date can only be moved earlier."),
@@ -458,7 +458,7 @@ const CONTRACTS: &[CodeInfo] = &[
 #[rustfmt::skip]
 const GOVERNANCE: &[CodeInfo] = &[
     info(GOVERNANCE_NOT_ENABLED, 409, "Governance not enabled", "Upgrade all nodes, then enable governance with `precinto root enable`. Every member must sign."),
-    info(MODULE_REFUSED, 422, "Module refused", "Correct the cause that the message names, then upload the module again. docs/internals/CONTRACTS.md lists the rules for modules."),
+    info(MODULE_REFUSED, 422, "Module refused", "Correct the module or its manifest as the message says, then try again. docs/internals/CONTRACTS.md lists the rules for modules."),
     info(CONTRACT_OUTDATED, 409, "Contract outdated", "The members must first upgrade this contract by a proposal (docs/operating/UPGRADING.md)."),
     info(NODES_NOT_READY, 409, "Nodes not ready", "Ask the named members to upgrade and start their nodes, then submit the statement again."),
     info("invalid-change", 422, "Invalid change", "Correct the change that the message names. `precinto proposal new --dry-run` checks a proposal without submitting it."),

@@ -112,6 +112,9 @@ struct ErrorReport {
     #[serde(skip_serializing_if = "String::is_empty")]
     hint: String,
     exit: u8,
+    /// The id of a transaction that was rejected or has expired.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    transaction: Option<String>,
 }
 
 /// Prints an error on standard error, as text or as one line of JSON, and returns the exit code.
@@ -136,6 +139,9 @@ pub fn report(error: &anyhow::Error, json: bool) -> ExitCode {
         output::notice(format_args!("error: {} [{}]", error_report.detail, error_report.code));
         if !error_report.hint.is_empty() {
             output::notice(format_args!("hint: {}", error_report.hint));
+        }
+        if let Some(id) = &error_report.transaction {
+            output::notice(format_args!("transaction: {id}"));
         }
         if let Some(path) =
             served_page(&error_report.hint).or_else(|| served_page(&error_report.detail))
@@ -164,6 +170,7 @@ fn describe(error: &anyhow::Error) -> ErrorReport {
         code: code.to_owned(),
         hint: hint.to_owned(),
         exit: exit as u8,
+        transaction: None,
     };
     if let Some(failure) = error.downcast_ref::<Failure>() {
         return build_report(format!("{error:#}"), failure.code, &failure.hint, failure.exit);
@@ -175,7 +182,10 @@ fn describe(error: &anyhow::Error) -> ErrorReport {
                 401 | 403 => Exit::Denied,
                 _ => Exit::Failed,
             };
-            build_report(problem.detail.clone(), &problem.code, &problem.hint, exit)
+            ErrorReport {
+                transaction: problem.transaction.map(|id| id.to_string()),
+                ..build_report(problem.detail.clone(), &problem.code, &problem.hint, exit)
+            }
         }
         Some(tls) if tls.is_tls() => {
             let hint = "check the node's address and certificate; for a private CA, pass its PEM file with \
@@ -249,6 +259,17 @@ mod tests {
         let io: Result<(), _> = Err(io::Error::other("gone"));
         let error_report = describe(&io.context("cannot read list.csv").unwrap_err());
         assert_eq!(error_report.detail, "cannot read list.csv: gone");
+    }
+
+    #[test]
+    fn the_report_of_a_rejection_names_its_transaction() {
+        let id = "07".repeat(32);
+        let mut error = problem(422, false);
+        assert_eq!(describe(&error).transaction, None);
+        if let Some(ClientError::Problem(problem)) = error.downcast_mut() {
+            problem.transaction = Some(id.parse().unwrap());
+        }
+        assert_eq!(describe(&error).transaction, Some(id));
     }
 
     #[test]

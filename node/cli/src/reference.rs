@@ -17,7 +17,8 @@ Commands print results to standard output, and everything else to standard error
 a command prints one JSON document (one per line for streams). A response or a listed item in that document has every
 field that the node sent (`schemas/openapi.json`); a command that gathers pages or responses has its own top level. A
 command prints an error as one line `{\"error\": {\"detail\", \"code\", \"hint\", \"exit\"}}` on standard
-error. Progress is shown only on a terminal. The target node is the node that a command connects to (`--at`, `--url`).
+error, with `transaction` if the ledger rejected one.
+Progress is shown only on a terminal. The target node is the node that a command connects to (`--at`, `--url`).
 ";
 
 #[test]

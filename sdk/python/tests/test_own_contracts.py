@@ -24,6 +24,11 @@ def test_an_integer_key_never_becomes_text(client):
             send("seals", "affix", [{"weights": ({1: 2},)}])
 
 
+def test_the_refusal_of_bytes_shows_their_notation(client):
+    with pytest.raises(TypeError, match=r"\$bytes"):
+        client.call("seals", "affix", [b"\0"])
+
+
 def test_an_earlier_node_is_reported_as_outdated(client):
     for send, argument in [(client.call, "affix"), (client.query, "count"), (client.prove_state, [])]:
         with pytest.raises(PrecintoError, match="node-outdated"):

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+from typing import NoReturn
 
 from precinto.decode import read
 from precinto.errors import PrecintoError
@@ -10,10 +11,15 @@ from precinto.transport import Transport
 from precinto.types import Evaluation
 
 
+def _refuse_type(value: object) -> NoReturn:
+    message = f'the JSON notation has no {type(value).__name__}; write bytes as {{"$bytes": "00ff"}}'
+    raise TypeError(message)
+
+
 def json_text(value: object) -> str:
     """Returns `value` as JSON. Refuses the keys that `json.dumps` would silently turn into text."""
     # Serialize first: `json.dumps` refuses a cyclic value, on which the loop below would never end.
-    text = json.dumps(value)
+    text = json.dumps(value, default=_refuse_type)
     unvisited = [value]
     while unvisited:
         item = unvisited.pop()

@@ -103,10 +103,6 @@ fn print(run: &DryRun) {
         from, to, compared, fuel_before, fuel_after, difference_count, differences, ..
     } = run;
     if !differences.is_empty() {
-        let truncate = |text: &str| match text.char_indices().nth(MAX_CELL_CHARS) {
-            Some((end, _)) => format!("{}...", &text[..end]),
-            None => text.to_owned(),
-        };
         let mut table =
             Table::new(["BLOCK", "TRANSACTION", "METHOD", "DIFFERS", "BEFORE", "AFTER"]);
         for difference in differences {
@@ -115,8 +111,8 @@ fn print(run: &DryRun) {
                 difference.transaction.as_deref().map_or("-", output::short).to_owned(),
                 difference.method.as_deref().unwrap_or("-").to_owned(),
                 difference.kind.to_owned(),
-                truncate(&difference.before),
-                truncate(&difference.after),
+                excerpt(&difference.before, &difference.after),
+                excerpt(&difference.after, &difference.before),
             ]);
         }
         output::table(&table);
@@ -129,4 +125,28 @@ fn print(run: &DryRun) {
         "Blocks {from} to {to}. Transactions compared: {compared}. Differences: {difference_count}\n\
          Fuel: {fuel_before} before, {fuel_after} with the proposed modules"
     ));
+}
+
+/// Shortens `text` to the width of a cell. The excerpt includes the first character in which `text`
+/// differs from `other`.
+fn excerpt(text: &str, other: &str) -> String {
+    let equal_chars = text.chars().zip(other.chars()).take_while(|(a, b)| a == b).count();
+    let skipped = if equal_chars < MAX_CELL_CHARS { 0 } else { equal_chars - MAX_CELL_CHARS / 2 };
+    let shown: String = text.chars().skip(skipped).take(MAX_CELL_CHARS).collect();
+    let prefix = if skipped > 0 { "..." } else { "" };
+    let suffix = if text.chars().count() > skipped + MAX_CELL_CHARS { "..." } else { "" };
+    format!("{prefix}{shown}{suffix}")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_excerpt_shows_a_late_difference() {
+        assert_eq!(excerpt("0a", "0b"), "0a");
+        let zeros = "0".repeat(100);
+        let shown = excerpt(&format!("{zeros}a{zeros}"), &format!("{zeros}b{zeros}"));
+        assert_eq!(shown, format!("...{}a{}...", &zeros[..24], &zeros[..23]));
+    }
 }
