@@ -185,7 +185,12 @@ pub(crate) fn open_extracted(
     // itself.
     let source = read_key_source(if key_file_text.is_some() { "key_source" } else { "vault.key" })?;
     let mut external_keys = keys.to_vec();
-    if matches!(&source, KeySource::Variable(name) if std::env::var_os(name).is_some()) {
+    // A user who specifies the node's encryption key might be testing a copy of it. The variable
+    // must not open the key file in place of a wrong copy.
+    let is_key_specified = key_file_text.is_some() && !keys.is_empty();
+    if !is_key_specified
+        && matches!(&source, KeySource::Variable(name) if std::env::var_os(name).is_some())
+    {
         external_keys.extend(source.fetch()?);
     }
     let candidates = match &key_file_text {
