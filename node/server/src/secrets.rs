@@ -142,7 +142,12 @@ impl Secrets {
 
     /// Reads the key in `file`, decrypting the file if necessary.
     pub fn read(&self, file: &Path) -> anyhow::Result<Zeroizing<[u8; 32]>> {
-        let key = self.decode(&keyfile::read_text(file)?).and_then(|it| keyfile::parse(&it));
+        let stored = keyfile::read_text(file)?;
+        if FileKey::is_encrypted(&stored) {
+            // A failure of the source concerns all keys, so its message does not name `file`.
+            self.key()?;
+        }
+        let key = self.decode(&stored).and_then(|it| keyfile::parse(&it));
         key.with_context(|| format!("cannot use the key file {}", file.display()))
     }
 
