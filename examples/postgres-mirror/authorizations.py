@@ -91,18 +91,17 @@ DELETE_UNLISTED: LiteralString = """
 UPSERT_ANSWER: LiteralString = """
     INSERT INTO aeo_answer (
         member, number, types, roles, consent, valid_from, valid_until, standing, since,
-        eligible, reason, arrangements, as_of, listing, tags, withheld, released)
+        eligible, reason, arrangements, as_of, listing, tags, withheld)
     VALUES (
         %(member)s, %(number)s, %(types)s, %(roles)s, %(consent)s, %(valid_from)s, %(valid_until)s,
         %(standing)s, %(since)s, %(eligible)s, %(reason)s, %(arrangements)s, %(as_of)s, %(listing)s,
-        %(tags)s, %(withheld)s, %(released)s)
+        %(tags)s, %(withheld)s)
     ON CONFLICT (member, number) DO UPDATE SET
         types = excluded.types, roles = excluded.roles, consent = excluded.consent,
         valid_from = excluded.valid_from, valid_until = excluded.valid_until,
         standing = excluded.standing, since = excluded.since, eligible = excluded.eligible,
         reason = excluded.reason, arrangements = excluded.arrangements, as_of = excluded.as_of,
-        listing = excluded.listing, tags = excluded.tags, withheld = excluded.withheld,
-        released = excluded.released
+        listing = excluded.listing, tags = excluded.tags, withheld = excluded.withheld
 """
 
 UPSERT_AUTHORIZATION: LiteralString = """
@@ -155,7 +154,6 @@ def answer_row(it: AuthorizationState, listing: int, as_of: datetime) -> Row:
         "arrangements": Jsonb(write(it.arrangements)),
         "tags": list(it.tags or [it.operator]),
         "withheld": it.withheld is not None,
-        "released": it.released,
         "as_of": as_of,
         "listing": listing,
     }

@@ -99,9 +99,6 @@ DO $$ BEGIN
     END IF;
 END $$;
 
--- Whether a supervisor of your member has ever released the operator from another operator's withholding.
-ALTER TABLE aeo_answer ADD COLUMN IF NOT EXISTS released boolean;
-
 -- An earlier database computed the statuses. They serve until the feed has replaced them.
 DO $$ BEGIN
     IF to_regclass('aeo_standing') IS NOT NULL AND NOT EXISTS (SELECT FROM aeo_answer) THEN
@@ -132,8 +129,7 @@ SELECT
     coalesce(lapse.standing, n.reason) AS reason,
     CASE WHEN lapse.standing IS NULL THEN n.arrangements ELSE '[]' END AS arrangements,
     n.tags,
-    n.withheld,
-    n.released
+    n.withheld
 FROM aeo_authorization a
 JOIN aeo_answer n USING (member, number)
 LEFT JOIN LATERAL (
@@ -160,7 +156,7 @@ FROM aeo_standing
 WHERE standing = 'valid';
 
 -- The authorizations that decide about an identifier, from its `lookups` of /v1/aeo/tags. This is the function of
--- docs/integrating/FEED.md.
+-- docs/integrating/FEED.md. If it returns no row, ask the node.
 CREATE OR REPLACE FUNCTION aeo_lookup(own text[], head_office text[]) RETURNS SETOF aeo_standing
 LANGUAGE sql STABLE AS $$
     WITH asked AS (
@@ -171,16 +167,11 @@ LANGUAGE sql STABLE AS $$
             ) OR NOT EXISTS (SELECT FROM aeo_standing WHERE tags && head_office) THEN own
             ELSE head_office
         END AS tags
-    ), matched AS (
-        SELECT s.* FROM aeo_standing s, asked WHERE s.tags && asked.tags
-    ), refused AS (
-        SELECT s.* FROM aeo_standing s, asked WHERE s.operator = ANY (asked.tags) AND s.withheld
+    ), firm AS (
+        SELECT count(DISTINCT withheld IS TRUE) > 1 AS is_partly_withheld
+        FROM aeo_standing WHERE tags && (own || head_office)
     )
-    SELECT * FROM refused
-    UNION ALL
-    SELECT * FROM matched
-    WHERE NOT EXISTS (SELECT FROM refused)
-        AND (withheld OR released OR NOT EXISTS (SELECT FROM matched WHERE withheld))
+    SELECT s.* FROM aeo_standing s, asked, firm WHERE s.tags && asked.tags AND NOT is_partly_withheld
 $$;
 
 -- Control results of the own administration, and those that partners share: one row per record, as its

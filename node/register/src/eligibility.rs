@@ -144,18 +144,8 @@ impl<'a> View<'a> {
             status,
             Vec::from_iter(results),
             self.tags(verdict),
-            self.is_released(verdict),
             Vec::from_iter(withheld),
         ))
-    }
-
-    /// Whether a supervisor of the member has ever released the verdict's operator. A *release*
-    /// ends a withholding that applied to the operator only because of its link to another
-    /// operator.
-    pub fn is_released(&self, verdict: &Verdict) -> bool {
-        let operator = &verdict.authorization.authorization.operator;
-        let mut releases = self.removals.withholdings().releases(operator, self.party);
-        releases.any(|(_, release)| release.recorded_ms <= self.now.recorded_ms)
     }
 
     /// Returns the lookup tags under which the member finds the authorization of a verdict.

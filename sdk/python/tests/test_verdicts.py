@@ -167,16 +167,12 @@ class Routes:
             self.compare_identifier(identifier, row, time, is_recorded)
             # An identifier may be withheld although its authorization is not, but never the reverse.
             if deciding := by_number.get(row.get("authorization", {}).get("number")):
-                tags = lookup["own"] + lookup["head_office"]
-                item = self.copy[f"authorization/{ISSUER}/{row['authorization']['number']}"]
-                if not item["authorization"].get("released"):
-                    tags += [it["operator"] for it in row["others"]]
+                tags = lookup["own"] + lookup["head_office"] + [it["operator"] for it in row["others"]]
                 is_covered = row.get("withheld", {}).get("operator") in tags and not row["eligible"]
                 assert row["reason"] == deciding["reason"] or is_covered, identifier
             assert not (identifier in withheld and row["eligible"]), identifier
             if not is_past:
-                is_eligible = any(it["eligible"] for it in self.lookup(lookup, self.copy))
-                assert is_eligible == (row["eligible"] and row["match"] == "identifier"), identifier
+                self.compare_copy(identifier, lookup, row)
         self.prove(story, rows, time)
         kept = (
             it
@@ -184,6 +180,17 @@ class Routes:
             if not row.get("withheld", {"unrecorded": True}).get("unrecorded")
         )
         return {(story.granted[it].holder, is_past) for it in kept}
+
+    def compare_copy(self, identifier, lookup, row):
+        """The copy gives the node's verdict, or refers to the node because of a withholding."""
+        found = self.lookup(lookup, self.copy)
+        if not found and row["match"] == "identifier":
+            tags = {*lookup["own"], *lookup["head_office"]}
+            rows = (it["authorization"] for it in self.copy.values())
+            assert any("withheld" in it and tags & set(it["tags"]) for it in rows), identifier
+        else:
+            is_eligible = any(it["eligible"] for it in found)
+            assert is_eligible == (row["eligible"] and row["match"] == "identifier"), identifier
 
     def declared(self, identifiers, time):
         operators = (
@@ -290,6 +297,29 @@ def test_every_route_gives_one_verdict_whatever_the_issuer_does(network, tmp_pat
         )
         verify_elsewhere(network, routes, pool)
         check_link_after_lifting(accounts[0], accounts[2])
+        check_link_that_only_a_copy_sees(routes)
+
+
+def check_link_that_only_a_copy_sees(routes):
+    """A withheld firm's branch is refused, although nobody has published or checked its identifier."""
+    identifiers = {number: form_of(("br-cnpj", cnpj(41_000_000, number))) for number in (1, 2)}
+    for branch, identifier in identifiers.items():
+        form = {**identifier, **TERMS, "consent": True, "publish": False}
+        routes.issuer.commit("aeo/authorizations", number=f"UNSEEN-{branch}", **form)
+    routes.party.get("aeo/mras/south", consistency="linearizable")
+    routes.party.commit("aeo/withholdings", number="UNSEEN-1", **{"class": "security"})
+
+    def reason(branch):
+        routes.follow_feed()
+        item = routes.copy.get(f"authorization/{ISSUER}/UNSEEN-{branch}")
+        return item and item["authorization"]["reason"]
+
+    eventually("the withholding in the copy", lambda: reason(1) == "withheld")
+    assert reason(2) == "due", "the ledger shows only unrelated tags"
+    [lookup] = routes.party.post("aeo/tags", {"identifiers": [identifiers[2]]})["lookups"]
+    assert routes.lookup(lookup, routes.copy) == []
+    eventually("the extension in the copy", lambda: reason(2) == "withheld", 60)
+    assert [it["eligible"] for it in routes.lookup(lookup, routes.copy)] == [False]
 
 
 def check_link_after_lifting(issuer, party):

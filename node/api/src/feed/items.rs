@@ -1,6 +1,6 @@
 //! The pages and items of the feed.
 
-use precinto_protocol::{aeo::verdict::Verdict, agreements::RecordRef};
+use precinto_protocol::{aeo::verdict::Verdict, agreements::RecordRef, hash::Hash};
 use precinto_register::{Finding, FindingKey, Holder, NamedAuthorization, Notice, View};
 use precinto_wire::{
     authorizations::{AuthorizationRow, DecisionAnswer},
@@ -103,12 +103,6 @@ struct FeedAuthorization {
     /// `lookups` from `/v1/aeo/tags`.
     #[schema(required = false)]
     tags: Vec<String>,
-    /// A withholding of benefits also applies to linked operators, such as a company's branches.
-    /// True if a supervisor of this member has ever released this operator from such an extended
-    /// withholding; otherwise absent.
-    #[serde(skip_serializing_if = "std::ops::Not::not")]
-    #[schema(required = false)]
-    released: bool,
 }
 
 /// The terms on which a record may be used for the requested purpose.
@@ -197,18 +191,16 @@ impl FeedItem {
 
     pub(super) fn authorization(
         rows: &RowBuilder,
-        view: &View<'_>,
         verdict: Verdict,
         transitions: usize,
+        tags: &[Hash],
     ) -> FeedItem {
         let grant = &verdict.authorization.authorization;
         let item = FeedItem::with_key(AUTHORIZATION, AUTHORIZATION, &grant.member, &grant.number);
         let consent = grant.terms.consent;
-        let tags = view.tags(&verdict).iter().map(|it| it.to_hex()).collect();
-        let released = view.is_released(&verdict);
         let (row, decision) = rows.verdict(verdict);
-        let authorization =
-            Some(FeedAuthorization { row, decision, consent, transitions, tags, released });
+        let tags = tags.iter().map(|it| it.to_hex()).collect();
+        let authorization = Some(FeedAuthorization { row, decision, consent, transitions, tags });
         FeedItem { authorization, ..item }
     }
 

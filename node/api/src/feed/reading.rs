@@ -344,7 +344,8 @@ impl StateFeed {
         for (change_number, verdict, transitions) in
             journal.refresh_and_list_after(&view, page.cursor.authorizations)
         {
-            if !page.try_add(|| FeedItem::authorization(&rows, &view, verdict, transitions)) {
+            let tags = view.tags(&verdict);
+            if !page.try_add(|| FeedItem::authorization(&rows, verdict, transitions, &tags)) {
                 break;
             }
             page.cursor.authorizations = change_number;

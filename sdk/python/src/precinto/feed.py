@@ -74,11 +74,6 @@ class AuthorizationState:
     """The member's decision to withhold the operator's benefits, as the API returns it. It is included
     whatever the authorization's status.
     """
-    released: bool = False
-    """Whether a supervisor of the member has ever released the operator from an extension.
-
-    An extension withholds this operator's benefits because those of a linked operator are withheld.
-    """
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

@@ -1,8 +1,6 @@
 //! Computes lookup tags in bulk, so that a client can compare a list of identifiers with the
 //! ledger.
 
-use std::sync::Arc;
-
 use axum::{Json, extract::State};
 use precinto_protocol::aeo::{Scheme, establishment::head_office};
 use precinto_records::equivalent_identifier;
@@ -11,8 +9,11 @@ use utoipa::ToSchema;
 
 use super::aliases::IdentifierForm;
 use crate::{
-    error::ApiError, http::extract::ApiJson, ports::port::NodePort,
-    routes::transactions::check_count,
+    access::auth::Caller,
+    error::ApiError,
+    http::extract::ApiJson,
+    routes::{register::lookup::learn_links, transactions::check_count},
+    state::AppState,
 };
 
 /// Identifiers for which to compute lookup tags.
@@ -40,28 +41,33 @@ struct TagLookup {
     /// The tag of the identifier, and the tag of its equivalent if it has one: the same number
     /// written as a TIN or as a national tax number.
     own: Vec<String>,
-    /// For a branch, the tags of its head office. Use them unless `own` finds a valid or suspended
-    /// authorization.
+    /// For a branch, the tags of its head office. Use them unless `own` finds a valid, suspended or
+    /// withheld authorization. If only a part of the firm is withheld, ask the node.
     head_office: Vec<String>,
 }
 
 /// Computes the lookup tags of identifiers.
 ///
-/// The node uses the channel's lookup key, and does not look up the identifiers.
+/// The node uses the channel's lookup key. As in a check, it also learns from the identifiers which
+/// operators are one firm, and extends this member's withholdings to them.
 #[utoipa::path(
     post, path = "/v1/aeo/tags", operation_id = "lookup_tags", tag = "aeo", request_body = TagsForm,
     responses((status = 200, description = "The lookup tags", body = TagsAnswer)),
 )]
 pub(crate) async fn tags(
-    State(node): State<Arc<dyn NodePort>>,
+    State(state): State<AppState>,
+    caller: Caller,
     ApiJson(form): ApiJson<TagsForm>,
 ) -> Result<Json<TagsAnswer>, ApiError> {
     check_count(form.identifiers.len())?;
+    let node = &*state.node;
     let tag =
         |(scheme, identifier): &(Scheme, String)| node.lookup_tag(*scheme, identifier).to_hex();
     let mut answer = TagsAnswer { tags: Vec::new(), lookups: Vec::new() };
+    let mut identifiers = Vec::new();
     for identifier_form in &form.identifiers {
-        let operator = identifier_form.read(&*node)?;
+        let operator = identifier_form.read(node)?;
+        identifiers.push((operator.scheme, operator.identifier.clone()));
         let equivalent = equivalent_identifier(operator.scheme, &operator.identifier);
         let spellings: Vec<_> =
             [(operator.scheme, operator.identifier)].into_iter().chain(equivalent).collect();
@@ -74,5 +80,8 @@ pub(crate) async fn tags(
             head_office: head_office_tags.collect(),
         });
     }
+    // The tags do not depend on the register, so the request succeeds while the register loads. A
+    // later check of the identifiers then reveals the same links.
+    learn_links(&state, &caller, identifiers).await.ok();
     Ok(Json(answer))
 }

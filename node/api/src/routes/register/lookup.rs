@@ -1,11 +1,11 @@
 //! Looks up a single identifier by the same rules as the list check.
 
 use precinto_protocol::{
-    aeo::{self, Mra, StandingAuthorization, establishment::head_office, verdict::Inquiry},
+    aeo::{self, Mra, Scheme, StandingAuthorization, establishment::head_office, verdict::Inquiry},
     hash::Hash,
     proof::Removals,
 };
-use precinto_register::{CheckedEntry, Match, Part};
+use precinto_register::{CheckedEntry, Checker, Match, Part};
 use precinto_wire::ledger::AsKnown;
 
 use super::{RegisterReader, may_read_names};
@@ -42,6 +42,22 @@ pub(in crate::routes) struct IdentifierLookup {
     pub(in crate::routes) removals: Removals,
     pub(in crate::routes) height: u64,
     pub(in crate::routes) as_of: AsKnown,
+}
+
+/// Learns which operators are one firm from `identifiers`, as a check of them would.
+pub(in crate::routes) async fn learn_links(
+    state: &AppState,
+    caller: &Caller,
+    identifiers: Vec<(Scheme, String)>,
+) -> Result<(), ApiError> {
+    let reader = RegisterReader::new(state, caller, NameRequirement::Unneeded).await?;
+    let inquiry = Inquiry::new(state.node.member(), reader.as_of(None).times());
+    let identify = |checker: &Checker<'_>, (scheme, value): (Scheme, String)| {
+        checker.identify(&value, (scheme, value.clone()), &inquiry)
+    };
+    let (reader, results) = reader.check_all(state, identifiers, identify).await?;
+    reader.learn_links(state, results.iter().collect()).await;
+    Ok(())
 }
 
 impl IdentifierLookup {
