@@ -263,6 +263,7 @@ impl File {
         refuse_conflicts(self.record_type, &documents, &mut refused);
         if !refused.is_empty() && !self.skip_bad {
             print_refusals(&refused);
+            check_temporary(count_temporary(&refused), refused.len())?;
             let example =
                 format!("`precinto record example {}` prints a valid record", self.record_type);
             let (problem, hint) = match count {
@@ -351,6 +352,21 @@ pub(super) async fn send_batch(
         .await
 }
 
+/// Fails with the exit code for a retry if the node refused records, and might accept all of them
+/// later. `temporary` of the `refused` records have a retryable error.
+pub(super) fn check_temporary(temporary: usize, refused: usize) -> Result<(), Failure> {
+    if temporary == 0 || temporary < refused {
+        return Ok(());
+    }
+    let message = format!("{} could not be filed now", output::count_with_noun(refused, "record"));
+    let hint = "run the same command again: records that are already on the ledger stay unchanged";
+    Err(Failure::retry("not-final", message, hint))
+}
+
+fn count_temporary(refused: &[RefusedDocument]) -> usize {
+    refused.iter().flat_map(|it| &it.error).filter(|it| it.retryable).count()
+}
+
 /// Whether a text is valid JSON, and within the size limit of a record.
 pub(crate) fn is_sendable(text: &str) -> bool {
     text.len() <= MAX_RECORD_BYTES && serde_json::from_str::<&RawValue>(text).is_ok()
@@ -416,6 +432,7 @@ impl Report {
                 "run the same command again: records that are already on the ledger stay unchanged";
             return Err(Failure::retry("not-final", message, hint).into());
         }
+        check_temporary(count_temporary(&self.refused), self.refused.len())?;
         if self.refused.is_empty() { Ok(()) } else { Err(ProblemsFound.into()) }
     }
 }
@@ -479,5 +496,27 @@ mod tests {
         assert_eq!(sizes, [1, 2, 2]);
         let many: Vec<_> = (0..=MAX_BATCH_DOCUMENTS).map(|_| document(1)).collect();
         assert_eq!(batches(&many).len(), 2);
+    }
+
+    #[test]
+    fn only_temporary_refusals_ask_for_a_retry() {
+        let failure_code = |retryable: &[bool]| {
+            let mut report = Report::default();
+            for is_retryable in retryable {
+                let error = serde_json::json!({
+                    "title": "", "status": 503, "detail": "", "code": "not-caught-up", "hint": "",
+                    "retryable": is_retryable,
+                });
+                let error = Some(serde_json::from_value(error).unwrap());
+                report.refused.push(RefusedDocument {
+                    place: Place::from(1),
+                    faults: Vec::new(),
+                    error,
+                });
+            }
+            report.print_and_check(true).unwrap_err().downcast_ref().map(Failure::code)
+        };
+        assert_eq!(failure_code(&[true, true]), Some("not-final"));
+        assert_eq!(failure_code(&[true, false]), None);
     }
 }

@@ -31,7 +31,9 @@ use serde_json::value::RawValue;
 use tokio::{sync::mpsc, task::spawn_blocking};
 
 use self::report::Report;
-use super::file::{MAX_BATCH_BYTES, MAX_BATCH_DOCUMENTS, MAX_CONCURRENT_BATCHES, send_batch};
+use super::file::{
+    MAX_BATCH_BYTES, MAX_BATCH_DOCUMENTS, MAX_CONCURRENT_BATCHES, check_temporary, send_batch,
+};
 use crate::{
     draft::{DraftOptions, ImportTable},
     exit::{Failure, ProblemsFound},
@@ -143,6 +145,7 @@ impl Import {
             start_time.elapsed(),
             json,
         )?;
+        check_temporary(report.temporary, report.invalid + report.refused)?;
         if is_blocked_by_bad_rows {
             offer_draft();
             let invalid = report.invalid;

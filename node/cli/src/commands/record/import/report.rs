@@ -42,6 +42,9 @@ pub(super) struct Report {
     pub pending: usize,
     /// Valid records that the node or the ledger refused.
     pub refused: usize,
+    /// Number of the records in `invalid` and `refused` that the node might accept later.
+    #[serde(skip)]
+    pub temporary: usize,
     /// The first error of each kind.
     errors: Vec<ErrorGroup>,
     /// Number of errors that did not fit into `errors`.
@@ -134,6 +137,7 @@ impl Report {
         ComparedFiling { filing, comparison, .. }: ComparedFiling,
         mode: BatchMode,
     ) -> anyhow::Result<()> {
+        self.temporary += usize::from(filing.error.as_ref().is_some_and(|it| it.retryable));
         match filing.outcome.as_str() {
             "good" => {
                 self.valid += 1;
