@@ -382,7 +382,8 @@ impl StateFeed {
                 // The node no longer knows which firms an erased finding concerned, so assume that
                 // this consumer received it.
                 let may_have_received = consumer_may_have_key || linking.links.is_erased(key);
-                audience.notified = may_have_received.then(|| key.clone()).into_iter().collect();
+                audience.notified =
+                    may_have_received.then(|| (key.clone(), 0)).into_iter().collect();
                 let revision_notice = linking
                     .links
                     .notice(key, &view, &audience)

@@ -38,8 +38,9 @@ pub struct Audience {
     /// The results that the account has dismissed, each with the [`Notice::dismissal_stamp`] that
     /// it saw.
     pub dismissed: BTreeMap<FindingKey, u64>,
-    /// The results whose findings the account was shown.
-    pub notified: BTreeSet<FindingKey>,
+    /// The results whose findings the account was shown, each with the recorded time of the
+    /// earliest version that it was shown.
+    pub notified: BTreeMap<FindingKey, u64>,
     /// The member's decisions against operators. They are loaded from the register on first use,
     /// because few notices need them.
     pub measures: OnceLock<Vec<Measure>>,
@@ -361,14 +362,18 @@ impl FindingLinks {
         // finding's document is erased, the node cannot see which firms it mentioned. So if the
         // member took any measure before the finding was replaced, all accounts are notified of the
         // replacement. Only measures since the result's first version count.
+        let last_replaced_ms = revision
+            .and_then(|it| it.replaced_findings.last())
+            .map(|(_, replaced_ms)| *replaced_ms);
         let took_measure_meanwhile = |revision: &Revision| {
-            let last_replaced_ms =
-                revision.replaced_findings.last().map(|(_, replaced_ms)| *replaced_ms);
             let first_measure = audience.measures_since(revision.first_recorded_ms, view).first();
             first_measure.is_some_and(|it| Some(it.recorded_ms) <= last_replaced_ms)
         };
         let may_have_seen_finding = dismissal_stamp.is_some()
-            || audience.notified.contains(key)
+            || audience
+                .notified
+                .get(key)
+                .is_some_and(|shown_ms| Some(*shown_ms) < last_replaced_ms)
             || (self.is_erased(key) && revision.is_some_and(took_measure_meanwhile));
         let replaced_findings = revised.map_or(&[][..], |linked| {
             let dismissed_count = linked

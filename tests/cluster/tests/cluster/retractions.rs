@@ -245,6 +245,33 @@ async fn change(
     results.insert(reference, filed);
 }
 
+/// An account that never saw a result's erased first version gets the same notice at each request.
+async fn reading_a_notice_does_not_change_it(network: &Network) {
+    let result = FiledResult {
+        id: String::new(),
+        version: 1,
+        found: Some("drugs"),
+        is_serious: true,
+        firm: 2,
+        is_withdrawn: false,
+    };
+    let version = |step| to_raw_value(&result.document("ERASED", step)).unwrap();
+    let id = file(&network.client(1), version(0)).await;
+    file(&network.client(1), version(1)).await;
+    cli(network, &["--account", "supervisor", "record", "erase-replaced", TYPE, &id]);
+    let notice = async |account| {
+        let notices = call(network, (PERU, account), "aeo/changes", Value::Null).await;
+        notices["results"].as_array()?.iter().find(|it| it["id"] == id).cloned()
+    };
+    eventually("the erasure of the first version", PATIENCE, async || {
+        let is_erased = |it: &Value| it["before"]["reference"].is_null() && it["awaited"] == false;
+        notice("officer").await.filter(|it| it["version"] == 2 && is_erased(it))
+    })
+    .await;
+    let first = notice("supervisor").await.unwrap();
+    assert_eq!(notice("supervisor").await.unwrap()["change"], first["change"]);
+}
+
 #[tokio::test]
 async fn every_reader_learns_the_end_of_a_finding_and_no_rate_is_skewed() {
     let network = &Network::start().await;
@@ -285,4 +312,5 @@ async fn every_reader_learns_the_end_of_a_finding_and_no_rate_is_skewed() {
     for change in ["cleared", "withdrawn"] {
         assert!(ends.iter().any(|it| *it == change), "no finding was {change}: {subscribers:?}");
     }
+    reading_a_notice_does_not_change_it(network).await;
 }

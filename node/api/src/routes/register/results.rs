@@ -217,7 +217,11 @@ pub(super) async fn open_results(
             .iter()
             .filter_map(|(key, dismissed_ms)| Some((parse_finding_key(key)?, *dismissed_ms)))
             .collect(),
-        notified: watch.told.keys().filter_map(|it| parse_finding_key(it)).collect(),
+        notified: watch
+            .told
+            .iter()
+            .filter_map(|(key, shown_ms)| Some((parse_finding_key(key)?, *shown_ms)))
+            .collect(),
         ..Audience::default()
     };
     let lookup = state.feed.findings.with_links(FINDINGS_WAIT, |index| {
@@ -284,7 +288,8 @@ pub(super) async fn record_shown_findings(
         state.watch_lists.change(caller.name(), |watch| {
             // `told` holds the findings that the account has been shown.
             for finding in partner_findings {
-                watch.told.entry(finding_key(finding)).or_insert(finding.recorded_ms);
+                let earliest_ms = watch.told.entry(finding_key(finding)).or_insert(u64::MAX);
+                *earliest_ms = finding.recorded_ms.min(*earliest_ms);
             }
             // The size limit of a watch list also serves as the limit for these findings.
             if watch.told.len() > MAX_WATCHED_OPERATORS {
