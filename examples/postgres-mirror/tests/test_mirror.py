@@ -302,6 +302,7 @@ def test_an_earlier_database_gets_the_statuses_that_no_recording_announces(
             run("br-rfb", "supervisor", "aeo", "withhold", "MI-88", "--reason", "security")
             eventually("the withheld branch has no head office", lambda: not found(branch, head))
             assert (found(alias, []), found(branch + alias, [])) == (["MI-89"], [])
+            assert found(alias, branch) == [], "only the node decides about a withheld firm's branch"
             due = datetime.now(UTC) + timedelta(seconds=1)
             uruguay.aeo.suspend(change(86, effective=due))
             # Ledger time advances only with blocks.
