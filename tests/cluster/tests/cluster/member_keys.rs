@@ -32,17 +32,18 @@ fn exposed_keys(status: &Value) -> &str {
     problem.map_or("", |it| it["detail"].as_str().unwrap())
 }
 
-/// Uruguay founded the network with plaintext keys, and never moved them.
+/// Uruguay founded the network with plaintext keys. Its admin key is still in the network's
+/// directory, and its root key lies beside that directory.
 pub(crate) async fn plaintext_keys_are_reported(network: &Network) {
     let shell = shell(network);
     let status = shell.until(UY, "status", |it| !exposed_keys(it).is_empty()).await;
     let detail = exposed_keys(&status);
-    for purpose in ["root", "admin"] {
-        assert!(detail.contains(&format!("{UY}/{purpose}.key ({purpose} key)")), "{detail}");
+    for key in [".root (root key)", "/admin.key (admin key)"] {
+        assert!(detail.contains(&format!("{UY}{key}")), "{detail}");
     }
     assert!(!detail.contains("identity.key"), "{detail}");
 
-    let root_key = format!("--root-key {UY}/members/{UY}/root.key");
+    let root_key = format!("--root-key {UY}.root");
     let rotate = format!("root rotate --genesis {UY}/genesis.cbor --member {UY} {root_key}");
     for (name, command) in [("unused-1", "root replace-key"), ("unused-2", rotate.as_str())] {
         let text = printed(&shell.run(UY, &format!("{command} --new-key {name} -o {name}.cbor")));
@@ -55,7 +56,7 @@ pub(crate) fn new_admin_keys_sign_offline(network: &Network) {
     let shell = shell(network);
     let member = format!("--genesis {UY}/genesis.cbor --member {UY}");
     let first_id = create_key(network, "first.key", "first.pub");
-    let keys = format!("--root-key {UY}/members/{UY}/root.key --key first.pub");
+    let keys = format!("--root-key {UY}.root --key first.pub");
     let call = shell.json("offline", &format!("root enrol-admin {member} {keys} -o first.call"));
     assert_eq!(call["complete"], false);
     shell.refused(UY, "--account admin root submit first.call", "no-possession");
