@@ -357,9 +357,13 @@ impl Network {
         for &id in ids {
             let client = self.client(id);
             let node = self.node_mut(id);
+            let started = std::time::Instant::now();
             eventually(&format!("node {id} is ready"), READY_WITHIN, async || {
                 assert!(node.runs(), "node {id} ended by itself");
-                client.readiness().await.is_ok_and(|answer| answer.ready).then_some(())
+                let readiness = client.readiness().await;
+                let is_ready = readiness.as_ref().is_ok_and(|answer| answer.ready);
+                assert!(is_ready || started.elapsed() < READY_WITHIN, "node {id}: {readiness:?}");
+                is_ready.then_some(())
             })
             .await;
         }
