@@ -70,6 +70,9 @@ export function story(name: string, body: (users: Users) => Promise<void>): void
       await body({ open: (...args) => open(browser, problems, ...args), step: (name, body) => t.test(name, body) });
       assert.deepEqual(problems, []);
     } finally {
+      // A page polls the node, so a route's handler can still be reading a response when its context closes.
+      const pages = browser.contexts().flatMap((it) => it.pages());
+      await Promise.all(pages.map((it) => it.unrouteAll({ behavior: "ignoreErrors" })));
       await Promise.all(browser.contexts().map((it) => it.close()));
     }
   });
