@@ -302,7 +302,7 @@ def test_every_route_gives_one_verdict_whatever_the_issuer_does(network, tmp_pat
 
 def check_link_that_only_a_copy_sees(routes):
     """A withheld firm's branch is refused, although nobody has published or checked its identifier."""
-    identifiers = {number: form_of(("br-cnpj", cnpj(41_000_000, number))) for number in (1, 2)}
+    identifiers = {number: form_of(("br-cnpj", cnpj(39_000_000, number))) for number in (1, 2)}
     for branch, identifier in identifiers.items():
         form = {**identifier, **TERMS, "consent": True, "publish": False}
         routes.issuer.commit("aeo/authorizations", number=f"UNSEEN-{branch}", **form)
