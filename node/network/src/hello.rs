@@ -3,8 +3,9 @@
 use minicbor::{Decode, Encode};
 use precinto_protocol::{hash::Hash, identity::NodeId};
 
-/// The unique id that a node's storage gets when it is created. Storage that is created again, after
-/// the loss of a disk or from a backup, gets a new id, so peers do not mistake it for the old one.
+/// The unique id that a node's storage gets when it is created. Storage that is created again,
+/// after the loss of a disk or from a backup, gets a new id. Peers therefore do not mistake it for
+/// the old storage.
 pub type StorageId = [u8; 16];
 
 /// Maximum size of an encoded hello, in bytes: two hashes, three numbers, an id, and space for
