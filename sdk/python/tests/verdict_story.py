@@ -27,7 +27,12 @@ class Account:
     def __init__(self, network, node, name):
         token = network.token_file(node, name).read_text().strip()
         headers = {"Authorization": f"Bearer {token}", "User-Agent": "verdicts"}
-        self.http = httpx.Client(base_url=f"{network.url(node)}/v1/", headers=headers, timeout=90)
+        # Several threads share the client. With idle connections in the pool, one thread could close an
+        # expired connection that another has just taken.
+        limits = httpx.Limits(max_keepalive_connections=0)
+        self.http = httpx.Client(
+            base_url=f"{network.url(node)}/v1/", headers=headers, timeout=90, limits=limits
+        )
 
     def get(self, path, **query):
         return self.checked(self.http.get(path, params=query)).json()
