@@ -69,6 +69,21 @@ class Decisions:
         path = "/v1/aeo/withholdings" if self.round % 2 else "/v1/aeo/withholdings/lift"
         grounds = {"number": "UY-2", "class": "security", "reference": f"RES-{self.round}"}
         self.network.initial_account(node, "supervisor").call(f"{path}?wait=committed", grounds)
+        self.link_branches(node)
+
+    def link_branches(self, node: Node) -> None:
+        """Shows a node that two branches are one firm, and withholds a branch of the previous round's firm.
+
+        The other node learned that firm's link, and a fault has happened since.
+        """
+        identifiers = self.partners.certify_branches(self.round)
+        api = self.network.api(node.api)
+        by_number = {"entries": [f"BRANCH-{self.round}-3"]}
+        until("the branches", lambda: api.call("/v1/aeo/check", by_number)["rows"][0].get("authorization"))
+        api.call("/v1/aeo/tags", {"identifiers": identifiers})
+        if self.round > 1:
+            form = {"number": f"BRANCH-{self.round - 1}-2", "class": "security"}
+            self.network.initial_account(node, "supervisor").call("/v1/aeo/withholdings?wait=committed", form)
 
     def change_accounts(self, node: Node) -> None:
         admin = self.network.initial_account(node, "admin")
@@ -127,6 +142,7 @@ class Decisions:
             "counted findings": self.partners.findings,
             "missing findings": [],
             "eligible": [True, self.round % 2 == 0, True],
+            "eligible branches": [it == self.round for it in range(1, self.round + 1)],
             "findings in the feed": self.partners.findings,
             "owners in the feed": ["pe-sunat", "uy-dna"],
             "undismissed findings": 1,
@@ -142,6 +158,7 @@ class Decisions:
         api = self.network.api(node.api)
         admin = self.network.initial_account(node, "admin")
         check = api.call("/v1/aeo/check?findings=true", CHECK)
+        branches = api.call("/v1/aeo/check", {"entries": [f"BRANCH-{it + 1}-3" for it in range(self.round)]})
         feed = read_feed(api)
         records = [it["record"] for it in feed.values() if it["kind"] == "record"]
         notices = api.call("/v1/aeo/changes").get("results", [])
@@ -155,6 +172,7 @@ class Decisions:
             "counted findings": check["rows"][0].get("findings"),
             "missing findings": check.get("findings_incomplete", []),
             "eligible": [it.get("eligible") for it in check["rows"]],
+            "eligible branches": [it.get("eligible") for it in branches["rows"]],
             **{key: it for key, it in feed.items() if is_idle or not key.startswith(f"authorization/{MEMBER}/")},
             "findings in the feed": sum(it["kind"] == "finding" for it in feed.values()),
             "owners in the feed": sorted({it["member"] for it in records}),
@@ -165,7 +183,7 @@ class Decisions:
             "mappings": mappings,
             "sheets": [it["mapping"]["sheet"] for it in mappings],
             "withholdings": withholdings,
-            "grounds": [it.get("reference") for it in withholdings],
+            "grounds": [it.get("reference") for it in withholdings if it["authorizations"][0]["number"] == "UY-2"],
             "persons": [(it["name"], it["roles"]) for it in persons],
             "enabled persons": [it["name"] for it in persons if not it["disabled"]],
             "webhooks": [(it["id"], it["url"], it["topics"]) for it in webhooks],

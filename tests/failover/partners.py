@@ -14,6 +14,15 @@ duns,150000022,UY-2,AEOS,exporter,2020-01-01,,yes,yes,Cueros del Norte S.A.,Salt
 """
 
 
+def cnpj(root: int, branch: int) -> str:
+    """Returns the Brazilian tax number of a company's branch."""
+    digits = f"{root:08}{branch:04}"
+    for _ in range(2):
+        total = sum(int(it) * (2 + at % 8) for at, it in enumerate(reversed(digits)))
+        digits += str(0 if total % 11 < 2 else 11 - total % 11)
+    return digits
+
+
 class Partners:
     """Uruguay, whose agreement is in force, and Peru, whose agreement has ended."""
 
@@ -43,6 +52,18 @@ class Partners:
         self.file_seizure(self.peru, "150000033")
         self.add_finding()
         network.do(f"agreement leave {self.peru.member}", network.pair[0], "supervisor")
+
+    def certify_branches(self, firm: int) -> list[dict[str, str]]:
+        """Certifies two branches, of which the ledger gets only the tags. Returns their identifiers."""
+        officer = self.network.initial_account(self.uruguay, "officer")
+        terms = {"types": ["AEOS"], "roles": ["exporter"], "valid_from": "2020-01-01", "consent": True}
+        identifiers = []
+        for branch in (2, 3):
+            identifier = {"scheme": "br-cnpj", "identifier": cnpj(40_000_000 + firm, branch)}
+            form = {**identifier, **terms, "number": f"BRANCH-{firm}-{branch}", "publish": False}
+            officer.call("/v1/aeo/authorizations?wait=committed", form)
+            identifiers.append(identifier)
+        return identifiers
 
     def add_finding(self) -> str:
         """Files one more seizure that names the holder of UY-1, and returns its id."""

@@ -25,7 +25,9 @@ use precinto_protocol::{
     cbor,
     proof::Removals,
 };
-use precinto_register::{Checker, ExtendedWithholdings, Extensions, NameIndex, Register};
+use precinto_register::{
+    Checker, ExtendedWithholdings, Extensions, LinkedTags, NameIndex, Register,
+};
 use tokio::{
     sync::Mutex,
     time::{Instant, sleep, timeout},
@@ -36,6 +38,8 @@ use crate::{
     error::ApiError,
     grounds::Grounds,
     http::limits::{INDEX_WAIT, NAMES_WAIT},
+    learned_links::{self, LearnedLinks},
+    member::MemberStore,
     ports::{
         port::{NodePort, OfficerCall, Wait},
         search::{IndexGuard, SearchPort},
@@ -76,6 +80,8 @@ pub(crate) struct Snapshot {
     pub(crate) removals: Removals,
     /// The withholdings after extension, and the extensions that the ledger still lacks.
     pub(crate) extended: Arc<ExtendedWithholdings>,
+    /// The learned links. The extensions follow at least these.
+    pub(crate) links: LearnedLinks,
 }
 
 /// Computes and records the extensions of withholdings in one channel.
@@ -83,13 +89,21 @@ pub(crate) struct Extender {
     node: Arc<dyn NodePort>,
     search: Arc<dyn SearchPort>,
     grounds: Arc<Grounds>,
+    store: MemberStore,
     /// Whether the member has ever withheld benefits. If not, there is nothing to extend.
     has_withheld: AtomicBool,
-    /// The known links between operators, and the cached extensions that follow from them.
-    extensions: Arc<Mutex<Extensions>>,
+    cache: Arc<Mutex<Cache>>,
     /// The calls submitted within the last [`RETRY_PAUSE`], with their times. The lock is held
     /// while extensions are being recorded.
     recent_calls: Mutex<Vec<SubmittedCall>>,
+}
+
+#[derive(Default)]
+struct Cache {
+    /// The known links between operators, and the extensions that follow from them.
+    extensions: Extensions,
+    /// The stored links that `extensions` has been given.
+    links: LearnedLinks,
 }
 
 /// An `extend` call that this node has submitted.
@@ -104,14 +118,16 @@ impl Extender {
         node: Arc<dyn NodePort>,
         search: Arc<dyn SearchPort>,
         grounds: Arc<Grounds>,
+        store: MemberStore,
     ) -> Arc<Extender> {
         let heights = node.watch_height();
         let extender = Arc::new(Extender {
             node,
             search,
             grounds,
+            store,
             has_withheld: AtomicBool::new(false),
-            extensions: Arc::default(),
+            cache: Arc::default(),
             recent_calls: Mutex::default(),
         });
         let weak = Arc::downgrade(&extender);
@@ -184,10 +200,14 @@ impl Extender {
         timeout(RECORDING_TIMEOUT, self.record_missing()).await.ok();
     }
 
-    /// Runs `learn`, which passes the operator links found by a query to [`Extensions::learn`].
-    /// Returns whether a new link might change the query's result.
-    pub(crate) async fn learn_links(&self, learn: impl FnOnce(&mut Extensions) -> bool) -> bool {
-        learn(&mut *self.extensions.lock().await) && self.has_withheld.load(Ordering::Relaxed)
+    /// Stores links that a query has revealed, and that the query's snapshot lacked. Returns
+    /// whether they might change the query's result.
+    pub(crate) async fn learn_links(&self, links: Vec<LinkedTags>) -> Result<bool, ApiError> {
+        if links.is_empty() {
+            return Ok(false);
+        }
+        learned_links::store(&self.store, links).await?;
+        Ok(self.has_withheld.load(Ordering::Relaxed))
     }
 
     async fn read_snapshot(&self, name_requirement: NameRequirement) -> Result<Snapshot, ApiError> {
@@ -198,7 +218,8 @@ impl Extender {
                 .await?;
             let register = self.search.register().await?;
             let removals = self.recorded_removals().await?;
-            let snapshot = Snapshot { names, register, removals, extended: Arc::default() };
+            let links = LearnedLinks::read(&self.store);
+            let snapshot = Snapshot { names, register, removals, extended: Arc::default(), links };
             if has_withheld {
                 return self.extend(snapshot).await;
             }
@@ -234,11 +255,18 @@ impl Extender {
 
     /// Extends the snapshot's recorded withholdings to the linked operators.
     async fn extend(&self, snapshot: Snapshot) -> Result<Snapshot, ApiError> {
-        let mut extensions = self.extensions.clone().lock_owned().await;
+        let mut cache = self.cache.clone().lock_owned().await;
+        let links = LearnedLinks::read(&self.store);
+        for link in links.since(&cache.links) {
+            cache.extensions.learn(&link);
+        }
+        cache.links = links;
         let Snapshot { register, removals, .. } = &snapshot;
-        if let Some(cached) =
-            extensions.cached_if_current(register, snapshot.name_index(), removals.withholdings())
-        {
+        if let Some(cached) = cache.extensions.cached_if_current(
+            register,
+            snapshot.name_index(),
+            removals.withholdings(),
+        ) {
             return Ok(snapshot.with_extensions(cached));
         }
         let node = self.node.clone();
@@ -252,7 +280,7 @@ impl Extender {
                 tag: &|scheme: Scheme, identifier: &str| node.lookup_tag(scheme, identifier),
                 country: precinto_import::country,
             };
-            let extended = extensions.recompute(&checker, &node.member());
+            let extended = cache.extensions.recompute(&checker, &node.member());
             snapshot.with_extensions(extended)
         };
         let result = tokio::task::spawn_blocking(update_extensions).await;

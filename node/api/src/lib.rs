@@ -48,6 +48,7 @@ mod http;
 mod idempotency;
 mod json_file;
 mod keyed_lock;
+mod learned_links;
 mod mappings;
 pub mod member;
 mod model;

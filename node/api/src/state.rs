@@ -132,7 +132,12 @@ impl AppState {
     pub(crate) fn new(config: ApiConfig) -> AppState {
         let store = config.siblings.store.clone();
         let grounds = Arc::new(Grounds::new(store.clone()));
-        let extender = Extender::start(config.node.clone(), config.search.clone(), grounds.clone());
+        let extender = Extender::start(
+            config.node.clone(),
+            config.search.clone(),
+            grounds.clone(),
+            store.clone(),
+        );
         let feed = StateFeed::new(
             config.node.clone(),
             config.search.clone(),

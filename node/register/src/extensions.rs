@@ -26,13 +26,13 @@ use precinto_protocol::{
     hash::Hash,
 };
 
-pub use self::periods::without_repetitions;
+pub use self::{keys::LinkedTags, periods::without_repetitions};
 use self::{
     keys::{Keys, Spellings},
     periods::{Period, is_direct_withholding, withholding_at},
     search::{ReachedOperator, Search},
 };
-use crate::{CheckedEntry, Checker, NameIndex, Register};
+use crate::{Checker, NameIndex, Register};
 
 /// The recorded decisions, with the extensions that they imply for one party.
 #[derive(Default)]
@@ -91,20 +91,10 @@ impl Extensions {
         is_current.then(|| cached.extended.clone())
     }
 
-    /// Learns links between lookup tags from the identifiers in the results of a check. The ledger
-    /// may hold only the tags, which are hashes and do not show that two identifiers belong to one
-    /// firm. Returns whether any link is new, in which case the results may be out of date.
-    pub fn learn<'a>(
-        &mut self,
-        checker: &Checker<'_>,
-        results: impl Iterator<Item = &'a CheckedEntry>,
-    ) -> bool {
-        let mut has_new_link = false;
-        for identifier in results.flat_map(|it| &it.linking_identifiers) {
-            has_new_link |= self.spellings.learn(checker, identifier);
-        }
-        self.cached.take_if(|_| has_new_link);
-        has_new_link
+    /// Adds a link from [`Checker::revealed_links`].
+    pub fn learn(&mut self, link: &LinkedTags) {
+        self.spellings.learn(link);
+        self.cached = None;
     }
 
     /// Computes the extensions of the recorded withholdings of `party`. The checker must have the

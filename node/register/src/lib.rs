@@ -50,7 +50,7 @@ pub use checked::{CheckedEntry, Match, Part};
 pub use confirmed::ConfirmableName;
 pub use eligibility::{ArrangementChange, Benefits, Rows, View};
 pub use entry::Entry;
-pub use extensions::{ExtendedWithholdings, Extensions, without_repetitions};
+pub use extensions::{ExtendedWithholdings, Extensions, LinkedTags, without_repetitions};
 pub use findings::{
     Absence, Audience, Concern, Finding, FindingKey, FindingLinks, FindingMatch, Findings, Holder,
     LinkedFinding, Measure, NOTIFICATION_PERIOD_MS, NamedAuthorization, Notice, ResultChange,

@@ -17,7 +17,7 @@ use crate::{
     executing,
     fake::{LOOKUP_KEY, TIME_MS},
     national::{day, duns},
-    support::{AUDITOR, Answer, Api, SUPERVISOR, api, request, sibling_of, synchronize},
+    support::{AUDITOR, Answer, Api, SUPERVISOR, api, request, restart, sibling_of, synchronize},
 };
 
 const PATH: &str = "/v1/aeo/withholdings";
@@ -32,6 +32,10 @@ pub(crate) fn call(member: &str, method: &str, args: Vec<u8>) {
 }
 
 fn grant(member: &str, operator: usize, number: &str) {
+    grant_to_tag(member, tag(operator), number);
+}
+
+fn grant_to_tag(member: &str, operator: Hash, number: &str) {
     let terms = Terms {
         types: vec![AeoType::S],
         roles: vec![SupplyChainRole::Exporter],
@@ -40,7 +44,6 @@ fn grant(member: &str, operator: usize, number: &str) {
         identifier: None,
         record: None,
     };
-    let operator = tag(operator);
     let number = number.into();
     let valid_from = day("2025-01-01");
     call(member, "certify", cbor::encode(&Certify { operator, number, valid_from, terms }));
@@ -376,4 +379,29 @@ async fn an_erasure_reaches_grounds_that_only_the_sibling_holds() {
         let file = api.directory.path().join("saved/member/grounds.json");
         assert!(!std::fs::read_to_string(file).unwrap().contains("FILE-"));
     }
+}
+
+#[tokio::test]
+async fn a_learned_link_survives_a_restart_and_reaches_the_sibling() {
+    let first = granted();
+    first.node.answer("revision", &4);
+    let second = sibling_of(&first);
+    let branches = ["47318265000287", "47318265000368"];
+    for (cnpj, number) in branches.into_iter().zip(["BRANCH-2", "BRANCH-3"]) {
+        grant_to_tag("br-rfb", lookup_tag(&LOOKUP_KEY, Scheme::BrCnpj, cnpj), number);
+    }
+    let identifiers = json!([{ "scheme": "br-cnpj", "identifier": branches[0] }]);
+    let tags = first.post("/v1/aeo/tags", json!({ "identifiers": identifiers })).await;
+    assert_eq!(tags.headers["precinto-unconfirmed-nodes"], "2");
+    first.post("/v1/aeo/check", json!({ "entries": [branches[1]] })).await.json();
+    decide(&first, "", json!({ "number": "BRANCH-2" })).await.json();
+    let reason = async |api: &Api| {
+        let checked = api.post("/v1/aeo/check", json!({ "entries": ["BRANCH-3"] })).await;
+        checked.json()["rows"][0]["reason"].take()
+    };
+    second.node.answer("revision", &4);
+    assert_eq!(reason(&second).await, "due", "the ledger shows only unrelated tags");
+    synchronize(&first, &second);
+    assert_eq!(reason(&second).await, "withheld");
+    assert_eq!(reason(&restart(first)).await, "withheld");
 }

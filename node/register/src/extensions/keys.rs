@@ -7,8 +7,8 @@
 //!
 //! An identifier counts as the operator's if the ledger ever published it for that operator. It
 //! also counts if it is in the operator's private record, and no other firm claims it. The node
-//! also learns spellings from queried identifiers; see [`Spellings::learn`]. Operators are never
-//! linked by name.
+//! also learns spellings from queried identifiers; see [`LinkedTags`]. Operators are never linked
+//! by name.
 
 use std::{
     collections::{BTreeMap, BTreeSet, HashMap},
@@ -24,7 +24,7 @@ use precinto_protocol::{
 
 use precinto_records::equivalent_identifier;
 
-use crate::{Checker, Links, links::parse_identifier, register::Entry};
+use crate::{CheckedEntry, Checker, Links, links::parse_identifier, register::Entry};
 
 /// An edge of the graph of operators and keys.
 #[derive(Clone, Copy)]
@@ -67,6 +67,33 @@ fn spellings(checker: &Checker<'_>, identifier: &(Scheme, String)) -> Vec<(Hash,
         .collect()
 }
 
+/// The lookup tags of all spellings of a queried identifier. The ledger may hold only the tags,
+/// which are hashes and do not show that they belong to one firm.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct LinkedTags {
+    /// The tag of the identifier.
+    pub queried: Hash,
+    /// The tag of the same number as a TIN or as a national tax number, if there is one.
+    pub equivalent: Vec<Hash>,
+    /// The tags of the head office, if the identifier belongs to a branch.
+    pub head_office: Vec<Hash>,
+}
+
+impl Checker<'_> {
+    /// Returns the links that the identifier of a checked entry reveals. Only an identifier whose
+    /// tag is on the ledger reveals one, so queries cannot produce arbitrarily many links.
+    pub fn revealed_links(&self, result: &CheckedEntry) -> Vec<LinkedTags> {
+        let link = |identifier| {
+            let tags = spellings(self, identifier);
+            let others = |is_equivalent: bool| {
+                tags[1..].iter().filter(|it| it.1 == is_equivalent).map(|it| it.0).collect()
+            };
+            LinkedTags { queried: tags[0].0, equivalent: others(true), head_office: others(false) }
+        };
+        result.linking_identifiers.iter().map(link).collect()
+    }
+}
+
 /// Maps the tag of each spelling to the authorizations that have the identifier. Nothing is ever
 /// removed from this index, so an authorization that it lists might no longer have the identifier.
 #[derive(Default)]
@@ -86,19 +113,14 @@ fn tag_prefix(tag: &Hash) -> u64 {
 }
 
 impl Spellings {
-    /// Stores the tags of the spellings of a queried identifier, and returns whether any is new.
-    /// The caller must pass only identifiers whose tag is on the ledger, so that queries cannot
-    /// fill the memory with arbitrary identifiers.
-    pub(super) fn learn(&mut self, checker: &Checker<'_>, identifier: &(Scheme, String)) -> bool {
-        let tags = spellings(checker, identifier);
-        let queried_tag = tags[0].0;
-        let mut has_new_tag = false;
-        for (tag, is_equivalent) in &tags[1..] {
-            has_new_tag |=
-                self.learned.entry(queried_tag).or_default().insert(*tag, *is_equivalent).is_none();
-            self.learned.entry(*tag).or_default().insert(queried_tag, *is_equivalent);
+    /// Stores a link that a query has revealed.
+    pub(super) fn learn(&mut self, link: &LinkedTags) {
+        for (tags, is_equivalent) in [(&link.equivalent, true), (&link.head_office, false)] {
+            for tag in tags {
+                self.learned.entry(link.queried).or_default().insert(*tag, is_equivalent);
+                self.learned.entry(*tag).or_default().insert(link.queried, is_equivalent);
+            }
         }
-        has_new_tag
     }
 
     /// Indexes the identifiers that are new.

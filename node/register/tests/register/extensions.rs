@@ -264,8 +264,11 @@ fn a_question_reveals_a_branch_that_the_ledger_has_only_as_a_tag() {
     world.grant(UY, "BRANCH", (Scheme::BrCnpj, BRANCH), "");
     let mut extensions = Extensions::default();
     let checked = world.check(BRANCH);
-    let mut ask = || world.with_checker(|it| extensions.learn(it, [&checked].into_iter()));
-    assert_eq!([ask(), ask()], [true, false]);
+    let links = world.with_checker(|it| it.revealed_links(&checked));
+    assert_eq!(links.len(), 1);
+    assert_eq!(links[0].queried, operator(&world, "BRANCH"));
+    assert!(links[0].head_office.contains(&operator(&world, "HEAD")));
+    extensions.learn(&links[0]);
     decide(&mut world, "HEAD", true, 50);
     assert_eq!(extended(&world).missing, []);
     assert_eq!(world.with_checker(|it| extensions.recompute(it, BR)).missing.len(), 1);
@@ -287,7 +290,9 @@ fn a_question_reveals_that_a_retired_alias_was_an_operators_tin() {
     decide(&mut world, "A", true, 50);
     let mut extensions = Extensions::default();
     let checked = world.check(HEAD);
-    assert!(world.with_checker(|it| extensions.learn(it, [&checked].into_iter())));
+    for link in world.with_checker(|it| it.revealed_links(&checked)) {
+        extensions.learn(&link);
+    }
     assert_eq!(world.with_checker(|it| extensions.recompute(it, BR)).missing.len(), 1);
 }
 

@@ -1,7 +1,7 @@
 //! Computes lookup tags in bulk, so that a client can compare a list of identifiers with the
 //! ledger.
 
-use axum::{Json, extract::State};
+use axum::{Json, extract::State, http::HeaderMap};
 use precinto_protocol::aeo::{Scheme, establishment::head_office};
 use precinto_records::equivalent_identifier;
 use serde::{Deserialize, Serialize};
@@ -12,6 +12,7 @@ use crate::{
     access::auth::Caller,
     error::ApiError,
     http::extract::ApiJson,
+    member::confirmation,
     routes::{register::lookup::learn_links, transactions::check_count},
     state::AppState,
 };
@@ -58,7 +59,7 @@ pub(crate) async fn tags(
     State(state): State<AppState>,
     caller: Caller,
     ApiJson(form): ApiJson<TagsForm>,
-) -> Result<Json<TagsAnswer>, ApiError> {
+) -> Result<(HeaderMap, Json<TagsAnswer>), ApiError> {
     check_count(form.identifiers.len())?;
     let node = &*state.node;
     let tag =
@@ -80,8 +81,11 @@ pub(crate) async fn tags(
             head_office: head_office_tags.collect(),
         });
     }
-    // The tags do not depend on the register, so the request succeeds while the register loads. A
-    // later check of the identifiers then reveals the same links.
-    learn_links(&state, &caller, identifiers).await.ok();
-    Ok(Json(answer))
+    // A client caches the lookups and does not send the identifiers again. The request therefore
+    // fails if the links cannot be stored, and the client is told of siblings that lack them.
+    let mut headers = HeaderMap::new();
+    if learn_links(&state, &caller, identifiers).await? {
+        confirmation::await_and_mark(&state.siblings, &mut headers).await;
+    }
+    Ok((headers, Json(answer)))
 }

@@ -163,7 +163,7 @@ pub(crate) async fn check(
         let check =
             |checker: &Checker<'_>, index: usize| checker.check(entries[index], scheme, &inquiry);
         let (reader, results) = reader.check_all(&state, 0..entries.len(), check).await?;
-        if !reader.learn_links(&state, results.iter().collect()).await {
+        if !state.extender.learn_links(reader.new_links(&results)).await? {
             break (reader, results, inquiry, height, as_of);
         }
     };

@@ -157,7 +157,8 @@ pub(crate) async fn check(
         };
         let (reader, checked_declarations) =
             reader.check_all(&state, 0..parsed.len(), check).await?;
-        if !reader.learn_links(&state, operator_results(&checked_declarations).collect()).await {
+        let links = reader.new_links(operator_results(&checked_declarations));
+        if !state.extender.learn_links(links).await? {
             break (reader, checked_declarations, register_state);
         }
     };

@@ -44,20 +44,24 @@ pub(in crate::routes) struct IdentifierLookup {
     pub(in crate::routes) as_of: AsKnown,
 }
 
-/// Learns which operators are one firm from `identifiers`, as a check of them would.
+/// Learns which operators are one firm from `identifiers`, as a check of them would. Returns
+/// whether any link is new.
 pub(in crate::routes) async fn learn_links(
     state: &AppState,
     caller: &Caller,
     identifiers: Vec<(Scheme, String)>,
-) -> Result<(), ApiError> {
+) -> Result<bool, ApiError> {
     let reader = RegisterReader::new(state, caller, NameRequirement::Unneeded).await?;
     let inquiry = Inquiry::new(state.node.member(), reader.as_of(None).times());
     let identify = |checker: &Checker<'_>, (scheme, value): (Scheme, String)| {
         checker.identify(&value, (scheme, value.clone()), &inquiry)
     };
     let (reader, results) = reader.check_all(state, identifiers, identify).await?;
-    reader.learn_links(state, results.iter().collect()).await;
-    Ok(())
+    let links = reader.new_links(&results);
+    drop(reader);
+    let has_new_link = !links.is_empty();
+    state.extender.learn_links(links).await?;
+    Ok(has_new_link)
 }
 
 impl IdentifierLookup {
@@ -83,7 +87,7 @@ impl IdentifierLookup {
                 && may_read_names(caller)
             {
                 name_requirement = NameRequirement::Required;
-            } else if !reader.learn_links(state, vec![&checked]).await {
+            } else if !state.extender.learn_links(reader.new_links([&checked])).await? {
                 // `learn_links` returned false, so the result is final. It returns true if the
                 // lookup revealed that two operators are linked, and a withholding of one may now
                 // also apply to the other. The loop then repeats the lookup.

@@ -25,7 +25,7 @@ use precinto_protocol::{
     proof::Removals,
 };
 use precinto_records::RecordType;
-use precinto_register::{CheckedEntry, Checker, Extensions, NameIndex, Register, RegisterState};
+use precinto_register::{CheckedEntry, Checker, LinkedTags, NameIndex, Register, RegisterState};
 use precinto_wire::ledger::AsKnown;
 
 use super::{
@@ -37,6 +37,7 @@ use crate::{
     error::ApiError,
     extender::{NameRequirement, Snapshot},
     http::limits::{CHECK_TIME_SLICE, INDEX_WAIT},
+    learned_links::LearnedLinks,
     model::{AsKnownExt, AsOf, AsOfExt},
     ports::{port::NodePort, search::IndexGuard},
     state::AppState,
@@ -51,6 +52,8 @@ struct RegisterReader {
     names: Option<IndexGuard<NameIndex>>,
     /// The members that were removed from the channel, and the withholdings of benefits.
     removals: Removals,
+    /// The learned links that `removals` takes into account.
+    links: LearnedLinks,
     members: Vec<MemberId>,
     /// The countries of `members`.
     countries: Vec<String>,
@@ -75,7 +78,7 @@ impl RegisterReader {
             }
             _ => NameRequirement::Unneeded,
         };
-        let Snapshot { names, register, removals, .. } =
+        let Snapshot { names, register, removals, links, .. } =
             state.extender.snapshot(name_requirement).await?;
         let names = names.filter(|_| name_requirement != NameRequirement::Unneeded);
         Ok(RegisterReader {
@@ -85,6 +88,7 @@ impl RegisterReader {
             members,
             countries,
             removals,
+            links,
         })
     }
 
@@ -115,15 +119,16 @@ impl RegisterReader {
         })
     }
 
-    /// Remembers which operators are linked (are the same firm), according to the identifiers in
-    /// `results`. Returns true if a link is new and this member has withheld any operator's
-    /// benefits. The caller must then repeat its check, because a withholding of one operator may
-    /// now also apply to the linked operator.
-    async fn learn_links(&self, state: &AppState, results: Vec<&CheckedEntry>) -> bool {
-        let learn = |extensions: &mut Extensions| {
-            self.with_checker(|checker| extensions.learn(checker, results.into_iter()))
-        };
-        state.extender.learn_links(learn).await
+    /// Returns the links between operators that the identifiers in `results` reveal, and that the
+    /// reader's removals do not take into account yet.
+    fn new_links<'a>(
+        &self,
+        results: impl IntoIterator<Item = &'a CheckedEntry>,
+    ) -> Vec<LinkedTags> {
+        self.with_checker(|checker| {
+            let links = results.into_iter().flat_map(|it| checker.revealed_links(it));
+            links.filter(|it| !self.links.contains(it)).collect()
+        })
     }
 
     /// Runs `check` on each item, and returns the reader with the results.
