@@ -276,8 +276,7 @@ def test_a_proposal_withdraws_a_record_or_erases_its_replaced_versions():
     proposal = {"id": "", "proposal": "", "proposed_by": "", "role": "supervisor", "proposed_ms": 0}
     for it in (records.WithdrawalReason.RIGHTS, records.ProposedErasure.REPLACED_VERSIONS):
         assert read(records.Pending, {**proposal, "withdrawal": it.value}).withdrawal is it
-    with pytest.raises(PrecintoError, match="unexpected-answer"):
-        read(records.Pending, {**proposal, "withdrawal": "other"})
+    assert read(records.Pending, {**proposal, "withdrawal": "other"}).withdrawal == "other"
 
 
 def test_a_json_number_need_not_have_a_fraction():

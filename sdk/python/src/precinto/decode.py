@@ -4,8 +4,9 @@ A field's type decides how the field is read. A `datetime` or a `timedelta` is r
 JSON field with the suffix `_ms`: `since` comes from `since_ms`. `bytes` are read from hex, a `date` from
 `YYYY-MM-DD`, and a `PrecintoError` from a problem document.
 
-Fields that this package does not know are ignored. An unknown value of an enumeration is refused, because
-an unknown status must not be mistaken for a known one.
+Fields that this package does not know are ignored. An unknown value of an enumeration keeps its text, and
+equals no member of the enumeration. Code must therefore test for the values that allow an action, not for
+those that forbid it. Only this module creates such values: calling an enumeration still refuses them.
 """
 
 from __future__ import annotations
@@ -15,7 +16,7 @@ import types
 import typing
 from collections.abc import Callable, Mapping
 from datetime import UTC, date, datetime, timedelta
-from enum import Enum
+from enum import StrEnum
 from functools import cache
 from typing import Any, TypeVar
 
@@ -115,10 +116,7 @@ def _make_reader(target_type: Any) -> Reader:
     if origin in (types.UnionType, typing.Union):
         choices = [it for it in arguments if it is not type(None)]
         # A union of several types is supported only if all of them are enumerations.
-        variants_by_name = (
-            {it.value: it for choice in choices for it in choice} if len(choices) > 1 else None
-        )
-        read_value = variants_by_name.__getitem__ if variants_by_name else _reader_of(choices[0])
+        read_value = _enum_reader(*choices) if len(choices) > 1 else _reader_of(choices[0])
         return lambda data: None if data is None else read_value(data)
     if origin is tuple:
         read_item = _reader_of(arguments[0])
@@ -126,12 +124,39 @@ def _make_reader(target_type: Any) -> Reader:
     if origin is dict:
         read_value = _reader_of(arguments[1])
         return lambda data: {name: read_value(it) for name, it in data.items()}
-    if isinstance(target_type, type) and issubclass(target_type, Enum):
-        return target_type
+    if isinstance(target_type, type) and issubclass(target_type, StrEnum):
+        return _enum_reader(target_type)
     return _SCALAR_READERS[target_type]
 
 
 _reader_of: Callable[[Any], Reader] = cache(_make_reader)
+
+
+def _enum_reader(*kinds: type[StrEnum]) -> Reader:
+    """Returns a reader of the values of these enumerations. An unknown value gets the first one's type."""
+    members = {it.value: it for kind in kinds for it in kind}
+
+    def read_value(data: object) -> StrEnum:
+        # An empty value would be false, so `if record.withdrawn` would miss it.
+        if not isinstance(data, str) or not data:
+            message = f"{data!r} is not a valid {kinds[0].__name__}"
+            raise ValueError(message)
+        return members[data] if data in members else _unknown_value(kinds[0], data)
+
+    return read_value
+
+
+def _unknown_value(kind: type[StrEnum], text: str) -> StrEnum:
+    """Creates an instance of `kind` that has the methods of a member, but is not one of the members."""
+    value = str.__new__(kind, text)
+    # By default, `pickle` and `copy` look the value up among the members, which would fail.
+    vars(value).update(_name_=text, _value_=text, __reduce_ex__=lambda _: (_unknown_value, (kind, text)))
+    return value
+
+
+def _is_unknown(value: str) -> bool:
+    """Whether the value comes from a node of a later release, and is no member of its enumeration."""
+    return isinstance(value, StrEnum) and value not in list(type(value))
 
 
 def _type_checker(kind: type) -> Reader:

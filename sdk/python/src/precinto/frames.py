@@ -1,12 +1,13 @@
 """Data frames for analysts (extra `precinto[pandas]`).
 
 Times are `datetime64[ms, UTC]`, and dates are `datetime64[s]` without a zone. Enumerations are categories
-that list all values, so that frames of different days can be combined. Decimals of records are text,
-exactly as written.
+that list all values, so that frames of different days can be combined. A value that this package does not
+know becomes a further category, with a warning. Decimals of records are text, exactly as written.
 """
 
 from __future__ import annotations
 
+import warnings
 from collections.abc import Iterable
 from typing import Any
 
@@ -197,4 +198,17 @@ def _authorization_cells(authorization: Authorization) -> tuple[object, ...]:
 def _frame(rows: list[tuple[object, ...]], columns: dict[str, Any]) -> pd.DataFrame:
     """Builds a frame with these column types, even without rows."""
     frame = pd.DataFrame(rows, columns=list(columns), dtype="object")
-    return frame.astype(columns)
+    return frame.astype({name: _dtype_for(frame[name], dtype) for name, dtype in columns.items()})
+
+
+def _dtype_for(column: pd.Series[Any], dtype: Any) -> Any:
+    """Adds the column's unknown values to the categories of `dtype`. Otherwise pandas would drop them."""
+    if not isinstance(dtype, pd.CategoricalDtype):
+        return dtype
+    unknown_values = sorted(set(column.dropna()) - set(dtype.categories), key=str)
+    if not unknown_values:
+        return dtype
+    message = f"the column {column.name} has values that this package does not know: {unknown_values}"
+    warnings.warn(f"{message}; upgrade the package", stacklevel=1)
+    # The result is unordered, because the rank of an unknown value is unknown too.
+    return pd.CategoricalDtype([*dtype.categories, *unknown_values])

@@ -206,15 +206,17 @@ class TrainingJob:
 class ModelStatus(StrEnum):
     """Stage in the life cycle of a model.
 
-    The values are in the order of their numeric codes on the ledger.
+    The first three values are in the order of their numeric codes on the ledger. `APPROVED` has no code.
     """
 
     CANDIDATE = "candidate"
-    """Registered and never activated."""
+    """Registered and never activated or approved."""
     ACTIVE = "active"
     """Approved by a second person; the member's nodes score with this model by default."""
     RETIRED = "retired"
     """Taken out of use, or replaced by another model."""
+    APPROVED = "approved"
+    """An external model that a second person approved. Several models can have this status."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -228,6 +230,7 @@ class Model(Record):
         """The model card (schemas/records/model); metrics are decimal strings.
 
         The card of an image classifier has `classifier` instead of `parameters`, `data` and `evaluation`.
+        The card of an external model has `external`, and `evaluation` if it was registered with scores.
         """
         if self.document is None:
             detail = f"the card of model {self.id} has not reached this node"

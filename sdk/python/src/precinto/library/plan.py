@@ -37,6 +37,7 @@ class Reason(StrEnum):
     AMBIGUOUS_ORIENTATION = "ambiguous-orientation"
     DUPLICATE = "duplicate"
     NOT_CONVERTED = "not-converted"
+    UNKNOWN_VALUE = "unknown-value"
 
 
 class LeftOutError(Exception):

@@ -12,6 +12,7 @@ from typing import Any
 
 from precinto.annotations import AnnotationError, Polygon, from_json
 from precinto.annotations.shapes import whole_image
+from precinto.decode import _is_unknown
 from precinto.library._meanings import remedy
 from precinto.library.labels import LabelTable
 from precinto.library.plan import Entry, LeftOutError, Reason, View, split_of
@@ -110,6 +111,11 @@ class Selection:
 
     def _check_record(self, scan: Scan, document: dict[str, Any]) -> None:
         record = scan.record
+        # An unknown value might forbid training, as a new licence could.
+        for value in (record.modality, record.nature, record.licence, scan.review.state):
+            if _is_unknown(value):
+                detail = f"this package does not know the {type(value).__name__} {value}; upgrade it"
+                raise LeftOutError(Reason.UNKNOWN_VALUE, detail)
         if record.modality is not Modality.X_RAY:
             raise LeftOutError(Reason.SPECTRUM, "the record has spectra, not images")
         if record.licence is Licence.RESEARCH and not self.research:

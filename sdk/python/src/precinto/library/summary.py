@@ -38,6 +38,7 @@ _EXPLANATIONS = {
     Reason.AMBIGUOUS_ORIENTATION: "an orientation tag that image loaders treat differently; see --convert",
     Reason.DUPLICATE: "the scan is in the set under an earlier record",
     Reason.NOT_CONVERTED: "the file cannot be decoded for --convert",
+    Reason.UNKNOWN_VALUE: "the record has a value of a later release; upgrade this package",
 }
 _MAX_LISTED_LABELS = 20
 _MAX_CAUSES = 5

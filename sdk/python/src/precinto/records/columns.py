@@ -11,6 +11,7 @@ from datetime import UTC, datetime
 from functools import partial
 from typing import Any
 
+from precinto.decode import _is_unknown
 from precinto.records.types import Category, ControlResult, Finding, WithdrawalReason
 
 
@@ -100,7 +101,9 @@ def _join_distinct(words: Iterable[str | None]) -> str | None:
 
 
 def _highest(severities: Iterable[str | None]) -> str | None:
-    return max(filter(None, severities), key=_SEVERITIES.index, default=None)
+    # An unknown severity might be the highest, so it must not hide behind a known one.
+    ranks = {it: rank for rank, it in enumerate(_SEVERITIES)}
+    return max(filter(None, severities), key=lambda it: ranks.get(it, len(ranks)), default=None)
 
 
 def _field(path: str, kind: Kind = TEXT) -> tuple[Kind, _CellFunction]:
@@ -157,7 +160,13 @@ def _is_labelled(row: _RowData) -> bool:
 
 
 def _category(category: Category) -> tuple[Kind, _CellFunction]:
-    return "boolean", lambda row: category in row.result.categories if _is_labelled(row) else None
+    def value(row: _RowData) -> bool | None:
+        if not _is_labelled(row):
+            return None
+        # An unknown finding might mean that nobody inspected the goods, so it rules out no category.
+        return category in row.result.categories or (None if _is_unknown(row.result.finding) else False)
+
+    return "boolean", value
 
 
 _RESULT_COLUMNS: _Columns = {

@@ -13,6 +13,7 @@ from pathlib import Path
 from typing import Any
 
 from precinto import BatchMode, Client, PrecintoError, Records
+from precinto.decode import _is_unknown
 from precinto.errors import Remedy
 from precinto.records.options import READING, TYPES
 from precinto.records.preview import MAX_FILE_BYTES, Preview, place, upload
@@ -100,6 +101,10 @@ def run_import(client: Client, asked: Namespace) -> int:
     # `shown` passes the items through, and displays the progress.
     filings = list(shown("Filing", filing_stream, len(validation.valid_records)))
     refused_count = validation.invalid_count + _show_refused(validation.valid_records, filings)
+    # Show each warning once, with the first row that has it.
+    filed_rows = reversed(list(zip(validation.valid_records, filings, strict=True)))
+    warnings = {it.hint: record.row for record, filing in filed_rows for it in filing.warnings}
+    show_problems([f"{row}: warning: {hint}" for hint, row in warnings.items()])
     # Check the transaction too. A node of release 0.4 reports `filed` while the transaction is still
     # pending.
     final_filings = [it for it in filings if not it.transaction or it.transaction.status == "committed"]
@@ -234,12 +239,16 @@ def _check_locally(records: Records[Any], file: Path) -> _ValidationResult:
 def _show_refused(records: Sequence[_Record], filings: Sequence[Filing]) -> int:
     """Prints the errors of the refused records, and returns how many records were refused."""
     pairs = zip(records, filings, strict=True)
-    refusals = [(record, it) for record, it in pairs if it.outcome is Outcome.REFUSED]
+    refusals = [
+        (record, it) for record, it in pairs if it.outcome is Outcome.REFUSED or _is_unknown(it.outcome)
+    ]
     problems = []
     for record, filing in refusals:
         for it in filing.faults:
             problems.append(f"{record.row}, {record.column(it.pointer)}: {it.hint} [{it.code}]")
         if filing.error:
             problems.append(f"{record.row}: {filing.error}")
+        if _is_unknown(filing.outcome):
+            problems.append(f"{record.row}: the outcome {filing.outcome} is unknown; upgrade this package")
     show_problems(problems)
     return len(refusals)

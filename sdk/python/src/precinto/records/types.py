@@ -156,6 +156,8 @@ class RecordQuestion(TypedDict, total=False):
     """A `Purpose`. A partner's record then matches only if an agreement in force shares it for this
     purpose. The member's own records are not restricted.
     """
+    external: bool
+    """For models: whether to list external models too."""
     changed_since: When | str
     """Deprecated: use the feed. Only records that were filed, corrected, withdrawn or received since a
     time, a day in UTC, or an earlier `Listing.resume` of the same node. If a record comes without its
@@ -311,6 +313,8 @@ class Filing:
     """The reason for a refusal other than a validation error."""
     comparison: Comparison | None = None
     """For `Outcome.GOOD`: the comparison with the stored versions; `None` from an earlier release."""
+    warnings: tuple[Fault, ...] = ()
+    """Values that are valid but probably mistaken, such as the name of an unknown or retired model."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

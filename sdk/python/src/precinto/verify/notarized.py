@@ -27,6 +27,8 @@ Facts = Mapping[str, str | int | tuple[str, ...]]
 _ID_BYTES = 16
 _MIN_FIELDS = 9
 _MAX_FIELDS = 11
+_STORED_MODEL_STATUSES = (ModelStatus.CANDIDATE, ModelStatus.ACTIVE, ModelStatus.RETIRED)
+"""The statuses by their numeric codes. No code means `approved`."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -95,7 +97,7 @@ def _read_version(reader: Reader, contract: str | None) -> RecordVersion:
     # candidate version after the first is an approval, unless it is a withdrawal.
     is_candidate = version.facts.get("status") is ModelStatus.CANDIDATE
     if is_candidate and version.number > 1 and version.withdrawn is None:
-        return replace(version, facts={"status": "approved"})
+        return replace(version, facts={"status": ModelStatus.APPROVED})
     return version
 
 
@@ -140,7 +142,7 @@ def _table_facts(reader: Reader) -> Facts:
 
 def _model_facts(reader: Reader) -> Facts:
     reader.array(1)
-    return {"status": reader.choice(ModelStatus)}
+    return {"status": _STORED_MODEL_STATUSES[reader.number(len(_STORED_MODEL_STATUSES) - 1)]}
 
 
 def _no_facts(reader: Reader) -> Facts:

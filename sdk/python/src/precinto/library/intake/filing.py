@@ -9,6 +9,7 @@ from itertools import islice
 
 from precinto import BatchMode, Client, Outcome, PrecintoError
 from precinto.annotations.reading import LOG
+from precinto.decode import _is_unknown
 from precinto.library.intake import documents
 from precinto.library.intake._additions import omit_if_refused
 from precinto.library.intake._edits import Past
@@ -87,7 +88,7 @@ def _validate_at_node(client: Client, items: Sequence[Item]) -> None:
     to_submit = (it.correction or it.document for it in items)
     check_results = client.reference_data.file_each(to_submit, mode=BatchMode.CHECK)
     for item, filing in shown("records validated", zip(items, check_results, strict=True), len(items)):
-        if filing.outcome is Outcome.REFUSED:
+        if filing.outcome is Outcome.REFUSED or _is_unknown(filing.outcome):
             item.refuse(*_problems(filing))
         elif filing.comparison and filing.comparison.verdict == "withdrawn":
             item.end(Result.WITHDRAWN)
@@ -100,6 +101,8 @@ def _problems(filing: Filing) -> Iterator[str]:
         yield f"{fault.pointer} {fault.hint}{hint} [{fault.code}]"
     if filing.error:
         yield str(filing.error)
+    if _is_unknown(filing.outcome):
+        yield f"the outcome {filing.outcome} is unknown; upgrade this package"
 
 
 def _warn_of_missing_facts(items: Sequence[Item]) -> None:
@@ -144,7 +147,7 @@ def _file_each(client: Client, member: str, items: Sequence[Item], args: Namespa
                 item.end(Result.FAILED, "another change of the record awaits approval")
             elif code == "pending-exists" or filing.outcome is Outcome.PROPOSED:
                 item.end(Result.PROPOSED)
-            elif filing.outcome is Outcome.REFUSED:
+            elif filing.outcome is Outcome.REFUSED or _is_unknown(filing.outcome):
                 item.end(Result.FAILED, *_problems(filing))
             elif filing.outcome is Outcome.UNCHANGED:
                 item.end(Result.PRESENT)
