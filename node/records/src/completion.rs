@@ -1,5 +1,5 @@
-//! Changes a document before validation: fills in the omitted fields of a control result, and
-//! normalizes an authorization number.
+//! Changes a document before validation: fills in the omitted fields of a control result, rounds
+//! its score, and normalizes an authorization number.
 //!
 //! The changes are made directly in the JSON text, so that validation sees everything else as the
 //! author wrote it.
@@ -54,6 +54,29 @@ pub fn with_normalized_number(document: &str) -> String {
             .filter(|it| *it != original_number)
             .map(|it| format!("\"{it}\""))
     })
+}
+
+/// Rounds `/selection/score` of a control result to the nine decimals that the schema allows. Also
+/// rewrites a JSON number and a number with an exponent, such as `1e-05`, as decimal text.
+pub fn with_rounded_score(document: &str) -> String {
+    // Most results have no score, and are not parsed here.
+    if !document.contains(r#""score""#) {
+        return document.to_owned();
+    }
+    let round = |json: &str| {
+        let text: Option<String> = serde_json::from_str(json).ok();
+        let needs_rounding = |text: &str| {
+            text.contains(['e', 'E']) || text.split_once('.').is_some_and(|it| it.1.len() > 9)
+        };
+        if !text.as_deref().is_none_or(needs_rounding) {
+            return None;
+        }
+        let score: f64 = text.as_deref().unwrap_or(json).parse().ok()?;
+        let rounded = format!("{:.9}", score.abs());
+        let rounded = rounded.trim_end_matches('0').trim_end_matches('.');
+        (0.0..=1.0).contains(&score).then(|| format!("\"{rounded}\""))
+    };
+    with_replaced_field(document, "selection", |it| Some(with_replaced_field(it, "score", round)))
 }
 
 /// Returns the HS edition in force at the time of the control. Returns `None` if the result
@@ -123,6 +146,24 @@ mod tests {
         );
         for unchanged in [r#"{"number":"A_1"}"#, r#"{"number":1}"#, "{"] {
             assert_eq!(with_normalized_number(unchanged), unchanged);
+        }
+    }
+
+    #[test]
+    fn a_score_is_rounded_unless_it_is_valid_or_no_score_at_all() {
+        let result = |score: &str| format!(r#"{{"score":0.5,"selection": {{"score": {score}}}}}"#);
+        for (written, rounded) in [
+            (r#""0.12345678951234""#, r#""0.12345679""#),
+            (r#""0.99999999999""#, r#""1""#),
+            (r#""3.2e-05""#, r#""0.000032""#),
+            ("1e-30", r#""0""#),
+            ("0.25", r#""0.25""#),
+        ] {
+            assert_eq!(with_rounded_score(&result(written)), result(rounded));
+        }
+        for unchanged in [r#""0.500""#, r#""1.0000000001""#, r#""-1e-3""#, r#""none""#, "null", "7"]
+        {
+            assert_eq!(with_rounded_score(&result(unchanged)), result(unchanged));
         }
     }
 

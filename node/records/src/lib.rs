@@ -52,7 +52,7 @@ mod time;
 mod violation;
 
 pub use checker::{Checker, Record, read_declaration};
-pub use completion::{complete_control_result, with_normalized_number};
+pub use completion::{complete_control_result, with_normalized_number, with_rounded_score};
 pub use facts::prompted_by;
 pub use history::{Change, Delay, changes};
 pub use lists::{Code, CodeList};

@@ -2,6 +2,7 @@
 
 use precinto_records::{
     Change, Problem, RecordType, changes, complete_control_result, with_normalized_number,
+    with_rounded_score,
 };
 use serde::Serialize;
 use serde_json::Value;
@@ -31,10 +32,12 @@ impl Submission {
         let (document, original_text) = match (record_type, completion) {
             (RecordType::Aeo, _) => (with_normalized_number(text), None),
             (RecordType::ControlResult, Some((now, pseudonym))) => {
-                let completed = complete_control_result(text, now, pseudonym);
-                let original_text = (completed != text).then(|| text.to_owned());
+                let text = with_rounded_score(text);
+                let completed = complete_control_result(&text, now, pseudonym);
+                let original_text = (completed != text).then_some(text);
                 (completed, original_text)
             }
+            (RecordType::ControlResult, None) => (with_rounded_score(text), None),
             _ => (text.to_owned(), None),
         };
         Submission { document, follows, original_text }

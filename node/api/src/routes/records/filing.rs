@@ -16,7 +16,10 @@ use serde::{Deserialize, Serialize};
 use serde_json::{json, value::RawValue};
 use utoipa::{IntoParams, ToSchema};
 
-use super::{answers::FaultAnswer, author_roles, comparison::ComparisonAnswer, read_id, read_type};
+use super::{
+    answers::FaultAnswer, author_roles, comparison::ComparisonAnswer, named_models, read_id,
+    read_type,
+};
 use crate::{
     access::{auth::Caller, read_audit::OccasionalReadAudit},
     clock::now_rfc3339,
@@ -108,6 +111,10 @@ pub(crate) struct FilingAnswer {
     /// All validation errors of the document.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     faults: Vec<FaultAnswer>,
+    /// Warnings for a control result that names an unknown or retired model. For the outcome
+    /// `good`, the warnings are in `comparison`.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    warnings: Vec<FaultAnswer>,
     /// The error, if the document was refused for a reason other than its own validation errors.
     error: Option<Problem>,
     /// For the outcome `good`: the comparison of the document with its record.
@@ -272,6 +279,16 @@ pub(crate) async fn file(
             results.iter_mut().zip(follows).filter(|(_, base_version)| base_version.is_some())
         {
             result.normalize_conflict_code();
+        }
+        if record_type == RecordType::ControlResult {
+            let accepted = (0..results.len()).filter(|index| results[*index].outcome != "refused");
+            let texts = Vec::from_iter(accepted.map(|index| (index, form.records[index].get())));
+            let warnings = named_models::warnings(&*records_port, texts.into_iter(), |it| {
+                submission(it, None)
+            });
+            for (index, warning) in warnings.await {
+                results[index].warnings.push(warning.into());
+            }
         }
         results
     };

@@ -13,6 +13,7 @@ mod filter;
 pub(crate) mod history;
 mod ledger_mentions;
 pub(crate) mod mentions;
+mod named_models;
 pub(crate) mod opening;
 pub(crate) mod proving;
 pub(crate) mod search;

@@ -19,7 +19,7 @@ use precinto_import::{
 use precinto_protocol::commitment::RecordType;
 use precinto_records::{
     Checker, FILEABLE_TYPES, MAX_RECORD_BYTES, Problem, Schema, Tables, complete_control_result,
-    with_normalized_number,
+    with_normalized_number, with_rounded_score,
 };
 use serde::Serialize;
 use serde_json::value::RawValue;
@@ -161,7 +161,8 @@ fn validate_locally(
         // the author's account.
         let text = match record_type {
             RecordType::ControlResult => {
-                complete_control_result(&document.text, &entry_time, &"0".repeat(32))
+                let rounded = with_rounded_score(&document.text);
+                complete_control_result(&rounded, &entry_time, &"0".repeat(32))
             }
             RecordType::Aeo => with_normalized_number(&document.text),
             _ => document.text.clone(),

@@ -9,7 +9,7 @@ use precinto_protocol::{agreements::RecordRef, hash::Hash, records::Version};
 use precinto_records::{Change, Facts, Record, RecordType};
 use serde_json::Value;
 
-use super::Inner;
+use super::{Inner, named_models::NamedModels};
 use crate::node::{
     health::clock::wall_clock_ms,
     services::{exchange::ReferenceMatch, ledger_state::LedgerState},
@@ -41,13 +41,16 @@ impl Inner {
     ) -> Result<Vec<CheckResult>, NodeError> {
         let ledger = self.ledger()?;
         let schema = (record_type, self.schema(record_type)?);
+        let mut named_models = NamedModels::default();
         let check =
             |(submission, record): (&Submission, Result<Record, FilingError>)| -> CheckResult {
                 let record = record?;
                 let (record_ref, current) = self.locate((&ledger, keys), &record)?;
                 let comparison =
                     self.compare(&ledger, &record_ref, current.as_ref(), submission)?;
-                Ok(Comparison { warnings: record.warnings(), ..comparison })
+                let mut warnings = record.warnings();
+                warnings.extend(named_models.warning(&self.exchange, (&ledger, keys), &record)?);
+                Ok(Comparison { warnings, ..comparison })
             };
         Ok(documents.iter().zip(self.validate(schema, documents)).map(check).collect())
     }

@@ -28,6 +28,7 @@ mod erasing;
 mod filing;
 mod finding;
 mod mentions;
+mod named_models;
 mod opening;
 mod publishing;
 mod recipients;
