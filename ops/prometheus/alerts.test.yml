@@ -86,3 +86,18 @@ tests:
         eval_time: 130m
         exp_samples:
           - {labels: '{alertname="PrecintoDiskFillsUp", instance="a"}', value: 1}
+  - name: a model's warning and its uncovered training records fire after ten minutes
+    interval: 1m
+    input_series:
+      - {series: 'precinto_model_warning{instance="a", code="worse-than-card"}', values: 0x4 1x15}
+      - {series: 'precinto_model_training_records{instance="a", state="all"}', values: 100x20}
+      - {series: 'precinto_model_training_records{instance="a", state="uncovered"}', values: 4x4 5x15}
+      - {series: 'precinto_model_training_records{instance="none", state="all"}', values: 0x20}
+      - {series: 'precinto_model_training_records{instance="none", state="uncovered"}', values: 0x20}
+    promql_expr_test:
+      - {expr: *firing, eval_time: 13m, exp_samples: []}
+      - expr: *firing
+        eval_time: 18m
+        exp_samples:
+          - {labels: '{alertname="PrecintoModelWarning", instance="a"}', value: 1}
+          - {labels: '{alertname="PrecintoModelDataUncovered", instance="a"}', value: 1}

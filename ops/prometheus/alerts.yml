@@ -75,3 +75,15 @@ groups:
         expr: precinto_tls_certificate_expiry_seconds < time()
         labels: {severity: critical}
         annotations: {summary: "{{ $labels.instance }}: the TLS certificate has expired"}
+      - alert: PrecintoModelWarning
+        expr: precinto_model_warning == 1
+        for: 10m
+        labels: {severity: warning}
+        annotations: {summary: "{{ $labels.instance }}: a model in use has the warning {{ $labels.code }}; see `precinto model list`"}
+      - alert: PrecintoModelDataUncovered
+        expr: >-
+          precinto_model_training_records{state="uncovered"}
+          / ignoring (state) precinto_model_training_records{state="all"} >= 0.05
+        for: 10m
+        labels: {severity: warning}
+        annotations: {summary: "{{ $labels.instance }}: a model in use was trained on records that may no longer be used; see `precinto model list`"}

@@ -11,8 +11,8 @@ use precinto_protocol::{
 };
 
 use crate::{
-    History, ModelDescription, ModelError, PackedResult, Period, PublishedTables, References,
-    Review, backdate_imported,
+    Fingerprint, History, ModelDescription, ModelError, PackedResult, Period, PublishedTables,
+    References, Review, backdate_imported,
     review::{allows_holdouts, review},
 };
 
@@ -35,12 +35,14 @@ pub struct Assignment {
 
 impl Assignment {
     /// Creates an assignment from a snapshot of the control results in `history`. `tables` must be
-    /// the tables from which `history.references` was built.
+    /// the tables from which `history.references` was built. `scores` replace the stored scores of
+    /// the first model, which must be external.
     pub fn new(
         member: &str,
         (history, tables): (&History, &PublishedTables),
         models: Vec<(Vec<u8>, ModelDescription)>,
         (period, today): (Period, Date),
+        scores: Option<&BTreeMap<Fingerprint, f64>>,
     ) -> Assignment {
         let first_unseen_day =
             models.iter().map(|(_, description)| description.first_day_after_training()).max();
@@ -52,12 +54,24 @@ impl Assignment {
             || results.any(|result| {
                 *result.member == *member && Some(result.consignment.day) >= first_unseen_day
             });
+        let with_scores = |(record, result): (&Fingerprint, &PackedResult)| {
+            let (Some(scores), Some((_, ModelDescription::External(model)))) =
+                (scores, models.first())
+            else {
+                return result.clone();
+            };
+            let mut unpacked = result.unpack();
+            unpacked.set_score(&model.name, scores.get(record).copied());
+            unpacked.pack()
+        };
+        let results = history.results.with_records().filter(|_| may_have_cases);
+        let results = results.map(with_scores).collect();
         Assignment {
             member: member.into(),
             models,
             period,
             today,
-            results: history.results.iter().filter(|_| may_have_cases).cloned().collect(),
+            results,
             references: history.references.clone(),
             tables: tables.clone(),
         }

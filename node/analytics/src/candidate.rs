@@ -4,18 +4,45 @@
 use precinto_protocol::aeo::Date;
 use serde::{Deserialize, Serialize};
 
-use crate::{Model, ModelError, card::Card};
+use crate::{
+    ControlResult, Model, ModelError,
+    card::{Card, Evaluation},
+};
 
 /// A model that runs outside the node.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct External {
-    /// The name under which the model's scores are stored in control results.
+    /// The name under which the model's scores are stored in control results; empty for a model
+    /// that is not registered yet.
     pub name: String,
     /// The day after the newest control in the model's training manifest, as days since 1970. The
     /// model was not trained on any case that begins on or after this day.
     pub unseen_from: u32,
     /// The review's verdict ignores controls before this Unix time in milliseconds.
     pub judged_from_ms: u64,
+    /// The test on the model's card.
+    pub evaluation: Option<Box<Evaluation>>,
+}
+
+impl External {
+    /// Returns a function that says whether a control counts for the verdict. The verdict begins
+    /// with the first of `controls` that is late enough and names the model. A risk system changes
+    /// to a new model some time after its registration, so earlier controls lack its scores.
+    pub(crate) fn verdict_filter(
+        &self,
+        controls: &[ControlResult],
+    ) -> impl Fn(&ControlResult) -> bool {
+        let is_named = |control: &ControlResult| control.named_models().any(|it| it == self.name);
+        let times = controls.iter().filter(|it| is_named(it)).map(|it| it.controlled_ms);
+        let start_ms = times.filter(|it| *it >= self.judged_from_ms).min().unwrap_or(u64::MAX);
+        move |control| {
+            // Times can be as coarse as a day. Of the controls that have the time of the start,
+            // those that name another model count as earlier.
+            let names_other_model = control.named_models().next().is_some() && !is_named(control);
+            control.controlled_ms > start_ms
+                || control.controlled_ms == start_ms && !names_other_model
+        }
+    }
 }
 
 /// The metadata needed to review a registered model. The file of a built-in model is passed
@@ -75,7 +102,20 @@ impl Candidate {
         }
     }
 
-    pub(crate) fn card(&self) -> Option<&Card> {
+    /// Returns `model risk/1`, or `model` if the model has no name.
+    pub(crate) fn title(&self) -> String {
+        format!("model {}", self.name()).trim_end().into()
+    }
+
+    /// Returns the test on the model's card.
+    pub(crate) fn evaluation(&self) -> Option<&Evaluation> {
+        match self {
+            Candidate::BuiltIn(_, card) => card.as_ref()?.evaluation.as_ref(),
+            Candidate::External(external) => external.evaluation.as_deref(),
+        }
+    }
+
+    fn card(&self) -> Option<&Card> {
         if let Candidate::BuiltIn(_, card) = self { card.as_deref() } else { None }
     }
 

@@ -96,6 +96,10 @@ impl Results {
         self.by_record.values()
     }
 
+    pub(crate) fn with_records(&self) -> impl Iterator<Item = (&Fingerprint, &PackedResult)> {
+        self.by_record.iter()
+    }
+
     /// Stores the result of a new record, and returns it unpacked.
     pub(crate) fn insert(&mut self, record: Fingerprint, packed: PackedResult) -> ControlResult {
         let result = packed.unpack();

@@ -24,6 +24,7 @@ use crate::{
         Segment, ThreatEvaluation, Warning,
     },
     consignment::{Key, Line, key},
+    fairness::Fairness,
     features::HS_ORIGIN_COLUMN,
     fields::FieldPresence,
     label::Selection,
@@ -56,6 +57,8 @@ pub(crate) struct Case<'a> {
     pub(crate) labels: [bool; HEAD_COUNT],
     /// The control result; `None` if the case is a declaration from a synthetic sample.
     pub(crate) result: Option<&'a ControlResult>,
+    /// Set only in a review, which tests models that may have been in use.
+    pub(crate) fairness: Fairness,
 }
 
 /// A model's output for one test case.
@@ -323,7 +326,8 @@ impl<'a> Case<'a> {
         presence: &FieldPresence,
     ) -> Case<'a> {
         let labels = std::array::from_fn(|head| result.has_finding(head));
-        Case { consignment: presence.masked_consignment(result, 0.0), labels, result: Some(result) }
+        let consignment = presence.masked_consignment(result, 0.0);
+        Case { consignment, labels, result: Some(result), fairness: Fairness::default() }
     }
 
     pub(crate) fn is_random(&self) -> bool {
@@ -333,7 +337,12 @@ impl<'a> Case<'a> {
     fn from_declaration((consignment, irregularity): &(Consignment, Option<String>)) -> Case<'a> {
         let heads = irregularity.as_deref().map(|it| Heads::for_irregularity(it, false));
         let labels = std::array::from_fn(|head| heads.is_some_and(|it| it.has(head)));
-        Case { consignment: consignment.clone(), labels, result: None }
+        Case {
+            consignment: consignment.clone(),
+            labels,
+            result: None,
+            fairness: Fairness::default(),
+        }
     }
 }
 

@@ -1,15 +1,15 @@
 //! The model card of an external model, which an analytics team trains and runs outside the node.
 //! The node never parses the model's file.
 //!
-//! `schemas/records/model/5.json` is the schema.
+//! `schemas/records/model/6.json` is the schema.
 
 use precinto_protocol::proof::trace::TrainingRecord;
 use serde::{Deserialize, Serialize};
 
-use crate::card::{File, Warning};
+use crate::card::{Evaluation, File, Warning};
 
 /// Description of one external model.
-#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
 pub struct ExternalCard {
     /// Name of the model, such as `lgbm/1`.
     pub reference: String,
@@ -25,6 +25,9 @@ pub struct ExternalCard {
     pub manifest_root: String,
     /// The training data, and the metrics that the team reports.
     pub external: Origin,
+    /// The node's test of the scores that the team supplied with the registration.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub evaluation: Option<Evaluation>,
     /// Warnings for the approver.
     pub warnings: Vec<Warning>,
 }

@@ -138,15 +138,23 @@ pub(crate) enum Selection {
     Model(#[n(0)] String),
     #[n(3)]
     Other,
+    /// Selected by a model that the result does not name.
+    #[n(4)]
+    UnnamedModel,
 }
 
 impl Selection {
+    pub(crate) fn is_by_model(&self) -> bool {
+        matches!(self, Selection::Model(_) | Selection::UnnamedModel)
+    }
+
     pub(crate) fn read(document: &Value) -> Selection {
         let selection = &document["selection"];
         match (selection["reason"].as_str(), selection["model"].as_str()) {
             (Some("random"), _) => Selection::Random,
             (Some("campaign"), _) => Selection::Campaign,
             (Some("model"), Some(name)) => Selection::Model(name.into()),
+            (Some("model"), None) => Selection::UnnamedModel,
             _ => Selection::Other,
         }
     }
@@ -212,8 +220,14 @@ impl ControlResult {
         self.scores.iter().find(|(name, _)| name == model).map(|(_, score)| *score)
     }
 
+    /// Returns the names of the models that scored or selected the consignment.
+    pub(crate) fn named_models(&self) -> impl Iterator<Item = &str> {
+        let selector = if let Selection::Model(name) = &self.selection { Some(name) } else { None };
+        self.scores.iter().map(|(name, _)| name).chain(selector).map(String::as_str)
+    }
+
     /// Replaces or removes the score of a model.
-    pub fn set_score(&mut self, model: &str, score: Option<f64>) {
+    pub(crate) fn set_score(&mut self, model: &str, score: Option<f64>) {
         self.scores.retain(|(name, _)| name != model);
         self.scores.extend(score.map(|it| (model.into(), it)));
     }

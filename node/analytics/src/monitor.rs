@@ -39,7 +39,7 @@ impl HitRates {
         let model = match &case.selection {
             Selection::Model(name) => Some(name.clone()),
             Selection::Random => None,
-            Selection::Campaign | Selection::Other => return,
+            Selection::Campaign | Selection::Other | Selection::UnnamedModel => return,
         };
         let (year, month, _) = case.consignment.day.civil();
         let key = (case.member.clone(), year, month, model.clone());

@@ -1,9 +1,9 @@
 //! The evaluation of trained models on a period of the member's own results.
 //!
-//! All models of a review are tested on the same cases, which are newer than every model's training
-//! data. For a model that was just trained, no such cases exist. The review then tests that model's
-//! holdout model instead: a second model that was trained without the newest results. The
-//! evaluation on the model card comes from the holdout model.
+//! All models of a review are tested on the same cases, which are [fair](crate::fairness) and newer
+//! than every model's training data. For a model that was just trained, no such cases exist. The
+//! review then tests that model's holdout model instead: a second model that was trained without
+//! the newest results. The evaluation on the model card comes from the holdout model.
 
 use std::{collections::BTreeMap, sync::Arc};
 
@@ -15,7 +15,9 @@ use crate::{
     card::{Estimate, Evaluation, Figure, Metrics, ThreatEvaluation, Warning},
     cases::cases,
     evaluation::{Case, FEW_TEST_FINDINGS, LookupBaseline, Prediction, Test},
+    fairness::{ModelUse, Needed},
     fields::FieldPresence,
+    label::Selection,
     metrics::{Ranking, estimate_metrics},
     sampling::oldest_to_skip,
     threat::OVERALL,
@@ -55,11 +57,16 @@ pub struct Review {
     pub cases: u64,
     /// Irregular test cases.
     pub findings: u64,
+    /// Controls that are not test cases, because they are not random and a model was in use.
+    #[serde(default)]
+    pub left_out: u64,
     /// The models, in the order of the request.
     pub models: Vec<ReviewedModel>,
     /// The first model's metrics minus the second model's; `None` for one model, or with too few
     /// findings.
     pub difference: Option<Metrics>,
+    /// The cases that are missing for `difference`.
+    pub needed: Option<Needed>,
     /// Warnings about the data.
     pub warnings: Vec<Warning>,
 }
@@ -82,7 +89,7 @@ pub struct ReviewedModel {
     pub threats: BTreeMap<Threat, ThreatEvaluation>,
     /// The random controls.
     pub random: Controls,
-    /// All other controls.
+    /// All other controls, including those that are not test cases.
     pub selected: Controls,
 }
 
@@ -115,6 +122,7 @@ struct CaseSummary<'a> {
     /// The result's sampling seed, which orders the cases of one day.
     seed: u64,
     has_finding: bool,
+    selection: Selection,
     /// Number of the consignment's lines.
     rows: usize,
     case: &'a PackedResult,
@@ -135,7 +143,8 @@ fn case_summaries<'a>(
         presence.add_or_remove(&unpacked, has_finding, 1);
         let day = unpacked.consignment.day;
         let rows = unpacked.consignment.lines.len();
-        summaries.push(CaseSummary { day, seed: unpacked.seed, has_finding, rows, case });
+        let ControlResult { seed, selection, .. } = unpacked;
+        summaries.push(CaseSummary { day, seed, has_finding, selection, rows, case });
     }
     summaries.sort_by_key(|it| (it.day, it.seed));
     (summaries, presence)
@@ -151,8 +160,11 @@ pub fn review(
 ) -> Review {
     let all_cases = cases(results.iter());
     let (mut own_cases, presence) = case_summaries(member, &all_cases);
+    let model_use = ModelUse::new(own_cases.iter().map(|it| (it.day, &it.selection)));
+    let random_cases = own_cases.iter().filter(|it| it.selection == Selection::Random);
+    let random_outcomes = Vec::from_iter(random_cases.map(|it| it.has_finding));
     own_cases.retain(|it| period.until.is_none_or(|until| it.day <= until));
-    let (from, models) = choose_start_and_models(&own_cases, candidates, period);
+    let (from, models) = choose_start_and_models(&own_cases, &model_use, candidates, period);
     // Use a model without trees in place of an external model. The baselines need only the rates of
     // findings.
     let blank = Model::without_trees();
@@ -163,33 +175,47 @@ pub fn review(
 
     let from = own_cases.first().map_or(from, |it| it.consignment.day);
     let from_ms = own_cases.iter().map(|it| it.consignment.day_ms).min().unwrap_or(0);
-    let cases: Vec<_> =
-        own_cases.iter().map(|it| Case::from_control_result(it, &presence)).collect();
+    let cases = Vec::from_iter(own_cases.iter().map(|it| Case {
+        fairness: model_use.fairness(it.consignment.day, &it.selection),
+        ..Case::from_control_result(it, &presence)
+    }));
     let earlier = all_cases.into_iter().map(|(_, case)| case.unpack());
     let earlier = earlier.filter(|it| it.label().is_some() && it.known_ms < from_ms);
     let lookup = LookupBaseline::new(earlier, &cases);
     let mut test = Test { member, references, from, cases, lookup };
     let mut predictions = test.predict_cases(&models, (0..).map(Fingerprint).zip(results));
     let judge_candidate = |(model, predictions): (&Candidate, &Vec<Prediction>)| {
-        let scored = test.cases.iter().zip(predictions).zip(&own_cases).filter_map(
-            |((case, prediction), result)| {
-                let Some(external_model) = model.external() else {
-                    return Some((case, Some(prediction.scores[OVERALL])));
-                };
-                (result.controlled_ms >= external_model.judged_from_ms)
-                    .then(|| (case, result.external_score(&external_model.name)))
-            },
-        );
-        Judgement::new(&Vec::from_iter(scored), model, today)
+        let scored: Vec<_> = match model.external() {
+            Some(external) => {
+                let counts = external.verdict_filter(&own_cases);
+                let counted = test.cases.iter().zip(&own_cases).filter(|it| counts(it.1));
+                counted.map(|(case, it)| (case, it.external_score(&external.name))).collect()
+            }
+            None => test
+                .cases
+                .iter()
+                .zip(predictions.iter().map(|it| Some(it.scores[OVERALL])))
+                .collect(),
+        };
+        Judgement::new(&scored, model, today)
     };
     let judgements: Vec<Judgement> =
         candidates.iter().zip(&predictions).map(judge_candidate).collect();
-    let mut warnings = external_warnings(&own_cases, candidates);
+    let mut warnings = external_warnings(&test.cases, candidates);
     let shortened_message = format!(
         "A test takes at most {MAX_ROWS} lines, so it omits {omitted} controls up to {from}. Choose an earlier last day to test them."
     );
     warnings.extend((omitted > 0).then(|| Warning::new("shortened-test", shortened_message)));
     apply_external_scores(&mut test, &mut predictions, candidates);
+    let by_kind = |predictions: &Vec<Prediction>| {
+        let scored: Vec<_> =
+            test.cases.iter().zip(predictions.iter().map(|it| it.scores[OVERALL])).collect();
+        [true, false]
+            .map(|random| Controls::new(scored.iter().filter(|it| it.0.is_random() == random)))
+    };
+    let controls = Vec::from_iter(predictions.iter().map(by_kind));
+    let is_fair = Vec::from_iter(test.cases.iter().map(|it| it.fairness.is_fair()));
+    retain_cases(&mut test, &mut predictions, &is_fair);
     let own_cases: Vec<_> = test.cases.iter().filter_map(|it| it.result).collect();
     let ranking = |predictions: &[Prediction]| {
         Ranking::new(
@@ -200,29 +226,37 @@ pub fn review(
         )
     };
     let findings = own_cases.iter().filter(|it| it.has_finding(OVERALL)).count() as u64;
-    let review_model = |(index, judgement): (usize, Judgement)| {
-        let predictions = &predictions[index];
-        let scored: Vec<_> =
-            test.cases.iter().zip(predictions.iter().map(|it| it.scores[OVERALL])).collect();
-        let (evaluation, threats) = test.evaluate(models[index], predictions, None).unzip();
+    let review_model = |(index, (judgement, [random, selected])): (usize, (_, [Controls; 2]))| {
+        let (evaluation, threats) = test.evaluate(models[index], &predictions[index], None).unzip();
         ReviewedModel {
             model: candidates[index].name().into(),
             holdout: candidates[index].model().is_some_and(|it| !std::ptr::eq(it, models[index])),
             judgement,
             evaluation,
             threats: threats.unwrap_or_default(),
-            random: Controls::new(scored.iter().filter(|(case, _)| case.is_random())),
-            selected: Controls::new(scored.iter().filter(|(case, _)| !case.is_random())),
+            random,
+            selected,
         }
     };
     let backdated_count = results.iter().filter(|it| it.unpack().is_backdated).count() as u64;
     warnings.extend(backdated_results_warning(backdated_count, results.len() as u64));
+    let mut needed =
+        Needed::estimate(findings, random_outcomes.into_iter()).filter(|_| candidates.len() > 1);
+    if needed.is_some() && candidates.iter().filter(|it| reads_stored_scores(it)).count() > 1 {
+        // Further controls would not help, because they too would name only one model.
+        needed = None;
+        let message = "A control result has the score of only one model, so these two models have no common cases. \
+                       Supply the scores of the first model for the controls that name the second.";
+        warnings.push(Warning::new("no-common-scores", message));
+    }
     Review {
         from: test.from.to_string(),
         until: own_cases.last().map(|it| it.consignment.day.to_string()),
         cases: own_cases.len() as u64,
         findings,
-        models: judgements.into_iter().enumerate().map(review_model).collect(),
+        left_out: (is_fair.len() - own_cases.len()) as u64,
+        needed,
+        models: judgements.into_iter().zip(controls).enumerate().map(review_model).collect(),
         difference: match &predictions[..] {
             [a, b] if findings >= FEW_TEST_FINDINGS => {
                 estimate_metrics(&ranking(a), Some(&ranking(b)))
@@ -233,30 +267,35 @@ pub fn review(
     }
 }
 
+/// Whether a candidate is an external model whose scores come from the control results, and were
+/// not supplied with the request.
+fn reads_stored_scores(candidate: &Candidate) -> bool {
+    candidate.external().is_some_and(|it| it.judged_from_ms > 0)
+}
+
 /// Returns warnings about the unverified and missing scores of external models.
-fn external_warnings(cases: &[ControlResult], candidates: &[Candidate]) -> Vec<Warning> {
+fn external_warnings(cases: &[Case<'_>], candidates: &[Candidate]) -> Vec<Warning> {
+    let fair_cases = cases.iter().filter(|it| it.fairness.is_fair());
+    let cases = Vec::from_iter(fair_cases.filter_map(|it| it.result));
     let mut warnings = Vec::new();
-    for external_model in candidates.iter().filter_map(Candidate::external) {
-        let verdict_note = if external_model.judged_from_ms > 0 {
+    for candidate in candidates.iter().filter(|it| it.external().is_some()) {
+        let title = candidate.title();
+        let verdict_note = if reads_stored_scores(candidate) {
             " The verdict counts only the controls after the registration."
         } else {
             ""
         };
         let message = format!(
-            "The team supplied the scores of {}. The node cannot prove that a score preceded its control, or that the \
-             manifest lists all training data.{verdict_note}",
-            external_model.name
+            "The team supplied the scores of the {title}. The node cannot prove that a score preceded its control, or that \
+             the manifest lists all training data.{verdict_note}"
         );
         warnings.push(Warning::new("unverified-scores", message));
-        let unscored: Vec<_> = cases
-            .iter()
-            .filter(|case| case.external_score(&external_model.name).is_none())
-            .collect();
+        let unscored: Vec<_> =
+            cases.iter().filter(|case| case.external_score(candidate.name()).is_none()).collect();
         let message = format!(
-            "{} of {} controls have no score of {}, and are not in the figures; {} of them are irregular.",
+            "{} of {} controls have no score of the {title}, and are not in the figures; {} of them are irregular.",
             unscored.len(),
             cases.len(),
-            external_model.name,
             unscored.iter().filter(|it| it.has_finding(OVERALL)).count()
         );
         warnings.extend((!unscored.is_empty()).then(|| Warning::new("missing-scores", message)));
@@ -281,12 +320,17 @@ fn apply_external_scores(
             }
         }
     }
+    retain_cases(test, predictions, &is_scored);
+}
+
+/// Keeps the marked cases and their predictions.
+fn retain_cases(test: &mut Test<'_>, predictions: &mut [Vec<Prediction>], marks: &[bool]) {
     fn retain_marked<T>(items: &mut Vec<T>, marks: &[bool]) {
         let mut marks = marks.iter();
         items.retain(|_| marks.next() == Some(&true));
     }
-    predictions.iter_mut().for_each(|it| retain_marked(it, &is_scored));
-    retain_marked(&mut test.cases, &is_scored);
+    predictions.iter_mut().for_each(|it| retain_marked(it, marks));
+    retain_marked(&mut test.cases, marks);
     test.from = test.cases.first().map_or(test.from, |it| it.consignment.day);
 }
 
@@ -301,6 +345,7 @@ pub(crate) fn allows_holdouts(models: usize, period: Period) -> bool {
 /// for an external candidate.
 fn choose_start_and_models<'a>(
     own_cases: &[CaseSummary<'_>],
+    model_use: &ModelUse,
     candidates: &'a [Candidate],
     period: Period,
 ) -> (Date, Vec<Option<&'a Model>>) {
@@ -309,7 +354,9 @@ fn choose_start_and_models<'a>(
         candidates.iter().map(start).chain(period.from).max().unwrap_or(Date(0))
     };
     let mut from = common_start(&Candidate::first_day_after_training);
-    let findings = own_cases.iter().filter(|it| it.day >= from && it.has_finding);
+    let fair_cases =
+        own_cases.iter().filter(|it| model_use.fairness(it.day, &it.selection).is_fair());
+    let findings = fair_cases.filter(|it| it.day >= from && it.has_finding);
     if (findings.count() as u64) < FEW_TEST_FINDINGS && allows_holdouts(candidates.len(), period) {
         let earliest_start = |candidate: &Candidate| {
             candidate.holdout().map_or(candidate.first_day_after_training(), |(_, test_start)| {

@@ -57,7 +57,7 @@ impl Selections {
                 (total + 1, findings + u64::from(case.labels[OVERALL]))
             })
         };
-        let card_evaluation = model.card().and_then(|it| it.evaluation.as_ref());
+        let card_evaluation = model.evaluation();
         // Prefer the card's metrics on random controls to its metrics on all controls.
         let at_budget = card_evaluation.and_then(|evaluation| {
             evaluation.metrics(true).or(evaluation.metrics(false))?.at_percent(BUDGET_PERCENT)

@@ -10,7 +10,6 @@ use crate::{
     Candidate,
     card::{Estimate, Evaluation, Method, Metrics, Warning},
     evaluation::{Case, FEW_TEST_FINDINGS},
-    label::Selection,
     metrics::{Ranking, estimate_metrics},
     selections::Selections,
     threat::OVERALL,
@@ -23,9 +22,6 @@ const RECENT_FINDINGS: u64 = 100;
 
 /// A case is outdated if it is this many days older than the newest case.
 pub(crate) const MAX_AGE_DAYS: u32 = 365;
-
-/// A model counts as in use for this many days after it selected a control.
-const IN_USE_DAYS: u32 = 30;
 
 /// At most this share of the findings, and of the clean cases, may lack a score. More missing
 /// scores could hide the cases that the model got wrong.
@@ -116,18 +112,9 @@ impl RecentCases {
     /// Takes the newest of `cases`, which are sorted by day. Outdated cases are used only if
     /// `include_outdated` is set.
     fn new(cases: &[ScoredCase<'_>], random: bool, include_outdated: bool) -> RecentCases {
-        // While a model is in use, only random controls are unbiased. The model's selections all
-        // have high scores, and officers choose among the remaining cases. Even a good model ranks
-        // poorly within either group.
-        let selected = cases.iter().filter_map(|(case, _)| case.result);
-        let selected = selected.filter(|it| matches!(it.selection, Selection::Model(_)));
-        let selection_days: Vec<u32> = selected.map(|it| it.consignment.day.0).collect();
-        let is_model_in_use = |day: u32| {
-            let earlier = &selection_days[..selection_days.partition_point(|it| *it <= day)];
-            earlier.last().is_some_and(|it| day - it < IN_USE_DAYS)
-        };
-        let is_unbiased = |case: &Case<'_>| {
-            if random { case.is_random() } else { !is_model_in_use(case.consignment.day.0) }
+        // A model's AUC depends on the kind of controls, so a verdict uses one kind of fair cases.
+        let is_unbiased = |Case { fairness, .. }: &Case<'_>| {
+            if random { fairness.is_random } else { !fairness.is_model_in_use }
         };
         let age = |case: &Case<'_>| age_days(case, cases);
         let unbiased_cases = cases.iter().rev().filter(|(case, _)| {
@@ -187,6 +174,7 @@ impl Judgement {
     /// Judges a model's scores of `cases`, which are sorted by day.
     pub(crate) fn new(cases: &[ScoredCase<'_>], model: &Candidate, today: Date) -> Judgement {
         let judge = |include_outdated| Judgement::from_ranking(cases, model, include_outdated);
+        let title = model.title();
         let mut judgement = judge(false);
         // Without enough recent cases, use outdated cases, but only for a verdict against the
         // model. Outdated cases cannot show that a model works now. But if they show that it
@@ -195,14 +183,14 @@ impl Judgement {
             judgement = Some(judge(true)).filter(|it| !it.warnings.is_empty()).unwrap_or(judgement);
         }
         if let Some((verdict, selections)) = Selections::verdict_from_hit_rates(cases, model) {
-            judgement.apply_hit_rates(verdict, selections);
+            judgement.apply_hit_rates(verdict, selections, &title);
         }
         let newest = cases.last().map_or(today, |(case, _)| case.consignment.day);
         if judgement.verdict == Verdict::Works && newest.0 + MAX_AGE_DAYS < today.0 {
             judgement.verdict = Verdict::TooFewCases;
             judgement.summary = format!(
-                "The controls end on {newest}, and are too old to tell whether the model works now. {}",
-                judgement.summary.replace("The model works: ", "On them, ")
+                "The controls end on {newest}, and are too old to tell whether the {title} works now. {}",
+                judgement.summary.replace(&format!("The {title} works: "), "On them, ")
             );
         }
         judgement
@@ -211,14 +199,14 @@ impl Judgement {
     /// Replaces `self.verdict` with `verdict` if they disagree. `self.verdict` comes from how well
     /// the scores rank the cases. `verdict` comes from the hit rate of the controls that the model
     /// selected.
-    fn apply_hit_rates(&mut self, verdict: Verdict, selections: Selections) {
+    fn apply_hit_rates(&mut self, verdict: Verdict, selections: Selections, title: &str) {
         let not_better = Verdict::NotBetterThanRandom;
         // If the ranking says that the model is not better than random choice, a good hit rate can
         // overrule that verdict, but only if the hit rate comes from recent selections.
         let can_overrule_ranking = self.verdict == not_better && selections.days == RECENT_DAYS;
         if verdict == not_better && self.verdict != not_better {
             self.summary = format!(
-                "The model is not clearly better than random choice: {selections}. Train a new model."
+                "The {title} is not clearly better than random choice: {selections}. Train a new model."
             );
             self.warnings.insert(0, Warning::new(not_better.name(), &self.summary));
             self.verdict = not_better;
@@ -228,7 +216,7 @@ impl Judgement {
             self.warnings.retain(|it| it.code != not_better.name());
             (self.verdict, self.summary) = match self.warnings.first() {
                 Some(worse_warning) => (Verdict::WorseThanCard, worse_warning.message.clone()),
-                None => (Verdict::Works, format!("The model works: {selections}.")),
+                None => (Verdict::Works, format!("The {title} works: {selections}.")),
             };
         } else {
             return;
@@ -241,7 +229,8 @@ impl Judgement {
         model: &Candidate,
         include_outdated: bool,
     ) -> Judgement {
-        let card = model.card().and_then(|it| it.evaluation.as_ref());
+        let card = model.evaluation();
+        let title = model.title();
         // `all` has the controls of every kind, but only from days on which no model was in use.
         let [random, all] =
             [true, false].map(|random| RecentCases::new(cases, random, include_outdated));
@@ -253,7 +242,7 @@ impl Judgement {
         });
         let worse_warning = auc_comparison.filter(|(_, now, on_card)| is_clearly_below(*now, *on_card)).map(|(recent, now, on_card)| {
             let message = format!(
-                "The model is clearly worse than its card: its AUC has fallen from {on_card} to {now} on {recent}. \
+                "The {title} is clearly worse than its card: its AUC has fallen from {on_card} to {now} on {recent}. \
                  Train a new model."
             );
             Warning::new(Verdict::WorseThanCard.name(), message)
@@ -263,16 +252,16 @@ impl Judgement {
         let recent = if random.metrics.is_some() || prefers_random { random } else { all };
         let Some(metrics) = &recent.metrics else {
             let mut summary = format!(
-                "There are too few cases to tell whether the model still works. That needs {FEW_TEST_FINDINGS} findings \
+                "There are too few cases to tell whether the {title} still works. That needs {FEW_TEST_FINDINGS} findings \
                  among recent controls that no model selected, and some clean results. Findings so far: {}.",
                 recent.findings
             );
             let mut results = cases.iter().filter_map(|(case, _)| case.result);
-            if results.any(|it| matches!(it.selection, Selection::Model(_))) {
+            if results.any(|it| it.selection.is_by_model()) {
                 summary += " While a model selects controls, the verdict rests on the random controls and on the hit rate of those selections.";
             }
             if model.external().is_some() {
-                summary += " The controls must follow the registration, and nearly all need a score of this model.";
+                summary += " The verdict begins with the first control after the registration that names this model, and nearly all later controls need its score.";
             }
             return Judgement {
                 verdict: Verdict::TooFewCases,
@@ -301,19 +290,19 @@ impl Judgement {
                 tested_metrics
                     .all(|((now, chance), on_card)| now.low.0 > chance || now.high.0 >= on_card)
             });
-        let weak_warning =
-            weakness(metrics, recent.cases, &format!("On {recent}")).filter(|_| !is_undecided);
+        let weak_warning = weakness(metrics, recent.cases, &title, &format!("On {recent}"))
+            .filter(|_| !is_undecided);
         let figures = format!("its AUC is {} on {recent}", metrics.auc);
         let (verdict, summary) = match (&weak_warning, &worse_warning) {
             (Some(warning), _) => (Verdict::NotBetterThanRandom, warning.message.clone()),
             (_, Some(warning)) => (Verdict::WorseThanCard, warning.message.clone()),
             _ if metrics.auc.low.0 > 0.5 => {
-                (Verdict::Works, format!("The model works: {figures}."))
+                (Verdict::Works, format!("The {title} works: {figures}."))
             }
             _ => (
                 Verdict::TooFewCases,
                 format!(
-                    "There are too few cases to tell whether the model still works: {figures}."
+                    "There are too few cases to tell whether the {title} still works: {figures}."
                 ),
             ),
         };
@@ -347,7 +336,12 @@ impl Evaluation {
             .performance_of(Method::Pooled)
             .filter(|_| self.findings >= FEW_TEST_FINDINGS)?
             .metrics;
-        weakness(metrics, self.cases, &format!("On the {} test cases of its card", self.cases))
+        weakness(
+            metrics,
+            self.cases,
+            "model",
+            &format!("On the {} test cases of its card", self.cases),
+        )
     }
 }
 
@@ -362,17 +356,22 @@ fn tested_metrics(metrics: &Metrics, cases: u64) -> impl Iterator<Item = (Estima
 }
 
 /// Returns a warning unless the model clearly beats random choice in all [`tested_metrics`].
-fn weakness(metrics: &Metrics, case_count: u64, cases_phrase: &str) -> Option<Warning> {
+fn weakness(
+    metrics: &Metrics,
+    case_count: u64,
+    title: &str,
+    cases_phrase: &str,
+) -> Option<Warning> {
     let recall = metrics.at_percent(BUDGET_PERCENT)?.recall;
     let auc = metrics.auc;
     let chance = f64::from(BUDGET_PERCENT) / 100.0;
     let message = match auc.low.0 > 0.5 {
         true => format!(
-            "The model's highest scores are not clearly better than random choice. {cases_phrase}, its recall at {BUDGET_PERCENT} % is \
+            "The highest scores of the {title} are not clearly better than random choice. {cases_phrase}, its recall at {BUDGET_PERCENT} % is \
              {recall} against {chance:.2}, although its AUC is {auc}."
         ),
         false => format!(
-            "The model is not clearly better than random choice. {cases_phrase}, its AUC is {auc} against 0.50."
+            "The {title} is not clearly better than random choice. {cases_phrase}, its AUC is {auc} against 0.50."
         ),
     };
     let is_weak =

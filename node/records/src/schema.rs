@@ -62,6 +62,7 @@ impl Schema {
         schema!(Model, "model", 3, "pooled"),
         schema!(Model, "model", 4, "pooled"),
         schema!(Model, "model", 5, "pooled"),
+        schema!(Model, "model", 6, "pooled"),
     ];
 
     /// Returns the schema version for new records of a type.

@@ -90,6 +90,18 @@ impl Client {
         self.get(&["v1", "analytics", "evaluation"], options).await
     }
 
+    /// Tests an external model on the scores in `form`, a body of `POST /v1/analytics/evaluation`.
+    ///
+    /// # Errors
+    /// As [`evaluate_models`](Self::evaluate_models), and `unknown-record`.
+    #[doc(hidden)]
+    pub async fn evaluate_scores(
+        &self,
+        form: &serde_json::Value,
+    ) -> Result<serde_json::Value, ClientError> {
+        fetch_json(self.request(Method::POST, &["v1", "analytics", "evaluation"]).json(form)).await
+    }
+
     /// Returns the exchange rates and HS correlations that the member's risk models use.
     ///
     /// # Errors

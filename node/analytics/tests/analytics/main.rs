@@ -6,6 +6,7 @@ mod features;
 mod files;
 mod firms;
 mod real_data;
+mod replacement;
 mod review;
 mod scoring;
 mod shapes;

@@ -72,7 +72,8 @@ fn review_on(
     period: (Period, Date),
 ) -> Review {
     let history = history_of(&Vec::from_iter(results.iter().map(|it| input(OWN, it))));
-    let assignment = Assignment::new(OWN, (&history, &PublishedTables::default()), models, period);
+    let assignment =
+        Assignment::new(OWN, (&history, &PublishedTables::default()), models, period, None);
     Assignment::decode(&assignment.encode().concat()).unwrap().run().unwrap()
 }
 
@@ -192,6 +193,7 @@ fn external(unseen_from: &str, judged_from: &str) -> (Vec<u8>, ModelDescription)
         name: "own/1".into(),
         unseen_from: unseen_from.0,
         judged_from_ms: judged_from.start_ms(),
+        evaluation: None,
     };
     (Vec::new(), ModelDescription::External(model))
 }

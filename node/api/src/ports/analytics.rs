@@ -1,7 +1,10 @@
 //! `AnalyticsPort`: training data, scoring and the evaluation of risk models.
 
+use std::collections::BTreeMap;
+
 use precinto_protocol::{
     aeo::Date,
+    hash::Hash,
     records::{RecordId, Version},
 };
 use precinto_records::{Facts, Problem};
@@ -79,10 +82,15 @@ pub struct TrainingResult {
 }
 
 /// A request for an evaluation.
-#[derive(Clone, PartialEq, Eq, Debug)]
+#[derive(Clone, PartialEq, Debug)]
 pub struct EvaluationQuery {
-    /// Name of the model; the active model if `None`.
+    /// Name of the model; the active model if both this and `manifest` are `None`.
     pub model: Option<String>,
+    /// Digest of the uploaded manifest of an external model that is not registered yet.
+    pub manifest: Option<Hash>,
+    /// The external model's scores, by the reference of the member's control result. They replace
+    /// the scores that the results have.
+    pub scores: Option<BTreeMap<String, f64>>,
     /// Name of a second model to compare with.
     pub comparison_model: Option<String>,
     /// First day of the controls.

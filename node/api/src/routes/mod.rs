@@ -189,6 +189,7 @@ fn import_routes() -> OpenApiRouter<AppState> {
     OpenApiRouter::<AppState>::default()
         .routes(routes!(imports::preview))
         .routes(routes!(register::missing::missing))
+        .routes(routes!(analytics::evaluation::test_scores))
         .layer(DefaultBodyLimit::max(MAX_IMPORT_BODY_BYTES))
 }
 

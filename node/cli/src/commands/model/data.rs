@@ -80,26 +80,13 @@ pub(super) async fn read(
     expected: Option<&Coverage>,
     json: bool,
 ) -> anyhow::Result<Vec<Input>> {
-    read_with(client, query, expected, json, |_, _, _| ()).await
-}
-
-/// Reads results like [`read`], and lets `amend` modify each result. `amend` also receives the
-/// result's owner and document.
-pub(super) async fn read_with(
-    client: &Client,
-    query: ResultsQuery,
-    expected: Option<&Coverage>,
-    json: bool,
-    mut amend: impl FnMut(&str, &Value, &mut ControlResult),
-) -> anyhow::Result<Vec<Input>> {
     let total = expected.map(|it| it.sources.iter().map(|source| source.held as usize).sum());
     let mut inputs = Vec::new();
     let mut findings_only_members = BTreeSet::new();
     for_each_result(client, query, Progress::new("Reading", total, !json), |result| {
         let text = result.record.as_ref().map_or("null", |it| it.get());
         let document: Value = serde_json::from_str(text)?;
-        let mut control_result = ControlResult::read(&document, &result.member, result.recorded_ms);
-        amend(&result.member, &document, &mut control_result);
+        let control_result = ControlResult::read(&document, &result.member, result.recorded_ms);
         findings_only_members.extend(result.findings_only.then(|| result.member.clone()));
         inputs.push(Input {
             record: training_record(&result)?,

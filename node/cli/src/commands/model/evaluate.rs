@@ -1,16 +1,21 @@
 //! `precinto model evaluate`, and the text output of an evaluation.
 
+use anyhow::ensure;
 use clap::Args;
 use precinto_analytics::{
-    Controls, Period, Review, ReviewedModel,
+    Controls, Review, ReviewedModel,
     card::{Estimate, Method},
 };
 use precinto_client::{Client, types::EvaluationOptions};
 use precinto_protocol::aeo::Date;
 use serde_json::Value;
 
-use super::card::{self, BUDGET_PERCENT, percent};
+use super::{
+    card::{self, BUDGET_PERCENT, percent},
+    scores,
+};
 use crate::{
+    exit::Failure,
     input,
     output::{self, Table, loading::CONTROL_RESULTS},
 };
@@ -37,16 +42,7 @@ pub struct Evaluate {
 
 impl Evaluate {
     pub(super) async fn run(self, client: &Client, json: bool) -> anyhow::Result<()> {
-        let review = match self.scores.as_ref().zip(self.model.as_deref()) {
-            Some((file, model)) => {
-                let period = Period { from: self.from, until: self.until };
-                let models = (model, self.against.as_deref());
-                serde_json::to_value(
-                    super::scores::evaluate(client, file, models, period, json).await?,
-                )?
-            }
-            None => self.request(client).await?,
-        };
+        let review = self.request(client).await?;
         if json {
             output::json(&review);
             return Ok(());
@@ -56,8 +52,8 @@ impl Evaluate {
             [model] => print_details(&review, model),
             models => {
                 summary(&review).iter().for_each(|it| output::line(format_args!("{it}")));
-                for ReviewedModel { model, judgement, .. } in models {
-                    output::line(format_args!("\n{model}: {}", judgement.summary));
+                for ReviewedModel { judgement, .. } in models {
+                    output::line(format_args!("\n{}", judgement.summary));
                 }
             }
         }
@@ -71,6 +67,17 @@ impl Evaluate {
         options.against = self.against;
         [options.from, options.until] =
             [self.from, self.until].map(|it| it.map(|day| day.to_string()));
+        if let Some(file) = &self.scores {
+            let message = "cannot compare a model with itself";
+            let hint =
+                "name the external model of the scores first, and the other model in --against";
+            ensure!(
+                options.model != options.against,
+                Failure::failed("invalid-model", message, hint)
+            );
+            let scores = scores::read_scores(file)?;
+            return scores::evaluate(client, &scores, serde_json::to_value(&options)?).await;
+        }
         Ok(CONTROL_RESULTS.when_loaded(client, || client.evaluate_models(&options)).await?)
     }
 }
@@ -91,14 +98,24 @@ pub(super) async fn comparison(
     Ok(summary(&serde_json::from_value(evaluate.request(client).await?)?))
 }
 
-fn describe_cases(review: &Review) -> String {
-    let Review { cases, from, findings, .. } = review;
-    match &review.until {
+pub(super) fn describe_cases(review: &Review) -> String {
+    let Review { cases, from, findings, left_out, .. } = review;
+    let tested = match &review.until {
         Some(until) => format!(
             "Tested on {cases} own controls from {from} to {until}, {findings} of them irregular (95 % intervals)."
         ),
+        None if *left_out > 0 => {
+            format!("There is nothing to test: no random control from {from} on has a score.")
+        }
         None => format!(
             "There is nothing to test: a fair test can begin on {from}, and the period has no own controls with a score from then on."
+        ),
+    };
+    match left_out {
+        0 => tested,
+        _ => format!(
+            "{tested} Left out: {left_out} controls that were not random while a model was in use, because no model can \
+             rank its own selections."
         ),
     }
 }
@@ -116,10 +133,11 @@ fn holdout_note(model: &ReviewedModel) -> Option<String> {
 }
 
 /// Returns lines that describe the test cases, each model's main metrics, and the difference
-/// between two models.
+/// between two models. A comparison that abstains shows no metrics, which would suggest a winner.
 pub(crate) fn summary(review: &Review) -> Vec<String> {
     let mut lines = vec![describe_cases(review)];
-    for model in &review.models {
+    let abstains = review.models.len() > 1 && review.difference.is_none();
+    for model in review.models.iter().filter(|_| !abstains) {
         // `Method::Pooled` is the model itself, trained on all usable results.
         let metrics = model
             .evaluation
@@ -138,7 +156,13 @@ pub(crate) fn summary(review: &Review) -> Vec<String> {
     lines.extend(review.models.iter().filter_map(holdout_note));
     if let [first, second] = &review.models[..] {
         lines.push(match review.difference.as_ref().map(|it| it.auc) {
-            None => "There are too few cases to compare the models.".into(),
+            None => {
+                let needed = review.needed.map_or_else(String::new, |it| format!(" {it}"));
+                format!(
+                    "There are too few cases to compare {} with {}.{needed}",
+                    first.model, second.model
+                )
+            }
             Some(Estimate { value, low, high }) => {
                 let verdict = match (low.0 > 0.0, high.0 < 0.0) {
                     (true, _) => "is better than",
@@ -188,7 +212,7 @@ fn print_details(review: &Review, model: &ReviewedModel) {
             ]);
         }
     }
-    if review.cases > 0 {
+    if review.cases + review.left_out > 0 {
         output::line(format_args!(""));
         output::table(&table);
     }

@@ -1,12 +1,13 @@
 //! Registers and prints external models, which the member's own system runs. The node checks that
 //! the member may use each listed record for training.
 
-use std::{fs::File, io::Cursor, path::PathBuf};
+use std::{collections::BTreeMap, fs::File, io::Cursor, path::PathBuf};
 
 use anyhow::{Context, ensure};
 use clap::Args;
 use precinto_analytics::{
-    card::{self, Warning},
+    Review,
+    card::{self, Method, Warning},
     classifier::AnyCard,
     external::{ExternalCard, Metric, Origin, OwnerRecordCount},
 };
@@ -15,8 +16,10 @@ use precinto_protocol::{cbor, proof::trace::Manifest};
 use precinto_server::keyfile;
 
 use super::{
+    card::{BUDGET_PERCENT, method_table, random_control_summary},
+    evaluate,
     register::{TRAINING_SET_FORMAT_PREFIX, read_records, register_once},
-    registry,
+    registry, scores,
     trace::{RESULTS, SCANS},
 };
 use crate::{
@@ -52,6 +55,10 @@ pub(super) struct Options {
     /// repeated
     #[arg(long, value_name = "NAME=VALUE", value_parser = parse_metric)]
     metric: Vec<Metric>,
+    /// Test the model on this table, with the columns reference and score, and store the test on
+    /// the model card
+    #[arg(long, value_name = "FILE")]
+    scores: Option<PathBuf>,
 }
 
 fn parse_metric(text: &str) -> Result<Metric, &'static str> {
@@ -95,8 +102,9 @@ impl Options {
             .map_err(|it| invalid_file_error(&self.external, &it))?;
         ensure!(bytes > 0, invalid_file_error(&self.external, &"the file is empty"));
         let encoded_manifest = cbor::encode(&manifest);
-        let unverified = "The node has not run this model. The list of its training records and any figures on this card are the team's statement.";
-        let card = ExternalCard {
+        let unverified = "The node has not run this model. The list of its training records, its scores and its own metrics are the team's statement.";
+        let scores = self.scores.as_deref().map(scores::read_scores).transpose()?;
+        let mut card = ExternalCard {
             reference: String::new(),
             trained: registry::now()?,
             engine: self.engine.clone(),
@@ -112,14 +120,20 @@ impl Options {
                 sources: OwnerRecordCount::count_by_owner(&manifest.records),
                 metrics: self.metric.clone(),
             },
+            evaluation: None,
             warnings: vec![Warning::new("unverified-model", unverified)],
         };
         registry::check_can_register(client).await?;
+        if let Some(scores) = &scores {
+            upload(&mut Cursor::new(&encoded_manifest), client, json).await?;
+            add_test(client, &mut card, scores).await?;
+        }
         let is_same_model = |other: &AnyCard| {
             let AnyCard::External(other) = other else { return false };
             other.file == card.file
                 && other.engine == card.engine
                 && other.external == card.external
+                && (card.evaluation.is_none() || other.evaluation == card.evaluation)
                 && other.reference.starts_with(&format!("{family}/"))
         };
         let upload_files = async || {
@@ -152,6 +166,45 @@ impl Options {
     }
 }
 
+/// Has the node test `scores`, and puts the test on the card. The manifest must be uploaded.
+async fn add_test(
+    client: &Client,
+    card: &mut ExternalCard,
+    scores: &BTreeMap<String, f64>,
+) -> anyhow::Result<()> {
+    let form = serde_json::json!({ "manifest": card.manifest.sha256 });
+    let review: Review = serde_json::from_value(scores::evaluate(client, scores, form).await?)?;
+    card.evaluation = review.models.first().and_then(|it| it.evaluation.clone());
+    let message = format!(
+        "nothing was registered: a test needs both findings and clean results. {}",
+        evaluate::describe_cases(&review)
+    );
+    let hint = "score more controls that are newer than the training records, or register without --scores";
+    ensure!(card.evaluation.is_some(), Failure::failed("invalid-model", message, hint));
+    card.warnings.extend(review.warnings);
+    Ok(())
+}
+
+/// Describes the test on a card. Returns `None` for an untested model of scans, which usually has
+/// no scores of controls.
+pub(super) fn describe_test(card: &ExternalCard) -> Option<String> {
+    let name = &card.reference;
+    let Some(test) = &card.evaluation else {
+        let untested = format!(
+            "The model {name} is untested: it was registered without scores, so the node cannot tell later whether it has \
+             become worse."
+        );
+        return (card.external.record_type == RESULTS.record_type).then_some(untested);
+    };
+    Some(format!(
+        "At its registration, the model {name} had an AUC of {} on {} own controls from {} on, {} of them irregular.",
+        test.performance_of(Method::Pooled)?.metrics.auc,
+        test.cases,
+        test.from,
+        test.findings
+    ))
+}
+
 /// Prints the model card of an external model.
 pub(super) fn print(card: &ExternalCard, status: &str) {
     let Origin { record_type, sources, metrics } = &card.external;
@@ -167,6 +220,11 @@ pub(super) fn print(card: &ExternalCard, status: &str) {
     output::table(&table);
     for Metric { name, value } in metrics {
         output::line(format_args!("{}: {} (unverified)", plain(name), plain(value)));
+    }
+    describe_test(card).inspect(|it| output::line(format_args!("\n{it}")));
+    if let Some(evaluation) = &card.evaluation {
+        output::table(&method_table(evaluation, BUDGET_PERCENT));
+        random_control_summary(evaluation).inspect(|it| output::line(format_args!("{it}")));
     }
     super::card::print_warnings(&card.warnings);
 }

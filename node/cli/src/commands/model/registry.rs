@@ -24,7 +24,7 @@ use precinto_protocol::{
 use precinto_wire::additions;
 use serde::{Deserialize, Serialize};
 
-use super::{evaluate, health};
+use super::{evaluate, external, health};
 use crate::{
     TRANSACTION_TIMEOUT,
     commands::{
@@ -224,7 +224,7 @@ pub(super) async fn file_card<C: Serialize>(
     }
     let validation_errors = describe_validation_errors(&filing.faults);
     let id = filing.id.with_context(|| {
-        format!("the node refused the model card: {validation_errors}. The node must know the schema model/3, or model/5 for an external model, and a table schema-model must publish it")
+        format!("the node refused the model card: {validation_errors}. The node must know the schema model/3, model/5 for an external model, or model/6 for one with a test, and a table schema-model must publish it")
     })?;
     filing.transaction.as_ref().map_or(Ok(()), tx::check_final)?;
     let status = ModelStatus::Candidate.to_string();
@@ -361,15 +361,21 @@ pub(super) async fn list(client: &Client, json: bool) -> anyhow::Result<()> {
         "SINCE TRAINING",
         "WARNINGS",
     ]);
+    let pooled_auc = |evaluation: Option<&Evaluation>| {
+        Some(evaluation?.performance_of(Method::Pooled)?.metrics.auc)
+    };
     for ListEntry { model: RegisteredModel { status, card, .. }, health } in entries {
         let (kind, data, members, auc) = match &card {
             AnyCard::Risk(card) => {
                 let sources = &card.data.sources;
                 let results: u64 = sources.iter().map(|it| it.results).sum();
                 let members: BTreeSet<_> = sources.iter().map(|it| &it.member).collect();
-                let pooled =
-                    card.evaluation.as_ref().and_then(|it| it.performance_of(Method::Pooled));
-                ("risk", format!("{results} results"), members, pooled.map(|it| it.metrics.auc))
+                (
+                    "risk",
+                    format!("{results} results"),
+                    members,
+                    pooled_auc(card.evaluation.as_ref()),
+                )
             }
             AnyCard::Classifier(card) => {
                 let classifier = &card.classifier;
@@ -388,7 +394,7 @@ pub(super) async fn list(client: &Client, json: bool) -> anyhow::Result<()> {
                     "external",
                     format!("{records} records"),
                     sources.iter().map(|it| &it.member).collect(),
-                    None,
+                    pooled_auc(card.evaluation.as_ref()),
                 )
             }
         };
@@ -473,6 +479,9 @@ pub(super) async fn approve(
     json: bool,
 ) -> anyhow::Result<()> {
     let model = find(client, Some(name)).await?;
+    if let AnyCard::External(card) = &model.card {
+        external::describe_test(card).inspect(|it| output::notice(format_args!("{it}")));
+    }
     let outcome =
         client.approve_model(&model.id, reason, Some(TRANSACTION_TIMEOUT)).keep_json().await?;
     report_outcome(&outcome, &format!("Model {name} is approved."), json)?;

@@ -174,7 +174,7 @@ impl Metrics {
             )?,
             model_records: registrar.gauges(
                 "precinto_model_training_records",
-                "Training records of the active risk model: all, and those that are no longer covered.",
+                "Training records of the active or approved model with the largest uncovered share: all, and those that are no longer covered.",
                 &["state"],
             )?,
             vault_defects: registrar.gauges(
@@ -226,7 +226,7 @@ impl Metrics {
         self.info.with_label_values(&labels).set(1);
     }
 
-    /// Sets the gauges that count the active risk model's training records.
+    /// Sets the gauges that count a model's training records.
     pub(in crate::node) fn set_training_records(&self, all: u64, uncovered: u64) {
         for (state, count) in [("all", all), ("uncovered", uncovered)] {
             self.model_records.with_label_values(&[state]).set(count as i64);

@@ -1,4 +1,4 @@
-//! Metrics of the active risk model's performance and input.
+//! Metrics of the performance of the models in use, and of the active model's input.
 
 use precinto_analytics::{Comparison, card::Warning};
 use prometheus::{GaugeVec, IntGaugeVec, Result};
@@ -27,7 +27,7 @@ impl ModelMetrics {
         Ok(ModelMetrics {
             warnings: registrar.gauges(
                 "precinto_model_warning",
-                "1 while the active risk model, or its recent input, has this warning.",
+                "1 while the active risk model, its recent input, or an approved model has this warning.",
                 &["code"],
             )?,
             shares: registrar.float_gauges(

@@ -19,7 +19,7 @@ use tokio::{
     time::timeout,
 };
 
-use super::{models::EvaluableModel, rates::Rates};
+use super::{models::EvaluableModel, rates::Rates, supplied_scores::SuppliedScores};
 
 /// Maximum number of cached queries. Queued queries keep their models in memory, so they have the
 /// lower limit `MAX_WAITING`.
@@ -45,13 +45,16 @@ const OUTCOME_GRACE_PERIOD: Duration = Duration::from_secs(30);
 pub(super) struct EvaluationJob {
     pub(super) models: Vec<EvaluableModel>,
     pub(super) period: Period,
+    /// The scores of the first model, if they do not come from the control results.
+    pub(super) scores: Option<Arc<SuppliedScores>>,
 }
 
 type Key = (Vec<Hash>, Period);
 
 impl EvaluationJob {
     fn key(&self) -> Key {
-        (self.models.iter().map(EvaluableModel::commitment).collect(), self.period)
+        let models = self.models.iter().map(EvaluableModel::digest);
+        (models.chain(self.scores.as_ref().map(|it| it.digest)).collect(), self.period)
     }
 }
 

@@ -4,7 +4,7 @@
 //! An *external model* was trained with other tools. Its *manifest* lists its training records.
 
 use precinto_analytics::{
-    Health,
+    Health, TrainingRecords,
     card::Warning,
     external::{ExternalCard, OwnerRecordCount},
 };
@@ -22,6 +22,8 @@ use crate::node::{
     port::internal,
     services::exchange::{AgreementView, Exchange},
 };
+
+const NO_MANIFEST: &str = "the manifest is not uploaded, or is malformed";
 
 /// A registered external model.
 pub(super) struct ExternalModel {
@@ -75,14 +77,12 @@ fn unusable_records(
     Ok(unusable)
 }
 
-/// Checks that the uploaded manifest matches the card, and that the member may train on every
-/// record in the manifest.
-pub(super) fn check(exchange: &Exchange, card: &ExternalCard) -> Result<(), NodeError> {
-    let digest: Hash = card.manifest.sha256.parse().map_err(|error| invalid(&error))?;
+/// Returns the file of an uploaded manifest; empty if there is none.
+fn uploaded_file(exchange: &Exchange, digest: &Hash) -> Result<Vec<u8>, NodeError> {
     let mut file = Vec::new();
     for index in 0.. {
         let Some(chunk) =
-            exchange.vault.chunk(&digest, index).map_err(|error| internal(&error.into()))?
+            exchange.vault.chunk(digest, index).map_err(|error| internal(&error.into()))?
         else {
             break;
         };
@@ -91,8 +91,23 @@ pub(super) fn check(exchange: &Exchange, card: &ExternalCard) -> Result<(), Node
             return Err(invalid(&format_args!("the manifest exceeds {MAX_MANIFEST_BYTES} bytes")));
         }
     }
-    let manifest: Manifest = cbor::decode(&file)
-        .map_err(|_| invalid(&"the manifest is not uploaded, or is malformed"))?;
+    Ok(file)
+}
+
+/// Returns the records of an uploaded manifest.
+pub(super) fn uploaded_records(
+    exchange: &Exchange,
+    digest: &Hash,
+) -> Result<TrainingRecords, NodeError> {
+    TrainingRecords::read(&uploaded_file(exchange, digest)?).map_err(|_| invalid(&NO_MANIFEST))
+}
+
+/// Checks that the uploaded manifest matches the card, and that the member may train on every
+/// record in the manifest.
+pub(super) fn check(exchange: &Exchange, card: &ExternalCard) -> Result<(), NodeError> {
+    let digest: Hash = card.manifest.sha256.parse().map_err(|error| invalid(&error))?;
+    let manifest: Manifest =
+        cbor::decode(&uploaded_file(exchange, &digest)?).map_err(|_| invalid(&NO_MANIFEST))?;
     if manifest.root().is_none_or(|it| it.to_hex() != card.manifest_root)
         || OwnerRecordCount::count_by_owner(&manifest.records) != card.external.sources
     {

@@ -8,16 +8,19 @@
 //! disk.
 
 mod answers;
+mod approved;
 mod evaluations;
 mod external;
 mod lineage;
 mod models;
 mod rates;
 mod results;
+mod supplied_scores;
 mod tables;
 mod testing;
 
 use std::{
+    collections::BTreeMap,
     sync::{
         Arc,
         atomic::{AtomicBool, Ordering},
@@ -26,7 +29,9 @@ use std::{
 };
 
 use parking_lot::Mutex;
-use precinto_analytics::{Consignment, DriftMonitor, HitRate, card::Warning, classifier::AnyCard};
+use precinto_analytics::{
+    Consignment, DriftMonitor, Health, HitRate, card::Warning, classifier::AnyCard,
+};
 use precinto_api::{
     AnalyticsPort, EvaluationQuery, HitRateRow, ModelHealth, NodeError, PortFuture, ResultsPage,
     ResultsQuery, ScoreRequest, Scores, codes,
@@ -43,7 +48,9 @@ use zeroize::Zeroizing;
 
 pub(in crate::node) use self::rates::Rates;
 use self::{
+    approved::{Condition, RecordCounts},
     evaluations::{Evaluations, RatesVersion},
+    external::ExternalModel,
     lineage::{Lineages, MAX_MANIFEST_BYTES},
     models::{EvaluableModel, Models},
     tables::Tables,
@@ -94,6 +101,8 @@ pub(in crate::node) struct Analytics {
     lineages: Arc<Lineages>,
     evaluations: Evaluations,
     drift: Mutex<ModelDrift>,
+    /// The approved external models.
+    approved: Mutex<BTreeMap<RecordId, Condition>>,
     tables: Tables,
     controls: Arc<Live<Controls>>,
     /// Whether the rates have been requested since the node started.
@@ -105,7 +114,8 @@ pub(in crate::node) struct Analytics {
 }
 
 impl Analytics {
-    /// Starts the background tasks. The rates are built only when a model is active or is used.
+    /// Starts the background tasks. The rates are built only when a model is active, approved or
+    /// used.
     pub(in crate::node) fn start(
         exchange: Arc<Exchange>,
         controls: Arc<Live<Controls>>,
@@ -118,6 +128,7 @@ impl Analytics {
             models,
             evaluations: Evaluations::default(),
             drift: Mutex::default(),
+            approved: Mutex::default(),
             tables: Tables::new(exchange.clone(), indexes, lookup_key),
             controls,
             has_rates: AtomicBool::default(),
@@ -127,6 +138,7 @@ impl Analytics {
         });
         owner::spawn_task("rates", analytics.clone().keep_rates_current());
         owner::spawn_task("evaluations", analytics.clone().evaluate_forever());
+        owner::spawn_task("approved models", analytics.clone().watch_approved());
         analytics
     }
 
@@ -139,7 +151,7 @@ impl Analytics {
             let exchange = self.exchange.clone();
             let active = owner::blocking(move || active_model(&exchange)).await.ok();
             if active.is_none() {
-                self.exchange.metrics.set_training_records(0, 0);
+                self.update_record_metrics(RecordCounts::default());
                 self.update_model_metrics(None);
             }
             let needs_rates = active.is_some() || self.has_rates.load(Ordering::Relaxed);
@@ -175,9 +187,9 @@ impl Analytics {
                 Ok((rates, _)) => {
                     self.update_model_metrics(model.as_ref().zip(Some(&RatesVersion::of(&rates))));
                     let health = owner::blocking(move || lineage.map(|it| it.health(&rates))).await;
-                    let (record_count, uncovered) =
-                        health.map_or((0, 0), |health| (health.records, health.uncovered));
-                    self.exchange.metrics.set_training_records(record_count, uncovered);
+                    let counts =
+                        health.map(|it| RecordCounts { all: it.records, uncovered: it.uncovered });
+                    self.update_record_metrics(counts.unwrap_or_default());
                 }
                 Err(error) => tracing::error!(%error, "failed to update the rates for scoring"),
             }
@@ -232,6 +244,18 @@ impl Analytics {
         timeout(WAIT_TIMEOUT, self.manifest_lock.clone().lock_owned()).await.map_err(busy_error)
     }
 
+    async fn external_health(&self, model: Arc<ExternalModel>) -> Result<Health, NodeError> {
+        let permit = self.lock_manifests().await?;
+        let manifest =
+            self.models.read_file(&model.record, &model.card.manifest, MAX_MANIFEST_BYTES).await?;
+        let exchange = self.exchange.clone();
+        let check = move || {
+            let _permit = permit;
+            external::health(&exchange, &model.card, &manifest)
+        };
+        owner::blocking(check).await
+    }
+
     /// Waits at most `WAIT_TIMEOUT` for data that the node loads after a start.
     async fn wait_for_loading<T>(
         &self,
@@ -278,7 +302,8 @@ impl Analytics {
             NodeError::new(codes::OVERLOADED, "too many scoring requests are waiting").retryable()
         })?;
         let (rates, tables) = self.wait_for_loading(self.current_rates()).await?;
-        let (since_training, mut warnings) = self.known_verdict(&loaded, &RatesVersion::of(&rates));
+        let (since_training, mut warnings) =
+            self.known_verdict(&EvaluableModel::BuiltIn(loaded.clone()), &RatesVersion::of(&rates));
         let member = self.exchange.member.clone();
         let model = loaded.clone();
         let is_active = request.model.is_none()
@@ -370,21 +395,7 @@ impl AnalyticsPort for Analytics {
             self.exchange.check_caught_up().await?;
             let model = self.models.load_evaluable(id, &id.to_string()).await?;
             if let EvaluableModel::External(external_model) = model.clone() {
-                let permit = self.lock_manifests().await?;
-                let manifest = self
-                    .models
-                    .read_file(
-                        &external_model.record,
-                        &external_model.card.manifest,
-                        MAX_MANIFEST_BYTES,
-                    )
-                    .await?;
-                let exchange = self.exchange.clone();
-                let check = move || {
-                    let _permit = permit;
-                    external::health(&exchange, &external_model.card, &manifest)
-                };
-                let health = owner::blocking(check).await?;
+                let health = self.external_health(external_model).await?;
                 let rates_version =
                     RatesVersion::of(&self.wait_for_loading(self.current_rates()).await?.0);
                 return Ok(answers::health(health, self.verdict(&model, &rates_version).await));

@@ -5,12 +5,13 @@ use std::{collections::VecDeque, sync::Arc};
 use parking_lot::Mutex;
 use precinto_analytics::{
     FEATURE_VERSION, MAX_MODEL_BYTES, Model,
-    card::{Card, File},
+    card::{Card, Evaluation, File},
     classifier::AnyCard,
 };
 use precinto_api::{NodeError, codes};
 use precinto_exchange::CHUNK_BYTES;
 use precinto_protocol::{
+    aeo::Date,
     agreements::RecordRef,
     hash::{Hash, sha256},
     records::RecordId,
@@ -41,14 +42,20 @@ pub(super) struct LoadedModel {
 pub(super) enum EvaluableModel {
     BuiltIn(Arc<LoadedModel>),
     External(Arc<ExternalModel>),
+    /// An external model that is not registered yet.
+    Unregistered {
+        /// The day after the newest control in the model's training data.
+        unseen_from: Date,
+    },
 }
 
 impl EvaluableModel {
-    /// Returns the commitment of the model's card.
-    pub(super) fn commitment(&self) -> Hash {
+    /// Returns a digest of everything that an evaluation needs to know about the model.
+    pub(super) fn digest(&self) -> Hash {
         match self {
             EvaluableModel::BuiltIn(model) => model.commitment,
             EvaluableModel::External(model) => model.commitment,
+            EvaluableModel::Unregistered { unseen_from } => sha256(&[&unseen_from.0.to_le_bytes()]),
         }
     }
 
@@ -56,6 +63,16 @@ impl EvaluableModel {
         match self {
             EvaluableModel::BuiltIn(model) => &model.card.reference,
             EvaluableModel::External(model) => &model.card.reference,
+            EvaluableModel::Unregistered { .. } => "",
+        }
+    }
+
+    /// Returns the test on the model's card.
+    pub(super) fn card_evaluation(&self) -> Option<&Evaluation> {
+        match self {
+            EvaluableModel::BuiltIn(model) => model.card.evaluation.as_ref(),
+            EvaluableModel::External(model) => model.card.evaluation.as_ref(),
+            EvaluableModel::Unregistered { .. } => None,
         }
     }
 }

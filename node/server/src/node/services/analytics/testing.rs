@@ -7,17 +7,21 @@ use std::{
 };
 
 use precinto_analytics::{
-    Assignment, DriftMonitor, External, MAX_MODEL_BYTES, ModelDescription, Period, Score, Verdict,
-    card::Warning,
+    Assignment, DriftMonitor, External, MAX_MODEL_BYTES, ModelDescription, Period, Review, Score,
+    Verdict,
+    card::{Evaluation, Warning},
 };
 use precinto_api::{EvaluationQuery, ModelStanding, NodeError, codes};
-use precinto_protocol::aeo::Date;
+use precinto_protocol::{aeo::Date, hash::Hash};
 use serde_json::Value;
 
 use super::{
     Analytics, ModelDrift, WAIT_TIMEOUT,
+    approved::RecordCounts,
     evaluations::{EvaluationJob, Freshness, LatestOutcome, Outcome, RatesVersion},
+    external,
     models::{EvaluableModel, LoadedModel},
+    supplied_scores::SuppliedScores,
 };
 use crate::{
     evaluating,
@@ -52,6 +56,11 @@ impl Analytics {
         for model in &job.models {
             models.push(self.describe(model).await?);
         }
+        if let (Some(_), (_, ModelDescription::External(external))) = (&job.scores, &mut models[0])
+        {
+            // Supplied scores may concern controls from before the registration.
+            external.judged_from_ms = 0;
+        }
         let (rates, tables) = self.current_rates().await?;
         *rates_version = Some(RatesVersion::of(&rates));
         let member = self.exchange.member.clone();
@@ -59,8 +68,16 @@ impl Analytics {
         let today = Date::of_ms(
             std::time::UNIX_EPOCH.elapsed().map_or(0, |elapsed| elapsed.as_millis() as u64),
         );
+        let scores = job.scores.clone();
         let build_assignment = move || {
-            Assignment::new(&member, (&rates.history, &tables.tables), models, (period, today))
+            let scores = scores.as_ref().map(|it| &it.by_record);
+            Assignment::new(
+                &member,
+                (&rates.history, &tables.tables),
+                models,
+                (period, today),
+                scores,
+            )
         };
         let assignment = owner::blocking(build_assignment).await;
         // The assignment is the input of the evaluation. A child process evaluates it, unless it is
@@ -80,58 +97,97 @@ impl Analytics {
         &self,
         model: &EvaluableModel,
     ) -> Result<(Vec<u8>, ModelDescription), NodeError> {
-        match model {
+        let (unseen_from, judged_from_ms) = match model {
             EvaluableModel::BuiltIn(loaded) => {
                 let file = self
                     .models
                     .read_file(&loaded.record, &loaded.card.file, MAX_MODEL_BYTES as u64)
                     .await?;
-                Ok((file, ModelDescription::BuiltIn(Box::new(loaded.card.clone()))))
+                return Ok((file, ModelDescription::BuiltIn(Box::new(loaded.card.clone()))));
             }
             EvaluableModel::External(registered) => {
                 let lineage = self.lineages.load(registered.record.id).await?;
                 let (rates, _) = self.current_rates().await?;
-                let unseen_from = owner::blocking(move || {
-                    lineage.trained_on.first_day_after_training(&rates.history).0
-                })
-                .await;
-                let external = External {
-                    name: model.name().into(),
-                    unseen_from,
-                    judged_from_ms: registered.registered_ms,
-                };
-                Ok((Vec::new(), ModelDescription::External(external)))
+                let first_day = move || lineage.trained_on.first_day_after_training(&rates.history);
+                (owner::blocking(first_day).await, registered.registered_ms)
             }
-        }
+            EvaluableModel::Unregistered { unseen_from } => (*unseen_from, 0),
+        };
+        let external = External {
+            name: model.name().into(),
+            unseen_from: unseen_from.0,
+            judged_from_ms,
+            evaluation: model.card_evaluation().cloned().map(Box::new),
+        };
+        Ok((Vec::new(), ModelDescription::External(external)))
+    }
+
+    /// Returns the external model that was trained on the records of an uploaded manifest.
+    async fn unregistered_model(&self, manifest: Hash) -> Result<EvaluableModel, NodeError> {
+        let permit = self.lock_manifests().await?;
+        let exchange = self.exchange.clone();
+        let read = move || {
+            let _permit = permit;
+            external::uploaded_records(&exchange, &manifest)
+        };
+        let records = owner::blocking(read).await?;
+        let (rates, _) = self.wait_for_loading(self.current_rates()).await?;
+        let first_day = move || records.first_day_after_training(&rates.history);
+        Ok(EvaluableModel::Unregistered { unseen_from: owner::blocking(first_day).await })
     }
 
     pub(super) async fn evaluation(&self, query: EvaluationQuery) -> Result<Value, NodeError> {
         self.exchange.check_caught_up().await?;
         let keys = self.exchange.id_keys().await?;
         let mut models = Vec::new();
-        for name in
-            [query.model.as_deref()].into_iter().chain(query.comparison_model.as_deref().map(Some))
-        {
-            let (id, name) = self.resolve_model(&keys, name)?;
+        let mut names = Vec::new();
+        match query.manifest {
+            Some(manifest) => models.push(self.unregistered_model(manifest).await?),
+            None => names.push(query.model),
+        }
+        names.extend(query.comparison_model.map(Some));
+        for name in names {
+            let (id, name) = self.resolve_model(&keys, name.as_deref())?;
             models.push(self.models.load_evaluable(id, &name).await?);
         }
-        let job = EvaluationJob { models, period: Period { from: query.from, until: query.until } };
+        let mut scores = None;
+        if let Some(by_reference) = query.scores {
+            if matches!(models[0], EvaluableModel::BuiltIn(_)) {
+                let message = format!("the node itself scores with the model {}", models[0].name());
+                let hint = Some(
+                    "Name the external model of the scores first, and the other model second."
+                        .into(),
+                );
+                return Err(NodeError { hint, ..NodeError::new(codes::INVALID_MODEL, message) });
+            }
+            let exchange = self.exchange.clone();
+            let resolve = move || SuppliedScores::resolve(&exchange, &keys, &by_reference);
+            scores = Some(Arc::new(owner::blocking(resolve).await?));
+        }
+        let period = Period { from: query.from, until: query.until };
+        let job = EvaluationJob { models, period, scores };
         let rates_version = RatesVersion::of(&self.wait_for_loading(self.current_rates()).await?.0);
-        let review = self
-            .evaluations
-            .wait_for_current(&job, (Freshness::Metrics, &rates_version), WAIT_TIMEOUT)
-            .await
-            .into_current()?;
-        serde_json::to_value(&*review).map_err(|error| internal(&error.into()))
+        let latest = self.evaluations.wait_for_current(
+            &job,
+            (Freshness::Metrics, &rates_version),
+            WAIT_TIMEOUT,
+        );
+        let mut review = Review::clone(&*latest.await.into_current()?);
+        review.warnings.extend(job.scores.and_then(|it| it.warning.clone()));
+        if query.manifest.is_some() {
+            review
+                .warnings
+                .extend(review.models[0].evaluation.iter().flat_map(Evaluation::warnings));
+        }
+        serde_json::to_value(review).map_err(|error| internal(&error.into()))
     }
 
     /// Returns the latest verdict without waiting.
     pub(super) fn known_verdict(
         &self,
-        model: &Arc<LoadedModel>,
+        model: &EvaluableModel,
         rates_version: &RatesVersion,
     ) -> VerdictReport {
-        let model = &EvaluableModel::BuiltIn(model.clone());
         verdict_report(
             model,
             self.evaluations.latest_or_enqueue(
@@ -174,12 +230,23 @@ impl Analytics {
         }
     }
 
-    /// Updates the metrics of the active model, and keeps its verdict current.
+    /// Updates the metric of training records. Of the active model and the approved ones, it shows
+    /// the model with the largest share of uncovered records, or else the active model.
+    pub(super) fn update_record_metrics(&self, active: RecordCounts) {
+        let approved = self.approved.lock();
+        let counts = approved.values().map(|it| it.records).chain([active]).filter(|it| it.all > 0);
+        let worst = counts.max_by(|a, b| a.uncovered_share().total_cmp(&b.uncovered_share()));
+        let RecordCounts { all, uncovered } = worst.unwrap_or_default();
+        self.exchange.metrics.set_training_records(all, uncovered);
+    }
+
+    /// Updates the metrics of warnings and inputs, and keeps the active model's verdict current.
     pub(super) fn update_model_metrics(&self, active: Option<(&Arc<LoadedModel>, &RatesVersion)>) {
         let mut warnings = Vec::new();
         let mut drift_comparisons = Vec::new();
         if let Some((active, rates_version)) = active {
-            (_, warnings) = self.known_verdict(active, rates_version);
+            (_, warnings) =
+                self.known_verdict(&EvaluableModel::BuiltIn(active.clone()), rates_version);
             let drift = self.drift.lock();
             if drift.commitment == Some(active.commitment) {
                 warnings.extend(drift.monitor.warnings(&active.model));
@@ -190,12 +257,13 @@ impl Analytics {
                 .concat();
             }
         }
+        warnings.extend(self.approved.lock().values().flat_map(|it| it.warnings.clone()));
         self.exchange.metrics.model.set(&warnings, &drift_comparisons);
     }
 }
 
 fn since_training_job(model: &EvaluableModel) -> EvaluationJob {
-    EvaluationJob { models: vec![model.clone()], period: Period::default() }
+    EvaluationJob { models: vec![model.clone()], period: Period::default(), scores: None }
 }
 
 /// Builds the verdict and its warnings from the latest outcome. The warnings of an outdated verdict
@@ -207,20 +275,24 @@ fn verdict_report(
     let judgement =
         outcome.as_ref().and_then(|outcome| Some(&outcome.as_ref().ok()?.models[0].judgement));
     let mut warnings = judgement.map_or_else(Vec::new, |it| it.warnings.clone());
-    if let EvaluableModel::BuiltIn(model) = model
-        && judgement.is_none_or(|it| it.verdict == Verdict::TooFewCases)
-    {
-        warnings.extend(model.card.evaluation.as_ref().and_then(|it| it.weakness_warning()));
+    if judgement.is_none_or(|it| it.verdict == Verdict::TooFewCases) {
+        warnings.extend(model.card_evaluation().and_then(Evaluation::weakness_warning));
     }
+    let name = model.name();
     let (verdict, summary) = match (&outcome, judgement) {
         (Some(Err(error)), _) => {
-            let message =
-                format!("The node cannot test whether the model still works: {}.", error.message);
+            let message = format!(
+                "The node cannot test whether the model {name} still works: {}.",
+                error.message
+            );
             warnings.push(Warning::new("not-evaluated", message.clone()));
             ("unknown", message)
         }
         (_, Some(judgement)) if is_current => (judgement.verdict.name(), judgement.summary.clone()),
-        _ => ("pending", "The node is testing the model on the newest control results.".into()),
+        _ => (
+            "pending",
+            format!("The node is testing the model {name} on the newest control results."),
+        ),
     };
     let metrics = judgement.filter(|_| is_current).and_then(|it| it.recent.metrics.as_ref());
     (ModelStanding { verdict, summary, auc: metrics.map(|it| it.auc.value.into()) }, warnings)

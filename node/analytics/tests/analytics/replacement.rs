@@ -1,0 +1,189 @@
+//! Replacing a model: the comparison with the model in use, and the verdict on an external model.
+
+use std::collections::BTreeMap;
+
+use precinto_analytics::{
+    Assignment, External, History, ModelDescription, Period, PublishedTables, Review, Verdict,
+    card::Evaluation,
+};
+use precinto_protocol::aeo::Date;
+use serde_json::{Value, json};
+
+use crate::{OWN, codes, history_of, input, result};
+
+/// The share of the declarations that is irregular.
+const IRREGULAR_SHARE: f64 = 0.04;
+
+/// The distances between the mean scores of irregular and of other declarations, in standard
+/// deviations, that give these AUCs.
+const AUC_70: f64 = 0.742;
+const AUC_75: f64 = 0.954;
+const AUC_90: f64 = 1.812;
+
+struct Generator(u64);
+
+impl Generator {
+    fn uniform(&mut self) -> f64 {
+        self.0 =
+            self.0.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(1_442_695_040_888_963_407);
+        ((self.0 >> 11) as f64 + 0.5) / (1u64 << 53) as f64
+    }
+
+    /// Returns a normally distributed score, scaled into the range from 0 to 1.
+    fn score(&mut self, distance: f64, is_irregular: bool) -> f64 {
+        let angle = std::f64::consts::TAU * self.uniform();
+        let noise = (-2.0 * self.uniform().ln()).sqrt() * angle.cos();
+        0.5 + (noise + distance * f64::from(is_irregular)) / 20.0
+    }
+}
+
+fn control(number: u32, day: u32, is_irregular: bool, selection: (&str, &str, f64)) -> Value {
+    let (reason, model, score) = selection;
+    let mut control = result(number, day, 0, is_irregular);
+    control["selection"] =
+        json!({"reason": reason, "model": model, "score": format!("{score:.6}")});
+    control
+}
+
+fn external(
+    name: &str,
+    judged_from_ms: u64,
+    test: Option<Evaluation>,
+) -> (Vec<u8>, ModelDescription) {
+    let evaluation = test.map(Box::new);
+    let model = External { name: name.into(), unseen_from: 0, judged_from_ms, evaluation };
+    (Vec::new(), ModelDescription::External(model))
+}
+
+fn review(
+    history: &History,
+    models: Vec<(Vec<u8>, ModelDescription)>,
+    scores: Option<&BTreeMap<precinto_analytics::Fingerprint, f64>>,
+) -> Review {
+    let period = (Period::default(), Date::parse("2025-12-31").unwrap());
+    Assignment::new(OWN, (history, &PublishedTables::default()), models, period, scores)
+        .run()
+        .unwrap()
+}
+
+fn history(controls: &[Value]) -> History {
+    history_of(&Vec::from_iter(controls.iter().map(|it| input(OWN, it))))
+}
+
+/// Simulates a year in which `old/1`, whose AUC is 0.75, selects 5 % of the declarations. Compares
+/// it with a challenger for each of `distances`.
+fn compare<const N: usize>(
+    seed: u64,
+    (declarations, random_share): (u32, f64),
+    distances: [f64; N],
+) -> [Review; N] {
+    let mut generator = Generator(seed);
+    let declared = Vec::from_iter((0..declarations).map(|_| {
+        let is_irregular = generator.uniform() < IRREGULAR_SHARE;
+        (is_irregular, generator.score(AUC_75, is_irregular))
+    }));
+    let mut scores = Vec::from_iter(declared.iter().map(|it| it.1));
+    let threshold = *scores.select_nth_unstable_by(declared.len() * 95 / 100, f64::total_cmp).1;
+    let mut inputs = Vec::new();
+    let mut outcomes = Vec::new();
+    for (number, (is_irregular, score)) in (0..).zip(declared) {
+        let is_random = generator.uniform() < random_share;
+        if is_random || score >= threshold {
+            let selection = (if is_random { "random" } else { "model" }, "old/1", score);
+            let day = number * 365 / declarations;
+            inputs.push(input(OWN, &control(number, day, is_irregular, selection)));
+            outcomes.push(is_irregular);
+        }
+    }
+    let history = history_of(&inputs);
+    distances.map(|distance| {
+        let records = inputs.iter().map(|it| it.history_entry().0);
+        let scores =
+            records.zip(outcomes.iter().map(|it| generator.score(distance, *it))).collect();
+        review(
+            &history,
+            vec![external("new/1", 0, None), external("old/1", 1, None)],
+            Some(&scores),
+        )
+    })
+}
+
+#[test]
+fn a_weaker_challenger_hardly_ever_wins_and_a_much_better_one_usually_does() {
+    let mut wins = [0, 0];
+    for seed in 0..20 {
+        for (wins, review) in wins.iter_mut().zip(compare(seed, (100_000, 0.02), [AUC_70, AUC_90]))
+        {
+            assert!(review.left_out > 4_500 && review.cases < 2_500, "{}", review.cases);
+            *wins += u32::from(review.difference.unwrap().auc.low.0 > 0.0);
+        }
+    }
+    assert!(wins[0] <= 1 && wins[1] >= 16, "{wins:?} of 20");
+}
+
+#[test]
+fn with_few_random_controls_the_comparison_abstains_and_says_what_it_needs() {
+    let [review] = compare(1, (20_000, 0.01), [AUC_70]);
+    let needed = review.needed.unwrap();
+    assert_eq!((review.difference, needed.findings), (None, 30 - review.findings));
+    let expected = needed.findings as f64 * review.cases as f64 / review.findings as f64;
+    assert!((needed.random_controls as f64 - expected).abs() <= 1.0, "{needed} {expected}");
+    let selected = review.models[0].selected.months.values().map(|it| it.cases);
+    assert_eq!(selected.sum::<u64>(), review.left_out);
+}
+
+/// Returns 400 random controls of one day, of which a fifth are irregular.
+fn day_of_controls(day: u32, model: &str, distance: f64) -> Vec<Value> {
+    let mut generator = Generator(day.into());
+    let control = |at: u32| {
+        let selection = ("random", model, generator.score(distance, at.is_multiple_of(5)));
+        control(day * 1_000 + at, day, at.is_multiple_of(5), selection)
+    };
+    (0..400).map(control).collect()
+}
+
+#[test]
+fn an_external_model_is_judged_against_its_test_from_its_first_control_on() {
+    let judge = |controls: &[Value], test: Option<Evaluation>| {
+        review(&history(controls), vec![external("new/1", 1, test)], None).models.remove(0)
+    };
+    let test = judge(&day_of_controls(1, "new/1", AUC_90), None).evaluation;
+    let decayed = day_of_controls(3, "new/1", AUC_70);
+    assert_eq!(judge(&decayed, None).judgement.verdict, Verdict::Works);
+
+    // The predecessor scores until the changeover, which happens during a day.
+    let mut earlier = day_of_controls(2, "old/1", AUC_90);
+    for it in &mut earlier[..100] {
+        it["controlled"] = decayed[0]["controlled"].clone();
+    }
+    let judgement = judge(&[earlier, decayed].concat(), test).judgement;
+    assert_eq!((judgement.verdict, judgement.recent.cases), (Verdict::WorseThanCard, 400));
+    assert!(
+        judgement.summary.starts_with("The model new/1 is clearly worse"),
+        "{}",
+        judgement.summary
+    );
+}
+
+#[test]
+fn a_selection_by_an_unnamed_model_is_not_a_fair_case() {
+    let mut controls = day_of_controls(1, "new/1", AUC_90);
+    let mut unnamed = result(0, 0, 0, true);
+    unnamed["selection"] = json!({"reason": "model"});
+    for it in &mut controls[..100] {
+        it["selection"]["reason"] = "officer".into();
+    }
+    controls.push(unnamed);
+    let review = review(&history(&controls), vec![external("new/1", 1, None)], None);
+    assert_eq!((review.cases, review.left_out), (300, 100));
+}
+
+#[test]
+fn two_models_whose_scores_are_in_different_results_are_not_compared() {
+    let controls =
+        [day_of_controls(1, "old/1", AUC_75), day_of_controls(2, "new/1", AUC_90)].concat();
+    let models = vec![external("new/1", 1, None), external("old/1", 1, None)];
+    let review = review(&history(&controls), models, None);
+    assert_eq!((review.difference, review.needed), (None, None));
+    assert!(codes(review.warnings).contains(&"no-common-scores".into()));
+}

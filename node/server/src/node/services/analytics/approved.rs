@@ -1,0 +1,107 @@
+//! Watches the member's approved external models, so that the metrics cover them.
+
+use std::{
+    collections::BTreeMap,
+    sync::Arc,
+    time::{Duration, Instant},
+};
+
+use precinto_analytics::card::Warning;
+use precinto_api::NodeError;
+use precinto_protocol::records::RecordId;
+use precinto_records::{Facts, RecordType};
+use tokio::time::sleep;
+
+use super::{Analytics, evaluations::RatesVersion, models::EvaluableModel};
+use crate::node::{
+    owner,
+    services::{exchange::Exchange, ledger_state::LedgerState},
+};
+
+/// Interval at which the verdicts are read.
+const INTERVAL: Duration = Duration::from_secs(2);
+
+/// The pause before a model's training records are checked again, as a multiple of the check's
+/// duration. The check looks up every training record on the ledger.
+const PAUSE_FACTOR: u32 = 100;
+
+/// The number of a model's training records, and of those that may no longer be used.
+#[derive(Clone, Copy, Default)]
+pub(super) struct RecordCounts {
+    pub(super) all: u64,
+    pub(super) uncovered: u64,
+}
+
+impl RecordCounts {
+    pub(super) fn uncovered_share(&self) -> f64 {
+        self.uncovered as f64 / self.all.max(1) as f64
+    }
+}
+
+/// The last known condition of an approved model.
+#[derive(Clone, Default)]
+pub(super) struct Condition {
+    pub(super) warnings: Vec<Warning>,
+    pub(super) records: RecordCounts,
+    next_record_check: Option<Instant>,
+}
+
+impl Analytics {
+    /// Keeps [`Analytics::approved`] current.
+    pub(super) async fn watch_approved(self: Arc<Self>) {
+        loop {
+            sleep(INTERVAL).await;
+            let exchange = self.exchange.clone();
+            // The ledger cannot be read while the node starts or stops.
+            let Ok(ids) = owner::blocking(move || approved_models(&exchange)).await else {
+                continue;
+            };
+            let mut conditions = BTreeMap::new();
+            for id in ids {
+                let mut condition = self.approved.lock().get(&id).cloned().unwrap_or_default();
+                if let Err(error) = self.update_condition(id, &mut condition).await
+                    && !error.retryable
+                {
+                    condition.warnings.retain(|it| it.code != "not-evaluated");
+                    condition.warnings.push(Warning::new("not-evaluated", error.message));
+                }
+                conditions.insert(id, condition);
+            }
+            *self.approved.lock() = conditions;
+        }
+    }
+
+    async fn update_condition(
+        &self,
+        id: RecordId,
+        condition: &mut Condition,
+    ) -> Result<(), NodeError> {
+        self.exchange.check_caught_up().await?;
+        let model = self.models.load_evaluable(id, &id.to_string()).await?;
+        let EvaluableModel::External(external) = &model else { return Ok(()) };
+        let rates_version = RatesVersion::of(&self.current_rates().await?.0);
+        (_, condition.warnings) = self.known_verdict(&model, &rates_version);
+        if condition.next_record_check.is_none_or(|it| it <= Instant::now()) {
+            let started = Instant::now();
+            let health = self.external_health(external.clone()).await?;
+            condition.records = RecordCounts { all: health.records, uncovered: health.uncovered };
+            condition.next_record_check = Some(started + started.elapsed() * PAUSE_FACTOR);
+        }
+        Ok(())
+    }
+}
+
+fn approved_models(exchange: &Exchange) -> Result<Vec<RecordId>, NodeError> {
+    let mut ids = Vec::new();
+    LedgerState::newest(&exchange.ledger)?.each_record(
+        RecordType::Model,
+        &exchange.member,
+        |it| {
+            if matches!(&it.facts, Facts::Model(facts) if facts.status.name_in(&it) == "approved") {
+                ids.push(it.id);
+            }
+            Ok(())
+        },
+    )?;
+    Ok(ids)
+}
