@@ -4,7 +4,10 @@ from __future__ import annotations
 
 import json
 import re
+import shlex
 import shutil
+from datetime import date
+from functools import partial
 from pathlib import Path
 from typing import Any
 
@@ -67,19 +70,21 @@ def test_the_life_cycle_of_a_model(network: Network, declarations: Declarations)
         supervisor.analytics.models.activate(second)
         assert [it.model for it in (before, *running) if isinstance(it, Score)] == [first, first]
         assert analyst.analytics.score(declarations[0]).model == second
+        assert models.approved("cycle").name == second
         retired = supervisor.analytics.models.retire(second)
         with pytest.raises(PrecintoError, match="wrong-model-status"):
             supervisor.analytics.models.retire(second)
 
         history = models.history(first)
-        assert [it.status for it in history] == list(ModelStatus)
+        statuses = [ModelStatus.CANDIDATE, ModelStatus.ACTIVE, ModelStatus.RETIRED]
+        assert [it.status for it in history] == statuses
         assert [it.approved_by is not None for it in history[:2]] == [False, True]
         assert [it.reason for it in models.records.history(model.id)] == [None, "Première", None]
 
         assert analyst.wait(retired.id, attested=True).attested
         trust = Trust.from_genesis((network.directory / "genesis.cbor").read_bytes())
         (listing,) = verify(models.records.prove(model.id), trust).listings
-        assert [it.facts for it in listing.versions or ()] == [{"status": it} for it in ModelStatus]
+        assert [it.facts for it in listing.versions or ()] == [{"status": it} for it in statuses]
 
 
 def test_one_declaration_is_scored_with_reasons(network: Network, declarations: Declarations) -> None:
@@ -231,3 +236,71 @@ def test_the_readme_section_runs(
         exec("\n".join(re.findall(r"```py\n(.*?)```", section, re.DOTALL)), names)  # noqa: S102, our README
         supervisor.analytics.models.retire("risk/1")
     assert (len(names["riskiest"]), names["features"].shape) == (20, (table.rows, len(table.features)))
+
+
+@pytest.mark.usefixtures("declarations")
+def test_the_guide_for_own_models(
+    network: Network, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    page = (ROOT / "docs/using/OWN-MODELS.md").read_text()
+    page = page.replace("127.0.0.1", network.address).replace('"network/', f'"{network.directory}/')
+    monkeypatch.chdir(tmp_path)
+    names: dict[str, Any] = {}
+    printed = ""
+    for language, code in re.findall(r"^```(\w+)\n(.*?)^```", page, re.DOTALL | re.MULTILINE):
+        if language == "python":
+            exec(code, names)  # noqa: S102, our manual
+            continue
+        for line in code.replace("\\\n", "").splitlines():
+            done = network.run(*shlex.split(line.removeprefix("$ precinto")))
+            assert done.returncode == 0, done.stderr
+            printed += done.stdout
+    # The CLI builds the same card and the same list of records as the SDK.
+    assert "already registered as xgb/1 (approved)" in printed
+    assert (names["model"].status, names["current"].status) == (ModelStatus.CANDIDATE, ModelStatus.APPROVED)
+    assert [it["model"] for it in names["review"]["models"]] == ["xgb/1", "trial/1"]
+
+    records = names["rows"][names["is_earlier"]]
+    assert names["health"].records == records["id"].nunique() < len(records)
+    with names["client"]:
+        models = names["models"]
+        register = partial(models.register, "model.json", records, family="xgb", engine="XGBoost")
+        scores = names["scores"]
+        assert [register(scores=it).name for it in (scores, None)] == ["xgb/1", "xgb/1"]
+        assert register(scores=scores.assign(score=1 - scores["score"])).name == "xgb/2"
+        with pytest.raises(PrecintoError, match=r"nothing was registered: .*invalid-model"):
+            register(scores=scores.head(1))
+        with pytest.raises(PrecintoError, match="unknown-record"):
+            models.evaluate("xgb/1", scores=scores.head(1).assign(reference="absent"))
+
+
+@pytest.mark.usefixtures("declarations")
+def test_an_external_model_in_each_status(network: Network, tmp_path: Path) -> None:
+    (file := tmp_path / "model").write_bytes(bytes(300_000))
+    with network.client(1, "analyst") as analyst, network.client(1, "supervisor") as supervisor:
+        models = analyst.analytics.models
+        rows = analyst.control_results.frame(member="uy-dna")
+        for name, records in (("own/1", rows[:5]), ("own/2", rows[:6]), ("own/1", rows[4::-1])):
+            assert models.register(file, records, family="own", engine="Example").name == name
+        assert "evaluation" not in models.get("own/1").card
+        assert "own/1" in {it.name for it in models.list(external=True)} - {it.name for it in models.list()}
+        with pytest.raises(PrecintoError, match="no-approved-model"):
+            models.approved("own")
+        for name in ("own/2", "own/1"):
+            command(network, "model", "approve", name, account="supervisor")
+            assert models.approved("own").name == name
+        assert models.health("own/1").since_training.verdict in {"too-few-cases", "pending"}
+        assert models.evaluate("own/1", until=date(2026, 1, 1))["models"][0]["model"] == "own/1"
+        supervisor.analytics.models.retire("own/1")
+        assert models.approved("own").name == "own/2"
+        assert [it.status for it in models.history("own/1")] == ["candidate", "approved", "retired"]
+        with pytest.raises(PrecintoError, match="role-required"):
+            supervisor.analytics.models.register(file, rows[:7], family="own", engine="Example")
+        with pytest.raises(PrecintoError, match=rows["id"][0]):
+            models.register(file, rows[:1].assign(version=9), family="own", engine="Example")
+        document = next(analyst.control_results.find(member="uy-dna")).document
+    with network.client(1) as officer:
+        selection = {"reason": "random", "model": "own/1", "score": 1e-05 / 3}
+        (filing,) = officer.control_results.file([{**document, "selection": selection}])
+        assert [it.pointer for it in filing.warnings] == ["/selection/model"]
+        assert officer.control_results.show(filing.id).document["selection"]["score"] == "0.000003333"

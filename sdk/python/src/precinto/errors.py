@@ -51,7 +51,7 @@ class PrecintoError(Exception):
     adds `unreachable` (nothing was sent), `connection-broken`, `unexpected-answer`, `not-a-network` (a file
     or directory is not what it should be), `bad-certificate-file` (the CA file cannot be loaded),
     `records-missing` (partners' records have not arrived), `indexing` (the node's library is not ready) and
-    `node-outdated` (the node lacks the route). `Tables` documents the codes of bad tables.
+    `node-outdated` (the node lacks the route). `Tables` and `Models` document their own codes.
     """
 
     def __init__(

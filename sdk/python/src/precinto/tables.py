@@ -15,6 +15,7 @@ from itertools import count
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
+from precinto import _files
 from precinto._outage import marks_outage
 from precinto._routes import fetch_proof
 from precinto.aeo_forms import When, to_form, to_parameter
@@ -33,7 +34,7 @@ from precinto.waiting import wait_query
 if TYPE_CHECKING:
     import pandas as pd
 
-CHUNK_BYTES = 262_144
+CHUNK_BYTES = _files.CHUNK_BYTES
 """Size of a chunk in uploads and downloads, in bytes. A file's last chunk holds the remainder."""
 WAIT = 10.0
 """Default time, in seconds, that a command waits for its commit."""
@@ -383,23 +384,7 @@ class Tables:
     def _attach(self, content: bytes) -> str:
         """Uploads the chunks of a file that the node lacks, and returns the digest of the file."""
         digest = hashlib.sha256(content).hexdigest()
-        path = ("v1", "files", digest)
-        try:
-            state = self._transport.get(*path)
-        except PrecintoError as error:
-            if error.code != "unknown-file":
-                raise
-            state = {"chunks": 0, "complete": False}
-        while not state["complete"]:
-            index = state["chunks"]
-            chunk = content[index * CHUNK_BYTES : (index + 1) * CHUNK_BYTES]
-            state = self._transport.request(
-                "PUT",
-                (*path, str(index)),
-                query={"bytes": len(content)},
-                body=("application/octet-stream", chunk),
-                repeatable=True,
-            )
+        _files.upload(self._transport, io.BytesIO(content), digest)
         return digest
 
     def _pages(self, path: tuple[str, ...], list_field: str) -> Iterator[Any]:

@@ -7,6 +7,7 @@ from itertools import count
 from pathlib import Path
 from typing import Any, Unpack
 
+from precinto._files import upload
 from precinto.aeo_forms import to_form
 from precinto.annotations.records import Annotation, annotation_json
 from precinto.decode import read
@@ -97,22 +98,8 @@ class Library:
 
     def attach(self, path: Path, sha256: str) -> None:
         """Uploads the chunks of a file that the node lacks. The node verifies the digest."""
-        file_route = ("v1", "files", sha256)
-        try:
-            upload = self._transport.get(*file_route)
-        except PrecintoError as error:
-            if error.code != "unknown-file":
-                raise
-            upload = {"chunks": 0, "complete": False}
-        query = {"bytes": path.stat().st_size}
         with path.open("rb") as file:
-            while not upload["complete"]:
-                file.seek(upload["chunks"] * CHUNK_BYTES)
-                body = ("application/octet-stream", file.read(CHUNK_BYTES))
-                chunk_route = (*file_route, str(upload["chunks"]))
-                upload = self._transport.request(
-                    "PUT", chunk_route, query=query, body=body, repeatable=True
-                )
+            upload(self._transport, file, sha256)
 
     def pseudonym(self) -> str:
         """Returns the pseudonym under which the account appears in records."""
