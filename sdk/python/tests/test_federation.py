@@ -87,7 +87,8 @@ def test_no_combination_of_many_runs_isolates_a_scan(after_release_0_4):
     runs = []
     if after_release_0_4:
         runs.append([it for it in cases if kinds(cases)["".join(sorted(it.labels))] >= 10])
-        history.append(summed(runs[0], "abcd"))
+        with pytest.deprecated_call():
+            history.append(summed(runs[0], "abcd"))
     for n in range(25):
         # A withdrawal, a correction, some new scans, and new ids for all.
         cases.pop(rng.randrange(len(cases)))
@@ -111,7 +112,8 @@ def test_a_group_is_fixed_by_its_images():
     corrected = replace(first[-1], labels=frozenset())
     assert kinds(contributed([*first[:-1], corrected], [*history])) == {"": 30, "a": 20}
     assert contributed(first, [*history], least=11) == []
-    assert hidden(first, "a", history, 10).all()
+    with pytest.deprecated_call():
+        assert hidden(first, "a", history, 10).all()
 
 
 def test_a_copy_does_not_replace_the_contributed_record():
@@ -130,7 +132,8 @@ def test_the_totals_of_two_runs_do_not_determine_a_withdrawn_scan():
     features = np.maximum(np.random.default_rng(1).normal(1, 1, (len(cases), 512)), 0)
     truth = np.array([["a" in it.labels] for it in cases])
     contributed(cases, history)
-    again = np.append(False, hidden(cases[1:], "a", history, 10))
+    remaining = contributed(cases[1:], history)
+    again = np.array([it in remaining for it in cases])
     lost = features[~again]
     assert recovered(features.T @ features - features[again].T @ features[again], lost) < 0.01
 
@@ -218,6 +221,8 @@ def test_the_result_equals_a_fit_on_the_pooled_features(tmp_path, count):
     model = outcomes[0].model
     (features, truth) = map(np.vstack, zip(*data, strict=True))
     assert model.labels == ["a", "b"]
+    with pytest.deprecated_call():
+        assert outcomes[0].totals.unit == 1
     spread = features.std(axis=0)
     for logits, shows in zip(model.head.logits(features).T, truth.T, strict=False):
         difference = features[shows].mean(axis=0) - features[~shows].mean(axis=0)
@@ -495,6 +500,7 @@ def test_three_members_train_and_register_one_model(network, tmp_path, monkeypat
     assert "is NOT in" in members.cli(f"{trace} {own[BLOCK]}")
     assert "only uy-dna knows" in members.cli(f"{trace} {own[BAR]} --member uy-dna", "br-rfb")
     check_registrations(members, cards["pe-sunat"]["id"])
+    check_refusals(members)
 
     with network.client(NODES["uy-dna"], "supervisor") as client:
         assert {it.member for it in client.reference_data.find() if it.document} == {"uy-dna"}
@@ -523,6 +529,27 @@ def approve(members):
     members.cli("agreement sign run", "pe-sunat", "supervisor")
     Path("changed.json").write_text(Path("plan.json").read_text().replace(BLOCK, CLEAN))
     assert "is not about this plan" in members.says(JOIN.replace("plan.json", "changed.json"), 1)
+
+
+def check_refusals(members):
+    """Joins again with a converted set, and without the groups. Peru has withdrawn its model."""
+    join = JOIN.replace("/model --wait 300", "/second --wait 0")
+    manifest = Path("uy-dna/set/manifest.jsonl")
+    text = manifest.read_text()
+    manifest.write_text(text.replace('"file":', '"original": "", "file":', 1))
+    assert "without --convert" in members.says(join, 1)
+    manifest.write_text(text)
+    for member, missing in (("uy-dna", "24 scans"), ("pe-sunat", "at least 12 images")):
+        Path(member, "key/contributions/1.json").unlink()
+        assert members.start(join, member) == 1
+        assert f"groups of {missing} that the model images/1" in members.capsys.readouterr().err
+    with members.network.client(NODES["pe-sunat"], "supervisor") as client:
+        client.analytics.models.records.withdraw(client.analytics.models.get("images/1").id, "rights")
+        eventually("the erasure", lambda: not list(client.analytics.models.list()))
+    # A complete directory passes, and so does any after the model's erasure. No coordinator is running.
+    for member in ("br-rfb", "pe-sunat"):
+        assert members.start(join, member) == 1
+        assert "Loading the backbone" in members.capsys.readouterr().err
 
 
 def check_card(card):

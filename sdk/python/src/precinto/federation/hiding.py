@@ -13,45 +13,52 @@ from __future__ import annotations
 
 import json
 import os
+import warnings
 from collections import defaultdict
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from itertools import islice
 from pathlib import Path
+from typing import TYPE_CHECKING
 
 import numpy as np
 
+from precinto.federation._known import GROUP_PREFIX, Known, grouped_images
 from precinto.federation.documents import decode
 from precinto.training import TrainingError
 from precinto.training.dataset import Case, Scan
-from precinto.training.fitting import Flags
+
+if TYPE_CHECKING:
+    from precinto.training.fitting import Flags
 
 MAX_EARLIER = 10_000
 """Largest number of contributions in a key directory."""
-_GROUP_PREFIX = "group:"
 
 Summed = dict[str, tuple[str, ...]]
 """The labels of each contributed image.
 
-The key is `group:NAME/CONTENT/SHA256`, or `SCAN/SHA256` in a contribution that had no groups.
-CONTENT is the digest of the image's pixels, and SHA256 the digest of its file.
+The key is `group:NAME/CONTENT/SHA256/SCAN`, or `SCAN/SHA256` in a contribution that had no groups.
+CONTENT is the digest of the image's pixels, SHA256 the digest of its file, and SCAN the id of its scan.
+The groups of release 0.5 lack `/SCAN`.
 """
 _Contents = Mapping[str, str]
 
 
 def summed(cases: Sequence[Case], labels: Sequence[str]) -> Summed:
-    """Describes a contribution of these images without groups, as release 0.4 stored it."""
+    """Deprecated: use `grouped`. Describes a contribution without groups, as release 0.4 stored it."""
+    warnings.warn("`summed` is deprecated: use `grouped`", DeprecationWarning, stacklevel=2)
     return {f"{it.scan.id}/{it.sha256}": _planned_labels(it, labels) for it in cases}
 
 
 def hidden(
     cases: Sequence[Case], labels: Sequence[str], earlier: Sequence[Summed], min_scans: int
 ) -> Flags:
-    """Returns for each image whether the member contributes it.
+    """Deprecated: use `grouped`. Returns for each image whether the member contributes it.
 
     `earlier` has the contributions of earlier runs. Unlike `grouped`, this function identifies an image by
     the digest of its file, and not by its pixels.
     """
+    warnings.warn("`hidden` is deprecated: use `grouped`", DeprecationWarning, stacklevel=2)
     files, *_ = grouped(cases, labels, earlier, min_scans, {it.sha256: it.sha256 for it in cases})
     return np.array([it.sha256 in files for it in cases], np.bool_)
 
@@ -66,12 +73,9 @@ def grouped(
     """
     groups: dict[str, Summed] = defaultdict(dict)
     contributed_file_by_content = {}
-    for name, label_set in (
-        it for contribution in earlier for it in contribution.items() if it[0].startswith(_GROUP_PREFIX)
-    ):
-        group, content, sha256 = name.split("/")
-        contributed_file_by_content[content] = sha256
-        groups[group][content] = label_set
+    for image in grouped_images(earlier):
+        contributed_file_by_content[image.content] = image.sha256
+        groups[image.group][image.content] = image.labels
     # If several files have the same pixels, use the file that was already contributed. That file sorts
     # last, and so replaces the others in `images_by_content`.
     sorted_cases = sorted(
@@ -85,11 +89,12 @@ def grouped(
     ]
     files = {images_by_content[content].sha256 for it in intact_groups for content in it}
 
-    reserved_files = _reserved_files(earlier, size)
+    known = Known(earlier)
+    reserved = _reserved(earlier, size)
     used_scans = {
         it.scan
         for content, it in images_by_content.items()
-        if content in contributed_file_by_content or it.sha256 in reserved_files
+        if known.has(it, content) or it.sha256 in reserved or it.scan.id in reserved
     }
     ungrouped_cases = [
         it
@@ -99,9 +104,10 @@ def grouped(
     new_groups: Summed = {}
     for group_cases in _divide(ungrouped_cases, labels, size):
         files.update(it.sha256 for it in group_cases)
-        group = _GROUP_PREFIX + contents[group_cases[0].sha256]
+        group = GROUP_PREFIX + contents[group_cases[0].sha256]
         new_groups |= {
-            f"{group}/{contents[it.sha256]}/{it.sha256}": _planned_labels(it, labels) for it in group_cases
+            f"{group}/{contents[it.sha256]}/{it.sha256}/{it.scan.id}": _planned_labels(it, labels)
+            for it in group_cases
         }
     return files, new_groups, {it.scan for it in ungrouped_cases if it.sha256 not in files}
 
@@ -141,18 +147,19 @@ def _divide(cases: Sequence[Case], labels: Sequence[str], min_scans: int) -> Ite
             yield [it for scan in part for it in scan]
 
 
-def _reserved_files(contributions: Sequence[Summed], size: int) -> set[str]:
-    """Returns the files that must stay out of all groups.
+def _reserved(contributions: Sequence[Summed], size: int) -> set[str]:
+    """Returns the ids and the file digests of the scans that must stay out of all groups.
 
     Release 0.4 contributed sums without groups. A receiver can subtract the sums of today's groups from
-    such a contribution, and gets the sums of the scans that are in no group. Reserving files keeps enough
-    scans in that remainder, so that it reveals no single scan.
+    such a contribution, and gets the sums of the scans that are in no group. Reserving scans keeps enough
+    of them in that remainder, so that it reveals no single scan. The digest finds a scan that was filed
+    again, and the id finds a scan that was contributed as a converted copy.
     """
     files_by_history: dict[object, dict[str, str]] = defaultdict(dict)
-    for name in sorted({name for it in contributions for name in it if not name.startswith(_GROUP_PREFIX)}):
+    for name in sorted({name for it in contributions for name in it if not name.startswith(GROUP_PREFIX)}):
         scan, _, sha256 = name.partition("/")
         files_by_history[tuple(it.get(name) for it in contributions)].setdefault(scan, sha256)
-    return {sha256 for it in files_by_history.values() for sha256 in islice(it.values(), size)}
+    return {name for it in files_by_history.values() for pair in islice(it.items(), size) for name in pair}
 
 
 @dataclass(frozen=True, slots=True)

@@ -11,7 +11,9 @@ from typing import TYPE_CHECKING, Any
 
 from precinto import Client
 from precinto.federation import ledger
+from precinto.federation._known import identities
 from precinto.federation._meanings import declared_meanings
+from precinto.federation._registered import groupable
 from precinto.federation.card import OwnData, baselines, card_of_run
 from precinto.federation.hiding import History, grouped
 from precinto.federation.keys import Key
@@ -19,7 +21,7 @@ from precinto.federation.plan import Plan
 from precinto.federation.rounds import Contributor, Outcome
 from precinto.federation.sums import Counts, Sums
 from precinto.training import TrainingError, cautions, say
-from precinto.training._contents import content_of, stored_features
+from precinto.training._contents import check_original, content_of, stored_features
 from precinto.training.dataset import NATURES, REBUILD, Case, TrainingSet, read_set
 from precinto.training.evaluation import truth_of
 from precinto.training.train import CheckedImages, check_empty, check_images, count, depths_of, write
@@ -37,6 +39,8 @@ def join(
     by default the name in the plan. `wait` is the time, in seconds, to wait for the others to start.
     """
     training_set = _without_partner_scans(read_set(root), plan, key.public.member)
+    for case in training_set.cases:
+        check_original(case)
 
     def check_preconditions() -> None:
         ledger.check_approved(client, plan)
@@ -50,9 +54,10 @@ def join(
     # Scans are contributed in fixed groups, so that the sums reveal no single scan (see `hiding`).
     # `history` lists the groups of earlier runs.
     history = History.read(key.directory)
-    cases = images.histograms
+    contents = identities(images.histograms, pixel_digests, history.earlier)
+    cases = groupable(client, training_set.member, history, images.histograms, contents)
     contributed_files, new_groups, ungrouped_scans = grouped(
-        cases, plan.labels, history.earlier, plan.min_scans, pixel_digests
+        cases, plan.labels, history.earlier, plan.min_scans, contents
     )
     images = _move_to_training_split(images, contributed_files)
     training_cases, validation_cases = images.split()

@@ -8,6 +8,7 @@ each image.
 from __future__ import annotations
 
 import math
+import warnings
 from collections.abc import Sequence
 from dataclasses import dataclass
 
@@ -95,6 +96,9 @@ class Totals:
     @property
     def unit(self) -> float:
         """Deprecated, and unused."""
+        warnings.warn(
+            "`Totals.unit` is deprecated: sums have a fixed scale", DeprecationWarning, stacklevel=2
+        )
         return math.ldexp(1, max(it.exponent for it in self.counts.values()))
 
     def learnt(self, labels: Sequence[str]) -> dict[str, int]:

@@ -6,15 +6,16 @@ import hashlib
 import json
 from collections.abc import Sequence
 from pathlib import Path
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Any
 from zipfile import BadZipFile
 
 import numpy as np
+from numpy.typing import NDArray
 
 from precinto.library.pixels import open_picture
 from precinto.records.progress import shown
 from precinto.records.staging import staged
-from precinto.training import say
+from precinto.training import TrainingError, say
 from precinto.training.dataset import Case
 from precinto.training.images import Floats, read_image
 
@@ -22,16 +23,38 @@ if TYPE_CHECKING:
     from precinto.training.backbone import Backbone
 
 
+def check_original(case: Case) -> None:
+    """Refuses a converted copy. Its pixels differ from the original's, so it would count as a new image."""
+    if case.is_converted:
+        raise TrainingError(
+            f"{case.path}: is a converted copy, with which federated training could reveal a scan;"
+            " build a separate set without --convert, and join with that set"
+        )
+
+
 def content_of(case: Case) -> str:
     """Returns a digest that depends neither on the record's id, nor on the file's format or metadata."""
+    check_original(case)
     picture = open_picture(case.path)
     if picture.is_deep_grey:
         values = np.asarray(picture.image).astype("<u2")
-        depth_and_inversion = (picture.levels().depth(case.bit_depth), picture.inverted)
-    else:
-        values = np.asarray(picture.plain_bytes().convert("RGB"))
-        depth_and_inversion = (8, False)
-    header = json.dumps([values.shape, depth_and_inversion]).encode()
+        return _digest(values, picture.levels().depth(case.bit_depth), is_inverted=picture.inverted)
+    return _digest(np.asarray(picture.plain_bytes().convert("RGB")))
+
+
+def content_of_copy(case: Case) -> str | None:
+    """Returns the digest of the pixels that `library build --convert` would write for an image.
+
+    Returns `None` if the conversion keeps the pixels.
+    """
+    if not open_picture(case.path, decode=False).is_deep_grey:
+        return None
+    picture = open_picture(case.path)
+    return _digest(np.asarray(picture.grey_bytes(picture.levels().depth(case.bit_depth)).convert("RGB")))
+
+
+def _digest(values: NDArray[Any], depth: int = 8, *, is_inverted: bool = False) -> str:
+    header = json.dumps([values.shape, (depth, is_inverted)]).encode()
     return hashlib.sha256(header + values.tobytes()).hexdigest()
 
 

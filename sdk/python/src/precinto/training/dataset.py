@@ -45,6 +45,8 @@ class Case:
     labels: frozenset[str]
     bit_depth: int = 0
     """The bit depth in the record; 0 if the set does not state it."""
+    is_converted: bool = False
+    """Whether the file is a copy that `library build --convert` wrote, and not the record's file."""
 
     def check_digest(self) -> None:
         """Raises an error if the file is missing or differs from the record's."""
@@ -144,7 +146,16 @@ def _read_cases(line: Any, root: Path, classes: list[str], seen_names: set[str])
             raise ValueError(f"the label {min(unknown_labels)} is not among the classes")
         sha256 = _field(image, "sha256", str)
         depth = _field(image, "bit_depth", int) if "bit_depth" in image else 0
-        cases.append(Case(scan=scan, path=root / file, sha256=sha256, labels=labels, bit_depth=depth))
+        cases.append(
+            Case(
+                scan=scan,
+                path=root / file,
+                sha256=sha256,
+                labels=labels,
+                bit_depth=depth,
+                is_converted="original" in image,
+            )
+        )
     # Refuse repeated scans and images, which could put the same cargo into both splits.
     for name in (f"scan {scan.id} of {scan.member}", *(f"image {it.sha256}" for it in cases)):
         if name in seen_names:
