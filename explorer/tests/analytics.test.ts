@@ -1,5 +1,7 @@
 import assert from "node:assert/strict";
-import { readFileSync } from "node:fs";
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
 import { test } from "node:test";
 import { strFromU8, unzipSync } from "fflate";
 import type { Page } from "playwright-core";
@@ -115,6 +117,29 @@ story("a risk model is trained, compared, activated, used and retired", async ({
     await analyst.getByLabel("Compared with").selectOption(`${family}-old/1`);
     await see(analyst, "The node tested both models on the same own controls");
     await see(analyst, `${name} was trained on these cases`);
+    // The samples have a model in use, and too few random controls with a finding.
+    const query = new URLSearchParams({ model: name, against: `${family}-old/1` });
+    const { needed, left_out } = await (await analyst.request.get(`/v1/analytics/evaluation?${query}`)).json();
+    await see(analyst, `The node cannot compare ${name} with ${family}-old/1.`);
+    await see(analyst, `about ${needed.random_controls.toLocaleString("en")} more random controls`);
+    await see(analyst, `This rule left out ${left_out} controls.`);
+    assert.equal(await analyst.getByRole("cell", { name: /^(AUC|Verdict|Found in)/ }).count(), 0);
+    await inspect(analyst, "analytics-abstain");
+
+    // On some days, the fair cases have no finding at all, so the card supplies the figures.
+    const { evaluation, threats } = (await cli(...as("analyst"), "model", "show", name)).card;
+    const figures = {
+      evaluation,
+      threats: { revenue: threats.find((it: { evaluation?: object }) => it.evaluation).evaluation },
+    };
+    await alter(analyst, /analytics\/evaluation.*against=/, (it) => ({
+      ...it,
+      models: it.models.map((model: object) => ({ ...model, ...figures })),
+      needed: undefined,
+      difference: { auc: { value: "0.1", low: "0.05", high: "0.15" } },
+    }));
+    await analyst.reload();
+    await see(analyst, `${name} ranks the cases clearly better than ${family}-old/1.`);
     await analyst.getByRole("group", { name: "On random controls" }).getByRole("columnheader", { name }).waitFor();
     await see(analyst.getByRole("group", { name: /^Threats/ }), "with a finding");
     assert.equal(await analyst.getByRole("button", { name: /Activate/ }).count(), 0);
@@ -134,7 +159,7 @@ story("a risk model is trained, compared, activated, used and retired", async ({
     await page.getByRole("link", { name: `Read the card of ${name}` }).click();
     await see(page, "In the top 5%, this model finds");
     const sections = await page.getByRole("heading", { level: 2 }).allTextContents();
-    await see(page.getByRole("region", { name: "Since training" }), "too few cases to tell");
+    await see(page.getByRole("region", { name: "Since training" }), `too few cases to tell whether model ${name}`);
     assert.deepEqual(sections.slice(0, 4), [
       "Since training",
       "On random controls",
@@ -181,6 +206,7 @@ story("a risk model is trained, compared, activated, used and retired", async ({
     let tested = { random: { months: {}, calibration: [] }, selected: { months: {}, calibration: [] } };
     // The samples have so few findings that on some days no month has an AUC.
     await alter(page, /analytics\/evaluation.*from=/, (it) => {
+      it.models[0].evaluation ??= model.card.evaluation;
       const [{ selected, evaluation }] = ([tested] = it.models);
       selected.months[Object.keys(selected.months)[0]].auc ??= evaluation.methods[0].metrics.auc;
       return it;
@@ -229,6 +255,7 @@ story("a risk model is trained, compared, activated, used and retired", async ({
     for (const it of [name, "demo/1"]) await see(other.getByRole("row", { name: it }), "Sin ventaja clara");
     await other.getByRole("link", { name: "demo/1", exact: true }).click();
     await see(other, "La ficha de este modelo anterior no tiene cifras");
+    await see(other, "el modelo demo/1 no fue claramente mejor");
     await see(other, "Las tasas incluyen ahora administraciones");
     await other.getByRole("link", { name: "Comparar" }).click();
     await press(other, "Activar demo/1");
@@ -254,7 +281,7 @@ story("a risk model is trained, compared, activated, used and retired", async ({
       .waitFor();
     await see(page, /Not stated: .*(importer|exporter|net mass)/);
     await see(page, /Money at stake: USD\s[\d.,]+$/);
-    await see(page, "too few cases to tell whether the model still works");
+    await see(page, new RegExp(`too few cases to tell whether .*${name} still works`));
     await inspect(page, "analytics-score");
   });
 
@@ -422,5 +449,115 @@ story("a risk model is trained, compared, activated, used and retired", async ({
     await alter(chile, /analytics\/training$/, () => ({ job }));
     await see(chile, "No model is active.");
     assert(await chile.getByRole("dialog").isVisible());
+  });
+});
+
+story("an external model is tested, compared and approved, and a result names it", async ({ open, step }) => {
+  const family = `own-${unique()}`;
+  const tested = `${family}/1`;
+  const untested = `${family}/2`;
+  const page = await open("uy-dna", "supervisor", "/");
+  // A test needs a finding among the random controls, which the samples do not guarantee.
+  const time = `${inDays(-30)}T12:00:00Z`;
+  const finding = {
+    ...{ reference: `${family}-random`, kind: "control", controlled: time, entered: time, direction: "import" },
+    ...{ transport_mode: "1", hs_edition: "2022", selection: { reason: "random" }, controls: ["40"], result: "A5" },
+    irregularities: [{ type: "other", severity: "major" }],
+    author: { pseudonym: "1".repeat(32), method: "goods" },
+  };
+  const results = [];
+  for (let cursor = ""; ;) {
+    const { records, next } = await (
+      await page.request.get(`/v1/records/control-result?member=uy-dna&limit=100${cursor}`)
+    ).json();
+    results.push(...records.filter((it: { record?: object; withdrawn?: string }) => it.record && !it.withdrawn));
+    if (!next) break;
+    cursor = `&cursor=${encodeURIComponent(next)}`;
+  }
+  results.sort((a, b) => a.record.controlled.localeCompare(b.record.controlled));
+  const directory = mkdtempSync(join(tmpdir(), "precinto-model-"));
+  function write(name: string, lines: string[]): string {
+    writeFileSync(join(directory, name), lines.join("\n"));
+    return join(directory, name);
+  }
+  try {
+    await cli("--at", "uy-dna", "record", "file", "control-result", write("finding.jsonl", [JSON.stringify(finding)]));
+    const trainingRecords = results
+      .slice(0, 5)
+      .map(({ member, id, version, public: { commitment } }) => JSON.stringify({ member, id, version, commitment }));
+    const scores = results
+      .slice(5)
+      .map(({ record }, at) => `${record.reference},0.${(record.irregularities ? 30 : 10) + (at % 50)}`);
+    const register = [...as("analyst"), "model", "register", "--engine", "Example", "--name", family];
+    register.push("--records", write("records.jsonl", trainingRecords));
+    const scoresFile = write("scores.csv", ["reference,score", `${finding.reference},0.9`, ...scores]);
+    await cli(...register, "--external", write("first.txt", [tested]), "--scores", scoresFile);
+    await cli(...register, "--external", write("second.txt", [untested]));
+  } finally {
+    rmSync(directory, { recursive: true });
+  }
+  const { evaluation } = (await cli(...as("analyst"), "model", "show", tested)).card;
+  const { auc } = evaluation.methods[0].metrics;
+  const figure = Number(auc.value).toLocaleString("en", { minimumFractionDigits: 2, maximumFractionDigits: 2 });
+  const dialog = page.getByRole("dialog");
+
+  await step("the list, the card and the approval show the tested AUC", async () => {
+    await page.goto("/analytics");
+    for (const text of [figure, "Too few cases"]) await see(page.getByRole("row", { name: tested }), text);
+    await see(page.getByRole("row", { name: untested }), "Untested");
+    await inspect(page, "analytics-external-list");
+    await page.getByRole("link", { name: tested, exact: true }).click();
+    await see(page, `model ${tested} has an AUC of ${figure}`);
+    await see(page.getByRole("region", { name: "On all fair cases" }), "Random choice");
+    await inspect(page, "analytics-external-card");
+    await press(page, `Approve ${tested}`);
+    await see(dialog, `model ${tested} has an AUC of ${figure}`);
+    await dialog.getByLabel("Reason for the approval").fill("Tested");
+    await inspect(page, "analytics-external-approve");
+    await press(dialog, "Approve");
+    await see(page, "Approved on");
+  });
+
+  await step("an external model is compared, and the approval of an untested one says so", async () => {
+    await page.getByRole("link", { name: "Compare", exact: true }).click();
+    await page.getByLabel("Compared with").selectOption("demo/1");
+    await see(page, `The node cannot compare ${tested} with demo/1.`);
+    await see(page, `only if its result has the score of ${tested}`);
+    assert.equal(await page.getByText("AUC").count(), 0);
+    await inspect(page, "analytics-external-compare");
+    await page.goto(`/analytics/compare?model=${untested}&with=${tested}`);
+    await see(page, `The node cannot compare ${untested} with ${tested}.`);
+    await see(page, "these two models have no common cases");
+    await press(page, `Approve ${untested}`);
+    await see(dialog, `Model ${untested} is untested`);
+    await inspect(page, "analytics-external-untested");
+  });
+  for (const name of [tested, untested]) await cli(...as("supervisor"), "model", "retire", name);
+
+  await step("the form and the import warn of a result that names a retired model", async () => {
+    const inspector = await open("uy-dna", "inspector", "/controls/new");
+    await inspector.getByLabel("Reference").fill(family);
+    const codes = { Direction: "import", "Mode of transport": "1", "Reason for selection": "model" };
+    for (const [label, code] of Object.entries({ ...codes, Result: "A1", "Based on": "goods" }))
+      await inspector.getByLabel(label, { exact: true }).selectOption(code);
+    await inspector.getByLabel("Model", { exact: true }).fill(tested);
+    await inspector.getByLabel("Physical control").check();
+    await press(inspector, "File the result");
+    for (const text of ["The result is on the ledger.", "names a model that is unknown or retired", tested])
+      await see(inspector, text);
+    await inspect(inspector, "controls-model-warning");
+    await inspector.getByRole("link", { name: "Continue" }).click();
+    await inspector.getByRole("heading", { name: family }).waitFor();
+
+    const { records } = await (await inspector.request.get(`/v1/records/control-result?reference=${family}`)).json();
+    const content = JSON.stringify({ ...records[0].record, reference: `${family}-2` });
+    await inspector.goto("/controls/import");
+    await inspector
+      .getByLabel("File", { exact: true })
+      .setInputFiles({ name: "results.jsonl", mimeType: "application/json", buffer: Buffer.from(content) });
+    await inspector.locator("[aria-busy=true]").waitFor({ state: "detached" });
+    await press(inspector, "Show the preview");
+    for (const text of ["names a model that is unknown or retired", tested]) await see(inspector, text);
+    await inspect(inspector, "import-model-warning");
   });
 });

@@ -1,6 +1,7 @@
 /** The preview of an import: the rows as the node parsed them, before anything is written. */
 import { type ReactElement, type ReactNode, useMemo, useState } from "react";
 import { Changes } from "../records/Changes";
+import { FilingWarnings } from "../records/FilingWarnings";
 import { get, type JsonObject, listAt, textAt } from "../records/json";
 import { fieldsOf } from "../records/schema";
 import { useWords } from "../records/words";
@@ -125,7 +126,7 @@ export function Preview({
   const suspensionCount = tasks.length - rows.length;
   const omittedCount = countRows(tasks.filter((it) => it.omitted && !isPending(it)));
   const earlierCount = countRows(rows.filter((it) => repeatsEarlierVersion(it) && !isBad(it)));
-  const warnings = new Set(rows.flatMap((row) => row.comparison?.warnings?.map((it) => it.hint) ?? []));
+  const warnings = rows.flatMap((row) => row.comparison?.warnings ?? []);
   // Count only the valid rows that change something, so that the summary, the import button and the result agree.
   const willWrite = tasks.map(isPending);
   const bad = rows.filter(isBad);
@@ -173,11 +174,7 @@ export function Preview({
           onUpdatePreview(it);
         }}
       />
-      {[...warnings].map((warning) => (
-        <Note key={warning} tone="suspended">
-          {t("warning")} <span lang="en">{warning}</span>
-        </Note>
-      ))}
+      <FilingWarnings warnings={warnings} label={t("warning")} />
       {earlierCount > 0 && (
         <Note tone="suspended">
           <p>{t("earlierRows", { count: earlierCount })}</p>

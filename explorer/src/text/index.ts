@@ -20,7 +20,7 @@ interface Translator<K extends string> {
    * Translates an API value by looking up the message `<prefix>.<value>`. Returns the value itself if there is no such
    * message.
    */
-  code: (prefix: string, value: string) => string;
+  code: (prefix: string, value: string, values?: Values) => string;
   /** Returns a `[value, label]` pair for every message `<prefix>.<value>`, in the order of the locale file. */
   options: (prefix: string) => [value: string, label: string][];
 }
@@ -38,8 +38,8 @@ export function useText<S extends Section>(...sections: [S, ...S[]]): Text<S> {
     return String(new IntlMessageFormat(pattern, language.locale, {}, { ignoreTag: true }).format(values));
   };
   const has = (key: string): boolean => find(key) !== undefined;
-  const code = (prefix: string, value: string): string =>
-    has(`${prefix}.${value}`) ? text(`${prefix}.${value}`) : value;
+  const code = (prefix: string, value: string, values?: Values): string =>
+    has(`${prefix}.${value}`) ? text(`${prefix}.${value}`, values) : value;
   const options = (prefix: string): [string, string][] =>
     [...new Set(tables.flatMap((it) => Object.keys(it)))]
       .filter((key) => key.startsWith(`${prefix}.`))

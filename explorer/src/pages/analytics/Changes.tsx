@@ -8,7 +8,8 @@ import { announce, Note } from "../../ui/feedback";
 import { Button, Input } from "../../ui/fields";
 import { FormDialog } from "../../ui/forms";
 import { useDraft } from "../../ui/state";
-import { isRiskModel, type Model, MODELS_QUERY, type RiskCard, scoringModels } from "./card";
+import { type ComparableModel, isComparable, isExternal, type Model, modelInUse, MODELS_QUERY } from "./card";
+import { CardTest } from "./External";
 import { SameCases } from "./SameCases";
 import { CardWarnings, HealthWarnings, HealthVerdict } from "./Warnings";
 
@@ -58,8 +59,9 @@ export function Activate({ model, onDone }: { model: Model; onDone?: () => void 
         >
           <CardWarnings model={model} />
           <HealthVerdict model={model} />
-          {isRiskModel(model) && <ComparisonWithActive model={model} />}
+          {isComparable(model) && <ComparisonWithModelInUse model={model} />}
           {/* The dialog scrolls down to the input field, so the most serious warnings come last, next to it. */}
+          {isExternal(model) && <CardTest card={model.card} />}
           <HealthWarnings model={model} />
           <p>{t(`confirm.${action}`)}</p>
           {isContractOutdated ? (
@@ -81,14 +83,13 @@ export function Activate({ model, onDone }: { model: Model; onDone?: () => void 
 }
 
 /**
- * Compares a model with the active one. The form does not wait for the comparison, so a slow or failed comparison never
+ * Compares a model with the one in use. The form does not wait for the comparison, so a slow or failed comparison never
  * blocks an activation.
  */
-function ComparisonWithActive({ model }: { model: Model<RiskCard> }): ReactNode {
-  const active = scoringModels(useQuery(MODELS_QUERY).data ?? []).find(
-    (it) => it.status === "active" && it.id !== model.id,
-  );
-  return active && <SameCases pair={[model, active]} brief />;
+function ComparisonWithModelInUse({ model }: { model: ComparableModel }): ReactNode {
+  const models = useQuery(MODELS_QUERY).data ?? [];
+  const other = modelInUse(models.filter(isComparable).filter((it) => it.id !== model.id));
+  return other && <SameCases pair={[model, other]} brief />;
 }
 
 export function Retire({ model: { id, status, card } }: { model: Model }): ReactElement {

@@ -1,6 +1,6 @@
-/** Two risk models side by side: by default, the newest candidate and the active model. */
+/** Two built-in or external models side by side: by default, the newest candidate and the model in use. */
 import { useQuery } from "@tanstack/react-query";
-import type { ReactElement } from "react";
+import type { ReactElement, ReactNode } from "react";
 import { Link } from "wouter";
 import { useFormat, useText } from "../../text";
 import { Empty, Loaded } from "../../ui/feedback";
@@ -9,7 +9,15 @@ import { Actions, Row, Section, Stack } from "../../ui/layout";
 import { Status, Time, useMembers } from "../../ui/marks";
 import { useFilters } from "../../ui/state";
 import css from "./analytics.module.css";
-import { findingsUnit, MODELS_QUERY, STATUS_TONES, scoringModels } from "./card";
+import {
+  type ComparableModel,
+  findingsUnit,
+  isComparable,
+  modelInUse,
+  MODELS_QUERY,
+  type RiskCard,
+  STATUS_TONES,
+} from "./card";
 import { Activate } from "./Changes";
 import { BudgetSelect, useModelOptions } from "./parts";
 import { type Fact, type Pair, SameCases, SideBySide } from "./SameCases";
@@ -23,7 +31,7 @@ export function Compare(): ReactElement {
   return (
     <Loaded query={query}>
       {(allModels) => {
-        const models = scoringModels(allModels);
+        const models = allModels.filter(isComparable);
         const findModel = (name: string | undefined) => models.find((it) => it.card.reference === name);
         const first =
           findModel(filters.value.model) ??
@@ -31,9 +39,7 @@ export function Compare(): ReactElement {
           models.find((it) => it.status !== "active");
         const otherModels = models.filter((it) => it !== first);
         const second =
-          otherModels.find((it) => it === findModel(filters.value.with)) ??
-          otherModels.find((it) => it.status === "active") ??
-          otherModels[0];
+          otherModels.find((it) => it === findModel(filters.value.with)) ?? modelInUse(otherModels) ?? otherModels[0];
         if (!first || !second) return <Empty>{t("nothingToCompare")}</Empty>;
         return (
           <>
@@ -75,42 +81,52 @@ function CardComparison({ pair }: { pair: Pair }): ReactElement {
   const c = useText("common");
   const format = useFormat();
   const members = useMembers();
-  const owners = new Set(pair.flatMap((it) => it.card.data.sources.map(({ member }) => member)));
-  const sections: [title: string, facts: Fact<Pair[0]>[]][] = [
+  const owners = new Set(pair.flatMap(({ card }) => (card.external ?? card.data).sources.map((it) => it.member)));
+  const builtIn = (label: string, cell: (card: RiskCard) => ReactNode): Fact<ComparableModel> => [
+    label,
+    ({ card }) => !card.external && cell(card),
+  ];
+  function trainingDataOf({ card }: ComparableModel, member: string): ReactNode {
+    if (card.external) {
+      const sources = card.external.sources.filter((it) => it.member === member);
+      return sources.length > 0 && t("resultCount", { results: sources.reduce((sum, it) => sum + it.records, 0) });
+    }
+    const sources = card.data.sources.filter((it) => it.member === member);
+    const sum = (key: "results" | "findings"): number => sources.reduce((acc, it) => acc + it[key], 0);
+    const values = { results: sum("results"), findings: sum("findings"), unit: findingsUnit(card) };
+    return sources.length > 0 && t("resultsAndFindings", values);
+  }
+  const sections: [title: string, facts: Fact<ComparableModel>[]][] = [
     [
       t("model"),
       [
         [t("card"), ({ id, card }) => <Link href={`/analytics/models/${id}`}>{card.reference}</Link>],
         [c("status"), ({ status }) => <Status tone={STATUS_TONES[status]}>{t.code("status", status)}</Status>],
         [t("trained"), ({ card }) => <Time at={card.trained} />],
-        [t("trees"), ({ card }) => format.number(card.parameters.trees)],
-        [t("depth"), ({ card }) => card.parameters.depth],
-        [
+        [t("engine"), ({ card }) => card.engine],
+        builtIn(t("trees"), (card) => format.number(card.parameters.trees)),
+        builtIn(t("depth"), (card) => card.parameters.depth),
+        builtIn(
           t("learningRate"),
-          ({ card: { parameters } }) =>
+          ({ parameters }) =>
             parameters.learning_rate && format.number(Number(parameters.learning_rate), { maximumFractionDigits: 4 }),
-        ],
-        [t("featureVersion"), ({ card }) => card.feature_version],
-        [t("currency"), ({ card }) => card.currency],
-        [
+        ),
+        builtIn(t("featureVersion"), (card) => card.feature_version),
+        builtIn(t("currency"), (card) => card.currency),
+        builtIn(
           t("calibration"),
-          ({ card: { calibration } }) =>
+          ({ calibration }) =>
             calibration && t("casesAndFindings", { cases: calibration.controls, findings: calibration.findings }),
-        ],
+        ),
       ],
     ],
     [
       t("trainingData"),
       [
-        [t("period"), ({ card: { data } }) => `${format.day(data.from)} – ${format.day(data.until)}`],
-        ...[...owners].map((member): Fact<Pair[0]> => [
+        builtIn(t("period"), ({ data }) => `${format.day(data.from)} – ${format.day(data.until)}`),
+        ...[...owners].map((member): Fact<ComparableModel> => [
           members.name(member),
-          ({ card }) => {
-            const memberSources = card.data.sources.filter((it) => it.member === member);
-            const sum = (key: "results" | "findings"): number => memberSources.reduce((acc, it) => acc + it[key], 0);
-            const values = { results: sum("results"), findings: sum("findings"), unit: findingsUnit(card) };
-            return memberSources.length > 0 && t("resultsAndFindings", values);
-          },
+          (it) => trainingDataOf(it, member),
         ]),
       ],
     ],

@@ -10,7 +10,7 @@ import { Interval } from "./parts";
  * The table of results by threat. A threat is a kind of finding, such as narcotics. A head is the part of a model that
  * scores one threat.
  */
-export function Threats({ heads, basis }: { heads: ThreatHead[]; basis: string | undefined }): ReactElement {
+export function Threats({ heads, basis }: { heads: ThreatHead[]; basis?: string }): ReactElement {
   const t = useText("analytics", "common");
   const format = useFormat();
   const { percent, decimal } = useMetricFormat();

@@ -18,6 +18,8 @@ import {
   cardOf,
   findingsUnit,
   imageCountOf,
+  isComparable,
+  isDetector,
   type Model,
   MODELS_QUERY,
   recallOf,
@@ -29,7 +31,7 @@ import {
 } from "./card";
 import { Activate, Retire } from "./Changes";
 import { ClassifierSections } from "./Classifier";
-import { ExternalSections, trainingRecordCountOf } from "./External";
+import { CardTest, ExternalSections, trainingRecordCountOf } from "./External";
 import { RunWarning } from "./FederatedRun";
 import { RecoveredMoney, Threats } from "./Heads";
 import { AgreementLink } from "./parts";
@@ -72,7 +74,7 @@ function useSentences(card: Card | undefined): { summary?: string; result?: stri
     return {
       summary: t("externalSummary", {
         count: trainingRecordCountOf(card),
-        scans: card.external.record_type === "reference-data",
+        scans: isDetector(card),
       }),
     };
   }
@@ -116,10 +118,18 @@ export default function ModelCard({ id }: { id: string }): ReactElement {
                     <strong>{result}</strong>
                   </p>
                 )}
+                {card?.external && <CardTest card={card} />}
                 {card && status !== "withdrawn" && <ModelActions model={{ id, status, card }} />}
               </Stack>
               {card?.classifier && <ClassifierSections classifier={card.classifier} />}
               {card && !card.classifier && status !== "withdrawn" && <SinceTraining card={card} />}
+              {card?.external && card.evaluation && (
+                <>
+                  <p className={css.result}>{t("externalCardFollows")}</p>
+                  <Performance evaluation={card.evaluation} />
+                  <Segments evaluation={card.evaluation} />
+                </>
+              )}
               {card?.external && <ExternalSections external={card.external} />}
               {riskCard?.evaluation && (
                 <>
@@ -159,7 +169,7 @@ function ModelActions({ model }: { model: Model }): ReactElement {
         {!card.classifier && (
           <>
             <Activate model={model} />
-            {!card.external && status !== "active" && (
+            {isComparable(model) && status !== "active" && (
               <LinkButton href={`/analytics/compare?${query}`}>{t("compare")}</LinkButton>
             )}
             {!card.external && <LinkButton href={`/analytics/score?${query}`}>{t("tryModel")}</LinkButton>}

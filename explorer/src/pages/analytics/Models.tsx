@@ -16,6 +16,7 @@ import {
   type ClassifierCard,
   imageCountOf,
   isClassifier,
+  isComparable,
   isExternal,
   isRiskModel,
   type Model,
@@ -47,6 +48,11 @@ export function Models(): ReactElement {
           {models.some(isRiskModel) && <ModelTable models={models.filter(isRiskModel)} />}
           {models.some(isExternal) && (
             <ExternalModels models={models.filter(isExternal)} leadingColumns={modelColumns} />
+          )}
+          {models.filter(isComparable).length > 1 && (
+            <p>
+              <small>{t("cardsDiffer")}</small>
+            </p>
           )}
           {active && (
             <Suspense fallback={<Loading />}>

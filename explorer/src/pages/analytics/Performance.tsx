@@ -10,7 +10,8 @@ import { BudgetSelect, Interval } from "./parts";
 
 /**
  * The results of an evaluation. The results on random controls (inspections) come first, because only those controls
- * are representative of all declarations at a border. `card` is absent for an evaluation that ran after the training.
+ * are representative of all declarations at a border. `card` is present only for the test at a built-in model's
+ * training, which uses all controls. Every other test uses only the fair cases.
  */
 export function Performance({ evaluation, card }: { evaluation: Evaluation; card?: RiskCard }): ReactElement {
   return (
@@ -63,7 +64,7 @@ function Methods({ evaluation, card }: { evaluation: Evaluation; card?: RiskCard
   // The basis `truth` means the known labels of sample data, instead of the outcomes of controls.
   const usesSelectedControls = evaluation.basis !== "truth";
   return (
-    <Section title={t(usesSelectedControls ? "onSelected" : "performance")}>
+    <Section title={t(!usesSelectedControls ? "performance" : card ? "onSelected" : "onFair")}>
       <Stack>
         <p>
           {t("tested", {
@@ -72,7 +73,7 @@ function Methods({ evaluation, card }: { evaluation: Evaluation; card?: RiskCard
             from: format.day(evaluation.from),
             findings: evaluation.findings,
           })}{" "}
-          {card && t("sameSettings")} {usesSelectedControls && t("selectedHint")}
+          {card && t("sameSettings")} {usesSelectedControls && t(card ? "selectedHint" : "fairCases")}
         </p>
         <GainCurves evaluation={evaluation} budget={budget} />
         <Table

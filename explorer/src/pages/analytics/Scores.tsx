@@ -310,7 +310,7 @@ function ExportScores({ outcome, rows }: { outcome: Outcome; rows: ScoredEntry[]
     });
     // Every row repeats the warnings, so that they are not lost when a user filters or copies rows.
     const warningText = warnings
-      .map(({ code, message }) => (t.has(`warning.${code}`) ? t.code("warning", code) : message))
+      .map(({ code, message }) => (t.has(`warning.${code}`) ? t.code("warning", code, { name: model }) : message))
       .join(" ");
     return [
       [...columns.map(([title]) => title), t("warnings")],

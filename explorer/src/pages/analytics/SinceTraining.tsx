@@ -16,7 +16,7 @@ import { Interval } from "./parts";
 import { Performance } from "./Performance";
 import { type CaseGroup, type Review, type ModelReview, toneOf, useReview } from "./review";
 import { Segments } from "./Segments";
-import { ReviewNotes } from "./Warnings";
+import { FairCases, ReviewNotes } from "./Warnings";
 
 export default function SinceTraining({ card }: { card: TestedCard }): ReactElement {
   const t = useText("analytics");
@@ -44,9 +44,10 @@ function Results({ review, card }: { review: Review; card: TestedCard }): ReactE
   const { cases, findings, random, metrics } = recent;
   // A head is the part of the model that scores one threat.
   const heads = card.threats?.map((it) => ({ ...it, evaluation: modelReview.threats[it.threat] }));
+  const hasControls = [modelReview.random, modelReview.selected].some((it) => Object.keys(it.months).length > 0);
   return (
     <>
-      <Verdict tone={toneOf(verdict)}>{t.code("standing", verdict)}</Verdict>
+      <Verdict tone={toneOf(verdict)}>{t.code("standing", verdict, { name: card.reference })}</Verdict>
       <p>
         {review.until
           ? t("reviewed", {
@@ -54,7 +55,7 @@ function Results({ review, card }: { review: Review; card: TestedCard }): ReactE
               ...{ from: format.day(review.from), until: format.day(review.until) },
             })
           : t("noLaterCases", { from: format.day(review.from) })}{" "}
-        {selections && t("selections", selections)}{" "}
+        <FairCases review={review} /> {selections && t("selections", selections)}{" "}
         {!selections &&
           review.until &&
           cases > 0 &&
@@ -69,22 +70,25 @@ function Results({ review, card }: { review: Review; card: TestedCard }): ReactE
           })}
       </p>
       <ReviewNotes review={review} cardWarnings={card.warnings} />
-      {evaluation && (
+      {hasControls && (
         <>
+          {review.left_out > 0 && <p>{t("chartsOfAll")}</p>}
           <MonthlyAucChart modelReview={modelReview} card={card} />
           <Calibration modelReview={modelReview} card={card} />
-          <details className={css.figures} open={open} onToggle={(event) => setOpen(event.currentTarget.open)}>
-            <summary>{t("allFigures")}</summary>
-            {open && (
-              <Stack>
-                <Performance evaluation={evaluation} />
-                {heads?.some((it) => it.evaluation) ? <Threats heads={heads} basis={evaluation.basis} /> : null}
-                {evaluation.money && <RecoveredMoney money={evaluation.money} />}
-                <Segments evaluation={evaluation} />
-              </Stack>
-            )}
-          </details>
         </>
+      )}
+      {evaluation && (
+        <details className={css.figures} open={open} onToggle={(event) => setOpen(event.currentTarget.open)}>
+          <summary>{t("allFigures")}</summary>
+          {open && (
+            <Stack>
+              <Performance evaluation={evaluation} />
+              {heads?.some((it) => it.evaluation) ? <Threats heads={heads} /> : null}
+              {evaluation.money && <RecoveredMoney money={evaluation.money} />}
+              <Segments evaluation={evaluation} />
+            </Stack>
+          )}
+        </details>
       )}
     </>
   );
@@ -150,6 +154,7 @@ function MonthlyAucChart({ modelReview, card }: { modelReview: ModelReview; card
   const step = Math.ceil((end - first) / MAX_MONTH_LABELS);
   const randomMetrics = card.evaluation?.random?.metrics;
   const cardAuc = (randomMetrics ?? metricsOf(card.evaluation))?.auc.value;
+  const cardBasis = card.external ? "fair" : (card.evaluation?.basis ?? "");
   const guides = [
     { y: 0.5, name: t("method.random"), style: GUIDE },
     ...(cardAuc ? [{ y: Number(cardAuc), name: `${t("card")} ${decimal(cardAuc)}`, style: {} }] : []),
@@ -157,7 +162,7 @@ function MonthlyAucChart({ modelReview, card }: { modelReview: ModelReview; card
   return (
     <Chart
       title={t("lastAuc", { month: format.month(lastPoint.month), kind: lastPoint.kind, auc: decimal(lastPoint.y) })}
-      note={`${t("monthsHint")} ${cardAuc ? t("cardLine", { basis: randomMetrics ? "random" : (card.evaluation?.basis ?? "") }) : ""}`}
+      note={`${t("monthsHint")} ${cardAuc ? t("cardLine", { basis: randomMetrics ? "random" : cardBasis }) : ""}`}
       options={{
         ...FRAME,
         marginRight: 76,

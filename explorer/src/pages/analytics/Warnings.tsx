@@ -19,10 +19,13 @@ import { type Review, toneOf } from "./review";
 function Message({
   tone,
   translationKey,
+  name,
   message,
 }: {
   tone: Tone;
   translationKey: [string, string];
+  /** The name of the model that the message concerns. */
+  name: string;
   message: string;
 }): ReactElement {
   const t = useText("analytics");
@@ -30,15 +33,15 @@ function Message({
   const translated = language.code !== "en" && t.has(translationKey.join("."));
   return (
     <Note tone={tone}>
-      {translated && <p>{t.code(...translationKey)}</p>}
+      {translated && <p>{t.code(...translationKey, { name })}</p>}
       <p lang="en">{translated ? <small>{message}</small> : message}</p>
     </Note>
   );
 }
 
-export const Warnings = ({ warnings }: { warnings: Warning[] }): ReactElement[] =>
+export const Warnings = ({ warnings, name }: { warnings: Warning[]; name: string }): ReactElement[] =>
   warnings.map(({ code, message }, index) => (
-    <Message key={index} tone="suspended" translationKey={["warning", code]} message={message} />
+    <Message key={index} tone="suspended" translationKey={["warning", code]} name={name} message={message} />
   ));
 
 const hasHealthCheck = (model: Model): boolean => !model.card.classifier && model.status !== "withdrawn";
@@ -74,7 +77,8 @@ export function ModelWarnings({ model }: { model: Model }): ReactElement {
 /** The model card's warnings, without those that the health check also reports. */
 export function CardWarnings({ model }: { model: Model }): ReactElement {
   const healthWarnings = useHealth(model).data?.warnings ?? [];
-  return <Warnings warnings={mergeWarnings(healthWarnings, model.card.warnings).slice(healthWarnings.length)} />;
+  const warnings = mergeWarnings(healthWarnings, model.card.warnings).slice(healthWarnings.length);
+  return <Warnings warnings={warnings} name={model.card.reference} />;
 }
 
 /**
@@ -90,16 +94,17 @@ export function HealthWarnings({
 }): ReactElement {
   const t = useText("analytics");
   const health = useHealth(model);
+  const name = model.card.reference;
   return (
     <>
       {health.isLoading && <small data-loading>{t("checkingHealth")}</small>}
       {health.error && (
         <>
-          <p>{t("healthUnknown")}</p>
+          <p>{t("healthUnknown", { name })}</p>
           <ErrorNote error={health.error} retry={() => health.refetch()} />
         </>
       )}
-      <Warnings warnings={mergeWarnings(extraWarnings, health.data?.warnings ?? [])} />
+      <Warnings warnings={mergeWarnings(extraWarnings, health.data?.warnings ?? [])} name={name} />
     </>
   );
 }
@@ -110,7 +115,11 @@ export function HealthWarnings({
 export function HealthVerdict({ model }: { model: Model }): ReactNode {
   const { verdict = "", summary = "" } = useHealth(model).data?.since_training ?? {};
   const tone = toneOf(verdict);
-  return tone !== "suspended" && <Message tone={tone} translationKey={["standing", verdict]} message={summary} />;
+  return (
+    tone !== "suspended" && (
+      <Message tone={tone} translationKey={["standing", verdict]} name={model.card.reference} message={summary} />
+    )
+  );
 }
 
 /**
@@ -122,10 +131,22 @@ export function ReviewNotes({ review, cardWarnings }: { review: Review; cardWarn
   const t = useText("analytics");
   const format = useFormat();
   const names = review.models.flatMap((it) => (it?.holdout ? it.model : []));
+  // A card's `missing-scores` counts the cases of the card's test, so it does not replace that of this evaluation.
+  const shown = cardWarnings.filter((it) => it.code !== "missing-scores");
   return (
     <>
       {names.length > 0 && <Note>{t("holdout", { names: format.list(names), count: names.length })}</Note>}
-      <Warnings warnings={mergeWarnings(cardWarnings, review.warnings).slice(cardWarnings.length)} />
+      <Warnings warnings={mergeWarnings(shown, review.warnings).slice(shown.length)} name={review.models[0].model} />
+    </>
+  );
+}
+
+/** States the rule for the cases of an evaluation. If the evaluation had controls, also says how many it left out. */
+export function FairCases({ review: { cases, left_out } }: { review: Review }): ReactElement {
+  const t = useText("analytics");
+  return (
+    <>
+      {t("fairCases")} {cases + left_out > 0 && t("leftOutControls", { count: left_out })}
     </>
   );
 }
@@ -149,7 +170,9 @@ export function WarningsCell({ model }: { model: Model }): ReactElement {
   const codes = mergeWarnings(data?.warnings ?? [], model.card.warnings).map((it) => it.code);
   // A warning counts as serious if the translations have a short name for it.
   const seriousCodes = codes.filter((it) => it !== data?.since_training?.verdict && t.has(`health.${it}`));
-  const notes = error ? [t("healthUnknown")] : seriousCodes.map((it) => t.code("health", it));
+  const notes = error
+    ? [t("healthUnknown", { name: model.card.reference })]
+    : seriousCodes.map((it) => t.code("health", it));
   return (
     <span data-loading={isLoading || undefined}>
       {codes.length}

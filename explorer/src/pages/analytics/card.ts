@@ -1,4 +1,4 @@
-/** Model cards (schemas/records/model/5.json). A card holds its fractions as decimal text. */
+/** Model cards (schemas/records/model/6.json). A card holds its fractions as decimal text. */
 import { api, ok, type Schemas } from "../../api/client";
 import { useFormat } from "../../text";
 import type { Tone } from "../../ui/marks";
@@ -163,15 +163,19 @@ export interface ExternalCard extends CommonCard {
     sources: { member: string; records: number }[];
     metrics: { name: string; value: string }[];
   };
+  /** The node's test of the scores that the team supplied with the registration. */
+  evaluation?: Evaluation;
 }
 
 export type Card = RiskCard | ClassifierCard | ExternalCard;
 
 /**
- * The card fields that are shown when a model is evaluated again after its training. An external model has only
- * `reference` and `warnings`.
+ * The card fields that are shown when a model is evaluated again after its training. An external model has no
+ * `threats` and no `calibration`.
  */
-export type TestedCard = Pick<RiskCard, "reference" | "warnings" | "threats" | "evaluation" | "calibration">;
+export type TestedCard = Pick<RiskCard, "reference" | "warnings" | "threats" | "evaluation" | "calibration"> & {
+  external?: object;
+};
 
 export const asRiskCard = (card: Card | undefined): RiskCard | undefined =>
   card?.classifier || card?.external ? undefined : card;
@@ -217,6 +221,19 @@ export const isExternal = (model: Model): model is Model<ExternalCard> => Boolea
 /** Returns the models that can score declarations: the risk models that are not withdrawn. */
 export const scoringModels = (models: Model[]): Model<RiskCard>[] =>
   models.filter(isRiskModel).filter((it) => it.status !== "withdrawn");
+
+/** Whether an external model learnt from scans. The node cannot test such a model on control results. */
+export const isDetector = (card: ExternalCard): boolean => card.external.record_type === "reference-data";
+
+/** A model whose scores the node can test on control results. */
+export type ComparableModel = Model<RiskCard | ExternalCard>;
+
+export const isComparable = (model: Model): model is ComparableModel =>
+  model.status !== "withdrawn" && (isExternal(model) ? !isDetector(model.card) : isRiskModel(model));
+
+/** Returns the active model, or else the newest approved one. */
+export const modelInUse = (models: ComparableModel[]): ComparableModel | undefined =>
+  models.find((it) => it.status === "active") ?? models.find((it) => it.status === "approved");
 
 export function statusOf(version: Schemas["RecordAnswer"], card: Card | undefined): ModelStatus {
   const status = version.withdrawn ? "withdrawn" : (version.public.facts as { status: ModelStatus }).status;

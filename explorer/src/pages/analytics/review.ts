@@ -43,11 +43,16 @@ export interface Review {
   from: string;
   /** The end of the period; absent if the period has no cases. */
   until?: string;
+  /** The number of fair cases: random controls, and controls of days on which no model was in use. */
   cases: number;
   findings: number;
+  /** The number of controls that are not fair cases. Only `random` and `selected` of each model include them. */
+  left_out: number;
   models: [ModelReview, ModelReview?];
-  /** The first model's metrics minus the second model's; absent if there are too few findings. */
+  /** The first model's metrics minus the second model's; absent if the node abstains from the comparison. */
   difference?: Metrics;
+  /** The findings that a comparison still lacks, and the random controls that yield them at `hit_rate`. */
+  needed?: { findings: number; random_controls: number; hit_rate: string };
   warnings: Warning[];
 }
 

@@ -2,9 +2,10 @@
 import { type KeyboardEvent, type ReactElement, useRef, useState } from "react";
 import { flushSync } from "react-dom";
 import { useLocation } from "wouter";
-import { api, requireFiled, ok, WAIT } from "../../api/client";
+import { api, requireFiled, ok, type Schemas, WAIT } from "../../api/client";
 import { useSession } from "../../api/session";
 import { type Edit, now, rebaseEdit, withoutBlanks, withBlankEntries } from "../../records/draft";
+import { FilingWarnings } from "../../records/FilingWarnings";
 import { get, isEqual, isWithin, type Json, type JsonObject, listAt, put, textAt } from "../../records/json";
 import { isProposed } from "../../records/proposals";
 import { documentOf } from "../../records/record";
@@ -13,8 +14,9 @@ import { ruleAt } from "../../records/schema";
 import { useWords } from "../../records/words";
 import { useText } from "../../text";
 import { announce, Loaded, Note } from "../../ui/feedback";
+import { LinkButton } from "../../ui/fields";
 import { Form, FormDialog } from "../../ui/forms";
-import { Page } from "../../ui/layout";
+import { Actions, Page, Stack } from "../../ui/layout";
 import { useDraft } from "../../ui/state";
 import { Conflict } from "./Conflict";
 import css from "./controls.module.css";
@@ -117,6 +119,8 @@ function EntryForm({ name, initial, version = 0, correctedId, readNewest, onFile
   const clashes = edit.clashes.filter((it) => !isEqual(get(withoutBlanks(document), it), get(edit.base, it)));
   const [faults, setFaults] = useState<ValidationError[]>([]);
   const [discarding, setDiscarding] = useState(false);
+  // Set if the node accepted the result with warnings. `path` is the page that follows them.
+  const [filed, setFiled] = useState<{ message: string; path: string; warnings: Schemas["FaultAnswer"][] }>();
   const frame = useRef<HTMLDivElement>(null);
 
   function change(pointer: string, value: Json | undefined): void {
@@ -164,11 +168,18 @@ function EntryForm({ name, initial, version = 0, correctedId, readNewest, onFile
         return frame.current?.scrollIntoView();
       }
     }
-    const { outcome, id } = requireFiled(filingResult);
+    const { outcome, id, warnings = [] } = requireFiled(filingResult);
     onFiled?.(sentDocument);
     draft.clear();
-    announce(t(outcome === "proposed" ? "proposed" : "filed"));
-    flushSync(() => navigate(outcome === "proposed" || !id ? "/controls/approvals" : pathOf({ member, id })));
+    const message = t(outcome === "proposed" ? "proposed" : "filed");
+    const path = outcome === "proposed" || !id ? "/controls/approvals" : pathOf({ member, id });
+    if (warnings.length > 0) {
+      flushSync(() => setFiled({ message, path, warnings }));
+      frame.current?.focus();
+    } else {
+      announce(message);
+      flushSync(() => navigate(path));
+    }
     await reload();
   }
 
@@ -177,6 +188,20 @@ function EntryForm({ name, initial, version = 0, correctedId, readNewest, onFile
     navigate(correctedId ? pathOf(correctedId) : "/controls");
   }
 
+  if (filed)
+    return (
+      <div ref={frame} className={css.form} tabIndex={-1}>
+        <Stack>
+          <p role="status">{filed.message}</p>
+          <FilingWarnings warnings={filed.warnings} />
+          <Actions>
+            <LinkButton kind="primary" href={filed.path}>
+              {t("afterWarnings")}
+            </LinkButton>
+          </Actions>
+        </Stack>
+      </div>
+    );
   return (
     <div ref={frame} className={css.form} tabIndex={-1} onKeyDown={submitOnControlEnter}>
       <EditorContext value={{ document, faults, clashes, change }}>
