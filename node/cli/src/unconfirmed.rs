@@ -11,7 +11,8 @@ pub(crate) enum Change {
     TokenRevoked,
     AccountDisabled,
     /// A decision to withhold or to restore an operator's benefits. The other nodes get the
-    /// decision from the ledger, so only its grounds (reasons) can be missing there.
+    /// decision from the ledger, so only its grounds (reasons) can be missing there. The
+    /// target node can in turn lack the links between operators that they have learned.
     Grounds,
     /// A change of an unshared account, which belongs to the target node alone. No other node will
     /// ever receive the change.
@@ -55,15 +56,17 @@ fn warnings(header: &str, change: Change) -> Vec<String> {
             // Do not suggest an upgrade: the outdated node would keep its own, still enabled,
             // version of the account.
             Change::AccountDisabled => ("the account still works", "disable it there too"),
-            Change::Grounds => {
-                ("only the grounds of the decision are missing", "upgrade that node")
-            }
+            Change::Grounds => ("the grounds of the decision are missing", "upgrade that node"),
             Change::Other => ("the change does not apply", "upgrade that node"),
             Change::Unshared => return None,
         };
         Some(match parts.any(|part| part == "outdated") {
             true => format!(
                 "{consequence} at node {node}, which runs release 0.5 or earlier: {remedy_if_outdated}"
+            ),
+            false if change == Change::Grounds => format!(
+                "{consequence} at node {node}, until that node reaches this one. Until then, a withholding does not \
+                 extend to the branches that were checked only there"
             ),
             false => format!("{consequence} at node {node}, until that node reaches this one"),
         })
@@ -84,6 +87,11 @@ mod tests {
                 "the token still works at node 7, which runs release 0.5 or earlier: revoke it there too, or upgrade that node",
             ]
         );
+    }
+
+    #[test]
+    fn a_withholding_warns_of_the_links_that_only_an_absent_node_knows() {
+        assert!(warnings("4", Change::Grounds)[0].ends_with("checked only there"));
     }
 
     #[test]
