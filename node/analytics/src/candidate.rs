@@ -36,12 +36,16 @@ impl External {
         let times = controls.iter().filter(|it| is_named(it)).map(|it| it.controlled_ms);
         let start_ms = times.filter(|it| *it >= self.judged_from_ms).min().unwrap_or(u64::MAX);
         move |control| {
-            // Times can be as coarse as a day. Of the controls that have the time of the start,
-            // those that name another model count as earlier.
+            // A result has room for one model, so it lacks no score if it names a predecessor or a
+            // successor. Supplied scores have no such limit.
             let names_other_model = control.named_models().next().is_some() && !is_named(control);
-            control.controlled_ms > start_ms
-                || control.controlled_ms == start_ms && !names_other_model
+            control.controlled_ms >= start_ms && !(names_other_model && self.reads_stored_scores())
         }
+    }
+
+    /// Whether the scores come from the control results, and were not supplied with the request.
+    pub(crate) fn reads_stored_scores(&self) -> bool {
+        self.judged_from_ms > 0
     }
 }
 

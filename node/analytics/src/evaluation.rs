@@ -469,6 +469,15 @@ fn segments(cases: &[Case<'_>], scores: &[f64], lookup: &LookupBaseline) -> Vec<
     other_segments.into_iter().filter(|it| it.cases > 0).chain(by_origin).collect()
 }
 
+/// Returns a warning if a test has too few findings for reliable figures.
+pub(crate) fn few_findings_warning(findings: u64) -> Option<Warning> {
+    let message = format!(
+        "The test has only {findings} of the {FEW_TEST_FINDINGS} findings that it needs, so its figures are uncertain. With very \
+         few findings, the intervals are also too narrow."
+    );
+    (findings < FEW_TEST_FINDINGS).then(|| Warning::new("few-test-findings", message))
+}
+
 impl Evaluation {
     /// Returns the warnings that follow from the evaluation.
     pub fn warnings(&self) -> Vec<Warning> {
@@ -488,14 +497,7 @@ impl Evaluation {
             );
             warnings.push(Warning::new("leak", message));
         }
-        if self.findings < FEW_TEST_FINDINGS {
-            let message = format!(
-                "The test period has only {} findings, so the figures are uncertain. Read the \
-                 intervals before you compare methods.",
-                self.findings
-            );
-            warnings.push(Warning::new("few-test-findings", message));
-        }
+        warnings.extend(few_findings_warning(self.findings));
         warnings.extend(self.weakness_warning());
         if let Some(RandomControls { cases, findings, metrics: None, .. }) = self.random {
             let message = format!(

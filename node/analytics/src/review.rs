@@ -11,10 +11,11 @@ use precinto_protocol::aeo::Date;
 use serde::{Deserialize, Serialize};
 
 use crate::{
-    Candidate, ControlResult, Fingerprint, MAX_ROWS, Model, PackedResult, References, Threat,
+    Candidate, ControlResult, External, Fingerprint, MAX_ROWS, Model, PackedResult, References,
+    Threat,
     card::{Estimate, Evaluation, Figure, Metrics, ThreatEvaluation, Warning},
     cases::cases,
-    evaluation::{Case, FEW_TEST_FINDINGS, LookupBaseline, Prediction, Test},
+    evaluation::{Case, FEW_TEST_FINDINGS, LookupBaseline, Prediction, Test, few_findings_warning},
     fairness::{ModelUse, Needed},
     fields::FieldPresence,
     label::Selection,
@@ -240,6 +241,8 @@ pub fn review(
     };
     let backdated_count = results.iter().filter(|it| it.unpack().is_backdated).count() as u64;
     warnings.extend(backdated_results_warning(backdated_count, results.len() as u64));
+    warnings
+        .extend(few_findings_warning(findings).filter(|_| findings > 0 && candidates.len() == 1));
     let mut needed =
         Needed::estimate(findings, random_outcomes.into_iter()).filter(|_| candidates.len() > 1);
     if needed.is_some() && candidates.iter().filter(|it| reads_stored_scores(it)).count() > 1 {
@@ -267,10 +270,8 @@ pub fn review(
     }
 }
 
-/// Whether a candidate is an external model whose scores come from the control results, and were
-/// not supplied with the request.
 fn reads_stored_scores(candidate: &Candidate) -> bool {
-    candidate.external().is_some_and(|it| it.judged_from_ms > 0)
+    candidate.external().is_some_and(External::reads_stored_scores)
 }
 
 /// Returns warnings about the unverified and missing scores of external models.
@@ -290,8 +291,12 @@ fn external_warnings(cases: &[Case<'_>], candidates: &[Candidate]) -> Vec<Warnin
              the manifest lists all training data.{verdict_note}"
         );
         warnings.push(Warning::new("unverified-scores", message));
-        let unscored: Vec<_> =
-            cases.iter().filter(|case| case.external_score(candidate.name()).is_none()).collect();
+        let has_score = |case: &&ControlResult| case.external_score(candidate.name()).is_some();
+        // Controls from before a model's use cannot have its scores.
+        let first_in_use =
+            cases.iter().position(has_score).filter(|_| reads_stored_scores(candidate));
+        let cases = &cases[first_in_use.unwrap_or(0)..];
+        let unscored: Vec<_> = cases.iter().filter(|case| !has_score(case)).collect();
         let message = format!(
             "{} of {} controls have no score of the {title}, and are not in the figures; {} of them are irregular.",
             unscored.len(),

@@ -43,6 +43,9 @@ const MIN_CASES_FOR_RECALL: u64 = 200;
 const MIN_AUC_DROP: f64 = 0.05;
 const MIN_DROP_STANDARD_ERRORS: f64 = 2.58;
 
+/// A card with fewer findings cannot show a decline, because its bootstrap interval is too narrow.
+const MIN_BASELINE_FINDINGS: u64 = 10;
+
 /// A case with the model's score. The score of an external model can be missing.
 pub(crate) type ScoredCase<'a> = (&'a Case<'a>, Option<f64>);
 
@@ -86,6 +89,9 @@ pub struct RecentCases {
     pub cases: u64,
     /// Number of cases with a finding.
     pub findings: u64,
+    /// Number of cases without a score, if there are too many of them for a ranking.
+    #[serde(skip)]
+    excess_unscored: Option<usize>,
     /// The metrics; `None` with too few findings, or if too many cases lack a score.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub metrics: Option<Metrics>,
@@ -141,8 +147,8 @@ impl RecentCases {
             cases.clone().filter(|(_, score)| score.is_none()).count() as f64
                 <= MAX_UNSCORED_SHARE * cases.count() as f64
         };
-        let can_rank =
-            findings >= FEW_TEST_FINDINGS && has_enough_scores(true) && has_enough_scores(false);
+        let lacks_scores = !has_enough_scores(true) || !has_enough_scores(false);
+        let can_rank = findings >= FEW_TEST_FINDINGS && !lacks_scores;
         RecentCases {
             from: recent_cases
                 .first()
@@ -153,6 +159,8 @@ impl RecentCases {
             random,
             cases: recent_cases.len() as u64,
             findings,
+            excess_unscored: lacks_scores
+                .then(|| recent_cases.iter().filter(|it| it.1.is_none()).count()),
             metrics: can_rank.then(|| estimate_metrics(&ranking, None)).flatten(),
         }
     }
@@ -173,14 +181,16 @@ impl fmt::Display for RecentCases {
 impl Judgement {
     /// Judges a model's scores of `cases`, which are sorted by day.
     pub(crate) fn new(cases: &[ScoredCase<'_>], model: &Candidate, today: Date) -> Judgement {
-        let judge = |include_outdated| Judgement::from_ranking(cases, model, include_outdated);
         let title = model.title();
-        let mut judgement = judge(false);
+        let mut judgement = Judgement::from_ranking(cases, model, false);
         // Without enough recent cases, use outdated cases, but only for a verdict against the
         // model. Outdated cases cannot show that a model works now. But if they show that it
-        // failed, a pause in the controls must not make that verdict disappear.
+        // failed, a pause in the controls or the scores must not make that verdict disappear.
         if judgement.recent.metrics.is_none() {
-            judgement = Some(judge(true)).filter(|it| !it.warnings.is_empty()).unwrap_or(judgement);
+            let scored_count =
+                cases.iter().rposition(|it| it.1.is_some()).map_or(0, |last| last + 1);
+            let earlier = Judgement::from_ranking(&cases[..scored_count], model, true);
+            judgement = Some(earlier).filter(|it| !it.warnings.is_empty()).unwrap_or(judgement);
         }
         if let Some((verdict, selections)) = Selections::verdict_from_hit_rates(cases, model) {
             judgement.apply_hit_rates(verdict, selections, &title);
@@ -237,8 +247,9 @@ impl Judgement {
         // A model's AUC depends on the kind of controls. Compare `random` with the card's AUC on
         // random controls. If either AUC is missing, compare `all` with the card's AUC on all
         // controls.
+        let baseline = card.filter(|it| it.findings >= MIN_BASELINE_FINDINGS);
         let auc_comparison = [&random, &all].into_iter().find_map(|recent| {
-            Some((recent, recent.metrics.as_ref()?.auc, card?.metrics(recent.random)?.auc))
+            Some((recent, recent.metrics.as_ref()?.auc, baseline?.metrics(recent.random)?.auc))
         });
         let worse_warning = auc_comparison.filter(|(_, now, on_card)| is_clearly_below(*now, *on_card)).map(|(recent, now, on_card)| {
             let message = format!(
@@ -251,17 +262,25 @@ impl Judgement {
             (random.metrics.is_some(), random.findings) >= (all.metrics.is_some(), all.findings);
         let recent = if random.metrics.is_some() || prefers_random { random } else { all };
         let Some(metrics) = &recent.metrics else {
-            let mut summary = format!(
-                "There are too few cases to tell whether the {title} still works. That needs {FEW_TEST_FINDINGS} findings \
-                 among recent controls that no model selected, and some clean results. Findings so far: {}.",
-                recent.findings
-            );
+            let mut summary = match recent.excess_unscored {
+                Some(unscored) => format!(
+                    "There are too few scores to tell whether the {title} still works: {unscored} of {} controls have none. \
+                     At most {:.0} % of the findings, and of the clean results, may lack a score.",
+                    recent.cases,
+                    100.0 * MAX_UNSCORED_SHARE
+                ),
+                None => format!(
+                    "There are too few cases to tell whether the {title} still works. That needs {FEW_TEST_FINDINGS} findings \
+                     among recent controls that no model selected, and some clean results. Findings so far: {}.",
+                    recent.findings
+                ),
+            };
             let mut results = cases.iter().filter_map(|(case, _)| case.result);
             if results.any(|it| it.selection.is_by_model()) {
                 summary += " While a model selects controls, the verdict rests on the random controls and on the hit rate of those selections.";
             }
             if model.external().is_some() {
-                summary += " The verdict begins with the first control after the registration that names this model, and nearly all later controls need its score.";
+                summary += " The verdict begins with the first control after the registration that names this model.";
             }
             return Judgement {
                 verdict: Verdict::TooFewCases,

@@ -18,7 +18,7 @@ from PIL import Image
 from sklearn.metrics import roc_auc_score
 
 from federation_data import contributor, plan_of, run_all
-from precinto.federation.hiding import hidden
+from precinto.federation.hiding import grouped
 from precinto.federation.plan import split_address
 from precinto.training.__main__ import BACKBONE
 from precinto.training.backbone import load_backbone
@@ -101,7 +101,8 @@ def contributed(rows, names, labels):
         Case(scan=Scan(id=str(n), **rest), path=Path(), sha256=str(n), labels=frozenset([names[n]]))
         for n in rows
     ]
-    return rows[hidden(cases, labels, [], 10)]
+    files, *_ = grouped(cases, labels, [], 10, {it.sha256: it.sha256 for it in cases})
+    return rows[[it.sha256 in files for it in cases]]
 
 
 def quality(features, names, labels, series, owners):

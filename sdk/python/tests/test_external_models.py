@@ -3,11 +3,13 @@
 from __future__ import annotations
 
 import httpx
+import numpy as np
 import pandas as pd
 import pytest
 
 from precinto import Client, PrecintoError
 from precinto.analytics._frames import scores_by_reference, training_records
+from precinto.records.client import _batches
 
 RECORD = {"member": "uy-dna", "id": "01" * 16, "version": 1, "commitment": "02" * 32}
 
@@ -93,3 +95,10 @@ def test_the_newest_approval_of_the_family_decides():
         approved(first, model("own/2", "approved", 6, record=None))
     with pytest.raises(PrecintoError, match="is lost"):
         approved(first, lost={"uy-dna": 1})
+
+
+def test_a_numpy_score_is_sent_as_a_number():
+    [(body, _)] = _batches([({"score": np.float32(0.25), "line": np.int64(1)}, None)])
+    assert body == b'{"score": 0.25, "line": 1}'
+    with pytest.raises(TypeError, match="type set"):
+        list(_batches([({"score": set()}, None)]))

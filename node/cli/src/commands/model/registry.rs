@@ -481,6 +481,9 @@ pub(super) async fn approve(
     let model = find(client, Some(name)).await?;
     if let AnyCard::External(card) = &model.card {
         external::describe_test(card).inspect(|it| output::notice(format_args!("{it}")));
+        for Warning { code, message } in &card.warnings {
+            output::notice(format_args!("warning: {message} [{code}]"));
+        }
     }
     let outcome =
         client.approve_model(&model.id, reason, Some(TRANSACTION_TIMEOUT)).keep_json().await?;

@@ -10,6 +10,7 @@ from collections.abc import Iterable, Iterator, Mapping
 from concurrent.futures import Future, ThreadPoolExecutor
 from dataclasses import replace
 from itertools import islice
+from numbers import Integral, Real
 from typing import TYPE_CHECKING, Any, Generic, TypeVar, Unpack
 
 from precinto._outage import marks_outage
@@ -452,6 +453,15 @@ def _query_parameters(question: RecordQuestion) -> dict[str, Any]:
     return dict(terms)
 
 
+def _plain_number(value: object) -> int | float:
+    """Converts a NumPy number, such as a model's score, which the module `json` refuses."""
+    if isinstance(value, Integral):
+        return int(value)
+    if isinstance(value, Real):
+        return float(value)
+    raise TypeError(f"a document cannot contain a value of the type {type(value).__name__}")
+
+
 def _batches(
     documents: Iterable[tuple[Mapping[str, Any], int | None]],
 ) -> Iterator[tuple[bytes, list[int | None]]]:
@@ -461,7 +471,8 @@ def _batches(
     size = 0
     for document, follows in documents:
         # UTF-8 cannot encode a lone surrogate. Escape it, so that the node refuses only this document.
-        text = json.dumps(document, ensure_ascii=False, allow_nan=False).encode(errors="backslashreplace")
+        encoded = json.dumps(document, ensure_ascii=False, allow_nan=False, default=_plain_number)
+        text = encoded.encode(errors="backslashreplace")
         if batch and (len(batch) == MAX_BATCH or size + len(text) > MAX_BATCH_BYTES):
             yield b",".join(batch), versions
             batch = []
