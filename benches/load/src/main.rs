@@ -38,6 +38,7 @@ mod members;
 mod network;
 mod overload;
 mod pace;
+mod pauses;
 mod process;
 mod request;
 mod restart;
@@ -125,8 +126,8 @@ enum Command {
         #[arg(long, default_value_t = 500_000)]
         records: u64,
     },
-    /// Measure filing, export, training, backup, restart and memory of a node with many control
-    /// results, and with a tenth of them
+    /// Measure filing, export, training, backup, restart, pauses and memory of a node with many
+    /// control results, and with a tenth of them
     Scale {
         /// Control results of both members together
         #[arg(long, default_value_t = 1_000_000, value_parser = clap::value_parser!(u32).range(10_000..))]
@@ -140,6 +141,9 @@ enum Command {
     Restart {
         /// The network's directory
         directory: PathBuf,
+        /// Also measure the pauses after routine events, which change the network
+        #[arg(long)]
+        pauses: bool,
     },
     /// Measure an etcd cluster of three members: Raft with fsync, but without signatures
     Etcd {
@@ -310,7 +314,9 @@ async fn main() -> anyhow::Result<()> {
         Command::Scale { results, keep } => {
             serde_json::to_value(scale::measure(*results as usize, keep.as_deref()).await?)?
         }
-        Command::Restart { directory } => serde_json::to_value(restart::of_kept(directory).await?)?,
+        Command::Restart { directory, pauses } => {
+            serde_json::to_value(restart::of_kept(directory, *pauses).await?)?
+        }
         Command::Recall => serde_json::to_value(analytics::recall_of_seeds().await?)?,
         Command::Etcd { quick } => serde_json::to_value(etcd::measure(*quick).await?)?,
         Command::Members { quick } => serde_json::to_value(members::measure(*quick).await?)?,

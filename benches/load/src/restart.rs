@@ -15,7 +15,7 @@ use serde_json::value::RawValue;
 use tokio::time::sleep;
 
 use crate::{
-    print_progress,
+    pauses, print_progress,
     process::{self, Usage},
 };
 
@@ -93,7 +93,7 @@ pub(crate) async fn keep(mut network: Network, probe: &Probe, to: &Path) -> anyh
 }
 
 /// Measures the restart on a kept network, once the partner's node has finished its own start.
-pub(crate) async fn of_kept(directory: &Path) -> anyhow::Result<Restart> {
+pub(crate) async fn of_kept(directory: &Path, with_pauses: bool) -> anyhow::Result<Restart> {
     let probe = fs::read(directory.join(PROBE));
     let probe = probe.with_context(|| format!("{} is not a kept network", directory.display()))?;
     let (each, reference, declaration) = serde_json::from_slice(&probe)?;
@@ -102,8 +102,14 @@ pub(crate) async fn of_kept(directory: &Path) -> anyhow::Result<Restart> {
     let partner = network.node(NODES[1]).pid().context("the partner's node has ended")?;
     process::idle(partner).await?;
     stop(&mut network, NODES[0]).await?;
-    let restart = measure(&mut network, &Probe { each, reference, declaration }).await?;
+    let probe = Probe { each, reference, declaration };
+    let restart = measure(&mut network, &probe).await?;
     print_progress(format_args!("{restart:.1?}"))?;
+    if with_pauses {
+        let pauses = pauses::measure(&network, &probe).await?;
+        let pid = network.node(NODES[0]).pid().context("the node has ended")?;
+        print_progress(format_args!("{pauses:.2?}, peak memory {}", process::peak_bytes(pid)?))?;
+    }
     for node in NODES {
         stop(&mut network, node).await?;
     }

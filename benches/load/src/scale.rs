@@ -14,7 +14,7 @@ use precinto_cluster_tests::{Network, network_configs};
 use serde_json::Value;
 
 use crate::{
-    analytics, exchange, lists, print_progress, process,
+    analytics, exchange, lists, pauses, print_progress, process,
     restart::{self, NODES, Probe, has_all, until},
 };
 
@@ -101,6 +101,7 @@ async fn run(each: usize, keep: Option<&Path>) -> anyhow::Result<ScaleRun> {
     print_progress(format_args!("{run:.1?}"))?;
     let is_same = probe.scores(&client).await? == scores;
     ensure!(is_same, "the rates count other results than before the restart");
+    run.pauses = Some(pauses::measure(&network, &probe).await?);
     if let Some(keep) = keep {
         restart::keep(network, &probe, keep).await?;
     }

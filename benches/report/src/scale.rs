@@ -38,6 +38,30 @@ pub struct ScaleRun {
     pub peak_bytes: u64,
     /// Size of the node's directory.
     pub disk_bytes: u64,
+    /// The pauses; `None` in the results of an earlier release.
+    pub pauses: Option<Pauses>,
+}
+
+/// The longest time without an answer, with a request every 200 ms.
+#[derive(Clone, Copy, Debug, Default, Serialize, Deserialize)]
+pub struct Pause {
+    /// Of scoring.
+    pub scoring_s: f64,
+    /// Of a list check with findings.
+    pub check_s: f64,
+}
+
+/// The pause after each routine event.
+#[derive(Clone, Copy, Debug, Default, Serialize, Deserialize)]
+pub struct Pauses {
+    /// The day's exchange rates are published.
+    pub rates: Pause,
+    /// An alias is declared for a firm that has results.
+    pub alias: Pause,
+    /// An agreement on X-ray scans is proposed and signed.
+    pub agreement: Pause,
+    /// Midnight UTC; `None` unless the build can shift its clock.
+    pub midnight: Option<Pause>,
 }
 
 /// The seconds from a node's start until it serves each kind of request. All kinds are polled
@@ -92,7 +116,36 @@ impl Scale {
         row("restart until search, s", |it| it.restart.search_s, Some(120.0), true);
         row("restart until exchange status, s", |it| it.restart.exchange_s, Some(120.0), true);
         row("restart until scoring, s", |it| it.restart.scoring_s, Some(120.0), true);
+        self.add_pauses(&mut table);
         table.finish()
+    }
+
+    fn add_pauses(&self, table: &mut Table) {
+        let [Some(small), Some(large)] = self.runs.each_ref().map(|it| it.pauses) else { return };
+        let events = [
+            ("exchange rates", Some((small.rates, large.rates))),
+            ("an alias", Some((small.alias, large.alias))),
+            ("an agreement on scans", Some((small.agreement, large.agreement))),
+            ("midnight", small.midnight.zip(large.midnight)),
+        ];
+        for (event, pauses) in events {
+            let scoring = pauses.map(|(small, large)| [small.scoring_s, large.scoring_s]);
+            let checks = pauses.map(|(small, large)| [small.check_s, large.check_s]);
+            for (request, seconds) in [("scoring", scoring), ("checks", checks)] {
+                let [small, large] = seconds
+                    .map_or(["-"; 2].map(String::from), |it| it.map(|it| format!("{it:.2}")));
+                let target = seconds.map_or("needs a development build".into(), |[_, large]| {
+                    verdict("under 1", large < 1.0)
+                });
+                table.row([
+                    format!("pause of {request} after {event}, s"),
+                    small,
+                    large,
+                    String::new(),
+                    target,
+                ]);
+            }
+        }
     }
 }
 

@@ -11,8 +11,8 @@ use precinto_protocol::{
 };
 
 use crate::{
-    Fingerprint, History, ModelDescription, ModelError, PackedResult, Period, PublishedTables,
-    References, Review, backdate_imported,
+    Fingerprint, ModelDescription, ModelError, PackedResult, Period, PublishedTables, References,
+    Review, Snapshot, backdate_imported,
     review::{allows_holdouts, review},
 };
 
@@ -34,37 +34,36 @@ pub struct Assignment {
 }
 
 impl Assignment {
-    /// Creates an assignment from a snapshot of the control results in `history`. `tables` must be
-    /// the tables from which `history.references` was built. `scores` replace the stored scores of
-    /// the first model, which must be external.
+    /// Creates an assignment from a snapshot of the control results. `tables` must be the tables
+    /// from which the snapshot's references were built. `scores` replace the stored scores of the
+    /// first model, which must be external.
     pub fn new(
         member: &str,
-        (history, tables): (&History, &PublishedTables),
+        (Snapshot { results, references }, tables): (Snapshot, &PublishedTables),
         models: Vec<(Vec<u8>, ModelDescription)>,
         (period, today): (Period, Date),
         scores: Option<&BTreeMap<Fingerprint, f64>>,
     ) -> Assignment {
         let first_unseen_day =
             models.iter().map(|(_, description)| description.first_day_after_training()).max();
-        let mut results = history.results.iter().map(PackedResult::unpack);
         // Test cases are the member's own results. They must be later than every model's training
         // data, unless the review may use holdout models (versions of the models that were trained
         // without the newest results).
         let may_have_cases = allows_holdouts(models.len(), period)
-            || results.any(|result| {
-                *result.member == *member && Some(result.consignment.day) >= first_unseen_day
+            || results.iter().any(|(_, it)| {
+                Some(it.day()) >= first_unseen_day && *it.unpack().member == *member
             });
-        let with_scores = |(record, result): (&Fingerprint, &PackedResult)| {
+        let with_scores = |(record, result): (Fingerprint, PackedResult)| {
             let (Some(scores), Some((_, ModelDescription::External(model)))) =
                 (scores, models.first())
             else {
-                return result.clone();
+                return result;
             };
             let mut unpacked = result.unpack();
-            unpacked.set_score(&model.name, scores.get(record).copied());
+            unpacked.set_score(&model.name, scores.get(&record).copied());
             unpacked.pack()
         };
-        let results = history.results.with_records().filter(|_| may_have_cases);
+        let results = results.into_iter().filter(|_| may_have_cases);
         let results = results.map(with_scores).collect();
         Assignment {
             member: member.into(),
@@ -72,7 +71,7 @@ impl Assignment {
             period,
             today,
             results,
-            references: history.references.clone(),
+            references,
             tables: tables.clone(),
         }
     }

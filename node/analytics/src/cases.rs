@@ -134,24 +134,31 @@ impl Results {
         })
     }
 
+    /// Returns the case whose first control is `record`, if there is one.
+    pub(crate) fn case_led_by(&self, record: Fingerprint) -> Option<ControlResult> {
+        self.get(record)?;
+        let (first, case) = self.merge(&self.case_of(record, &mut Search::default()));
+        (first == record).then_some(case)
+    }
+
     /// Returns how the set of cases changes when a record is added (`sign` 1) or removed (`sign`
-    /// -1). The cases that disappear come first, each paired with -1. The new cases follow, each
-    /// paired with 1.
+    /// -1). The cases that disappear come first, each with -1. The new cases follow, each with 1.
+    /// Every case comes with the record of its first control.
     pub(crate) fn changes<'a>(
         &self,
         record: Fingerprint,
         result: &'a ControlResult,
         sign: i64,
-    ) -> Vec<(Cow<'a, ControlResult>, i64)> {
+    ) -> Vec<(Fingerprint, Cow<'a, ControlResult>, i64)> {
         let affected = self.affected_records(record, result);
         if affected.is_empty() {
-            return vec![(Cow::Borrowed(result), sign)];
+            return vec![(record, Cow::Borrowed(result), sign)];
         }
         let [cases_without, cases_with] = self.changed_cases(record, affected);
         let (removed, added) =
             if sign > 0 { (cases_without, cases_with) } else { (cases_with, cases_without) };
-        let removed = removed.into_iter().map(|it| (Cow::Owned(it), -1));
-        removed.chain(added.into_iter().map(|it| (Cow::Owned(it), 1))).collect()
+        let removed = removed.into_iter().map(|(first, case)| (first, Cow::Owned(case), -1));
+        removed.chain(added.into_iter().map(|(first, case)| (first, Cow::Owned(case), 1))).collect()
     }
 
     /// Returns the other records whose cases might change when `record` is added or removed.
@@ -178,7 +185,7 @@ impl Results {
         &self,
         record: Fingerprint,
         mut affected: BTreeSet<Fingerprint>,
-    ) -> [Vec<ControlResult>; 2] {
+    ) -> [Vec<(Fingerprint, ControlResult)>; 2] {
         let mut search_without = Search { excluded: Some(record), ..Search::default() };
         let mut search_with = Search::default();
         let affected_cases =
@@ -188,7 +195,7 @@ impl Results {
         affected.insert(record);
         let cases_with = self.cases_of(affected, &mut search_with);
         [cases_without.difference(&cases_with), cases_with.difference(&cases_without)]
-            .map(|cases| cases.map(|it| self.merge(it).1).collect())
+            .map(|cases| cases.map(|it| self.merge(it)).collect())
     }
 
     /// Returns the records with the identifier `key`, except `excluded`. Returns an empty list if

@@ -60,7 +60,7 @@ impl TrainingRecords {
     /// `history` are ignored.
     pub fn first_day_after_training(&self, history: &History) -> Date {
         let results = self.0.values().flatten().filter_map(|it| history.results.get(*it));
-        Date(results.map(|it| it.unpack().consignment.day.0 + 1).max().unwrap_or(0))
+        Date(results.map(|it| it.day().0 + 1).max().unwrap_or(0))
     }
 
     /// Returns, for each owner, the number of training records that are missing from `history`.

@@ -1,14 +1,22 @@
 //! The control results that a member may use at one moment.
 //!
 //! A *case* combines all results of one member about one consignment.
+//!
+//! New tables and aliases take effect in three steps, so that the history stays usable:
+//! [`History::prepare_change`] copies the results, [`Snapshot::affected_by`] finds the affected
+//! ones, and after [`History::switch`], [`History::recount`] counts those again in portions.
 
-use std::sync::{Arc, OnceLock};
+use std::{
+    collections::BTreeSet,
+    sync::{Arc, OnceLock},
+};
 
 use precinto_protocol::{proof::trace::TrainingRecord, records::RecordId};
 
 use crate::{
-    Consignment, ControlResult, Currency, HitRate, PackedResult, References, cases::Results,
-    consignment::key, counts::Counts, monitor::HitRates, version::Version, version1,
+    Consignment, ControlResult, Currency, HitRate, PackedResult, References, Snapshot,
+    cases::Results, consignment::key, counts::Counts, monitor::HitRates, version::Version,
+    version1,
 };
 
 /// A hash of a record's owner and id, the same for all its versions. It exists only in memory.
@@ -34,6 +42,12 @@ pub struct History {
     /// Number of results with a label.
     labelled_count: u64,
     pub(crate) references: Arc<References>,
+    /// The records that are still counted with `previous_references`. A case is counted with the
+    /// references of its first control, whose fields it has.
+    outdated: BTreeSet<Fingerprint>,
+    previous_references: Arc<References>,
+    /// The records that were inserted since [`History::prepare_change`].
+    inserted: Option<Vec<Fingerprint>>,
     /// The counts of the cases, under the newest feature version.
     pub(crate) counts: Counts,
     hit_rates: HitRates,
@@ -55,6 +69,9 @@ impl History {
         self.remove(record);
         let result = self.results.insert(record, result);
         self.add_or_remove(record, &result, 1);
+        if let Some(inserted) = &mut self.inserted {
+            inserted.push(record);
+        }
     }
 
     /// Removes a record's result, if the history has one.
@@ -69,10 +86,13 @@ impl History {
         if result.label().is_some() {
             self.labelled_count = self.labelled_count.saturating_add_signed(sign);
         }
-        for (case, case_sign) in self.results.changes(record, result, sign) {
-            self.counts.add_or_remove(&case, &self.references, case_sign);
+        for (first, case, case_sign) in self.results.changes(record, result, sign) {
+            let is_outdated = self.mark_current(first) && case_sign < 0;
+            let references = if is_outdated { &self.previous_references } else { &self.references };
+            self.counts.add_or_remove(&case, references, case_sign);
             self.hit_rates.add_or_remove(&case, case_sign);
         }
+        self.mark_current(record);
         if let Some(counts) = self.version2.get_mut() {
             counts.add_or_remove(result, &self.references, sign);
         }
@@ -111,24 +131,67 @@ impl History {
         &self.references
     }
 
-    /// Replaces the tables and aliases, and recounts all results.
-    pub fn set_references(&mut self, references: Arc<References>) {
-        // Drop the old counts first, so that old and new counts are never in memory together.
-        self.counts = Counts::default();
-        self.version2 = OnceLock::new();
-        self.references = references;
-        for (_, case) in self.results.cases() {
-            self.counts.add_or_remove(&case.unpack(), &self.references, 1);
+    /// Returns a copy of the results, which shares their memory.
+    pub fn snapshot(&self) -> Snapshot {
+        let results = self.results.with_records().map(|(record, it)| (*record, it.clone()));
+        Snapshot { results: results.collect(), references: self.references.clone() }
+    }
+
+    /// Begins a change of the references. An unfinished recount is finished first.
+    pub fn prepare_change(&mut self) -> Snapshot {
+        self.recount(usize::MAX);
+        self.inserted = Some(Vec::new());
+        self.snapshot()
+    }
+
+    /// Replaces the references. `affected` are the affected records of the snapshot that
+    /// [`History::prepare_change`] has returned.
+    pub fn switch(&mut self, references: Arc<References>, affected: BTreeSet<Fingerprint>) {
+        self.outdated = affected;
+        self.outdated.extend(self.inserted.take().into_iter().flatten());
+        self.outdated.retain(|it| self.results.get(*it).is_some());
+        self.previous_references = std::mem::replace(&mut self.references, references);
+    }
+
+    /// Counts up to `limit` outdated records again, and returns whether any remain. The order of
+    /// the records is random, so a large firm's recounted results are a fair sample of all.
+    pub fn recount(&mut self, limit: usize) -> bool {
+        for _ in 0..limit {
+            let Some(&record) = self.outdated.first() else { break };
+            self.mark_current(record);
+            if let Some(case) = self.results.case_led_by(record) {
+                self.counts.add_or_remove(&case, &self.previous_references, -1);
+                self.counts.add_or_remove(&case, &self.references, 1);
+            }
         }
+        !self.outdated.is_empty()
+    }
+
+    /// Returns whether a record was outdated. If so, counts it again for feature version 2; the
+    /// caller must update the counts of its case.
+    fn mark_current(&mut self, record: Fingerprint) -> bool {
+        let is_outdated = self.outdated.remove(&record);
+        if is_outdated
+            && let (Some(counts), Some(result)) =
+                (self.version2.get_mut(), self.results.get(record))
+        {
+            let result = result.unpack();
+            counts.add_or_remove(&result, &self.previous_references, -1);
+            counts.add_or_remove(&result, &self.references, 1);
+        }
+        is_outdated
     }
 
     /// Returns the counts for a feature version, which must be 2 or later.
     pub(crate) fn counts(&self, version: Version) -> &Counts {
         let count_results = || {
             let mut counts = Counts::new(version);
-            self.results
-                .iter()
-                .for_each(|it| counts.add_or_remove(&it.unpack(), &self.references, 1));
+            for (record, result) in self.results.with_records() {
+                let is_outdated = self.outdated.contains(record);
+                let references =
+                    if is_outdated { &self.previous_references } else { &self.references };
+                counts.add_or_remove(&result.unpack(), references, 1);
+            }
             counts
         };
         if version.0 == 2 { self.version2.get_or_init(count_results) } else { &self.counts }

@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use minicbor::{Decoder, decode};
+use precinto_protocol::aeo::Date;
 
 use crate::ControlResult;
 
@@ -25,6 +26,19 @@ impl PackedResult {
     /// Never: the bytes are always a valid encoding.
     pub fn unpack(&self) -> ControlResult {
         decode(&self.0).expect("a packed result contains a valid encoding")
+    }
+
+    /// Returns the consignment's day. This is much faster than [`PackedResult::unpack`].
+    pub(crate) fn day(&self) -> Date {
+        let read = |mut decoder: Decoder<'_>| -> Result<Date, decode::Error> {
+            // The consignment follows the member, and its day follows `day_ms`.
+            for _ in 0..2 {
+                decoder.array()?;
+                decoder.skip()?;
+            }
+            decoder.decode()
+        };
+        read(Decoder::new(&self.0)).expect("a packed result contains a valid encoding")
     }
 
     /// Returns the encoding, which [`PackedResult::read`] accepts.

@@ -3,6 +3,7 @@
 use std::{
     collections::{BTreeMap, BTreeSet},
     fmt,
+    sync::Arc,
 };
 
 use minicbor::{Decode, Encode};
@@ -164,7 +165,7 @@ type Aliases = dyn Fn(Scheme, &str) -> Option<Hash> + Send + Sync;
 /// [`PublishedTables`] and declared aliases, prepared for lookups.
 #[derive(Default)]
 pub struct References {
-    aliases: Option<Box<Aliases>>,
+    aliases: Option<Arc<Aliases>>,
     /// The currency in which the newest exchange rates are stated.
     base: Option<Currency>,
     /// The value of each currency in a common unit, by the first day on which the rates apply.
@@ -208,7 +209,33 @@ impl References {
         self,
         aliases: impl Fn(Scheme, &str) -> Option<Hash> + Send + Sync + 'static,
     ) -> References {
-        References { aliases: Some(Box::new(aliases)), ..self }
+        References { aliases: Some(Arc::new(aliases)), ..self }
+    }
+
+    /// Adds the aliases of `other`. A change between these two references then examines no firm.
+    #[must_use]
+    pub fn with_aliases_of(self, other: &References) -> References {
+        References { aliases: other.aliases.clone(), ..self }
+    }
+
+    /// Whether both references are known to have the same aliases.
+    pub(crate) fn has_same_aliases(&self, other: &References) -> bool {
+        match (&self.aliases, &other.aliases) {
+            (Some(own), Some(other)) => Arc::ptr_eq(own, other),
+            (own, other) => own.is_none() && other.is_none(),
+        }
+    }
+
+    pub(crate) fn has_same_correlations(&self, other: &References) -> bool {
+        self.correlations == other.correlations
+    }
+
+    /// Whether both references convert the amounts of a day in the same way.
+    pub(crate) fn converts_alike(&self, other: &References, day: Date) -> bool {
+        let [own, other] = [self, other].map(|it| {
+            it.exchange_rates.range(..=day).next_back().map(|(_, rates)| (it.base, rates))
+        });
+        own == other
     }
 
     /// Returns the key of the firm with this canonical identifier.

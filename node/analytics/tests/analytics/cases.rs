@@ -78,7 +78,7 @@ fn counts_after_any_changes_equal_those_of_the_remaining_results() {
         history.remove(it.history_entry().0);
         if at < 6 || at % 12 == 0 {
             let changed = evidence(&history);
-            history.set_references(Default::default());
+            crate::set_references(&mut history, Default::default());
             assert!(changed == evidence(&history), "after {at} removals");
         }
     }

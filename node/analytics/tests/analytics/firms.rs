@@ -49,7 +49,7 @@ fn seizures(operator: &str) -> Vec<Input> {
 
 fn history(operator: &str) -> History {
     let mut history = history_of(&seizures(operator));
-    history.set_references(declared());
+    crate::set_references(&mut history, declared());
     history
 }
 
@@ -94,7 +94,7 @@ fn released_versions_take_each_identifier_for_another_firm() {
 fn a_retired_alias_separates_the_rates_again() {
     let mut history = history(ALIAS);
     let linked = features(&history, 3, RUT);
-    history.set_references(Arc::default());
+    crate::set_references(&mut history, Arc::default());
     assert_eq!(features(&history, 3, RUT), features(&history, 3, "tin IS0003"));
     assert_eq!(features(&history, 3, ALIAS), linked);
 }

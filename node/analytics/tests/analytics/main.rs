@@ -6,6 +6,7 @@ mod features;
 mod files;
 mod firms;
 mod real_data;
+mod recounting;
 mod replacement;
 mod review;
 mod scoring;
@@ -15,8 +16,8 @@ mod training;
 use std::sync::{Arc, LazyLock};
 
 use precinto_analytics::{
-    ControlResult, DataError, History, Input, MAX_ROWS, Parameters, TrainingOutput, TrainingSet,
-    backdate_imported, card::Warning,
+    ControlResult, DataError, History, Input, MAX_ROWS, Parameters, References, TrainingOutput,
+    TrainingSet, backdate_imported, card::Warning,
 };
 use precinto_protocol::{aeo::Date, hash::sha256, proof::trace::TrainingRecord, records::RecordId};
 use precinto_sample::{Options, Sample};
@@ -78,6 +79,12 @@ fn history_of(inputs: &[Input]) -> History {
         .map(Input::history_entry)
         .for_each(|(record, it)| history.insert(record, it.clone()));
     history
+}
+
+fn set_references(history: &mut History, references: Arc<References>) {
+    let affected = history.prepare_change().affected_by(&references);
+    history.switch(references, affected);
+    assert!(!history.recount(usize::MAX));
 }
 
 fn codes(warnings: Vec<Warning>) -> Vec<String> {

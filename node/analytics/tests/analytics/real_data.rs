@@ -71,7 +71,7 @@ impl Border {
         let references = Arc::new(References::new(tables));
         let set = TrainingSet::new(OWN, inputs.to_vec(), references.clone(), usize::MAX).unwrap();
         let mut history = history_of(inputs);
-        history.set_references(references);
+        crate::set_references(&mut history, references);
         Border { trained: train(&set), set, history }
     }
 

@@ -3,10 +3,13 @@
 use std::collections::BTreeMap;
 
 use precinto_analytics::{
-    Assignment, External, History, ModelDescription, Period, PublishedTables, Review, Verdict,
-    card::Evaluation,
+    Assignment, ControlResult, External, Fingerprint, History, ModelDescription, Period,
+    PublishedTables, Review, Verdict, card::Evaluation,
 };
-use precinto_protocol::aeo::Date;
+use precinto_protocol::{
+    aeo::{DAY_MS, Date},
+    records::RecordId,
+};
 use serde_json::{Value, json};
 
 use crate::{OWN, codes, history_of, input, result};
@@ -58,10 +61,10 @@ fn external(
 fn review(
     history: &History,
     models: Vec<(Vec<u8>, ModelDescription)>,
-    scores: Option<&BTreeMap<precinto_analytics::Fingerprint, f64>>,
+    scores: Option<&BTreeMap<Fingerprint, f64>>,
 ) -> Review {
     let period = (Period::default(), Date::parse("2025-12-31").unwrap());
-    Assignment::new(OWN, (history, &PublishedTables::default()), models, period, scores)
+    Assignment::new(OWN, (history.snapshot(), &PublishedTables::default()), models, period, scores)
         .run()
         .unwrap()
 }
@@ -84,22 +87,27 @@ fn compare<const N: usize>(
     }));
     let mut scores = Vec::from_iter(declared.iter().map(|it| it.1));
     let threshold = *scores.select_nth_unstable_by(declared.len() * 95 / 100, f64::total_cmp).1;
-    let mut inputs = Vec::new();
+    let first_ms = Date::parse("2025-01-01").unwrap().start_ms();
+    let mut history = History::default();
     let mut outcomes = Vec::new();
     for (number, (is_irregular, score)) in (0..).zip(declared) {
         let is_random = generator.uniform() < random_share;
         if is_random || score >= threshold {
-            let selection = (if is_random { "random" } else { "model" }, "old/1", score);
-            let day = number * 365 / declarations;
-            inputs.push(input(OWN, &control(number, day, is_irregular, selection)));
-            outcomes.push(is_irregular);
+            // The result has only the fields that a comparison needs, which keeps the test quick.
+            let reason = if is_random { "random" } else { "model" };
+            let document = json!({
+                "result": if is_irregular { "A5" } else { "A1" },
+                "selection": {"reason": reason, "model": "old/1", "score": (score as f32).to_string()},
+            });
+            let recorded_ms = first_ms + number * 365 * DAY_MS / u64::from(declarations);
+            let record = Fingerprint::new(OWN, RecordId(u128::from(number).to_le_bytes()));
+            history.insert(record, ControlResult::read(&document, OWN, recorded_ms).pack());
+            outcomes.push((record, is_irregular));
         }
     }
-    let history = history_of(&inputs);
     distances.map(|distance| {
-        let records = inputs.iter().map(|it| it.history_entry().0);
-        let scores =
-            records.zip(outcomes.iter().map(|it| generator.score(distance, *it))).collect();
+        let scores = outcomes.iter().map(|(record, it)| (*record, generator.score(distance, *it)));
+        let scores = scores.collect();
         review(
             &history,
             vec![external("new/1", 0, None), external("old/1", 1, None)],
@@ -151,6 +159,15 @@ fn an_external_model_is_judged_against_its_test_from_its_first_control_on() {
     let decayed = day_of_controls(3, "new/1", AUC_70);
     assert_eq!(judge(&decayed, None).judgement.verdict, Verdict::Works);
 
+    let thin = judge(&day_of_controls(1, "new/1", 9.0)[..10], None).evaluation;
+    let mut by_officers = decayed.clone();
+    by_officers.iter_mut().for_each(|it| it["selection"]["reason"] = "officer".into());
+    assert_eq!(
+        judge(&by_officers, thin).judgement.verdict,
+        Verdict::Works,
+        "two findings are no baseline"
+    );
+
     // The predecessor scores until the changeover, which happens during a day.
     let mut earlier = day_of_controls(2, "old/1", AUC_90);
     for it in &mut earlier[..100] {
@@ -163,6 +180,22 @@ fn an_external_model_is_judged_against_its_test_from_its_first_control_on() {
         "{}",
         judgement.summary
     );
+}
+
+#[test]
+fn a_warning_outlasts_a_changeover_and_a_rollback_is_judged() {
+    let verdict = |days: &[Vec<Value>]| {
+        let models = vec![external("old/1", 1, None)];
+        review(&history(&days.concat()), models, None).models[0].judgement.verdict
+    };
+    let broken = |day| day_of_controls(day, "old/1", -AUC_70);
+    let successor = day_of_controls(100, "new/1", AUC_90);
+    let mut unscored = day_of_controls(100, "", 0.0);
+    unscored.iter_mut().for_each(|it| it["selection"] = json!({"reason": "random"}));
+    assert_eq!(verdict(&[broken(99), successor.clone()]), Verdict::NotBetterThanRandom);
+    assert_eq!(verdict(&[broken(99), unscored]), Verdict::NotBetterThanRandom);
+    let working = day_of_controls(99, "old/1", AUC_70);
+    assert_eq!(verdict(&[working, successor, broken(101)]), Verdict::NotBetterThanRandom);
 }
 
 #[test]

@@ -72,8 +72,13 @@ fn review_on(
     period: (Period, Date),
 ) -> Review {
     let history = history_of(&Vec::from_iter(results.iter().map(|it| input(OWN, it))));
-    let assignment =
-        Assignment::new(OWN, (&history, &PublishedTables::default()), models, period, None);
+    let assignment = Assignment::new(
+        OWN,
+        (history.snapshot(), &PublishedTables::default()),
+        models,
+        period,
+        None,
+    );
     Assignment::decode(&assignment.encode().concat()).unwrap().run().unwrap()
 }
 

@@ -42,6 +42,9 @@ pub trait SearchPort: Send + Sync + 'static {
     /// Returns the progress of every index of the channel that is loading now. Does not wait.
     fn loading(&self) -> Vec<LoadProgress>;
 
+    /// Whether the indexes that the node builds at its start are complete.
+    fn has_loaded_indexes(&self) -> bool;
+
     /// Waits until the register includes every executed block, and returns it. Fails with
     /// `index-incomplete` if the wait is too long.
     fn register(&self) -> PortFuture<'_, IndexGuard<Register>>;

@@ -97,6 +97,30 @@ pub(crate) async fn ready(State(app): State<AppState>) -> (StatusCode, Json<Read
     (status, Json(body))
 }
 
+/// Checks that the node is ready, and has loaded its indexes since its start.
+///
+/// Until then, scoring and list checks can wait or fail. The response is that of `/readyz`, with
+/// the further code `indexes-loading` in `problems`.
+#[utoipa::path(
+    get, path = "/readyz/indexes", operation_id = "ready_with_indexes", tag = "operation", security(()),
+    responses(
+        (status = 200, description = "Ready", body = Readiness),
+        (status = 503, description = "Not ready", body = Readiness),
+    ),
+)]
+pub(crate) async fn ready_with_indexes(
+    State(app): State<AppState>,
+) -> (StatusCode, Json<Readiness>) {
+    let has_loaded_indexes = app.search.has_loaded_indexes();
+    let (mut status, Json(mut body)) = ready(State(app)).await;
+    if !has_loaded_indexes {
+        status = StatusCode::SERVICE_UNAVAILABLE;
+        body.ready = false;
+        body.problems.push("indexes-loading");
+    }
+    (status, Json(body))
+}
+
 /// Returns metrics in the Prometheus text format.
 ///
 /// Requires a monitoring token or the role `auditor`. A client on the node's machine needs neither

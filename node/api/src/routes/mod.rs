@@ -335,7 +335,10 @@ fn login_routes() -> OpenApiRouter<AppState> {
 
 /// The health checks, which need no token and bypass the request limits.
 fn health_routes() -> OpenApiRouter<AppState> {
-    OpenApiRouter::default().routes(routes!(health::live)).routes(routes!(health::ready))
+    OpenApiRouter::default()
+        .routes(routes!(health::live))
+        .routes(routes!(health::ready))
+        .routes(routes!(health::ready_with_indexes))
 }
 
 fn metrics_routes() -> OpenApiRouter<AppState> {

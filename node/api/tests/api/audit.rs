@@ -28,6 +28,7 @@ const NOT_RECORDS: &[&str] = &[
     "/v1/webhooks",
     "/livez",
     "/readyz",
+    "/readyz/indexes",
     "/metrics",
     "/v1/blocks",
     "/v1/blocks/1",

@@ -13,7 +13,8 @@ use crate::support::{
 };
 
 /// Paths that need no account, besides the password logins.
-const OPEN: [&str; 5] = ["/livez", "/readyz", "/v1/sso", "/v1/sso/start", "/v1/sso/finish"];
+const OPEN: [&str; 6] =
+    ["/livez", "/readyz", "/readyz/indexes", "/v1/sso", "/v1/sso/start", "/v1/sso/finish"];
 
 /// Every documented operation, with its path's parameters filled in.
 pub(crate) fn operations() -> Vec<(Method, String)> {

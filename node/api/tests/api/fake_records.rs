@@ -491,6 +491,10 @@ impl SearchPort for FakeRecords {
         Box::pin(async { true })
     }
 
+    fn has_loaded_indexes(&self) -> bool {
+        true
+    }
+
     fn loading(&self) -> Vec<precinto_api::LoadProgress> {
         Vec::new()
     }

@@ -28,6 +28,7 @@ mod exchange;
 mod exporting;
 mod failover;
 mod feed;
+mod following;
 mod founding;
 mod fsck;
 mod governance;

@@ -60,7 +60,7 @@ impl Mirror {
 }
 
 /// Creates the development network, in which Uruguay has Chile's node.
-async fn make_network() -> Network {
+pub(crate) async fn make_network() -> Network {
     let config = fs::read_to_string(network_configs().join("dev.toml")).unwrap();
     let sections = config.split("\n\n").filter(|it| !it.contains("id = \"cl-sna\""));
     let config = Vec::from_iter(sections)

@@ -60,7 +60,7 @@ pub(crate) struct ScoresAnswer {
     results: u64,
     /// Number of declarations that were refused.
     refused: usize,
-    /// The model's health warnings, and any of `coverage-unknown`, `unusable-table`,
+    /// The model's health warnings, and any of `coverage-unknown`, `unusable-table`, `recounting`,
     /// `unknown-values` and `unusual-scores`. The last two mean that this request's declarations
     /// are unlike those on which the model was tested.
     #[schema(required = false)]

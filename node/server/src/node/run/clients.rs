@@ -22,7 +22,7 @@ use crate::{
         port::{Port, SharedPort},
         services::{
             analytics::Analytics, exchange::Exchange, follower::Live, library::Library,
-            records::RecordService, search::Indexes,
+            records::RecordService, search::Indexes, startup,
         },
     },
     node_config::NodeConfig,
@@ -87,6 +87,9 @@ impl Shared {
         let controls = Arc::new(Live::new(exchange.clone()));
         let search = Indexes::start(exchange.clone(), controls.clone());
         let analytics = Analytics::start(exchange.clone(), controls, search.clone(), lookup_key);
+        let load_indexes =
+            startup::load_indexes(exchange.clone(), search.clone(), analytics.clone());
+        owner::spawn_task("startup", load_indexes);
         let library = Library::start(exchange.clone());
         let records = Arc::new(RecordService::open(
             config,

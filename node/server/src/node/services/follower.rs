@@ -4,20 +4,25 @@
 //!
 //! To *reconsider* a record is to recompute its contribution to the value. This happens when the
 //! ledger has a new version of the record, when its document arrives, when its authorization
-//! changes, and at a time that the [`Tracker`] chooses. All records are reconsidered when an
-//! agreement changes, and at midnight UTC, when agreements begin and end. The work is split into
-//! short steps, so that a node can stop while it reads a large vault.
+//! changes, and at a time that the [`Tracker`] chooses. When an agreement changes, begins or ends,
+//! a pass covers the records whose [`terms`] have changed. A daily pass over all records runs in
+//! the background. The work is split into short steps, so that readers get their turn, and a node
+//! can stop while it reads a large vault.
+
+mod passes;
+mod terms;
 
 use std::{
     collections::{BTreeMap, BTreeSet},
     sync::Arc,
-    time::Duration,
+    time::{Duration, Instant},
 };
 
 use precinto_api::NodeError;
 use precinto_protocol::{
     aeo::{DAY_MS, Date},
     agreements::RecordRef,
+    identity::NodeId,
     records::Version,
 };
 use precinto_records::{Facts, RecordType};
@@ -28,9 +33,13 @@ use tokio::{
         broadcast::{self, error::TryRecvError},
         watch,
     },
-    time::timeout,
+    time::{sleep, timeout},
 };
 
+use self::{
+    passes::{Passes, Scope, Urgency},
+    terms::Terms,
+};
 use super::{
     cursor::RecordKey,
     exchange::{AgreementView, DetailsIndex, Exchange, vault_error},
@@ -39,6 +48,16 @@ use crate::node::{health::clock::wall_clock_ms, owner, port::internal};
 
 /// Maximum number of records that one step handles for each kind of work.
 const STEP_SIZE: usize = 2000;
+
+/// The step of a pass that some readers do not wait for is shorter, because it blocks them.
+const SHORT_STEP_SIZE: usize = 250;
+
+/// Interval at which the background task looks for work, and its pause after a failure.
+const POLL_INTERVAL: Duration = Duration::from_secs(1);
+const RETRY_AFTER: Duration = Duration::from_secs(30);
+
+/// The pause after a step of the daily pass, as a multiple of the step's duration.
+const PAUSE_FACTOR: u32 = 4;
 
 /// A recheck is scheduled at most this far ahead, in milliseconds. A recheck beyond that limit is
 /// dropped. The daily pass schedules it once it is within the limit.
@@ -58,6 +77,11 @@ pub(in crate::node) trait Tracker: Default + Send + Sync + 'static {
     /// Whether a record is also reconsidered when its delivery status changes, or when a node
     /// declares its erasure.
     const FOLLOWS_DELIVERIES: bool;
+
+    /// Returns the nodes on which the value depends. All records are reconsidered when they change.
+    fn relevant_nodes(_: &Exchange) -> Vec<NodeId> {
+        Vec::new()
+    }
 
     /// Updates the value from the newest versions in `records`. No record occurs twice.
     fn reconsider(
@@ -92,7 +116,36 @@ pub(in crate::node) type Snapshot<T> = OwnedRwLockReadGuard<Follower<T>, T>;
 
 impl<T: Tracker> Live<T> {
     pub(in crate::node) fn new(exchange: Arc<Exchange>) -> Live<T> {
-        Live { follower: Arc::new(RwLock::new(Follower::new(&exchange))), exchange }
+        let follower = Arc::new(RwLock::new(Follower::new(&exchange)));
+        let background = Live { exchange: exchange.clone(), follower: follower.clone() };
+        owner::spawn_task(T::NAME, background.finish_passes_forever());
+        Live { exchange, follower }
+    }
+
+    /// Makes the daily pass, and finishes the passes for which readers have stopped waiting.
+    async fn finish_passes_forever(self) {
+        loop {
+            let follower = self.follower.read().await;
+            let has_work =
+                follower.last_pass_day.is_some_and(|it| it != Date::of_ms(wall_clock_ms()))
+                    || follower.passes.next(Urgency::Routine).is_some();
+            let is_awaited = follower.passes.next(Urgency::Additive).is_some();
+            let has_begun = follower.last_pass_day.is_some();
+            drop(follower);
+            if !has_work || !has_begun {
+                sleep(POLL_INTERVAL).await;
+                continue;
+            }
+            let started = Instant::now();
+            if let Err(error) = self.step(Urgency::Routine).await.map(drop) {
+                if !error.retryable {
+                    tracing::error!(index = T::NAME, %error, "failed to update an index");
+                }
+                sleep(RETRY_AFTER).await;
+            } else if !is_awaited {
+                sleep(POLL_INTERVAL.min(started.elapsed() * PAUSE_FACTOR)).await;
+            }
+        }
     }
 
     /// Whether the value has been requested since the node started.
@@ -125,40 +178,54 @@ impl<T: Tracker> Live<T> {
         let mut follower = self.follower.clone().write_owned().await;
         owner::blocking(move || {
             if change(&mut follower.tracker) {
-                follower.pass = Some(Pass::default());
+                follower.passes.start_all(Urgency::Required, T::TYPES);
             }
         })
         .await;
     }
 
+    /// Runs `work` with exclusive access to the value, which may not be current. `work` may block.
+    pub(in crate::node) async fn modify<R: Send + 'static>(
+        &self,
+        work: impl FnOnce(&mut T) -> R + Send + 'static,
+    ) -> R {
+        let mut follower = self.follower.clone().write_owned().await;
+        owner::blocking(move || work(&mut follower.tracker)).await
+    }
+
     /// Returns the value once it reflects everything that the node knew when this was called.
     pub(in crate::node) async fn current(&self) -> Result<Snapshot<T>, NodeError> {
+        self.after_passes(Urgency::Additive).await
+    }
+
+    /// Like `current`, but does not wait for the records of an agreement that has just begun. The
+    /// value has no record that the member may no longer use.
+    pub(in crate::node) async fn usable(&self) -> Result<Snapshot<T>, NodeError> {
+        self.after_passes(Urgency::Required).await
+    }
+
+    async fn after_passes(&self, lowest: Urgency) -> Result<Snapshot<T>, NodeError> {
         let follower = self.follower.clone().read_owned().await;
-        if follower.is_current(&self.exchange) {
+        if follower.is_current(&self.exchange, lowest) {
             return Ok(Follower::snapshot(follower));
         }
         drop(follower);
         loop {
-            let mut follower = self.follower.clone().write_owned().await;
-            let exchange = self.exchange.clone();
-            let (is_done, follower) =
-                owner::blocking(move || (follower.step(&exchange), follower)).await;
-            if is_done? {
-                return Ok(Follower::snapshot(follower.downgrade()));
+            if let Some(snapshot) = self.step(lowest).await? {
+                return Ok(snapshot);
             }
         }
     }
-}
 
-/// The position of a pass over all records.
-#[derive(Clone, Default)]
-struct Pass {
-    /// Index into [`Tracker::TYPES`].
-    type_index: usize,
-    /// The last record of that type that the pass has seen.
-    after: Option<RecordKey>,
-    /// Number of records of all types that the pass has seen.
-    seen_count: u64,
+    /// Does one step of the work, without the passes that are less urgent than `lowest`. Returns
+    /// the value if none of that work remains.
+    async fn step(&self, lowest: Urgency) -> Result<Option<Snapshot<T>>, NodeError> {
+        let mut follower = self.follower.clone().write_owned().await;
+        let exchange = self.exchange.clone();
+        let (is_done, follower) =
+            owner::blocking(move || (follower.step(&exchange, lowest), follower)).await;
+        Ok(is_done?.then(|| Follower::snapshot(follower.downgrade())))
+    }
 }
 
 /// A value, and the positions up to which it includes the ledger's events and the vault's arrivals.
@@ -175,8 +242,14 @@ pub(in crate::node) struct Follower<T> {
     deliveries: watch::Receiver<u64>,
     /// Receives the records whose delivery status changed; see [`Exchange::delivery_changes`].
     delivery_changes: Option<broadcast::Receiver<Vec<RecordRef>>>,
-    pass: Option<Pass>,
-    /// The UTC day on which the last pass began; `None` before the first.
+    passes: Passes,
+    /// The terms that the value has once the passes are finished; `None` before the first step.
+    terms: Option<Terms>,
+    /// Whether the terms may have changed since they were read.
+    are_terms_outdated: bool,
+    /// The last result of [`Tracker::relevant_nodes`].
+    nodes: Vec<NodeId>,
+    /// The UTC day on which the last pass over all records began; `None` before the first.
     last_pass_day: Option<Date>,
     next_event: Position,
     next_arrival: u64,
@@ -191,7 +264,10 @@ impl<T: Tracker> Follower<T> {
             details: DetailsIndex::default(),
             deliveries: exchange.newest_arrival.subscribe(),
             delivery_changes: T::FOLLOWS_DELIVERIES.then(|| exchange.delivery_changes.subscribe()),
-            pass: None,
+            passes: Passes::default(),
+            terms: None,
+            are_terms_outdated: true,
+            nodes: Vec::new(),
             last_pass_day: None,
             next_event: Position { height: 0, index: 0 },
             next_arrival: 0,
@@ -202,10 +278,11 @@ impl<T: Tracker> Follower<T> {
         OwnedRwLockReadGuard::map(follower, |it| &it.tracker)
     }
 
-    fn is_current(&self, exchange: &Exchange) -> bool {
+    fn is_current(&self, exchange: &Exchange, lowest: Urgency) -> bool {
         let now_ms = wall_clock_ms();
         self.last_pass_day == Some(Date::of_ms(now_ms))
-            && !self.has_work(now_ms)
+            && !self.has_work(now_ms, lowest)
+            && self.nodes == T::relevant_nodes(exchange)
             // Use the ledger's head, not `exchange.heights`: a client can learn of a commit before
             // the new height is announced there.
             && end_position(&exchange.ledger.view()).is_ok_and(|end| self.next_event >= end)
@@ -214,12 +291,14 @@ impl<T: Tracker> Follower<T> {
             && self.delivery_changes.as_ref().is_none_or(broadcast::Receiver::is_empty)
     }
 
-    fn has_work(&self, now_ms: u64) -> bool {
-        self.pass.is_some() || self.due.first().is_some_and(|(due_ms, _)| *due_ms <= now_ms)
+    fn has_work(&self, now_ms: u64, lowest: Urgency) -> bool {
+        self.are_terms_outdated
+            || self.passes.next(lowest).is_some()
+            || self.due.first().is_some_and(|(due_ms, _)| *due_ms <= now_ms)
     }
 
     /// Does a bounded part of the outstanding work. Returns whether the value is current.
-    fn step(&mut self, exchange: &Exchange) -> Result<bool, NodeError> {
+    fn step(&mut self, exchange: &Exchange, lowest: Urgency) -> Result<bool, NodeError> {
         // Read the vault first, so that the ledger state read afterwards has every version that has
         // arrived.
         let has_all_arrivals = self.follow_arrivals(exchange)?;
@@ -227,9 +306,7 @@ impl<T: Tracker> Follower<T> {
         let now_ms = wall_clock_ms();
         let agreement_view = AgreementView::newest(&exchange.ledger, &exchange.member)?;
         let has_all_events = self.follow_events(exchange, &agreement_view)?;
-        if self.last_pass_day.replace(Date::of_ms(now_ms)) != Some(Date::of_ms(now_ms)) {
-            self.pass = Some(Pass::default());
-        }
+        self.plan_passes(exchange, &agreement_view, now_ms)?;
         self.report_progress(exchange, &agreement_view)?;
         let due_records =
             self.due.iter().take_while(|(due_ms, _)| *due_ms <= now_ms).take(STEP_SIZE);
@@ -244,24 +321,62 @@ impl<T: Tracker> Follower<T> {
         for entry in &due_records {
             self.due.remove(entry);
         }
-        self.continue_pass(exchange, &agreement_view)?;
+        self.continue_passes(exchange, &agreement_view, lowest)?;
         self.report_progress(exchange, &agreement_view)?;
-        Ok(has_all_arrivals && has_all_events && !self.has_work(now_ms))
+        Ok(has_all_arrivals && has_all_events && !self.has_work(now_ms, lowest))
     }
 
-    fn continue_pass(
+    /// Starts the passes that a new day, other nodes or other terms need.
+    fn plan_passes(
         &mut self,
         exchange: &Exchange,
         agreement_view: &AgreementView,
+        now_ms: u64,
     ) -> Result<(), NodeError> {
-        let mut remaining = STEP_SIZE;
-        while let Some(pass) = self.pass.clone().filter(|_| remaining > 0) {
-            let record_type = T::TYPES[pass.type_index];
+        let today = Date::of_ms(now_ms);
+        let last_pass_day = self.last_pass_day.replace(today);
+        if last_pass_day != Some(today) {
+            // Yesterday's pass has scheduled all rechecks of today. Without it, as after a jump of
+            // the clock, the value may have expired records.
+            let has_schedule = last_pass_day.is_some_and(|it| it.0 + 1 == today.0)
+                && !self.passes.has_routine_pass();
+            let urgency = if has_schedule { Urgency::Routine } else { Urgency::Required };
+            self.passes.start_all(urgency, T::TYPES);
+            self.are_terms_outdated = true;
+        }
+        let nodes = T::relevant_nodes(exchange);
+        if std::mem::replace(&mut self.nodes, nodes) != self.nodes {
+            self.passes.start_all(Urgency::Required, T::TYPES);
+        }
+        if self.are_terms_outdated {
+            let member = (&exchange.member, T::FOLLOWS_DELIVERIES);
+            let terms = Terms::read(agreement_view, member, T::TYPES, now_ms)?;
+            for (urgency, scope) in self.terms.iter().flat_map(|old| terms.passes_since(old)) {
+                self.passes.start(urgency, scope);
+            }
+            self.terms = Some(terms);
+            self.are_terms_outdated = false;
+        }
+        Ok(())
+    }
+
+    fn continue_passes(
+        &mut self,
+        exchange: &Exchange,
+        agreement_view: &AgreementView,
+        lowest: Urgency,
+    ) -> Result<(), NodeError> {
+        let is_required = self.passes.next(Urgency::Required).is_some();
+        let mut remaining = if is_required { STEP_SIZE } else { SHORT_STEP_SIZE };
+        let lowest = if is_required { Urgency::Required } else { lowest };
+        while let Some(((_, scope), position)) = self.passes.next(lowest).filter(|_| remaining > 0)
+        {
+            let record_type = scope.record_type;
             let mut versions = Vec::new();
             agreement_view.ledger.each_record_after(
                 record_type,
-                None,
-                pass.after.as_ref(),
+                scope.owner.as_deref(),
+                position.after.as_ref(),
                 |version| {
                     versions.push(version);
                     Ok(versions.len() < remaining)
@@ -270,10 +385,7 @@ impl<T: Tracker> Follower<T> {
             self.reconsider(exchange, agreement_view, record_type, &versions)?;
             remaining -= versions.len();
             let after = versions.last().filter(|_| remaining == 0).map(RecordKey::of);
-            let next = pass.type_index + usize::from(after.is_none());
-            let seen_count = pass.seen_count + versions.len() as u64;
-            self.pass =
-                (next < T::TYPES.len()).then_some(Pass { type_index: next, after, seen_count });
+            self.passes.advance(versions.len(), after);
         }
         Ok(())
     }
@@ -283,12 +395,11 @@ impl<T: Tracker> Follower<T> {
         exchange: &Exchange,
         agreement_view: &AgreementView,
     ) -> Result<(), NodeError> {
-        let mut total = 0;
-        for record_type in T::TYPES.iter().filter(|_| self.pass.is_some()) {
-            let prefix = agreement_view.ledger.records_prefix(*record_type)?;
-            total += prefix.map_or(0, |it| exchange.count_keys(&it));
-        }
-        exchange.loading.set(T::NAME, self.pass.as_ref().map(|it| (it.seen_count, total)));
+        let size = |Scope { record_type, owner }: &Scope| {
+            let prefix = agreement_view.ledger.records_prefix(*record_type, owner.as_deref())?;
+            Ok::<_, NodeError>(prefix.map_or(0, |it| exchange.count_keys(&it)))
+        };
+        exchange.loading.set(T::NAME, self.passes.progress(size)?);
         Ok(())
     }
 
@@ -324,7 +435,9 @@ impl<T: Tracker> Follower<T> {
         for _ in 0..self.delivery_changes.as_ref().map_or(0, broadcast::Receiver::len) {
             match self.delivery_changes.as_mut().map(broadcast::Receiver::try_recv) {
                 Some(Ok(records)) => self.mark_due(records),
-                Some(Err(TryRecvError::Lagged(_))) => self.pass = Some(Pass::default()),
+                Some(Err(TryRecvError::Lagged(_))) => {
+                    self.passes.start_all(Urgency::Required, T::TYPES)
+                }
                 _ => break,
             }
         }
@@ -349,7 +462,8 @@ impl<T: Tracker> Follower<T> {
             .summary(self.next_event.height.saturating_sub(1))
             .map_err(|error| internal(&error.into()))?;
         if self.last_pass_day.is_none() || previous_summary.is_none() {
-            self.pass = Some(Pass::default());
+            self.passes.start_all(Urgency::Required, T::TYPES);
+            self.are_terms_outdated = true;
             self.next_event = end;
         }
         let Some(changes) = exchange.events.read(view, self.next_event, &self.details)? else {
@@ -358,9 +472,7 @@ impl<T: Tracker> Follower<T> {
         };
         self.next_event = Position { height: changes.last.height, index: changes.last.index + 1 };
         self.mark_due(changes.records_to_recheck);
-        if changes.agreements_changed {
-            self.pass = Some(Pass::default());
-        }
+        self.are_terms_outdated |= changes.agreements_changed;
         let versions = changes.versions.iter();
         let versions =
             versions.filter(|it| !T::FOLLOWS_DELIVERIES || agreement_view.affects_deliveries(it));
@@ -370,6 +482,8 @@ impl<T: Tracker> Follower<T> {
         );
         self.mark_due(changes.erased_records.into_iter().filter(|_| T::FOLLOWS_DELIVERIES));
         if changes.has_more {
+            // The view may already have a change of the terms whose event is still unread.
+            self.are_terms_outdated = true;
             return Ok(false);
         }
         self.next_event = end;

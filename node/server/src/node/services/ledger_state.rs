@@ -151,9 +151,8 @@ impl LedgerState {
         after: Option<&RecordKey>,
         mut visit: impl FnMut(Version<Facts>) -> Result<bool, NodeError>,
     ) -> Result<(), NodeError> {
-        let Some(contract) = self.contract_id(contract_of(record_type))? else { return Ok(()) };
-        let prefix: Vec<&[u8]> = [RECORD].into_iter().chain(member.map(str::as_bytes)).collect();
-        let Some(prefix) = try_key(contract, &prefix) else { return Ok(()) };
+        let Some(prefix) = self.records_prefix(record_type, member)? else { return Ok(()) };
+        let contract = self.required_contract_id(contract_of(record_type))?;
         let after = after.map(|it| key(contract, &[RECORD, it.owner.as_bytes(), &it.id.0]));
         if after.as_ref().is_some_and(|after| !prefix.is_prefix_of(after)) {
             return Err(bad_cursor());
@@ -163,13 +162,15 @@ impl LedgerState {
         })
     }
 
-    /// Returns the key prefix under which the newest versions of a type are stored; `None` if the
-    /// network does not have the type's contract.
+    /// Returns the key prefix of the newest versions of a type, of one member or of all; `None` if
+    /// the network does not have the type's contract, or the name is too long for a member.
     pub(in crate::node) fn records_prefix(
         &self,
         record_type: RecordType,
+        member: Option<&str>,
     ) -> Result<Option<StateKey>, NodeError> {
-        Ok(self.contract_id(contract_of(record_type))?.map(|contract| key(contract, &[RECORD])))
+        let components = Vec::from_iter([RECORD].into_iter().chain(member.map(str::as_bytes)));
+        Ok(self.contract_id(contract_of(record_type))?.and_then(|it| try_key(it, &components)))
     }
 
     /// Returns the id of a member's active model.

@@ -1,23 +1,40 @@
 //! The progress of the indexes that are loading. Requests can read it without waiting for an index.
 
-use std::{collections::BTreeMap, time::Duration};
+use std::{
+    collections::BTreeMap,
+    sync::atomic::{AtomicBool, Ordering},
+    time::Duration,
+};
 
 use parking_lot::Mutex;
 use precinto_api::{LoadProgress, NodeError};
 use tokio::time::{Instant, sleep};
 
-/// The number of examined records and the total number of records, by index name.
 #[derive(Default)]
-pub(in crate::node) struct Loading(Mutex<BTreeMap<&'static str, (u64, u64)>>);
+pub(in crate::node) struct Loading {
+    /// The number of examined records and the total number of records, by index name.
+    progress: Mutex<BTreeMap<&'static str, (u64, u64)>>,
+    has_started: AtomicBool,
+}
 
 impl Loading {
+    /// Whether the indexes that the node builds at its start are complete. A later pass does not
+    /// change this, because it would affect all nodes of a member at the same time.
+    pub(in crate::node) fn has_started(&self) -> bool {
+        self.has_started.load(Ordering::Relaxed)
+    }
+
+    pub(in crate::node) fn finish_start(&self) {
+        self.has_started.store(true, Ordering::Relaxed);
+    }
+
     /// Records the progress of an index; `None` when the index is complete.
     pub(in crate::node) fn set(&self, index: &'static str, progress: Option<(u64, u64)>) {
         match progress {
             // Raise the total to at least `done`. The total is counted in another ledger state than
             // the one from which the records are read, so it may be too low.
-            Some((done, total)) => self.0.lock().insert(index, (done, total.max(done))),
-            None => self.0.lock().remove(index),
+            Some((done, total)) => self.progress.lock().insert(index, (done, total.max(done))),
+            None => self.progress.lock().remove(index),
         };
     }
 
@@ -27,7 +44,7 @@ impl Loading {
             done,
             total,
         };
-        self.0.lock().iter().map(progress).collect()
+        self.progress.lock().iter().map(progress).collect()
     }
 
     /// Waits while any index is loading. Returns early at `deadline`, or if no index makes progress

@@ -18,3 +18,4 @@ pub(super) mod projection;
 pub(super) mod record_map;
 pub(super) mod records;
 pub(super) mod search;
+pub(super) mod startup;

@@ -14,6 +14,7 @@ mod external;
 mod lineage;
 mod models;
 mod rates;
+mod recounting;
 mod results;
 mod supplied_scores;
 mod tables;
@@ -21,10 +22,7 @@ mod testing;
 
 use std::{
     collections::BTreeMap,
-    sync::{
-        Arc,
-        atomic::{AtomicBool, Ordering},
-    },
+    sync::Arc,
     time::{Duration, Instant},
 };
 
@@ -53,6 +51,7 @@ use self::{
     external::ExternalModel,
     lineage::{Lineages, MAX_MANIFEST_BYTES},
     models::{EvaluableModel, Models},
+    recounting::{ScoringRates, TablesSlot},
     tables::Tables,
 };
 use super::{
@@ -105,8 +104,10 @@ pub(in crate::node) struct Analytics {
     approved: Mutex<BTreeMap<RecordId, Condition>>,
     tables: Tables,
     controls: Arc<Live<Controls>>,
-    /// Whether the rates have been requested since the node started.
-    has_rates: AtomicBool,
+    /// The newest tables that a request has seen.
+    requested_tables: TablesSlot,
+    /// The tables with which all results are counted.
+    applied_tables: TablesSlot,
     scoring_slots: Arc<Semaphore>,
     /// Held while an external model's manifest is checked, so that concurrent requests do not
     /// multiply memory use.
@@ -131,12 +132,14 @@ impl Analytics {
             approved: Mutex::default(),
             tables: Tables::new(exchange.clone(), indexes, lookup_key),
             controls,
-            has_rates: AtomicBool::default(),
+            requested_tables: TablesSlot::default(),
+            applied_tables: TablesSlot::default(),
             scoring_slots: Arc::new(Semaphore::new(CONCURRENT_REQUESTS)),
             manifest_lock: Arc::default(),
             exchange,
         });
         owner::spawn_task("rates", analytics.clone().keep_rates_current());
+        owner::spawn_task("recounting", analytics.clone().apply_tables_forever());
         owner::spawn_task("evaluations", analytics.clone().evaluate_forever());
         owner::spawn_task("approved models", analytics.clone().watch_approved());
         analytics
@@ -154,14 +157,14 @@ impl Analytics {
                 self.update_record_metrics(RecordCounts::default());
                 self.update_model_metrics(None);
             }
-            let needs_rates = active.is_some() || self.has_rates.load(Ordering::Relaxed);
+            let needs_rates = active.is_some() || self.has_rates();
             if !needs_rates || self.exchange.check_caught_up().await.is_err() {
                 continue;
             }
             // Enable the rates first. One pass over all records builds both the rates and the
             // counters of control results. If a request for the counters started that pass while
             // the rates were disabled, the rates would need a second pass.
-            if let Err(error) = self.enable_rates().await {
+            if let Err(error) = self.request_tables().await {
                 tracing::error!(%error, "failed to read the tables for scoring");
                 continue;
             }
@@ -196,45 +199,14 @@ impl Analytics {
         }
     }
 
-    /// Returns the rates of the node's current results, computed with the currently published
-    /// tables.
-    async fn current_rates(&self) -> Result<(RatesGuard, Arc<tables::LoadedTables>), NodeError> {
-        self.enable_rates().await?;
-        loop {
-            let tables = self.tables.current().await?;
-            let controls = self.controls.current().await?;
-            if Arc::ptr_eq(controls.rates.history.references(), &tables.references) {
-                return Ok((OwnedRwLockReadGuard::map(controls, |it| &*it.rates), tables));
-            }
-            drop(controls);
-            self.recount_with_tables().await?;
-        }
-    }
-
-    /// Enables the rates. Sets their tables before the first result is counted, so that no recount
-    /// is needed.
-    async fn enable_rates(&self) -> Result<(), NodeError> {
-        if !self.has_rates.load(Ordering::Acquire) {
-            self.recount_with_tables().await?;
-            self.has_rates.store(true, Ordering::Release);
-        }
-        Ok(())
-    }
-
-    /// Makes the rates use the currently published tables, and enables the rates if necessary.
-    async fn recount_with_tables(&self) -> Result<(), NodeError> {
-        let references = self.tables.current().await?.references.clone();
-        let recount = move |controls: &mut Controls| {
-            // Another request may have recounted with these tables in the meantime.
-            if !Arc::ptr_eq(controls.rates.history.references(), &references) {
-                controls.rates.history.set_references(references);
-            }
-            // Return `true` if the rates were disabled until now, so that all control results are
-            // read again.
-            !std::mem::replace(&mut controls.has_rates, true)
-        };
-        self.controls.change(recount).await;
-        Ok(())
+    /// Loads the active model and its rates, if a model is active.
+    pub(in crate::node) async fn load_active_model(&self) -> Result<(), NodeError> {
+        let Ok(id) = active_model(&self.exchange) else { return Ok(()) };
+        self.request_tables().await?;
+        // A model that cannot be loaded fails each request immediately, so it causes no wait.
+        self.models.load(id, &id.to_string()).await.ok();
+        self.lineages.load(id).await.ok();
+        self.current_rates().await.map(drop)
     }
 
     async fn lock_manifests(&self) -> Result<OwnedMutexGuard<()>, NodeError> {
@@ -301,7 +273,8 @@ impl Analytics {
         let permit = permit.map_err(|_| {
             NodeError::new(codes::OVERLOADED, "too many scoring requests are waiting").retryable()
         })?;
-        let (rates, tables) = self.wait_for_loading(self.current_rates()).await?;
+        let ScoringRates { rates, tables, is_recounting } =
+            self.wait_for_loading(self.rates_for_scoring()).await?;
         let (since_training, mut warnings) =
             self.known_verdict(&EvaluableModel::BuiltIn(loaded.clone()), &RatesVersion::of(&rates));
         let member = self.exchange.member.clone();
@@ -346,6 +319,11 @@ impl Analytics {
             tables.tables.unusable.first().filter(|_| loaded.model.feature_version() > 1)
         {
             warnings.push(warning("unusable-table", "use a published table", cause));
+        }
+        if is_recounting {
+            let message = "The node is applying a newly published table or alias. Until it has finished, it counts some of \
+                           the affected results as before.";
+            warnings.push(Warning::new("recounting", message));
         }
         let valid_scores = Vec::from_iter(scores.iter().flatten().map(|(_, _, score)| score));
         let mut request_drift = DriftMonitor::default();
@@ -462,7 +440,7 @@ impl AnalyticsPort for Analytics {
     fn hit_rates(&self, member: Option<String>) -> PortFuture<'_, (Vec<HitRateRow>, bool)> {
         Box::pin(async move {
             self.exchange.check_caught_up().await?;
-            self.enable_rates().await?;
+            self.request_tables().await?;
             let (controls, is_current) = self.controls.latest().await?;
             let row = |(member, rate): (&str, &HitRate)| {
                 let HitRate { month, model, controls, findings, unlabelled } = rate.clone();

@@ -4,7 +4,7 @@
 use std::{
     collections::{BTreeMap, BTreeSet},
     sync::Arc,
-    time::{Duration, Instant},
+    time::Duration,
 };
 
 use precinto_analytics::{Correlation, ExchangeRates, PublishedTables, References};
@@ -18,7 +18,7 @@ use precinto_protocol::{
 };
 use precinto_register::Links;
 use serde::de::DeserializeOwned;
-use tokio::sync::Mutex;
+use tokio::{sync::Mutex, time::Instant};
 use zeroize::Zeroizing;
 
 use crate::{
@@ -48,10 +48,18 @@ const MAX_FILE_BYTES: u64 = 32 << 20;
 const RETRY_AFTER: Duration = Duration::from_secs(1);
 
 /// The tables in two formats: as the API serves them, and as scoring uses them.
-#[derive(Default)]
 pub(super) struct LoadedTables {
     pub(super) tables: PublishedTables,
     pub(super) references: Arc<References>,
+    /// The time at which the node read the tables and aliases. Newer tables have a later time.
+    pub(super) loaded_at: Instant,
+}
+
+impl Default for LoadedTables {
+    fn default() -> LoadedTables {
+        let tables = PublishedTables::default();
+        LoadedTables { tables, references: Arc::default(), loaded_at: Instant::now() }
+    }
 }
 
 pub(super) struct Tables {
@@ -96,10 +104,16 @@ impl Tables {
             let tables = tables.unwrap_or_else(|| state.loaded.tables.clone());
             let aliases = links.clone();
             let key = self.lookup_key.clone();
-            let references = References::new(&tables).with_aliases(move |scheme, identifier| {
-                aliases.firm(scheme, identifier, &|scheme, value| lookup_tag(&key, scheme, value))
+            let references = References::new(&tables);
+            let references = Arc::new(match links_unchanged {
+                true => references.with_aliases_of(&state.loaded.references),
+                false => references.with_aliases(move |scheme, identifier| {
+                    aliases
+                        .firm(scheme, identifier, &|scheme, value| lookup_tag(&key, scheme, value))
+                }),
             });
-            state.loaded = Arc::new(LoadedTables { references: Arc::new(references), tables });
+            let loaded_at = Instant::now().max(state.loaded.loaded_at + Duration::from_nanos(1));
+            state.loaded = Arc::new(LoadedTables { references, tables, loaded_at });
         }
         // Store this `Arc` even if the aliases are equal, so that the next comparison finds the
         // same pointer and can skip the contents.

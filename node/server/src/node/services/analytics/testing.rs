@@ -70,14 +70,11 @@ impl Analytics {
         );
         let scores = job.scores.clone();
         let build_assignment = move || {
+            let snapshot = rates.history.snapshot();
+            // Release the rates before the long part, because an update would make scoring wait.
+            drop(rates);
             let scores = scores.as_ref().map(|it| &it.by_record);
-            Assignment::new(
-                &member,
-                (&rates.history, &tables.tables),
-                models,
-                (period, today),
-                scores,
-            )
+            Assignment::new(&member, (snapshot, &tables.tables), models, (period, today), scores)
         };
         let assignment = owner::blocking(build_assignment).await;
         // The assignment is the input of the evaluation. A child process evaluates it, unless it is
@@ -175,9 +172,10 @@ impl Analytics {
         let mut review = Review::clone(&*latest.await.into_current()?);
         review.warnings.extend(job.scores.and_then(|it| it.warning.clone()));
         if query.manifest.is_some() {
-            review
-                .warnings
-                .extend(review.models[0].evaluation.iter().flat_map(Evaluation::warnings));
+            let mut for_card =
+                review.models[0].evaluation.as_ref().map_or(Vec::new(), Evaluation::warnings);
+            for_card.retain(|it| !review.warnings.contains(it));
+            review.warnings.extend(for_card);
         }
         serde_json::to_value(review).map_err(|error| internal(&error.into()))
     }

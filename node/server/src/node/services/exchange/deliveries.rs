@@ -9,7 +9,7 @@ use precinto_api::{Deliveries, NodeError, OutstandingErasures, Partner, Unerased
 use precinto_exchange::DeliveryEntry;
 use precinto_protocol::{
     agreements::Grant,
-    identity::MemberId,
+    identity::{MemberId, NodeId},
     records::{RecordId, Version, WithdrawalReason},
 };
 use precinto_records::{FILEABLE_TYPES, Facts, RecordType};
@@ -80,6 +80,10 @@ impl Tracker for Counters {
     const NAME: &str = "deliveries";
     const TYPES: &[RecordType] = &FILEABLE_TYPES;
     const FOLLOWS_DELIVERIES: bool = true;
+
+    fn relevant_nodes(exchange: &Exchange) -> Vec<NodeId> {
+        exchange.nodes.borrow().iter().filter(|it| it.is_active()).map(|it| it.id).collect()
+    }
 
     fn reconsider(
         &mut self,

@@ -101,9 +101,9 @@ impl EventReader {
     }
 }
 
-/// Whether an event may change which records are shared. After such an event, the tasks scan all
-/// records. Erasure events do not count, because many of them can occur together, and each would
-/// cause such a scan.
+/// Whether an event may change which records are shared. After such an event, the tasks read the
+/// agreements again, and some scan all records. Erasure events do not count, because many of them
+/// can occur together, and each would cause such a scan.
 fn changes_agreements(event: &Event) -> bool {
     if event.contract == governance::CONTRACT && event.topic == "governance.proposal" {
         // An enacted proposal may have removed a member, which ends its agreements.

@@ -288,7 +288,7 @@ impl Exchange {
 
     /// Waits until this node has caught up. Before that, the node would request records that have
     /// since been withdrawn, and would not know its own erasure declarations.
-    async fn wait_until_caught_up(&self) {
+    pub(in crate::node) async fn wait_until_caught_up(&self) {
         while self.check_caught_up().await.is_err() {
             sleep(CATCH_UP_PAUSE).await;
         }

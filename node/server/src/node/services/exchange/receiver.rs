@@ -274,7 +274,7 @@ impl Exchange {
             && let Some((_, record)) = watched_details.scheduled_checks.pop_first()
         {
             // Skip a type whose contract is not installed: an erasure order can refer to any type.
-            if ledger.records_prefix(record.record_type)?.is_some() {
+            if ledger.records_prefix(record.record_type, None)?.is_some() {
                 changed.extend(ledger.version(&record)?.map(|it| (record.record_type, it)));
             }
         }

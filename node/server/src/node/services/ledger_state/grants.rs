@@ -214,7 +214,8 @@ impl LedgerState {
         })
     }
 
-    fn arrangements(&self) -> Result<&[Mra], NodeError> {
+    /// Returns all mutual recognition arrangements.
+    pub(in crate::node) fn arrangements(&self) -> Result<&[Mra], NodeError> {
         if let Some(cached) = self.arrangements.get() {
             return Ok(cached);
         }

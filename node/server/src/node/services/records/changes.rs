@@ -6,6 +6,7 @@ use precinto_api::{ChangesQuery, NodeError, RecordChanges, ShownRecord, StoredRe
 use precinto_protocol::{
     agreements::{CopyState, Purpose, RecordRef},
     hash::{Hash, sha256},
+    identity::NodeId,
     records::Version,
 };
 use precinto_records::{Facts, NOTARIZED_TYPES, RecordType};
@@ -117,6 +118,10 @@ impl Tracker for Changes {
     const NAME: &str = "feed";
     const TYPES: &[RecordType] = &NOTARIZED_TYPES;
     const FOLLOWS_DELIVERIES: bool = false;
+
+    fn relevant_nodes(exchange: &Exchange) -> Vec<NodeId> {
+        exchange.supplying_siblings()
+    }
 
     fn reconsider(
         &mut self,

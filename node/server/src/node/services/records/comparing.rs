@@ -1,6 +1,8 @@
 //! Compares a submitted document with the versions of its record. Checks, previews and filing all
 //! use this comparison.
 
+mod named_models;
+
 use precinto_api::{
     CheckResult, Comparison, FilingError, NodeError, RecordVerdict, Submission, codes,
 };
@@ -9,7 +11,8 @@ use precinto_protocol::{agreements::RecordRef, hash::Hash, records::Version};
 use precinto_records::{Change, Facts, Record, RecordType};
 use serde_json::Value;
 
-use super::{Inner, named_models::NamedModels};
+use self::named_models::NamedModels;
+use super::Inner;
 use crate::node::{
     health::clock::wall_clock_ms,
     services::{exchange::ReferenceMatch, ledger_state::LedgerState},

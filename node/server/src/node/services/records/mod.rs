@@ -28,7 +28,6 @@ mod erasing;
 mod filing;
 mod finding;
 mod mentions;
-mod named_models;
 mod opening;
 mod publishing;
 mod recipients;

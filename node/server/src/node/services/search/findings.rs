@@ -6,7 +6,10 @@
 use std::sync::Arc;
 
 use precinto_api::NodeError;
-use precinto_protocol::records::{RecordId, Version};
+use precinto_protocol::{
+    identity::NodeId,
+    records::{RecordId, Version},
+};
 use precinto_records::{Facts, RecordType};
 use precinto_register::{Absence, Finding, Findings, NOTIFICATION_PERIOD_MS, Revision};
 use serde_json::Value;
@@ -29,6 +32,10 @@ impl Tracker for Alerts {
     const NAME: &str = Findings::NAME;
     const TYPES: &[RecordType] = &[Findings::TYPE];
     const FOLLOWS_DELIVERIES: bool = false;
+
+    fn relevant_nodes(exchange: &Exchange) -> Vec<NodeId> {
+        exchange.supplying_siblings()
+    }
 
     fn reconsider(
         &mut self,

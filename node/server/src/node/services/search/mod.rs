@@ -22,6 +22,7 @@ use precinto_api::{
 use precinto_exchange::Search;
 use precinto_protocol::{
     agreements::Agreement, commitment::Disclosure, identity::MemberId, records::RecordId,
+    registry::Node,
 };
 use precinto_records::{Facts, RecordType, Terms};
 use precinto_register::{
@@ -64,7 +65,7 @@ pub(in crate::node) struct Indexes {
     names: Live<NameIndex>,
     /// The projections of control results, built at the first request for counters or rates.
     controls: Arc<follower::Live<Controls>>,
-    /// The projection of findings, built at the first request.
+    /// The projection of findings, built at the first request or by [`Indexes::load_for_checks`].
     findings: follower::Live<Alerts>,
     register: LiveRegister,
     gap_filler: Arc<GapFiller>,
@@ -129,6 +130,20 @@ impl Indexes {
         }
     }
 
+    /// Builds the indexes that a list check needs. A member's only node builds the register and the
+    /// findings at their first use instead, which saves memory if the member checks no lists.
+    pub(in crate::node) async fn load_for_checks(&self) -> Result<(), NodeError> {
+        self.names.current().await.map(drop)?;
+        let member = &self.exchange.member;
+        let is_own = |node: &&Node| node.member == *member && node.is_active();
+        let has_siblings = self.exchange.nodes.borrow().iter().filter(is_own).count() > 1;
+        if has_siblings {
+            self.register.current(&self.exchange).await.map(drop)?;
+            self.findings.current().await.map(drop)?;
+        }
+        Ok(())
+    }
+
     /// Returns the aliases that are in force for the node's member. Waits without a timeout until
     /// the register is loaded.
     pub(in crate::node) async fn links(
@@ -169,6 +184,10 @@ impl SearchPort for Indexes {
 
     fn loading(&self) -> Vec<LoadProgress> {
         self.exchange.loading.all()
+    }
+
+    fn has_loaded_indexes(&self) -> bool {
+        self.exchange.loading.has_started()
     }
 
     fn register(&self) -> PortFuture<'_, IndexGuard<Register>> {
