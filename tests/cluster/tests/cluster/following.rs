@@ -244,4 +244,24 @@ async fn after_each_event_a_running_node_responds_like_one_that_has_just_started
     story.compare("the end of the agreement", RESULTS).await;
     story.pass_midnight();
     story.compare("the start of the next agreement", results).await;
+    replaced_versions_expire_with_the_newest(&mut story).await;
+}
+
+async fn replaced_versions_expire_with_the_newest(story: &mut Story) {
+    story.decide(RUNNING, "agreement leave later").await;
+    let propose = format!("agreement propose brief {PARTIES} {SHARED} --from 2026-01-01 --keep 1");
+    story.decide(RUNNING, &propose).await;
+    story.decide(BRAZIL, "agreement sign brief").await;
+    story.partners_results[2]["lines"][0]["net_mass"] = "1".into();
+    let filed = story.file(BRAZIL, &story.partners_results[2..3]).await;
+    let id = filed["results"][0]["id"].as_str().unwrap();
+    let holds = async |story: &Story, version: u32| {
+        let path = format!("records/{TYPE}/{id}?member=br-rfb&version={version}");
+        get(&story.network, RUNNING, &path).await["record"].is_object()
+    };
+    eventually("the correction", PATIENCE, async || holds(story, 2).await.then_some(())).await;
+    assert!(holds(story, 1).await);
+    story.pass_midnight();
+    story.pass_midnight();
+    eventually("the erasure", PATIENCE, async || (!holds(story, 1).await).then_some(())).await;
 }

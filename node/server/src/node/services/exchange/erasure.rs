@@ -108,12 +108,18 @@ impl Exchange {
                 return Ok(());
             }
             let mut fully_erased = BTreeSet::new();
+            let mut partly_erased = Vec::new();
             for record in records {
                 if self.stored_commitments(&record)?.iter().all(|it| expired.contains(it)) {
                     fully_erased.insert(record);
+                } else {
+                    partly_erased.push(record);
                 }
             }
             self.erase_versions(ledger, fully_erased, &expired)?;
+            // The replaced versions go with the newest one, even if their own periods are longer.
+            // A node that starts now would erase them too.
+            self.repeat_erasures(&partly_erased)?;
         }
     }
 
