@@ -32,15 +32,20 @@ impl External {
         &self,
         controls: &[ControlResult],
     ) -> impl Fn(&ControlResult) -> bool {
-        let is_named = |control: &ControlResult| control.named_models().any(|it| it == self.name);
-        let times = controls.iter().filter(|it| is_named(it)).map(|it| it.controlled_ms);
+        let times = controls.iter().filter(|it| self.is_named_by(it)).map(|it| it.controlled_ms);
         let start_ms = times.filter(|it| *it >= self.judged_from_ms).min().unwrap_or(u64::MAX);
-        move |control| {
-            // A result has room for one model, so it lacks no score if it names a predecessor or a
-            // successor. Supplied scores have no such limit.
-            let names_other_model = control.named_models().next().is_some() && !is_named(control);
-            control.controlled_ms >= start_ms && !(names_other_model && self.reads_stored_scores())
-        }
+        move |control| control.controlled_ms >= start_ms && self.can_have_score(control)
+    }
+
+    fn is_named_by(&self, control: &ControlResult) -> bool {
+        control.named_models().any(|it| it == self.name)
+    }
+
+    /// Whether a control can have a score of this model. A result has room for one model, so it
+    /// lacks no score if it names a predecessor or a successor. Supplied scores have no such limit.
+    pub(crate) fn can_have_score(&self, control: &ControlResult) -> bool {
+        let names_no_model = control.named_models().next().is_none();
+        !self.reads_stored_scores() || names_no_model || self.is_named_by(control)
     }
 
     /// Whether the scores come from the control results, and were not supplied with the request.

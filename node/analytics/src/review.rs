@@ -279,9 +279,10 @@ fn external_warnings(cases: &[Case<'_>], candidates: &[Candidate]) -> Vec<Warnin
     let fair_cases = cases.iter().filter(|it| it.fairness.is_fair());
     let cases = Vec::from_iter(fair_cases.filter_map(|it| it.result));
     let mut warnings = Vec::new();
-    for candidate in candidates.iter().filter(|it| it.external().is_some()) {
+    for candidate in candidates {
+        let Some(external) = candidate.external() else { continue };
         let title = candidate.title();
-        let verdict_note = if reads_stored_scores(candidate) {
+        let verdict_note = if external.reads_stored_scores() {
             " The verdict counts only the controls after the registration."
         } else {
             ""
@@ -292,10 +293,12 @@ fn external_warnings(cases: &[Case<'_>], candidates: &[Candidate]) -> Vec<Warnin
         );
         warnings.push(Warning::new("unverified-scores", message));
         let has_score = |case: &&ControlResult| case.external_score(candidate.name()).is_some();
-        // Controls from before a model's use cannot have its scores.
-        let first_in_use =
-            cases.iter().position(has_score).filter(|_| reads_stored_scores(candidate));
-        let cases = &cases[first_in_use.unwrap_or(0)..];
+        let mut cases = cases.clone();
+        if external.reads_stored_scores() {
+            // Controls from before a model's use cannot have its scores.
+            let first_ms = cases.iter().copied().filter(has_score).map(|it| it.controlled_ms).min();
+            cases.retain(|it| Some(it.controlled_ms) >= first_ms && external.can_have_score(it));
+        }
         let unscored: Vec<_> = cases.iter().filter(|case| !has_score(case)).collect();
         let message = format!(
             "{} of {} controls have no score of the {title}, and are not in the figures; {} of them are irregular.",

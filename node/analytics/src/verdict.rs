@@ -7,7 +7,7 @@ use precinto_protocol::aeo::Date;
 use serde::{Deserialize, Serialize};
 
 use crate::{
-    Candidate,
+    Candidate, External,
     card::{Estimate, Evaluation, Method, Metrics, Warning},
     evaluation::{Case, FEW_TEST_FINDINGS},
     metrics::{Ranking, estimate_metrics},
@@ -110,7 +110,8 @@ pub struct Judgement {
     /// if these rates decide the verdict.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub selections: Option<Selections>,
-    /// The warnings `not-better-than-random` and `worse-than-card`, where they apply.
+    /// The warnings `not-better-than-random`, `worse-than-card` and `scores-not-recorded`, where
+    /// they apply.
     pub warnings: Vec<Warning>,
 }
 
@@ -183,13 +184,13 @@ impl Judgement {
     pub(crate) fn new(cases: &[ScoredCase<'_>], model: &Candidate, today: Date) -> Judgement {
         let title = model.title();
         let mut judgement = Judgement::from_ranking(cases, model, false);
-        // Without enough recent cases, use outdated cases, but only for a verdict against the
-        // model. Outdated cases cannot show that a model works now. But if they show that it
+        let lacks_scores = judgement.recent.excess_unscored.is_some();
+        // Without enough recent cases or scores, use all scored cases, but only for a verdict
+        // against the model. They cannot show that a model works now. But if they show that it
         // failed, a pause in the controls or the scores must not make that verdict disappear.
         if judgement.recent.metrics.is_none() {
-            let scored_count =
-                cases.iter().rposition(|it| it.1.is_some()).map_or(0, |last| last + 1);
-            let earlier = Judgement::from_ranking(&cases[..scored_count], model, true);
+            let scored = Vec::from_iter(cases.iter().copied().filter(|it| it.1.is_some()));
+            let earlier = Judgement::from_ranking(&scored, model, true);
             judgement = Some(earlier).filter(|it| !it.warnings.is_empty()).unwrap_or(judgement);
         }
         if let Some((verdict, selections)) = Selections::verdict_from_hit_rates(cases, model) {
@@ -202,6 +203,13 @@ impl Judgement {
                 "The controls end on {newest}, and are too old to tell whether the {title} works now. {}",
                 judgement.summary.replace(&format!("The {title} works: "), "On them, ")
             );
+        }
+        if lacks_scores && model.external().is_some_and(External::reads_stored_scores) {
+            let message = format!(
+                "Too many recent controls have no score of the {title}, so the node cannot rank them. Write the model and \
+                 its score into every control result, or retire the model."
+            );
+            judgement.warnings.push(Warning::new("scores-not-recorded", message));
         }
         judgement
     }

@@ -184,18 +184,26 @@ fn an_external_model_is_judged_against_its_test_from_its_first_control_on() {
 
 #[test]
 fn a_warning_outlasts_a_changeover_and_a_rollback_is_judged() {
-    let verdict = |days: &[Vec<Value>]| {
-        let models = vec![external("old/1", 1, None)];
-        review(&history(&days.concat()), models, None).models[0].judgement.verdict
+    let warnings = |days: &[Vec<Value>]| {
+        let mut review = review(&history(&days.concat()), vec![external("old/1", 1, None)], None);
+        codes([review.models.remove(0).judgement.warnings, review.warnings].concat()).join(" ")
     };
     let broken = |day| day_of_controls(day, "old/1", -AUC_70);
-    let successor = day_of_controls(100, "new/1", AUC_90);
-    let mut unscored = day_of_controls(100, "", 0.0);
-    unscored.iter_mut().for_each(|it| it["selection"] = json!({"reason": "random"}));
-    assert_eq!(verdict(&[broken(99), successor.clone()]), Verdict::NotBetterThanRandom);
-    assert_eq!(verdict(&[broken(99), unscored]), Verdict::NotBetterThanRandom);
-    let working = day_of_controls(99, "old/1", AUC_70);
-    assert_eq!(verdict(&[working, successor, broken(101)]), Verdict::NotBetterThanRandom);
+    let working = || day_of_controls(99, "old/1", AUC_70);
+    let successor = || day_of_controls(100, "new/1", AUC_90);
+    let not_better = "not-better-than-random unverified-scores";
+    assert_eq!(warnings(&[broken(99), successor()]), not_better);
+    assert_eq!(warnings(&[working(), successor(), broken(101)]), not_better);
+
+    let mut unscored = day_of_controls(98, "", 0.0);
+    let time = working()[0]["controlled"].take();
+    for it in &mut unscored {
+        it["selection"] = json!({"reason": "random"});
+        it["controlled"] = time.clone();
+    }
+    let lack = "scores-not-recorded unverified-scores missing-scores";
+    assert_eq!(warnings(&[working(), unscored.clone()]), lack);
+    assert_eq!(warnings(&[broken(99), unscored]), format!("not-better-than-random {lack}"));
 }
 
 #[test]

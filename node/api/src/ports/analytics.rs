@@ -216,8 +216,8 @@ pub struct ModelHealth {
     /// Members whose control results now contribute to the hit rates, but were not in the training
     /// data.
     pub new_members: Vec<String>,
-    /// Warnings: `not-better-than-random`, `worse-than-card`, `not-evaluated`, `uncovered-data`,
-    /// `new-members`.
+    /// Warnings: `not-better-than-random`, `worse-than-card`, `scores-not-recorded`,
+    /// `not-evaluated`, `uncovered-data`, `new-members`.
     pub warnings: Vec<ModelWarning>,
     /// Whether the model still works.
     #[schema(required = false)]
