@@ -45,9 +45,9 @@ pub struct ScaleRun {
 /// The longest time without an answer, with a request every 200 ms.
 #[derive(Clone, Copy, Debug, Default, Serialize, Deserialize)]
 pub struct Pause {
-    /// Of scoring.
+    /// The pause of scoring, in seconds.
     pub scoring_s: f64,
-    /// Of a list check with findings.
+    /// The pause of list checks with findings, in seconds.
     pub check_s: f64,
 }
 

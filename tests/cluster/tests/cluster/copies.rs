@@ -67,7 +67,7 @@ const WITHOUT_ROW: [(&str, &str); 5] = [
     ("returns only own documents", "list_pending_records record_opening show_model_health"),
     ("returns no document", "prove_records show_record_proof list_holders show_exchange show_reading show_file list_uploads show_training \
       show_analytics_tables list_label_tables preview_import list_reads"),
-    ("reads a projection, as the counts do", "score_declarations evaluate_models"),
+    ("reads a projection, as the counts do", "score_declarations evaluate_models evaluate_scores"),
 ];
 
 /// Whether a schema, with those that it refers to, has a field for a document or its terms of use.

@@ -132,7 +132,9 @@ async fn an_external_model_is_tested_at_its_registration_and_watched_in_use(netw
     };
     eventually("no warning", PATIENCE, async || is_warned(0.0).await).await;
     let in_a_second = std::time::UNIX_EPOCH.elapsed().unwrap().as_secs() + 1;
-    let [hour, minute, second] = [in_a_second / 3600 % 24, in_a_second / 60 % 60, in_a_second % 60];
+    let hour = in_a_second / 3600 % 24;
+    let minute = in_a_second / 60 % 60;
+    let second = in_a_second % 60;
     let time = format!("{}T{hour:02}:{minute:02}:{second:02}Z", Date::of_ms(in_a_second * 1000));
     let result = |number: u32| {
         let mut result =
