@@ -172,6 +172,10 @@ impl Analytics {
         let mut review = Review::clone(&*latest.await.into_current()?);
         review.warnings.extend(job.scores.and_then(|it| it.warning.clone()));
         if query.manifest.is_some() {
+            // The warnings stay on the card, where they must not read like those of later tests.
+            for warning in review.warnings.iter_mut().filter(|it| it.code == "missing-scores") {
+                warning.message.insert_str(0, "In the test at the registration, ");
+            }
             let mut for_card =
                 review.models[0].evaluation.as_ref().map_or(Vec::new(), Evaluation::warnings);
             for_card.retain(|it| !review.warnings.contains(it));
