@@ -198,6 +198,7 @@ class Run:
                 for fault in range(faults):
                     self.inject(KINDS[fault % len(KINDS)], as_leader=fault < 2 * len(KINDS))
                     self.decisions.compare()
+                    self.network.wait_for_history(pair[fault % 2])
                     self.decisions.change_all(pair[fault % 2])
                     self.decisions.compare()
                 self.cut_off_both()

@@ -25,6 +25,8 @@ PROXY = "127.0.78.3"
 SLOW_PROXY = "127.0.78.4"
 PORT = 8701
 PATIENCE_S = 120
+# A successor executes every earlier block again, with at most half of one core.
+HISTORY_PATIENCE_S = 900
 CLONE_NEWNET = 0x40000000
 
 
@@ -41,11 +43,11 @@ def isolate() -> None:
     ip("rule delete priority 0")
 
 
-def until(what: str, holds: Callable[[], object]) -> None:
-    deadline = time.monotonic() + PATIENCE_S
+def until(what: str, holds: Callable[[], object], patience_s: int = PATIENCE_S) -> None:
+    deadline = time.monotonic() + patience_s
     while not holds():
         if time.monotonic() > deadline:
-            raise TimeoutError(f"waited {PATIENCE_S} s for {what}")
+            raise TimeoutError(f"waited {patience_s} s for {what}")
         time.sleep(0.2)
 
 
@@ -171,6 +173,15 @@ class Network:
             return self.api(node.api).send("/readyz")[0] == 200
 
         until(f"node {node.number} to be ready", is_ready)
+
+    def wait_for_history(self, node: Node) -> None:
+        """Waits until the node holds every block. Until then, a successor refuses its accounts' keyed writes."""
+        api = self.api(node.api)
+
+        def is_complete() -> bool:
+            return any(it["this"] and it.get("history_from") == 0 for it in api.call("/v1/nodes")["nodes"])
+
+        until(f"node {node.number} to fetch the earlier history", is_complete, HISTORY_PATIENCE_S)
 
     def status(self, host: str = PROXY) -> Any:
         """Returns the status of the node that responds at this address, or an empty dictionary."""
