@@ -175,7 +175,7 @@ class Network:
         until(f"node {node.number} to be ready", is_ready)
 
     def wait_for_history(self, node: Node) -> None:
-        """Waits until the node holds every block. Until then, a successor refuses its accounts' keyed writes."""
+        """Waits until the node holds every block, because a successor refuses keyed writes until then."""
         api = self.api(node.api)
 
         def is_complete() -> bool:
