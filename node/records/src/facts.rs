@@ -18,7 +18,7 @@ use crate::{Record, RecordType, json_node::JsonNode, tables::CATEGORIES};
 
 /// Maps an EU control result code to the finding that training uses. Returns `None` for an unknown
 /// code.
-pub(crate) fn finding(result: &str) -> Option<Finding> {
+pub fn finding(result: &str) -> Option<Finding> {
     Some(match result {
         "A1" => Finding::Conforming,
         "A4" => Finding::Minor,

@@ -53,7 +53,7 @@ mod violation;
 
 pub use checker::{Checker, Record, read_declaration};
 pub use completion::{complete_control_result, with_normalized_number, with_rounded_score};
-pub use facts::prompted_by;
+pub use facts::{finding, prompted_by};
 pub use history::{Change, Delay, changes};
 pub use lists::{Code, CodeList};
 pub use nearest::nearest;

@@ -2,6 +2,7 @@
 
 use std::{collections::BTreeMap, sync::Arc};
 
+use precinto_protocol::records::Finding;
 use serde_json::Value;
 
 use super::{
@@ -16,6 +17,10 @@ use crate::{
 
 /// Maximum number of rows in one record. The longest declaration has 999 lines.
 const MAX_ROWS: usize = 2_000;
+
+/// The findings of single items, from the mildest to the gravest. The result of an item that was
+/// not verified has no place in this order, so it conflicts with every other result.
+const FINDINGS: [Finding; 3] = [Finding::Conforming, Finding::Minor, Finding::Discrepancy];
 
 /// The rows that repeat values from an earlier row of the same record, collected for notices.
 #[derive(Default)]
@@ -78,6 +83,7 @@ impl Group {
         equal_rows: Option<Decision>,
         repeats: &mut Repeats,
     ) -> Result<Record, RefusedRecord> {
+        self.keep_gravest_result(columns);
         self.count_merged_amounts_once(columns);
         self.number_lines(equal_rows, &mut repeats.additional_lines);
         let mut rows = std::mem::take(&mut self.trees).into_iter();
@@ -137,6 +143,36 @@ impl Group {
             tree,
             columns: columns.clone(),
         })
+    }
+
+    /// Removes the result of each row whose finding is milder than that of another row, so that a
+    /// declaration gets the gravest result of its items.
+    fn keep_gravest_result(&mut self, columns: &[String]) {
+        let gravity = |row: &Tree| {
+            let finding = precinto_records::finding(row.text("result")?.0)?;
+            FINDINGS.iter().position(|it| *it == finding)
+        };
+        let Some(gravest) = self.trees.iter().filter_map(gravity).max() else { return };
+        for row in &mut self.trees {
+            let Some(milder) = gravity(row).filter(|it| *it < gravest) else { continue };
+            // The merged record would be valid, and would mark a conforming item as irregular.
+            if FINDINGS[milder] == Finding::Conforming
+                && row.entries("irregularities").next().is_some()
+                && let Some((result, origin)) = row.text("result")
+            {
+                let error = misread(
+                    "means that no irregularity was found, but the row has one",
+                    "leave the irregularity empty in such rows; in a mapping, use `codes` and `when`",
+                );
+                self.errors.push(RowError::for_cell(
+                    origin.place,
+                    &columns[origin.field_index],
+                    result,
+                    error.with_code("contradiction"),
+                ));
+            }
+            row.remove("result");
+        }
     }
 
     /// Ensures that an amount in a merged cell is counted once, even though the cell spans several

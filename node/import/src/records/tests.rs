@@ -122,7 +122,7 @@ fn adjacent_rows_with_the_same_reference_become_the_lines_of_one_record() {
 #[test]
 fn conflicting_or_non_adjacent_rows_of_a_record_are_refused_with_both_line_numbers() {
     let refused = import_single_record(
-        &table(&[("A-1", "A5,640399,,wrong-hs,major"), ("A-1", "A1,640419,,,")]),
+        &table(&[("A-1", "A5,640399,,wrong-hs,major"), ("A-1", "A2,640419,,,")]),
         "",
     )
     .unwrap_err();
@@ -141,6 +141,36 @@ fn conflicting_or_non_adjacent_rows_of_a_record_are_refused_with_both_line_numbe
     let (records, summary) = import(RecordType::ControlResult, &text, "").unwrap();
     assert!(records[2].as_ref().unwrap_err().errors[0].reason.contains("line 2"));
     assert_eq!((summary.rows, summary.incomplete), (3, BTreeSet::from([2.into()])));
+}
+
+#[test]
+fn a_declaration_gets_the_gravest_result_of_its_items() {
+    let import = |results: &str| {
+        let row = |(index, result): (usize, &str)| match result {
+            "A1" | "A2" => format!("{result},64030{index},,,"),
+            _ => format!("{result},64030{index},,wrong-hs,minor"),
+        };
+        let rows: Vec<String> = results.split(' ').enumerate().map(row).collect();
+        import_single_record(&table(&Vec::from_iter(rows.iter().map(|it| ("A-1", &**it)))), "")
+    };
+    for (results, expected, irregular_lines) in [
+        ("A1 A5", "A5", vec![2]),
+        ("B1 A1", "B1", vec![1]),
+        ("A1 A4 A1", "A4", vec![2]),
+        ("A4 A1 B3 B3", "B3", vec![1, 3, 4]),
+    ] {
+        let document = import(results).unwrap().document;
+        assert_eq!(document["result"], expected);
+        assert_eq!(document["lines"].as_array().unwrap().len(), results.split(' ').count());
+        let lines = document["irregularities"].as_array().unwrap().iter();
+        assert_eq!(Vec::from_iter(lines.map(|it| it["line"].as_u64().unwrap())), irregular_lines);
+    }
+    for results in ["A5 B1", "A1 A2", "A1 A2 A5", "B1 A1 B3"] {
+        assert_eq!(import(results).unwrap_err().errors[0].code, "contradiction", "{results}");
+    }
+    let rows = [("A-1", "A1,640399,,wrong-hs,major"), ("A-1", "A5,640419,,wrong-hs,major")];
+    let errors = import_single_record(&table(&rows), "").unwrap_err().errors;
+    assert_eq!((errors[0].line, &*errors[0].value), (2, "A1"));
 }
 
 const NATIONAL_TABLE: &str = "Nro acta;Fecha;Aduana;NCM;Origen;Peso neto;Resultado;Notas\n\

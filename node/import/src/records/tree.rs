@@ -81,6 +81,22 @@ impl Tree {
         }
     }
 
+    /// Returns the text and the origin of a field of this object.
+    pub(super) fn text(&self, name: &str) -> Option<(&str, Origin)> {
+        let Tree::Branch(children) = self else { return None };
+        match children.get(&Step::Name(name.into()))? {
+            Tree::Leaf(value, origin) => Some((value.as_str()?, *origin)),
+            Tree::Branch(_) => None,
+        }
+    }
+
+    /// Removes a field of this object.
+    pub(super) fn remove(&mut self, name: &str) {
+        if let Tree::Branch(children) = self {
+            children.remove(&Step::Name(name.into()));
+        }
+    }
+
     /// Returns the entries of a list that is a field of this object.
     pub(super) fn entries(&mut self, name: &str) -> impl Iterator<Item = &mut Tree> {
         let list = match self {
