@@ -2,6 +2,7 @@
 
 pub(crate) mod csv_writer;
 pub(crate) mod error_file;
+pub(crate) mod error_groups;
 pub(crate) mod loading;
 pub mod progress;
 pub mod qr;

@@ -13,7 +13,7 @@ use serde_json::value::RawValue;
 
 use super::{
     planning::Planner,
-    report::{Report, print_errors},
+    report::{Report, print_limited},
 };
 use crate::{
     TRANSACTION_TIMEOUT,
@@ -123,7 +123,9 @@ pub(super) async fn write(
         .send_until_done(other_rows)
         .await?;
     if verbose {
-        print_errors(&report.file, &report.refused[refused_before..]);
+        // Each refusal gets its own line, because the file of `--errors` lacks them.
+        let describe = |error: &RowError| output::error_groups::describe(&report.file, error);
+        print_limited(&report.refused[refused_before..], describe, output::notice);
     }
     if verbose && (other_count > 0 || planner.options.statuses.is_none()) {
         let done = report.done - done_before;

@@ -16,7 +16,7 @@ use super::{
 };
 use crate::{
     commands::aeo::scheduled::describe_kept_status,
-    output::{self, error_file::ErrorFile},
+    output::{self, error_file::ErrorFile, error_groups::ErrorGroups},
 };
 
 /// Maximum number of printed lines of each kind. `--errors` and `--json` have no limit.
@@ -402,16 +402,11 @@ fn describe_rows(lines: &[u64]) -> String {
     }
 }
 
-/// Prints the errors of invalid rows.
+/// Prints the errors of invalid rows, and equal errors only once.
 pub fn print_errors(file: &str, errors: &[RowError]) {
-    let text = |error: &RowError| {
-        let RowError { field, value, reason, hint, remedy, .. } = error;
-        let hint = crate::remedy::with_flags(hint, remedy.as_deref());
-        let value = if value.is_empty() { String::new() } else { format!(" {value:?}") };
-        let field = if field.is_empty() { String::new() } else { format!("{field}{value} ") };
-        format!("{file}:{}: {field}{reason} ({hint})", error.place())
-    };
-    print_limited(errors, text, output::notice);
+    let mut groups = ErrorGroups::default();
+    errors.iter().for_each(|it| groups.add(it));
+    groups.print(file);
 }
 
 /// Prints a line for each of the first [`MAX_SHOWN_LINES`] items, then the number of omitted items.

@@ -12,12 +12,9 @@ use serde_json::Value;
 
 use super::compared::Comparisons;
 use crate::{
-    output::{self, error_file::ErrorFile, table_writer::is_xlsx},
+    output::{self, error_file::ErrorFile, error_groups::ErrorGroups, table_writer::is_xlsx},
     reading,
 };
-
-/// Maximum number of different errors that a report lists. `--errors` writes all of them.
-const MAX_ERROR_GROUPS: usize = 50;
 
 #[derive(Default, Serialize)]
 pub(super) struct Report {
@@ -45,10 +42,8 @@ pub(super) struct Report {
     /// Number of the records in `invalid` and `refused` that the node might accept later.
     #[serde(skip)]
     pub temporary: usize,
-    /// The first error of each kind.
-    errors: Vec<ErrorGroup>,
-    /// Number of errors that did not fit into `errors`.
-    other_errors: usize,
+    #[serde(flatten)]
+    errors: ErrorGroups,
     /// The first valid records of a dry run.
     understood: Vec<ParsedRecord>,
     #[serde(flatten)]
@@ -61,14 +56,6 @@ pub(super) struct Report {
     invalid_places: BTreeSet<Place>,
     #[serde(skip)]
     error_file: Option<ErrorFile>,
-}
-
-#[derive(Serialize)]
-struct ErrorGroup {
-    #[serde(flatten)]
-    first: RowError,
-    /// Number of rows with the same column and reason.
-    count: usize,
 }
 
 #[derive(Serialize)]
@@ -117,15 +104,7 @@ impl Report {
             if let Some(error_file) = &mut self.error_file {
                 error_file.add(&error)?;
             }
-            let is_same_error = |group: &&mut ErrorGroup| {
-                (&group.first.field, &group.first.reason) == (&error.field, &error.reason)
-            };
-            let has_capacity = self.errors.len() < MAX_ERROR_GROUPS;
-            match self.errors.iter_mut().find(is_same_error) {
-                Some(group) => group.count += 1,
-                None if has_capacity => self.errors.push(ErrorGroup { first: error, count: 1 }),
-                None => self.other_errors += 1,
-            }
+            self.errors.add(&error);
         }
         Ok(())
     }
@@ -195,7 +174,6 @@ impl Report {
         json: bool,
     ) -> anyhow::Result<()> {
         self.error_file.take().map(ErrorFile::finish).transpose()?;
-        self.errors.sort_by_key(|it| it.first.place());
         self.seconds = elapsed.as_secs_f64();
         if json {
             output::json(self);
@@ -213,13 +191,7 @@ impl Report {
             output::line(format_args!("{file}:{place}: {verdict}{document}"));
         }
         self.compared.print(file, is_check);
-        self.errors.iter().for_each(|it| it.print(file));
-        if self.other_errors > 0 {
-            output::notice(format_args!(
-                "... and {} more errors; --errors FILE writes all",
-                self.other_errors
-            ));
-        }
+        self.errors.print(file);
         if is_check {
             output::line(format_args!(
                 "{file}: {rows} rows; records: {valid} valid, {invalid} invalid"
@@ -237,19 +209,6 @@ impl Report {
             ));
         }
         Ok(())
-    }
-}
-
-impl ErrorGroup {
-    fn print(&self, file: &str) {
-        let RowError { field, value, reason, hint, remedy, .. } = &self.first;
-        let hint = crate::remedy::with_flags(hint, remedy.as_deref());
-        let value = (!value.is_empty()).then(|| format!("{value:?}"));
-        let hint = (!hint.is_empty()).then(|| format!("({hint})"));
-        let row_count_note = (self.count > 1).then(|| format!("[{} rows in all]", self.count));
-        let words = [Some(field.clone()), value, Some(reason.clone()), hint, row_count_note];
-        let words: Vec<String> = words.into_iter().flatten().filter(|it| !it.is_empty()).collect();
-        output::notice(format_args!("{file}:{}: {}", self.first.place(), words.join(" ")));
     }
 }
 
