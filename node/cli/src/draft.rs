@@ -241,7 +241,8 @@ fn write_comment(out: &mut String, text: &str) {
 fn render_draft(draft: &Draft) -> String {
     let mut out = INTRODUCTION.to_owned();
     let mut options = json!(draft.mapping);
-    for question in &draft.questions {
+    // A question about a unit stands at its field.
+    for question in draft.questions.iter().filter(|it| it.scaled_field().is_none()) {
         write_question(&mut out, question, &draft.questions, &mut options);
     }
     let options =
@@ -267,11 +268,20 @@ fn render_draft(draft: &Draft) -> String {
         }
     }
     out += "\n[fields]\n";
-    // Write the fields with code translations last. They become subtables, which TOML requires to
-    // come after the plain keys.
-    let (coded, plain): (Vec<_>, Vec<_>) = draft.fields.iter().partition(|it| !it.codes.is_empty());
-    plain.into_iter().chain(coded).for_each(|it| write_field(&mut out, draft, it));
+    // TOML requires subtables to come after the plain keys.
+    let (subtables, plain): (Vec<_>, Vec<_>) =
+        draft.fields.iter().partition(|it| is_subtable(draft, it));
+    plain.into_iter().chain(subtables).for_each(|it| write_field(&mut out, draft, it));
     out
+}
+
+fn unit_question<'a>(draft: &'a Draft, field: &DraftField) -> Option<&'a Question> {
+    draft.questions.iter().find(|it| it.scaled_field() == Some(field.name.as_str()))
+}
+
+/// Whether a field needs several lines, because the user may have to complete one of them.
+fn is_subtable(draft: &Draft, field: &DraftField) -> bool {
+    !field.codes.is_empty() || unit_question(draft, field).is_some()
 }
 
 /// Writes a comment about a column that the mapping does not use. It shows the column's values, and
@@ -405,7 +415,7 @@ fn write_field(out: &mut String, draft: &Draft, field: &DraftField) {
         return;
     };
     let mut steps = json!(rule);
-    if field.codes.is_empty() {
+    if !is_subtable(draft, field) {
         let has_only_column =
             steps.as_object().is_some_and(|it| it.len() == 1 && rule.column.is_some());
         let _ = writeln!(
@@ -417,6 +427,12 @@ fn write_field(out: &mut String, draft: &Draft, field: &DraftField) {
     }
     let _ = writeln!(out, "[fields.{name}]");
     steps.as_object_mut().and_then(|it| it.remove("codes"));
+    if let Some(Question { detail, hint, .. }) = unit_question(draft, field) {
+        steps.as_object_mut().and_then(|it| it.remove("scale"));
+        write_comment(out, detail);
+        write_comment(out, &format!("({hint})"));
+        out.push_str("#? scale = ?\n");
+    }
     out.extend(
         steps
             .as_object()

@@ -39,7 +39,7 @@ pub use list::List;
 pub use missing::{Completeness, MissingAuthorizations};
 pub use naming::{DetailsRecordState, NameRefusal, Naming};
 pub use plan::{Facts, Plan, PlanOptions, Refusal};
-pub(crate) use proposing::AuthorizationTarget;
+pub(crate) use proposing::{AuthorizationTarget, fitting_schemes};
 pub use row::{ListedTerms, Omissions, Row};
 pub use status::{Decision, Since, StatedStatus, Status, status_mismatch_error};
 pub use transition::{StatusChange, StatusRules, Timeline};

@@ -3,13 +3,13 @@
 use std::collections::BTreeSet;
 
 use precinto_protocol::aeo::{Scheme, SupplyChainRole, parse_types};
-use precinto_tabular::{Cell, Error, Format, fold};
+use precinto_tabular::{Cell, Error, Format, Spelling, fold};
 
 use super::{COLUMNS, List, StatedStatus, labels, likely_field};
 use crate::{
     Mapping, Notice, RowError, Rule,
     draft::{
-        DraftField, ImportTarget, Input, Reading, Sources,
+        DateReader, DraftField, ImportTarget, Input, Reading, Sources,
         columns::{Column, spelling},
         labels::country,
     },
@@ -67,10 +67,9 @@ fn is_understood(field: &str, text: &str) -> Option<bool> {
     })
 }
 
-/// Infers a column's identifier scheme from check digits. A scheme matches if nearly all values are
-/// valid in it, either alone or with the digit from the column `check_digits` appended. If several
-/// schemes match, a heading such as `RUT` decides.
-fn infer_scheme(column: &Column, check_digits: Option<&Column>) -> Option<Scheme> {
+/// Returns the schemes in which nearly all values of a column are valid, either alone or with the
+/// digit from the column `check_digits` appended.
+pub(crate) fn fitting_schemes(column: &Column, check_digits: Option<&Column>) -> Vec<Scheme> {
     let fits = |scheme: &Scheme, check_digits: Option<&Column>| {
         let rows = column.first_texts.iter().enumerate().filter(|it| !it.1.is_empty());
         let identifiers = rows.map(|(index, text)| {
@@ -83,6 +82,13 @@ fn infer_scheme(column: &Column, check_digits: Option<&Column>) -> Option<Scheme
     };
     let mut schemes = Vec::from(CHECK_DIGIT_SCHEMES);
     schemes.retain(|it| fits(it, None) || fits(it, check_digits));
+    schemes
+}
+
+/// Infers a column's identifier scheme from check digits. If several schemes fit, a heading such as
+/// `RUT` decides.
+fn infer_scheme(column: &Column, check_digits: Option<&Column>) -> Option<Scheme> {
+    let mut schemes = fitting_schemes(column, check_digits);
     if schemes.len() > 1 {
         // Compare without the country prefix, such as `uy-`.
         schemes.retain(|it| fold(&column.heading).contains(&it.name()[3..]));
@@ -185,6 +191,13 @@ impl ImportTarget for AuthorizationTarget {
             _ if is_understood(field, value)? => Reading::Understood,
             _ => Reading::Unknown,
         })
+    }
+
+    fn date_reader(&self, field: &str) -> Option<DateReader> {
+        match field {
+            "valid_from" | "valid_until" => Some(Spelling::date),
+            _ => None,
+        }
     }
 
     fn try_reading(

@@ -22,6 +22,10 @@ const MAX_VALUES: usize = 1000;
 /// Longest value that is kept, in bytes.
 const MAX_VALUE_BYTES: usize = 200;
 
+/// Maximum average number of rows for each value of a column that may identify records. A column
+/// with larger groups, such as a year or an office, is more likely the table's sort key.
+const MAX_ROWS_PER_RECORD: u64 = 10;
+
 /// A column of the file.
 pub(crate) struct Column {
     /// Position, from 0.
@@ -39,6 +43,8 @@ pub(crate) struct Column {
     pub has_more_values: bool,
     /// Whether the column is empty in any row.
     pub has_empty_cells: bool,
+    /// Whether a stored value occurs again after another value.
+    has_scattered_values: bool,
     value_indexes: BTreeMap<String, usize>,
 }
 
@@ -55,6 +61,7 @@ impl Column {
             first_texts: Vec::new(),
             has_more_values: false,
             has_empty_cells: false,
+            has_scattered_values: false,
             value_indexes: BTreeMap::new(),
         }
     }
@@ -67,6 +74,7 @@ impl Column {
             self.has_empty_cells = true;
         } else if let Some(&index) = self.value_indexes.get(cell.text()) {
             self.values[index].1 += 1;
+            self.has_scattered_values |= index + 1 < self.values.len();
         } else if self.values.len() < MAX_VALUES && cell.text().len() <= MAX_VALUE_BYTES {
             self.value_indexes.insert(cell.text().into(), self.values.len());
             self.values.push((cell, 1));
@@ -91,6 +99,25 @@ impl Column {
     /// Whether each stored value occurs in exactly one row.
     pub(crate) fn is_unique(&self) -> bool {
         !self.values.is_empty() && self.values.iter().all(|(_, count)| *count == 1)
+    }
+
+    /// Whether each stored value occurs in one row or in a few adjacent rows.
+    pub(crate) fn identifies_groups(&self) -> bool {
+        let rows: u64 = self.values.iter().map(|(_, count)| count).sum();
+        let groups = self.values.len() as u64;
+        self.is_unique()
+            || (!self.has_scattered_values && groups > 1 && rows <= groups * MAX_ROWS_PER_RECORD)
+    }
+
+    /// Whether most values are times of day without a date, such as `17:45` or `17h45`.
+    pub(crate) fn has_hours(&self) -> bool {
+        let is_below = |text: &str, limit: u8| text.parse().is_ok_and(|it: u8| it < limit);
+        self.is_mostly(|text| {
+            text.split_once([':', '.', 'h', 'H']).is_some_and(|(hour, rest)| {
+                let minute = rest.split(|it: char| !it.is_ascii_digit()).next().unwrap_or_default();
+                is_below(hour, 25) && minute.len() == 2 && is_below(minute, 60)
+            })
+        })
     }
 
     /// Whether the values are 1, 2, 3 and so on.

@@ -19,7 +19,7 @@ use std::{
 };
 
 use precinto_records::RecordType;
-use precinto_tabular::{DayOrder, DecimalSign, Error, Head, fold};
+use precinto_tabular::{Cell, DayOrder, DecimalSign, Error, Head, Misread, Spelling, fold};
 
 pub use self::questions::Question;
 use self::{columns::Column, questions::Questions};
@@ -149,6 +149,9 @@ pub(crate) trait Input: Read + Seek {}
 
 impl<T: Read + Seek> Input for T {}
 
+/// A function that reads a cell as a date or as a time.
+pub(crate) type DateReader = fn(&Spelling, &Cell) -> Result<String, Misread>;
+
 /// The rules of one kind of import, from which a draft is built.
 pub(crate) trait ImportTarget {
     /// Returns the field that the import finds for a heading, or for a key of a mapping.
@@ -177,6 +180,9 @@ pub(crate) trait ImportTarget {
 
     /// Reads a value of a field; `None` if the field has no codes.
     fn read(&self, field: &str, value: &str) -> Option<Reading>;
+
+    /// Returns the function that reads a required field, if the field is a date or a time.
+    fn date_reader(&self, field: &str) -> Option<DateReader>;
 
     /// Reads the file as an import would, and passes the errors of its rows to `visit`.
     fn try_reading(
@@ -487,7 +493,7 @@ impl Draft {
         questions.answers.fields.clone_from(&mapping.fields);
         let required =
             fields.iter().filter(|it| it.state == State::Required).map(|it| it.name.as_str());
-        let notices = questions.run_trial_imports(&mut input, target, required);
+        let notices = questions.run_trial_imports(&mut input, target, required.clone());
         // Record the detected conventions in the mapping, because the next file might lack the
         // values that reveal them.
         for cause in notices.iter().filter(|it| it.remedy.is_none()).filter_map(|it| it.cause) {
@@ -498,6 +504,10 @@ impl Draft {
                 "decimal-comma" => mapping.decimal = Some(DecimalSign::Comma),
                 _ => {}
             }
+        }
+        questions.answers.days = questions.answers.days.or(mapping.days);
+        for read in required.filter_map(|it| target.date_reader(it)) {
+            questions.ask_about_unassigned_dates(&sources, read)?;
         }
         let unassigned_fields = optional.iter().chain(&fields).map(|it| it.name.as_str());
         let unassigned_fields: Vec<&str> =

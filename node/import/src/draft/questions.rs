@@ -5,11 +5,11 @@
 
 use std::io::{Read, Seek};
 
-use precinto_tabular::{Error, Remedy};
+use precinto_tabular::{Cell, Error, Evidence, Misread, Remedy};
 
 use serde_json::{Value, json};
 
-use super::ImportTarget;
+use super::{DateReader, ImportTarget, Sources};
 use crate::{Mapping, Notice, RowError, Rule, Source};
 
 /// Maximum number of trial imports. Each settles at least one option or one column.
@@ -36,6 +36,10 @@ const CODES_NEEDING_DECISION: [&str; 12] = [
     "unknown-field",
 ];
 
+/// The option that answers a question about the unit of an amount. The remedy's only value is the
+/// amount's field, and the answer is the `scale` of that field.
+const FIELDS: &str = "fields";
+
 /// A decision that the user must make.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Question {
@@ -50,12 +54,17 @@ pub struct Question {
 }
 
 impl Question {
+    /// Returns the field whose `scale` answers this question, if the question concerns a unit.
+    pub fn scaled_field(&self) -> Option<&str> {
+        self.remedy.values.first().filter(|_| self.remedy.option == FIELDS).map(String::as_str)
+    }
+
     /// Converts a file error into a question, if a mapping option can resolve the error.
     pub(super) fn from_file_error(error: &Error) -> Option<Question> {
         let remedy = error
             .remedy
             .as_deref()
-            .filter(|it| !it.values.is_empty() && it.option != "fields")?
+            .filter(|it| !it.values.is_empty() && it.option != FIELDS)?
             .clone();
         Some(Question {
             code: error.code.into(),
@@ -68,14 +77,15 @@ impl Question {
     fn from_row_error(error: RowError) -> Option<Question> {
         let place = error.place();
         let RowError { field, value, reason, hint, code, remedy, .. } = error;
-        let remedy = *remedy.filter(|_| CODES_NEEDING_DECISION.contains(&&*code))?;
         let cell = if value.is_empty() { field } else { format!("{field} {value:?}") };
-        Some(Question {
-            code: code.into(),
-            detail: format!("line {place}: {}", format!("{cell} {reason}").trim()),
-            hint,
-            remedy,
-        })
+        let detail = format!("line {place}: {}", format!("{cell} {reason}").trim());
+        Question::new(&code, detail, hint, *remedy?)
+    }
+
+    /// Creates a question from the error of a value, unless the value may simply be wrong.
+    fn new(code: &str, detail: String, hint: String, remedy: Remedy) -> Option<Question> {
+        let needs_decision = CODES_NEEDING_DECISION.contains(&code) || remedy.option == FIELDS;
+        needs_decision.then(|| Question { code: code.into(), detail, hint, remedy })
     }
 }
 
@@ -88,6 +98,12 @@ pub(super) struct Questions {
 impl Questions {
     /// Adds a question, and answers it provisionally. Returns whether the question is new.
     pub(super) fn add(&mut self, question: Question) -> bool {
+        // A unit needs no provisional answer, because its error hides no other cell's error.
+        if question.scaled_field().is_some() {
+            let is_new = self.open.iter().all(|it| it.remedy != question.remedy);
+            self.open.extend(is_new.then_some(question));
+            return is_new;
+        }
         let Remedy { option, values } = question.remedy.clone();
         let is_list = question.remedy.is_list();
         match self
@@ -120,6 +136,43 @@ impl Questions {
         true
     }
 
+    /// Asks the questions about a date that has no column yet, which the trial imports cannot read.
+    /// Any free column with dates may become its source.
+    pub(super) fn ask_about_unassigned_dates(
+        &mut self,
+        sources: &Sources<'_>,
+        read: DateReader,
+    ) -> Result<(), Error> {
+        let columns = sources.free_columns.iter().filter(|it| it.has_dates());
+        let mut candidates: Vec<(&str, &[(Cell, u64)])> =
+            columns.map(|it| (it.name.as_str(), it.values.as_slice())).collect();
+        // Without such a column, the date will be a constant, or joined from several columns.
+        let plain_date = [(Cell::Text("2026-03-14".into()), 1)];
+        if candidates.is_empty() {
+            candidates.push(("a date such as", &plain_date));
+        }
+        for (name, values) in candidates {
+            for _ in 0..MAX_TRIALS {
+                let mut evidence = Evidence::new(self.answers.spelling(sources.head.format)?);
+                values.iter().for_each(|(cell, _)| evidence.add_date(cell, 0));
+                let (spelling, _) = evidence.decide();
+                let mut questions = values.iter().filter_map(|(cell, _)| {
+                    let Misread { code, reason, hint, remedy } = read(&spelling, cell).err()?;
+                    Question::new(
+                        code,
+                        format!("{name} {:?} {reason}", cell.text()),
+                        hint,
+                        *remedy?,
+                    )
+                });
+                if !questions.any(|it| self.add(it)) {
+                    break;
+                }
+            }
+        }
+        Ok(())
+    }
+
     /// Tries the import until it raises no further question. Required fields that have no source
     /// yet are read as empty. Returns the notices of the last trial.
     pub(super) fn run_trial_imports<'a>(
@@ -136,17 +189,6 @@ impl Questions {
         let empty_value_source = Source(Rule { value: Some("".into()), ..Rule::default() });
         for name in unmapped_required_fields {
             self.answers.fields.insert(name.into(), empty_value_source.clone());
-            // Ask for the time zone now. The field `controlled`, the time of a customs inspection,
-            // has no column yet. The trial imports therefore read no time, and would never raise
-            // this question.
-            if name == "controlled" && self.answers.zone.is_none() {
-                self.add(Question {
-                    code: "no-zone".into(),
-                    detail: "a date, or a time without an offset, needs a time zone".into(),
-                    hint: "name the zone, such as America/Montevideo".into(),
-                    remedy: *Remedy::without_choices("zone"),
-                });
-            }
         }
         for _ in 0..MAX_TRIALS {
             let mapping = self.answers.clone();

@@ -85,6 +85,14 @@ pub(crate) fn content(heading: &str) -> Option<Content> {
     }
 }
 
+/// Whether any word of a heading names a party or a register of firms, such as `RUT`.
+pub(crate) fn mentions_firm(heading: &str) -> bool {
+    // A general word such as `Identifier` may as well mean the row itself.
+    let is_register = |word: &str| is_in(IDENTIFIERS, word) && !word.starts_with("identifi");
+    let mut words = words(heading).into_iter().chain([fold(heading)]);
+    words.any(|it| party_of(&it).is_some() || is_register(&it))
+}
+
 /// Whether a heading refers to the country of a party. Origin and destination do not match, because
 /// they describe the goods.
 pub(super) fn is_country(heading: &str) -> bool {

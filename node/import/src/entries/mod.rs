@@ -16,7 +16,7 @@ use precinto_protocol::aeo::SupplyChainRole;
 use precinto_tabular::{Cell, Error, Format, Head, Options, Remedy, normalize_to_ascii};
 use serde::{Deserialize, Serialize};
 
-pub(crate) use self::headings::{Content, content};
+pub(crate) use self::headings::{Content, content, mentions_firm};
 pub use self::parties::Party;
 use self::{headings::is_country, parties::with_check_digit};
 use crate::{

@@ -210,10 +210,9 @@ impl Layout {
             {
                 continue;
             }
-            let unit_check = match bound.columns() {
-                [index] if is_amount => units::check(bound, &row.cells[*index], text_of),
-                _ => Ok(()),
-            };
+            let mut columns = bound.columns().iter();
+            let unit_check =
+                columns.try_for_each(|it| units::check(bound, &row.cells[*it], text_of));
             match unit_check.and_then(|()| self.value(kind, cell)) {
                 Ok(value) => tree.insert(
                     path,

@@ -1,7 +1,7 @@
 //! Suggests the columns and values for a [draft mapping](crate::draft) of a record table.
 
 use precinto_records::RecordType;
-use precinto_tabular::{Error, fold};
+use precinto_tabular::{Error, Spelling, fold};
 
 use super::{
     declarations, derived,
@@ -11,13 +11,14 @@ use super::{
     value::Kind,
 };
 use crate::{
-    Mapping, Notice, RowError, Rule, currency,
+    Mapping, Notice, RowError, Rule, aeo, currency,
     draft::{
-        DraftField, ImportTarget, Input, Reading, Sources, State,
+        DateReader, DraftField, ImportTarget, Input, Reading, Sources, State,
         columns::Column,
         labels::{Labels, country},
         rule_of,
     },
+    entries,
     mapping::code_key,
 };
 
@@ -50,7 +51,10 @@ const NOTES: [(&str, &str); 11] = [
     (HS, "needs hs_edition; take = 6 shortens a national code"),
     ("lines/0/origin", "needs lines/0/hs; without an HS code, only the route has countries"),
     ("lines/0/net_mass", "needs lines/0/hs; in kilograms: scale = 3 reads tonnes"),
-    ("irregularities/0/quantity/amount", "needs irregularities/0/quantity/unit"),
+    (
+        "irregularities/0/quantity/amount",
+        "needs irregularities/0/quantity/unit, and scale if the heading's brackets have another word than that unit",
+    ),
     (
         "result",
         "a record with an irregularity has A5 or B1, or A4 if it is minor; A1 needs a control from 40 to 45",
@@ -86,6 +90,15 @@ pub(crate) struct RecordTarget {
 /// Whether a text has the form of a record's `reference` field: a short code without spaces.
 fn is_reference(text: &str) -> bool {
     text.len() <= 64 && text.bytes().all(|it| it.is_ascii_alphanumeric() || b"./_:-".contains(&it))
+}
+
+/// Whether a column has identifiers of firms, judged by its heading or its check digits.
+fn identifies_firms(column: &Column) -> bool {
+    let is_role =
+        |word: &String| declarations::field(word).is_some_and(|it| it.ends_with("/value"));
+    entries::mentions_firm(&column.heading)
+        || currency::words(&column.heading).iter().chain([&column.heading]).any(is_role)
+        || !aeo::fitting_schemes(column, None).is_empty()
 }
 
 /// Whether a field is too specialized to be proposed from a generic label, such as `Type` or
@@ -162,12 +175,9 @@ impl RecordTarget {
     fn propose_by_headings(&self, sources: &mut Sources<'_>, fields: &[String]) {
         for column in sources.free_columns.clone() {
             let mut candidates = self.candidate_fields(&column.heading, fields);
-            let mass = units::split_mass_unit(&column.heading);
-            candidates.extend(
-                mass.iter()
-                    .flat_map(|it| self.candidate_fields(it.0, fields))
-                    .filter(|it| it.ends_with("mass")),
-            );
+            let (name, scale) = units::split_mass_unit(&column.heading);
+            let masses = self.candidate_fields(name, fields).into_iter();
+            candidates.extend(masses.filter(|it| it.ends_with("mass")));
             // A heading such as `Type` or `Unit` is ambiguous. Accept it only if most of the
             // column's values translate to the field's codes.
             let is_vague = candidates.iter().any(|it| it == "kind" || it.ends_with("/unit"));
@@ -189,7 +199,7 @@ impl RecordTarget {
             if let Some(field) = irregularity_field.or(line_field).or(candidates.first())
                 && let Some(rule) = sources.assign(field, column)
             {
-                rule.scale = mass.map(|(_, scale)| scale).filter(|it| *it != 0);
+                rule.scale = scale.filter(|it| *it != 0);
             }
         }
     }
@@ -216,22 +226,26 @@ impl RecordTarget {
         code.map(str::to_owned)
     }
 
-    /// Returns the possible sources of a reference: the unique columns, and then a digest of the
-    /// imported columns.
+    /// Returns the possible sources of a reference: the unique columns, the columns that may
+    /// identify the declarations of a table of items, and then a digest of the imported columns.
     fn reference_rules(&self, sources: &Sources<'_>) -> Vec<Rule> {
-        let is_key = |column: &&&Column| {
-            column.is_unique()
+        let is_key = |column: &&Column| {
+            column.identifies_groups()
                 && self.fits("reference", column)
                 && !column.has_dates()
+                && !column.has_hours()
+                && !identifies_firms(column)
                 && column.is_mostly(|it| it.contains(char::is_numeric))
         };
-        let unique = sources.free_columns.iter().filter(is_key).map(|it| rule_of(it));
+        let mut keys: Vec<&Column> = sources.free_columns.iter().copied().filter(is_key).collect();
+        keys.sort_by_key(|it| !it.is_unique());
         let public = sources.fields.iter().filter(|(name, _)| !derived::is_private(name));
         let imported_indexes: Vec<usize> =
             public.flat_map(|(_, source)| source.positions.iter().copied()).collect();
         let imported = sources.columns.iter().filter(|it| imported_indexes.contains(&it.index));
         let digest: Vec<String> = imported.map(|it| it.name.clone()).collect();
-        unique.chain((!digest.is_empty()).then(|| Rule { digest, ..Rule::default() })).collect()
+        let digest = (!digest.is_empty()).then(|| Rule { digest, ..Rule::default() });
+        keys.into_iter().map(rule_of).chain(digest).collect()
     }
 
     fn propose_control_result_fields(&self, sources: &mut Sources<'_>) {
@@ -460,6 +474,14 @@ impl ImportTarget for RecordTarget {
                 _ => Reading::Unknown,
             },
         })
+    }
+
+    fn date_reader(&self, field: &str) -> Option<DateReader> {
+        match self.kind(field)? {
+            Kind::Time => Some(Spelling::time),
+            Kind::Date => Some(Spelling::date),
+            _ => None,
+        }
     }
 
     fn try_reading(

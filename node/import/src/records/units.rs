@@ -1,9 +1,9 @@
 //! Detects an amount's unit or currency from its column heading or its cell's display format.
 
-use precinto_tabular::{Cell, Misread};
+use precinto_tabular::{Cell, Misread, Remedy, fold};
 
 use super::declarations;
-use crate::{binding::BoundField, problem::misread};
+use crate::{binding::BoundField, currency, draft::labels::Labels, problem::misread};
 
 /// Codes of units and currencies, with their unambiguous symbols in lower case.
 const SYMBOLS: [(&str, &str); 13] = [
@@ -21,6 +21,9 @@ const SYMBOLS: [(&str, &str); 13] = [
     ("CNY", "rmb"),
     ("ILS", "₪ nis"),
 ];
+
+const OPENING_BRACKETS: [char; 6] = ['(', '[', '{', '（', '［', '【'];
+const CLOSING_BRACKETS: [char; 6] = [')', ']', '}', '）', '］', '】'];
 
 /// Returns the code of a unit or a currency that has this symbol, in any letter case.
 pub(super) fn code_for_symbol(symbol: &str) -> Option<&'static str> {
@@ -41,23 +44,132 @@ fn scale(from: &str, to: &str) -> Option<i8> {
     converted.or((from == to).then_some(0))
 }
 
-/// Splits a heading into a name and the words that may be its unit. These are the words in trailing
-/// brackets, or else the last word.
-fn split(heading: &str) -> (&str, Vec<&str>) {
-    let is_separator = |it: char| it.is_whitespace() || "_/,.".contains(it);
-    let bracketed = heading.strip_suffix([')', ']']).and_then(|it| it.rsplit_once(['(', '[']));
-    let last = || heading.trim_end_matches('.').rsplit_once(is_separator);
-    let (name, end) = bracketed.or_else(last).unwrap_or(("", heading));
-    let may_be_unit = |it: &&str| !["", "in", "en", "em"].contains(&&*it.to_lowercase());
-    (name, end.split(is_separator).filter(may_be_unit).collect())
+fn is_separator(character: char) -> bool {
+    character.is_whitespace() || "_/,.".contains(character)
 }
 
-/// If a heading ends with a metric unit of mass, returns the heading without the unit, and the
-/// power of ten that converts to kilograms.
-pub(super) fn split_mass_unit(heading: &str) -> Option<(&str, i8)> {
-    let (name, words) = split(heading);
-    let [unit] = words[..] else { return None };
-    Some((name, scale(code_for_symbol(unit)?, "KGM")?))
+/// Splits the text in a pair of brackets into words, without prepositions and footnote marks.
+fn words(text: &str) -> impl Iterator<Item = &str> {
+    text.split(|it| is_separator(it) || "-;:*".contains(it))
+        .filter(|it| !["", "in", "en", "em"].contains(&&*it.to_lowercase()))
+}
+
+/// A heading, divided into the parts that may state a unit.
+struct Heading<'a> {
+    /// The text before the first bracket.
+    name: &'a str,
+    /// The text of each pair of brackets.
+    bracketed: Vec<&'a str>,
+    /// The last word, unless the heading ends with a bracket.
+    last_word: Option<&'a str>,
+}
+
+impl<'a> Heading<'a> {
+    fn new(heading: &'a str) -> Heading<'a> {
+        let mut parts = heading.split(OPENING_BRACKETS);
+        let name = parts.next().unwrap_or_default();
+        let inside = |part: &'a str| part.rsplit_once(CLOSING_BRACKETS).map_or(part, |it| it.0);
+        let last_word = heading.trim_end_matches('.').rsplit(is_separator).next();
+        Heading {
+            name,
+            bracketed: parts.map(inside).collect(),
+            last_word: last_word.filter(|_| !heading.ends_with(CLOSING_BRACKETS)),
+        }
+    }
+
+    /// Whether a word in brackets is a known heading, such as `FOB`, or completes one, as in
+    /// `Weight (net)`. Such a word says which amount the column has, and not in which unit.
+    fn is_qualifier(&self, word: &str) -> bool {
+        let name = fold(self.name);
+        let word = fold(word);
+        let headings = [format!("{name}{word}"), format!("{word}{name}"), word.clone()];
+        !word.is_empty() && headings.iter().any(|it| declarations::field(it).is_some())
+    }
+}
+
+/// Splits the heading of a mass into its name and the power of ten that converts its unit to
+/// kilograms. The power is `None` unless a metric symbol alone states the unit.
+pub(super) fn split_mass_unit(heading: &str) -> (&str, Option<i8>) {
+    let Heading { name, bracketed, last_word } = Heading::new(heading);
+    let to_kilograms = |symbol| scale(code_for_symbol(symbol)?, "KGM");
+    let words: Vec<&str> = bracketed.into_iter().flat_map(words).collect();
+    match (&words[..], last_word) {
+        ([symbol], None) => (name, to_kilograms(*symbol)),
+        ([], Some(symbol)) if to_kilograms(symbol).is_some() => {
+            (heading.rsplit_once(symbol).map_or(name, |it| it.0), to_kilograms(symbol))
+        }
+        _ => (name, None),
+    }
+}
+
+/// The unit or the currency in which a record states an amount.
+struct RecordUnit {
+    /// The code, unless the row states none.
+    code: Option<String>,
+    is_money: bool,
+}
+
+impl RecordUnit {
+    /// Returns the unit of a field, or `None` if the field is no mass, quantity or sum of money.
+    fn of(field: &str, field_text: impl Fn(&str) -> Option<String>) -> Option<RecordUnit> {
+        // The value that a control found has the unit of the declared value.
+        let found = field.strip_suffix("/found").map(|it| it.replace("/checked/", "/"));
+        let name = found.as_deref().unwrap_or(field);
+        if name.ends_with("mass") || name.ends_with("weight") {
+            return Some(RecordUnit { code: Some("KGM".into()), is_money: false });
+        }
+        let is_found_amount =
+            found.is_some() && (name.ends_with("/quantity") || name.ends_with("/value"));
+        let parent = name.strip_suffix("/amount").or(is_found_amount.then_some(name))?;
+        let is_money = !parent.ends_with("quantity");
+        let code = field_text(&format!("{parent}/{}", if is_money { "currency" } else { "unit" }));
+        Some(RecordUnit { code: code.map(|it| it.to_uppercase()), is_money })
+    }
+
+    /// Returns the unit or the currency that a symbol or a code stands for.
+    fn of_symbol(&self, symbol: &str) -> Option<&str> {
+        let own = self.code.as_deref().filter(|it| it.eq_ignore_ascii_case(symbol));
+        let currency = || currency::find_code(symbol).filter(|it| *it != "ALL" || symbol == "ALL");
+        own.or_else(|| code_for_symbol(symbol)).or_else(|| currency().filter(|_| self.is_money))
+    }
+
+    /// Whether a text in brackets spells this unit out, as `kilogramos` does.
+    fn is_spelt(&self, text: &str) -> bool {
+        let compact = text.replace([' ', '.'], "");
+        // These signs fit several currencies, so the row's currency decides.
+        if self.is_money && ["$", "£", "¥"].contains(&compact.as_str()) {
+            return true;
+        }
+        let labelled = |list| Labels::named(list)?.code(text);
+        let code = code_for_symbol(&compact)
+            .or_else(|| code_for_symbol(&format!("{compact}s")))
+            .or_else(|| labelled("units"))
+            .or_else(|| (labelled("field")? == "unit").then_some("NAR"));
+        code.is_some_and(|code| self.code.as_deref().is_none_or(|it| it == code))
+    }
+
+    /// Returns the unit that a heading states, and the first other word in its brackets that the
+    /// import does not know.
+    fn read_heading<'h>(&self, heading: &'h str) -> (Option<&str>, Option<&'h str>) {
+        let heading = Heading::new(heading);
+        let mut unit = heading.last_word.and_then(|word| {
+            let symbol = self.of_symbol(word).filter(|it| *it != "ALL");
+            symbol.or_else(|| declarations::currency_of(word).filter(|_| self.is_money))
+        });
+        let mut unknown = None;
+        for text in &heading.bracketed {
+            let is_spelt = self.is_spelt(text);
+            for word in words(text) {
+                let is_known = match self.of_symbol(word) {
+                    // A second unit, as in `USD/kg`, changes the meaning of the first.
+                    Some(code) => *unit.get_or_insert(code) == code,
+                    None => is_spelt || self.is_spelt(word) || heading.is_qualifier(word),
+                };
+                unknown = unknown.or((!is_known).then_some(word));
+            }
+        }
+        (unit, unknown)
+    }
 }
 
 /// Checks that the unit in an amount's display format or heading matches the unit that the record
@@ -67,17 +179,24 @@ pub(super) fn check(
     cell: &Cell,
     field_text: impl Fn(&str) -> Option<String>,
 ) -> Result<(), Misread> {
-    let value_beside_amount =
-        |name: &str| field_text(&format!("{}{name}", field.name.strip_suffix("amount")?));
-    let currency = value_beside_amount("currency");
-    let is_money = currency.is_some();
-    let record_unit = currency
-        .or_else(|| value_beside_amount("unit"))
-        .or(field.name.ends_with("mass").then(|| "KGM".into()));
-    let Some(record_unit) = record_unit.map(|it| it.to_uppercase()) else { return Ok(()) };
+    let Some(record) = RecordUnit::of(&field.name, field_text) else { return Ok(()) };
+    let remedy = || Remedy::new("fields", &[&field.name]);
+    let (heading_unit, unknown_word) = record.read_heading(&field.column);
+    if let Some(word) = unknown_word.filter(|_| field.scale().is_none()) {
+        let unit = record.code.as_deref().unwrap_or("the record's unit");
+        let reason = format!("has a heading in which {word:?} may be a unit or a multiplier");
+        let hint = format!(
+            "set `scale` in the mapping to the power of ten that converts the numbers to {unit}: \
+             3 multiplies them by 1,000, and 0 keeps them. If no power of ten fits, convert the \
+             column first"
+        );
+        return Err(misread(reason, hint).with_code("unknown-unit").with_remedy(remedy()));
+    }
+    let Some(record_unit) = record.code.as_deref() else { return Ok(()) };
+    let is_money = record.is_money;
     let check_unit = |unit_description: &str, unit: &str, alternative_remedy: &str| match scale(
         unit,
-        &record_unit,
+        record_unit,
     ) {
         Some(scale) if scale == field.scale().unwrap_or(0) => Ok(()),
         scale => {
@@ -109,27 +228,16 @@ pub(super) fn check(
             return check_unit(&format!("shown in {symbol}"), unit, "correct the cell's format");
         }
     }
-    let (_, words) = split(&field.column);
-    let unit_of = |word: &&str| {
-        code_for_symbol(word).or(declarations::currency_of(word).filter(|_| is_money))
-    };
     // With `scale = 0`, the mapping states that the heading's unit must be ignored.
-    let Some(unit) = words.iter().find_map(unit_of).filter(|_| field.scale() != Some(0)) else {
+    let Some(unit) = heading_unit.filter(|_| field.scale() != Some(0)) else { return Ok(()) };
+    // The `scale` includes any multiplier, as in the Spanish `(miles USD)`, "thousands of USD".
+    if (unknown_word.is_some() || is_money) && scale(unit, record_unit).is_some() {
         return Ok(());
-    };
-    // An extra word may be a multiplier, as in the Spanish `(miles USD)`, "thousands of USD". `FOB`
-    // and `CIF` are not multipliers: `declarations::field` knows them as headings of amounts.
-    match words.iter().find(|word| unit_of(word).is_none() && declarations::field(word).is_none()) {
-        Some(word) if field.scale().is_none() => Err(misread(
-            format!("has a heading in which {word:?} may multiply the unit"),
-            "set `scale` in the mapping: 3 for thousands, or 0 for the numbers as they are",
-        )),
-        Some(_) if scale(unit, &record_unit).is_some() => Ok(()),
-        _ if is_money && unit == record_unit => Ok(()),
-        _ => check_unit(
-            &format!("in {unit} by its heading"),
-            unit,
-            "set `scale = 0` if the heading is wrong",
-        ),
     }
+    check_unit(
+        &format!("in {unit} by its heading"),
+        unit,
+        "set `scale = 0` if the heading is wrong",
+    )
+    .map_err(|it| it.with_remedy(remedy()))
 }

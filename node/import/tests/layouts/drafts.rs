@@ -300,7 +300,10 @@ fn an_amount_is_read_in_the_unit_of_its_heading_or_refused() {
         mapping["fields"]["hs_edition"] = json!({ "value": "2022" });
         mapping["fields"]["lines/0/hs"] = json!({ "value": "100590" });
         mapping["fields"][field] = json!({ "column": heading, "scale": scale });
-        if field.ends_with("amount") {
+        if field.contains("/checked/") {
+            mapping["fields"][field.replace("found", "verdict")] = json!({ "value": "wrong" });
+        }
+        if field.ends_with("value/amount") {
             mapping["fields"]["lines/0/value/currency"] = json!({ "value": "USD" });
         }
         let file = format!("{}|{heading}\n{}|24,5", SEIZURES[0], SEIZURES[1]);
@@ -311,7 +314,36 @@ fn an_amount_is_read_in_the_unit_of_its_heading_or_refused() {
     };
     let mass = "lines/0/net_mass";
     let value = "lines/0/value/amount";
+    let quantity = "irregularities/0/quantity/amount";
+    let question = "set `scale` in";
     for (field, heading, scale, expected) in [
+        (mass, "Peso neto (TM)", None, question),
+        (mass, "Peso (tonelada)", None, question),
+        (mass, "Weight [pounds]", None, question),
+        (mass, "Peso (qq) neto", None, question),
+        (mass, "Peso (TM)*", None, question),
+        (mass, "Peso (miles) (kg)", None, question),
+        (mass, "净重（万吨）", None, question),
+        (mass, "Peso (1000 kg)", None, question),
+        (mass, "Peso neto (TM)", Some(3), "24500"),
+        (mass, "Peso (aprox.)", Some(0), "24.5"),
+        (mass, "Peso (t) neto", None, "set `scale = 3`"),
+        ("lines/0/checked/net_mass/found", "Hallado (t)", None, "set `scale = 3`"),
+        ("lines/0/checked/value/found", "Hallado (miles)", None, question),
+        (mass, "Peso (en kilogramos)", None, "24.5"),
+        (mass, "Weight (kilogram)", None, "24.5"),
+        (mass, "Peso (Kilo)", None, "24.5"),
+        (mass, "Peso (KGM)", None, "24.5"),
+        (mass, "Weight (net, kg)", None, "24.5"),
+        (quantity, "Total (gramas)", None, "24.5"),
+        (quantity, "Total (litros)", None, question),
+        (value, "Value (thousands)", None, question),
+        (value, "Value ('000)", None, question),
+        (value, "Value (000'USD)", None, question),
+        (value, "Valor (USD/kg)", None, question),
+        (value, "Valor (CIF)", None, "24.5"),
+        (value, "Valor ($)", None, "24.5"),
+        (value, "Valor (US $)", None, "24.5"),
         (mass, "Peso neto (kg)", None, "24.5"),
         (mass, "Peso neto (t)", None, "set `scale = 3`"),
         (mass, "Peso neto (t)", Some(2), "set `scale = 3`"),
@@ -335,6 +367,49 @@ fn an_amount_is_read_in_the_unit_of_its_heading_or_refused() {
     let draft =
         Draft::new(Cursor::new("NCM,Peso neto (t)\n100590,24.5"), RESULTS, &Mapping::default());
     assert_eq!(draft.unwrap().mapping.fields[mass].0.scale, Some(3));
+}
+
+fn draft_of(kind: Kind, file: &str) -> Draft {
+    Draft::new(Cursor::new(file), kind, &Mapping::default()).unwrap()
+}
+
+#[test]
+fn a_draft_asks_for_an_unknown_unit_and_never_answers() {
+    let mass = "lines/0/net_mass";
+    for unit in ["TM", "tonelada", "1000 t", "lb"] {
+        let draft = draft_of(RESULTS, &format!("NCM,Peso neto ({unit})\n100590,24.5\n100590,3"));
+        assert_eq!(draft.mapping.fields[mass].0.scale, None, "{unit}");
+        let fields = draft.questions.iter().filter_map(|it| it.scaled_field());
+        assert_eq!(Vec::from_iter(fields), [mass], "{unit}");
+    }
+}
+
+#[test]
+fn a_draft_asks_only_what_the_dates_leave_open() {
+    for heading in ["Fecha", "Cuando"] {
+        for (dates, expected) in [
+            (["04/05/2026", "06/05/2026"], &["days", "zone"][..]),
+            (["04/05/2026", "16/05/2026"], &["zone"]),
+            (["2026-05-04T10:00:00-03:00", "2026-05-06T11:00:00Z"], &[]),
+        ] {
+            let file = format!("Acta;{heading}\nA-1;{}\nA-2;{}", dates[0], dates[1]);
+            assert_eq!(asked(&draft_of(RESULTS, &file)), expected, "{file}");
+        }
+    }
+    let list = draft_of(Kind::Authorizations, "Alta;Expediente\n04/05/2026;E-1");
+    assert_eq!(asked(&list), ["days"]);
+}
+
+#[test]
+fn the_reference_may_span_adjacent_rows_but_is_no_firm_and_no_hour() {
+    let file = "Acta;Hora;RUT del infractor;Contribuyente;Puesto\n\
+                A-1;09:15;111;216601000012;P1\n\
+                A-1;10:30;222;216601010018;P2\n\
+                A-2;17:45;333;217850030010;P1";
+    let draft = draft_of(RESULTS, file);
+    let reference = draft.fields.iter().find(|it| it.name == "reference").unwrap();
+    let columns = reference.suggested_sources.iter().filter_map(|it| it.column.as_deref());
+    assert_eq!(Vec::from_iter(columns), ["Acta"]);
 }
 
 #[test]
