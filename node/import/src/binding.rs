@@ -49,6 +49,8 @@ pub struct Binding {
     pub(crate) mapping: Mapping,
     /// Whether text cells are used verbatim, because Precinto itself exported the table.
     pub(crate) is_exact: bool,
+    /// The group heading above each column; see [`Head::groups`].
+    pub(crate) groups: Vec<String>,
     /// Whether the file has several rows on one line.
     shares_lines: bool,
     /// The columns of dates or numbers, by column index.
@@ -240,6 +242,7 @@ impl Mapping {
                 spelling,
                 mapping,
                 is_exact: false,
+                groups: head.groups.clone(),
                 shares_lines: head.shares_lines,
                 typed_columns,
                 untyped_evidence: head.format.is_workbook().then(ConversionEvidence::default),

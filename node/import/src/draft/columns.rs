@@ -1,7 +1,7 @@
 //! Collects the distinct values of each column of a file.
 
 use std::{
-    collections::BTreeMap,
+    collections::{BTreeMap, BTreeSet},
     io::{Read, Seek},
 };
 
@@ -109,9 +109,18 @@ impl Column {
             || (!self.has_scattered_values && groups > 1 && rows <= groups * MAX_ROWS_PER_RECORD)
     }
 
-    /// Whether most values are times of day without a date, such as `17:45` or `17h45`.
+    /// Whether most values are times of day without a date, such as `17:45`, `17h45` or `1745`.
     pub(crate) fn has_hours(&self) -> bool {
         let is_below = |text: &str, limit: u8| text.parse().is_ok_and(|it: u8| it < limit);
+        let compact_hour = |(cell, _): &(Cell, u64)| {
+            let number: u16 = cell.text().parse().ok()?;
+            (cell.text().len() <= 4 && number < 2400 && number % 100 < 60).then_some(number / 100)
+        };
+        // Serial numbers that span several hundreds would include some that end in 60 to 99.
+        let hours: Option<BTreeSet<u16>> = self.values.iter().map(compact_hour).collect();
+        if hours.is_some_and(|it| it.len() > 1) {
+            return true;
+        }
         self.is_mostly(|text| {
             text.split_once([':', '.', 'h', 'H']).is_some_and(|(hour, rest)| {
                 let minute = rest.split(|it: char| !it.is_ascii_digit()).next().unwrap_or_default();
@@ -131,9 +140,19 @@ impl Column {
     /// Whether most values look like dates or times, with either order of day and month.
     pub(crate) fn has_dates(&self) -> bool {
         let spelling = spelling(None);
+        let fits_pattern = |cell: &Cell, pattern: &str| {
+            Spelling::new(Format::default(), DayOrder::default(), Some(pattern), Some("UTC"), None)
+                .is_ok_and(|it| it.time(cell).is_ok())
+        };
         let is_date = |cell: &Cell| {
-            let means_not_a_date = |code| matches!(code, "bad-date" | "bad-time" | "serial-date");
-            spelling.time(cell).err().is_none_or(|it| !means_not_a_date(it.code))
+            spelling.time(cell).err().is_none_or(|error| match error.code {
+                "bad-date" | "bad-time" | "serial-date" => false,
+                // A code such as `61JDA09` has this error too.
+                "two-digit-year" => {
+                    error.remedy.iter().flat_map(|it| &it.values).any(|it| fits_pattern(cell, it))
+                }
+                _ => true,
+            })
         };
         self.fraction_matching(is_date) > 0.5
     }

@@ -20,7 +20,7 @@ const COUNTRIES: &str = "country countries pais paises pays";
 
 /// Generic words for a company, which imply no role in a consignment.
 const ANY_PARTY: &str =
-    "operator company holder trader operador empresa titular operateur entreprise societe";
+    "operator company firm holder trader operador empresa titular operateur entreprise societe";
 
 /// Words for the parties, by their role in the supply chain. A seller or a buyer may have any role.
 const PARTIES: [(Option<SupplyChainRole>, &str); 6] = [

@@ -210,9 +210,10 @@ impl Layout {
             {
                 continue;
             }
-            let mut columns = bound.columns().iter();
-            let unit_check =
-                columns.try_for_each(|it| units::check(bound, &row.cells[*it], text_of));
+            let unit_check = bound.columns().iter().try_for_each(|&index| {
+                let group = self.binding.groups.get(index).map_or("", String::as_str);
+                units::check(bound, group, &row.cells[index], text_of)
+            });
             match unit_check.and_then(|()| self.value(kind, cell)) {
                 Ok(value) => tree.insert(
                     path,

@@ -152,26 +152,33 @@ impl Group {
             let finding = precinto_records::finding(row.text("result")?.0)?;
             FINDINGS.iter().position(|it| *it == finding)
         };
-        let Some(gravest) = self.trees.iter().filter_map(gravity).max() else { return };
+        let gravities = || self.trees.iter().filter_map(gravity);
+        let gravest = gravities().max();
+        if gravest == gravities().min() {
+            return;
+        }
         for row in &mut self.trees {
-            let Some(milder) = gravity(row).filter(|it| *it < gravest) else { continue };
-            // The merged record would be valid, and would mark a conforming item as irregular.
-            if FINDINGS[milder] == Finding::Conforming
-                && row.entries("irregularities").next().is_some()
+            let Some(own) = gravity(row) else { continue };
+            // The merged record no longer shows that an item contradicts its own result.
+            let is_conforming = FINDINGS[own] == Finding::Conforming;
+            if is_conforming == row.entries("irregularities").next().is_some()
                 && let Some((result, origin)) = row.text("result")
             {
-                let error = misread(
-                    "means that no irregularity was found, but the row has one",
-                    "leave the irregularity empty in such rows; in a mapping, use `codes` and `when`",
-                );
+                let reason = match is_conforming {
+                    true => "means that no irregularity was found, but the row has one",
+                    false => "means that an irregularity was found, but the row has none",
+                };
+                let hint = "state an irregularity in exactly the rows with A4, A5, B1 or B3";
                 self.errors.push(RowError::for_cell(
                     origin.place,
                     &columns[origin.field_index],
                     result,
-                    error.with_code("contradiction"),
+                    misread(reason, hint).with_code("contradiction"),
                 ));
             }
-            row.remove("result");
+            if Some(own) < gravest {
+                row.remove("result");
+            }
         }
     }
 

@@ -168,9 +168,11 @@ fn a_declaration_gets_the_gravest_result_of_its_items() {
     for results in ["A5 B1", "A1 A2", "A1 A2 A5", "B1 A1 B3"] {
         assert_eq!(import(results).unwrap_err().errors[0].code, "contradiction", "{results}");
     }
-    let rows = [("A-1", "A1,640399,,wrong-hs,major"), ("A-1", "A5,640419,,wrong-hs,major")];
-    let errors = import_single_record(&table(&rows), "").unwrap_err().errors;
-    assert_eq!((errors[0].line, &*errors[0].value), (2, "A1"));
+    for contradictory in ["A1,640399,,wrong-hs,major", "A5,640399,,,"] {
+        let rows = [("A-1", contradictory), ("A-1", "A4,640419,,wrong-hs,minor")];
+        let errors = import_single_record(&table(&rows), "").unwrap_err().errors;
+        assert_eq!((errors[0].line, &*errors[0].value), (2, &contradictory[..2]));
+    }
 }
 
 const NATIONAL_TABLE: &str = "Nro acta;Fecha;Aduana;NCM;Origen;Peso neto;Resultado;Notas\n\

@@ -133,58 +133,86 @@ impl RecordUnit {
         own.or_else(|| code_for_symbol(symbol)).or_else(|| currency().filter(|_| self.is_money))
     }
 
+    /// Returns the most usual meaning of a sign that several currencies share.
+    fn of_sign(&self, sign: &str) -> Option<&'static str> {
+        match sign {
+            "$" => Some("USD"),
+            "£" => Some("GBP"),
+            "¥" if self.code.as_deref() == Some("CNY") => Some("CNY"),
+            "¥" => Some("JPY"),
+            _ => None,
+        }
+    }
+
     /// Whether a text in brackets spells this unit out, as `kilogramos` does.
     fn is_spelt(&self, text: &str) -> bool {
         let compact = text.replace([' ', '.'], "");
-        // These signs fit several currencies, so the row's currency decides.
-        if self.is_money && ["$", "£", "¥"].contains(&compact.as_str()) {
-            return true;
-        }
         let labelled = |list| Labels::named(list)?.code(text);
         let code = code_for_symbol(&compact)
             .or_else(|| code_for_symbol(&format!("{compact}s")))
+            .or_else(|| self.of_sign(&compact))
             .or_else(|| labelled("units"))
             .or_else(|| (labelled("field")? == "unit").then_some("NAR"));
         code.is_some_and(|code| self.code.as_deref().is_none_or(|it| it == code))
     }
 
-    /// Returns the unit that a heading states, and the first other word in its brackets that the
-    /// import does not know.
-    fn read_heading<'h>(&self, heading: &'h str) -> (Option<&str>, Option<&'h str>) {
-        let heading = Heading::new(heading);
-        let mut unit = heading.last_word.and_then(|word| {
+    /// Returns the unit that a column's headings state, and the first other word in their brackets
+    /// that the import does not know.
+    fn read_headings<'h>(&self, headings: [&'h str; 2]) -> (Option<&str>, Option<&'h str>) {
+        let headings = headings.map(Heading::new);
+        let mut unit = headings.iter().filter_map(|it| it.last_word).find_map(|word| {
+            // Outside brackets, `all` is an English word and not the Albanian lek.
             let symbol = self.of_symbol(word).filter(|it| *it != "ALL");
             symbol.or_else(|| declarations::currency_of(word).filter(|_| self.is_money))
         });
         let mut unknown = None;
-        for text in &heading.bracketed {
-            let is_spelt = self.is_spelt(text);
-            for word in words(text) {
-                let is_known = match self.of_symbol(word) {
-                    // A second unit, as in `USD/kg`, changes the meaning of the first.
-                    Some(code) => *unit.get_or_insert(code) == code,
-                    None => is_spelt || self.is_spelt(word) || heading.is_qualifier(word),
-                };
-                unknown = unknown.or((!is_known).then_some(word));
+        for heading in &headings {
+            let is_harmless = |text: &str| self.is_spelt(text) || heading.is_qualifier(text);
+            for text in &heading.bracketed {
+                for word in words(text) {
+                    let is_known = match self.of_symbol(word) {
+                        // A second unit, as in `USD/kg`, changes the meaning of the first.
+                        Some(code) => *unit.get_or_insert(code) == code,
+                        None => is_harmless(word) || is_harmless(text),
+                    };
+                    unknown = unknown.or((!is_known).then_some(word));
+                }
             }
         }
         (unit, unknown)
     }
 }
 
+/// Returns the text that a cell's display format adds to its number.
+fn shown_symbol(cell: &Cell) -> Option<&str> {
+    let Cell::Formatted(shown) = cell else { return None };
+    let is_number = |it: char| it.is_ascii_digit() || it.is_whitespace() || ".-()".contains(it);
+    Some(shown.text.trim_matches(is_number))
+}
+
 /// Checks that the unit in an amount's display format or heading matches the unit that the record
-/// would have. `field_text` returns the value of another field in the same row.
+/// would have. `group` is the heading above the column's own heading, and may be empty.
+/// `field_text` returns the value of another field in the same row.
 pub(super) fn check(
     field: &BoundField,
+    group: &str,
     cell: &Cell,
     field_text: impl Fn(&str) -> Option<String>,
 ) -> Result<(), Misread> {
     let Some(record) = RecordUnit::of(&field.name, field_text) else { return Ok(()) };
     let remedy = || Remedy::new("fields", &[&field.name]);
-    let (heading_unit, unknown_word) = record.read_heading(&field.column);
-    if let Some(word) = unknown_word.filter(|_| field.scale().is_none()) {
+    let (heading_unit, unknown_word) = record.read_headings([&field.column, group]);
+    // The format of a sum of money usually shows a national sign, which is no multiplier.
+    let unknown_format = shown_symbol(cell).filter(|it| {
+        !record.is_money
+            && it.contains(char::is_alphabetic)
+            && record.of_symbol(it).is_none()
+            && !record.is_spelt(it)
+    });
+    if let Some(word) = unknown_word.or(unknown_format).filter(|_| field.scale().is_none()) {
         let unit = record.code.as_deref().unwrap_or("the record's unit");
-        let reason = format!("has a heading in which {word:?} may be a unit or a multiplier");
+        let place = if unknown_word.is_some() { "heading" } else { "display format" };
+        let reason = format!("has a {place} in which {word:?} may be a unit or a multiplier");
         let hint = format!(
             "set `scale` in the mapping to the power of ten that converts the numbers to {unit}: \
              3 multiplies them by 1,000, and 0 keeps them. If no power of ten fits, convert the \
@@ -209,10 +237,7 @@ pub(super) fn check(
             ))
         }
     };
-    if let Cell::Formatted(shown) = cell {
-        let symbol = shown.text.trim_matches(|it: char| {
-            it.is_ascii_digit() || it.is_whitespace() || ".-()".contains(it)
-        });
+    if let Some(symbol) = shown_symbol(cell) {
         // Do not treat `CFA` as a currency code: it can mean XAF or XOF.
         let is_currency_code = is_money
             && symbol.len() == 3

@@ -341,6 +341,8 @@ fn an_amount_is_read_in_the_unit_of_its_heading_or_refused() {
         (value, "Value ('000)", None, question),
         (value, "Value (000'USD)", None, question),
         (value, "Valor (USD/kg)", None, question),
+        (value, "Value (£)", None, question),
+        (value, "Valor (C.I.F.)", None, "24.5"),
         (value, "Valor (CIF)", None, "24.5"),
         (value, "Valor ($)", None, "24.5"),
         (value, "Valor (US $)", None, "24.5"),
@@ -396,16 +398,20 @@ fn a_draft_asks_only_what_the_dates_leave_open() {
             assert_eq!(asked(&draft_of(RESULTS, &file)), expected, "{file}");
         }
     }
+    for date in ["09-Jan-26", "09-Jan-26 10:30"] {
+        let short_years = draft_of(RESULTS, &format!("Product;Refused\n61JDA09;{date}"));
+        assert_eq!(short_years.questions[0].remedy.values, ["%d-%b-%y"]);
+    }
     let list = draft_of(Kind::Authorizations, "Alta;Expediente\n04/05/2026;E-1");
     assert_eq!(asked(&list), ["days"]);
 }
 
 #[test]
 fn the_reference_may_span_adjacent_rows_but_is_no_firm_and_no_hour() {
-    let file = "Acta;Hora;RUT del infractor;Contribuyente;Puesto\n\
-                A-1;09:15;111;216601000012;P1\n\
-                A-1;10:30;222;216601010018;P2\n\
-                A-2;17:45;333;217850030010;P1";
+    let file = "Acta;Hora;RUT del infractor;Contribuyente;Puesto;Fin\n\
+                A-1;09:15;111;216601000012;P1;0930\n\
+                A-1;10:30;222;216601010018;P2;1045\n\
+                A-2;17:45;333;217850030010;P1;1800";
     let draft = draft_of(RESULTS, file);
     let reference = draft.fields.iter().find(|it| it.name == "reference").unwrap();
     let columns = reference.suggested_sources.iter().filter_map(|it| it.column.as_deref());

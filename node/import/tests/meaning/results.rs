@@ -32,6 +32,19 @@ fn one_decimal_sign_holds_for_a_file() {
 }
 
 #[test]
+fn a_unit_in_a_group_heading_applies_to_its_columns() {
+    let read = |unit: &str, scale: &str| {
+        let text =
+            format!("reference;office;lines/hs;Pesos ({unit});\n;;;Bruto;Neto\nA;1;100630;26;24");
+        results(&text, &format!("fields.'lines/net_mass' = {{ column = 'Neto'{scale} }}"))
+    };
+    assert_refused(&read("TM", "").errors, &[3], "may be a unit");
+    assert_refused(&read("t", "").errors, &[3], "is in TNE");
+    assert_eq!(read("TM", ", scale = 3").values(MASS), ["24000"]);
+    assert_eq!(read("kg", "").values(MASS), ["24"]);
+}
+
+#[test]
 fn a_value_found_is_a_number_unless_it_is_prose() {
     let field = "lines/checked/value/found";
     let pointer = "/lines/0/checked/value/found";
@@ -60,6 +73,9 @@ fn times_of_databases_are_read() {
         column("controlled", &cells, "zone = 'America/Santiago'").values("/controlled"),
         ["2026-03-14T09:30:12-03:00", "2026-09-06T01:00:00-03:00", "2026-09-06T01:00:00-03:00"]
     );
+    let short_year =
+        column("controlled", &["14/03/26 09:30"], "zone = 'UTC'\ndate_format = '%d/%m/%y'");
+    assert_eq!(short_year.values("/controlled"), ["2026-03-14T09:30:00Z"]);
     let twice = column("controlled", &["2025-11-02"], "zone = 'America/Havana'");
     assert_eq!(twice.values("/controlled"), ["2025-11-02T00:00:00-04:00"]);
     assert_refused(

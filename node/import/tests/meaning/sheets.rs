@@ -142,6 +142,8 @@ fn an_amount_that_is_shown_in_another_unit_is_refused() {
     ] {
         assert_refused(&results(text, &[]).errors, &[2], "is shown in");
     }
+    let unknown = results("reference,lines/net_mass\nA,2.5@7", &[]);
+    assert_refused(&unknown.errors, &[2], "may be a unit");
 }
 
 #[test]

@@ -148,7 +148,11 @@ impl Spelling {
         let day = day.strip_suffix(|character: char| {
             character.is_whitespace() || matches!(character, 'T' | 't')
         });
-        let day = date::read(day.ok_or_else(date::invalid_date)?, order)?;
+        let day = day.ok_or_else(date::invalid_date)?;
+        // The pattern that an error offers for a two-digit year covers only the date.
+        let by_pattern = || parse_with_pattern(self.date_format.as_deref()?, day);
+        let day = date::read(day, order)
+            .or_else(|error| by_pattern().map(|it| it.date_time.date()).ok_or(error))?;
         let (time, fraction, offset) = read_time_of_day(time_of_day).ok_or_else(|| {
             Misread::new(
                 "has an invalid time of day or offset",
