@@ -69,11 +69,12 @@ def test_tampered_files_are_refused(vector, run):
     assert (code, text[:7]) == (1, "REFUSED")
 
 
-def test_the_text_starts_with_the_question_and_names_the_holder(run):
+def test_the_text_starts_with_the_answer_and_names_the_holder(run):
     vector = VECTORS["accepted"][0]
     answer, _ = run(FILES[vector["name"]])[1].split("\n\n", 1)
-    for part in ("(not signed)", "\nIN FORCE [valid]", "uy-dna UY-RUT", vector["holder"], "issuer-record"):
+    for part in ("(not signed)", "Question stored", "uy-dna UY-RUT", vector["holder"], "issuer-record"):
         assert part in answer
+    assert answer.startswith("IN FORCE [valid]")
     assert "officer's claim" in run(FILES["the same without them"])[1]
 
 
@@ -83,7 +84,8 @@ def test_an_option_replaces_only_its_own_part(run):
     found = json.loads(text)
     assert (code, found["question"]) == (0, {**found["stored_question"], "role": "exporter"})
     text = run(broker, "--role", "exporter")[1]
-    assert text.index("\nNOT ELIGIBLE") < text.index("your options") < text.index("\nELIGIBLE")
+    assert text.startswith("ELIGIBLE")
+    assert text.index("your options") < text.index("\nThe file's question: NOT ELIGIBLE")
     assert run(broker, "--check", "--party", "br-rfb")[0] == 5
     assert run(broker, "--mra", "other")[0] == run(broker, "--tag", "00" * 32)[0] == 1
     assert run(BEFORE, "--check", "--known", "2030-01-01")[0] == 0

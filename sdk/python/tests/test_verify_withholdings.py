@@ -50,12 +50,19 @@ def test_rows_are_as_the_vectors_say():
         assert {"reason": row.reason, "number": stood.number, "standing": stood.standing} == want
         assert (row.eligible, bool(row.withheld)) == (row.reason == "due", row.reason == "withheld")
     assert f"1: NOT ELIGIBLE [withheld]; uy-dna UY-VALID: valid; {LINE}" in ListReport(proven).text()
+    single = ListReport(replace(proven, rows=proven.rows[:1])).text()
+    assert single.startswith("NOT ELIGIBLE")
+    assert "rows" not in single
 
 
 def test_the_report_names_the_decision_and_counts_no_authorization_for_it():
     head, rest = report(b64decode(VECTORS["answers"][0]["file"])).text().split("\n\n", 1)
     assert all(it in head for it in ("NOT ELIGIBLE", LINE, "(security, RES-7, control result 0707"))
     assert f"of operator {VECTORS['proofs'][0]['tag']}: 1\n" in rest
+    assert head.startswith("NOT ELIGIBLE")
+    status = report(b64decode(VECTORS["answers"][4]["file"]))
+    assert status.text().startswith("BENEFITS WITHHELD by br-rfb; status at the issuer: valid\n")
+    assert status.is_yes()
     assert "suspended" not in head + rest
     assert "the answer is: ELIGIBLE" in report(b64decode(VECTORS["answers"][2]["file"])).text()
     assert "br-rfb lifted its withholding" in report(LIFTED).text()

@@ -64,8 +64,8 @@ export function description(
         [words.t("question"), { text: content.question }],
       ]),
     ),
-    element("p", content.signed),
     ...content.notices.map((text) => element("p.notice", text)),
+    element("p", content.signed),
     ...(content.problem ? [problem(words, content.problem)] : []),
     // Offer the form only if the reader can change the sections by choosing another time (`asks` holds the default
     // times), or another AEO type or role (`asksScope`).

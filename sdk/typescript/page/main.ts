@@ -1,8 +1,11 @@
 /** The verification page. It verifies the chosen files as soon as it also has a trust file. */
 import { equal, tagged } from "../src/bytes.js";
+import { below } from "../src/describe/index.js";
 import { code, facts as factsOf, sanitize } from "../src/describe/model.js";
 import {
+  type Asked,
   describe,
+  type Description,
   type Fact,
   type MessageKey,
   type Messages,
@@ -21,7 +24,7 @@ import { element, requireElement } from "./dom.js";
 import { addDirectory, checkAll, type ChosenFile, toChosenFile, type Item, MAX_FILES } from "./files.js";
 import { type Member, memberNames, provenMembers, readNames } from "./members.js";
 import { notesOf } from "./notes.js";
-import { report, summary } from "./report.js";
+import { currentAnswer, report, summary } from "./report.js";
 
 /** The files of `src/locales/` by language tag. `build.ts` inserts them. */
 declare const LOCALES: Record<string, Messages> & { en: Messages };
@@ -108,19 +111,23 @@ async function checkChosenFiles(signal: AbortSignal): Promise<void> {
   }
   const showReport = (): void =>
     showResult((words) => [report(words, { items, trust, checkedMs, network: network(words) }, showFile)]);
-  /** Warns if a list's results change when the data recorded after the list's query is included. */
-  function newerDataWarning(words: Words, item: Item): HTMLElement[] {
+  /** Returns a function that describes a file, as overtaken if the newest data changes its answer. */
+  function describer(words: Words, item: Item): (query: Asked) => Description {
     const list = item.checked.result === "verified" && item.checked.list;
-    const text = list && list.knownMs < list.timeMs && summary(words, item, notesOf([item], trust, words));
-    return text ? [element("p.problem", text)] : [];
+    const mayBeOvertaken = items.length > 1 || (list && list.knownMs < list.timeMs);
+    const note = mayBeOvertaken ? summary(words, item, notesOf(items, trust, words, [item])) : "";
+    return (query) => {
+      const content = describe(item.checked, trust, words, query);
+      const verdict = currentAnswer(words, content.verdict, note);
+      return note ? { ...content, verdict, sections: below(verdict, content.sections) } : content;
+    };
   }
-  const showFile = (item: Item, { path, digest, checked } = item): void =>
+  const showFile = (item: Item, { path, digest } = item): void =>
     showResult((words) => [
-      ...newerDataWarning(words, item),
       ...(items.length > 1
         ? [Object.assign(element("button", words.t("report.back")), { onclick: showReport })]
         : []),
-      description(words, (query) => describe(checked, trust, words, query), [
+      description(words, describer(words, item), [
         ...factsOf([words.t("file"), sanitize(path)], ["SHA-256", code(digest)]),
         ...network(words),
       ]),

@@ -31,7 +31,8 @@ export type Notes = Map<Item, (string | null)[]>;
 const comparisonKey = ({ records }: ProvenListing): string =>
   records.map((it) => `${toHex(it.key)} ${it.value ? toHex(it.value) : it.entries?.length}`).join();
 
-export function notesOf(items: Item[], trust: Trust, words: Words): Notes {
+/** Returns the notes of the files in `wanted`, according to the data of all `items`. */
+export function notesOf(items: Item[], trust: Trust, words: Words, wanted = items): Notes {
   const partsOf = ({ checked, parts = [] }: Item): NonNullable<Item["parts"]> =>
     checked.result !== "verified" ? [] : checked.proven ? [{ proven: checked.proven, rows: [] }] : parts;
   const bundles = items.flatMap((it) =>
@@ -90,7 +91,7 @@ export function notesOf(items: Item[], trust: Trust, words: Words): Notes {
       });
     });
   }
-  return new Map(items.map((it) => [it, notesOfFile(it)]));
+  return new Map(wanted.map((it) => [it, notesOfFile(it)]));
 }
 
 /** Evaluates the query stored in `original` against the listings in `data`. */

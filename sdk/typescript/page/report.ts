@@ -19,7 +19,7 @@ const TONES = {
   "not-checked": "suspended",
   overtaken: "suspended",
 } as const;
-const COLUMNS = ["file", "list.result", "subject", "question", "answer"] as const;
+const COLUMNS = ["file", "answer", "subject", "question", "report.verification"] as const;
 const LIMITS = [
   "limit.question",
   "report.limit.tie",
@@ -94,10 +94,24 @@ export function report(
   );
 }
 
+/** Whether a file is a list of several entries. A list of one entry is a proof about one operator. */
+const hasEntries = ({ checked }: Item): boolean =>
+  checked.result === "verified" && (checked.list?.rows.length ?? 0) > 1;
+
+/** Returns the answer to show. If `note` has a newer answer, that answer comes first. */
+export const currentAnswer = (words: Words, own: Cell, note: string | null | undefined): Cell =>
+  note
+    ? words.answer(
+        "overtaken",
+        "suspended",
+        `${note.replace(/\.$/, "")}. ${words.t("fileSays", { answer: own.text })}`,
+      )
+    : own;
+
 /** Says how the newest data changes a file's answers; empty if it does not. */
 export function summary(words: Words, item: Item, notes: Notes): string {
   const changeNotes = notes.get(item)?.filter(Boolean) ?? [];
-  return item.checked.kind === "list" && changeNotes.length > 0
+  return hasEntries(item) && changeNotes.length > 0
     ? words.t("note.entries", { count: words.count(changeNotes.length) })
     : joined(changeNotes, " ");
 }
@@ -113,16 +127,10 @@ function* rows(
   for (const item of items) {
     const content = describe(item.checked, trust, words);
     yield row(words, item, content, summary(words, item, notes), open);
-    const entries = item.checked.kind === "list" ? (content.sections[0]?.table?.rows ?? []) : [];
+    const entries = hasEntries(item) ? (content.sections[0]?.table?.rows ?? []) : [];
     for (const [entryIndex, [entry, answer, subject, linkEvidence]] of entries.entries()) {
       const note = notes.get(item)?.[entryIndex];
-      const cells = [
-        entry,
-        linkEvidence,
-        subject,
-        { text: note ?? "", tone: "suspended" as const },
-        answer,
-      ];
+      const cells = [entry, answer && currentAnswer(words, answer, note), subject, undefined, linkEvidence];
       yield element(
         "tbody",
         element("tr", ...cells.map((value) => titledCell("", ...cell(value ?? { text: "" })))),
@@ -177,7 +185,12 @@ function row(
   const result = words.t(`result.${checked.result}`);
   const proof = checked.result === "verified" && (checked.proven ?? checked.list);
   const values: Cell[] = proof
-    ? [{ text: result }, { text: content.subject }, { text: content.question }, content.verdict]
+    ? [
+        currentAnswer(words, content.verdict, note),
+        { text: content.subject },
+        { text: content.question },
+        { text: result },
+      ]
     : [
         { text: result, tone: content.verdict.tone ?? "neutral" },
         { text: joined([content.verdict.detail, content.signed], " "), detail: content.problem },
@@ -186,10 +199,10 @@ function row(
     titledCell(proof || index === 0 ? words.t(COLUMNS[index + 1] ?? "file") : "", ...cell(value)),
   );
   if (!proof) cells.at(-1)?.setAttribute("colspan", "3");
-  const remarks = note ? [element("strong.suspended", note), ...content.notices] : content.notices;
+  const kind = checked.kind === "list" && proof && !hasEntries(item) ? "proof" : checked.kind;
   const remarksCell = titledCell(
     "",
-    ...remarks.map((text) => element("div.notice", text)),
+    ...content.notices.map((text) => element("div.notice", text)),
     element("div.hint", proof ? signatures(words, proof) : ""),
     element("code.hint", digest && `SHA-256 ${digest}`),
   );
@@ -198,7 +211,7 @@ function row(
     "tbody",
     element(
       "tr",
-      titledCell(words.t("file"), name, element("div.hint", words.t(`file.${checked.kind}`))),
+      titledCell(words.t("file"), name, element("div.hint", words.t(`file.${kind}`))),
       ...cells,
     ),
     element("tr", remarksCell),

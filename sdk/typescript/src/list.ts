@@ -35,6 +35,8 @@ export type ProvenHead = Omit<Proven, "claims" | "disclosed" | "question" | "ans
  */
 export interface ProvenList extends ListQuestion, ProvenHead {
   rows: ProvenRow[];
+  /** For a list of one row: the result at the time of the proof, if its reason differs. */
+  atProof?: ProvenRow;
 }
 
 export interface ListOptions {
@@ -75,6 +77,7 @@ export async function verifyList(
   const rows = [] as ProvenRow[];
   const removals = new Map<string, Removal>();
   const heads: ProvenHead[] = [];
+  let atProof: ProvenRow | undefined;
   // One part at a time, so that the decoded listings of only one part are in memory.
   while (heads.length < partCount) {
     const fieldCount = reader.array(2, hasDetails ? 3 : 2);
@@ -86,9 +89,13 @@ export async function verifyList(
     // Keep only the `ProvenHead`. The other fields are destructured just to leave them out.
     const { claims, disclosed, question: bundleQuestion, answer, holders, ...head } = proven;
     const query = { ...question, knownMs: min(question.knownMs, head.timeMs) };
-    rows.push(
-      ...partRows.map(rowDecider(proven, query, trust.contracts.get("aeo"), lookupKey !== undefined)),
-    );
+    const decide = (it: ListQuestion): ProvenRow[] =>
+      partRows.map(rowDecider(proven, it, trust.contracts.get("aeo"), lookupKey !== undefined));
+    rows.push(...decide(query));
+    if (partCount === 1 && rows.length === 1) {
+      const present = decide({ ...query, effectiveMs: head.timeMs, knownMs: head.timeMs });
+      atProof = present.find((it) => it.reason !== rows[0]?.reason);
+    }
     head.removals.forEach((removal, member) => removals.set(member, removal));
     heads.push(head);
     onPart?.(proven, partRows);
@@ -105,6 +112,7 @@ export async function verifyList(
     epoch,
     removals,
     rows,
+    ...(atProof && { atProof }),
   };
 }
 

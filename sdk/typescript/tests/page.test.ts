@@ -89,7 +89,7 @@ async function checkReport(page: Page): Promise<void> {
     /Checked by A. Auditor .* receipt.cose Receipt Not checked .* Use “precinto verify”/,
   );
   const digest = createHash("sha256").update(revoked.bytes).digest("hex");
-  assert.match(printed, new RegExp(`<b>status.precinto Proof Verified UY-REVOKED.* REVOKED .*${digest}`));
+  assert.match(printed, new RegExp(`<b>status.precinto Proof REVOKED .*UY-REVOKED.* Verified .*${digest}`));
   await page.emulateMedia({ media: "screen" });
   await page.getByRole("button", { name: "<b>status.precinto" }).click();
   assert.match(await answer(page, "Back to the report"), /Revocation 6 Jan 2026/);

@@ -57,7 +57,8 @@ test("the description is green only for a yes, and another question leaves the v
   for (const it of questions.accepted) {
     const checked = await checkFile(new Blob([Buffer.from(it.file, "base64")]), trust);
     const { verdict, subject } = describe(checked, trust, english);
-    assert.equal(verdict.tone, it.yes === null ? "suspended" : it.yes ? "valid" : "ended", it.name);
+    const yesTone = it.name === "the same number before its suspension" ? "neutral" : "valid";
+    assert.equal(verdict.tone, it.yes === null ? "suspended" : it.yes ? yesTone : "ended", it.name);
     assert.ok(subject.includes(it.holder ?? "") && subject.includes(it.number ?? ""), it.name);
     const other = describe(checked, trust, english, { effectiveMs: 0n });
     assert.deepEqual(other.verdict, verdict, it.name);

@@ -115,7 +115,7 @@ test("a report marks exactly the answers that newer data changes", async () => {
 
 test("a later revocation is shown with its reason", () => {
   const { verdict, notices, sections } = describe(proofOf("a", 2).checked, trust, w);
-  assert.equal(verdict.text, "VALID");
+  assert.deepEqual([verdict.text, verdict.tone], ["VALID", "neutral"]);
   assert.ok(notices.includes("At the time of the proof, the answer is: REVOKED"));
   assert.deepEqual(sections[0]?.texts, ["Later: Revoked (Lost or stolen)"]);
 });

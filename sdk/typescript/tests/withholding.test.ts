@@ -9,7 +9,7 @@ import { encode } from "../src/cbor.js";
 import { checkFile, describe, Refused, shorten, verify, verifyList, Words } from "../src/index.js";
 import type { LogEntry, ProvenListing, StateRecord } from "../src/listing.js";
 import { stateKey } from "../src/state.js";
-import { fileOf } from "./lists.js";
+import { fileOf, repeated } from "./lists.js";
 import { type Bundle, hex, withholding, withholdingProofs } from "./vectors.js";
 
 const { bytes, trust, proves } = withholdingProofs[0] as Bundle;
@@ -48,6 +48,10 @@ test("each row has the result of the vectors, and a withheld row names the decis
   assert.deepEqual(found, withholding.list.rows);
   const { sections } = await described(fileOf(withholding.list));
   assert.match(sections[0]?.table?.rows[0]?.[1]?.detail ?? "", DECISION);
+  const single = await described(repeated(fileOf(withholding.list), 1));
+  assert.deepEqual([single.verdict.text, single.verdict.tone], ["NOT ELIGIBLE", "ended"]);
+  assert.match(single.verdict.detail ?? "", DECISION);
+  assert.match(single.subject, /UY-VALID, issued by uy-dna$/);
 });
 
 test("the description names the party's decision, and keeps the issuer's status", async () => {
@@ -55,8 +59,11 @@ test("the description names the party's decision, and keeps the issuer's status"
   const [brazil, chile, lifted, status] = await Promise.all([of(0), of(1), of(2), of(4)]);
   assert.deepEqual(
     [brazil, chile, status].map((it) => it.verdict.tone),
-    ["ended", "valid", "valid"],
+    ["ended", "valid", "ended"],
   );
+  assert.equal(status.verdict.text, "BENEFITS WITHHELD");
+  assert.match(status.verdict.detail ?? "", /^Withheld by br-rfb\. Status at the issuer: Valid since/);
+  assert.doesNotMatch(JSON.stringify(status.sections), /"tone":"valid"/);
   assert.deepEqual(
     [brazil, chile, status].map((it) => it.notices.some((text) => DECISION.test(text))),
     [true, false, true],

@@ -12,7 +12,7 @@ import { describeKey } from "../listing.js";
 import { type Answer, answerOf, authorizationsOf, type Question, type Subject } from "../question.js";
 import type { Trust } from "../trust.js";
 import { contractState } from "./contracts.js";
-import { checkedList } from "./list.js";
+import { checkedList, soleRow } from "./list.js";
 import {
   type Asked,
   type Cell,
@@ -117,23 +117,27 @@ function formatTimes(words: Words, { effectiveMs, knownMs }: operators.Times, pr
 
 function describeList(words: Words, list: ProvenList): Description {
   const { party, type, role, rows } = list;
+  const onlyRow = rows.length === 1 ? rows[0] : undefined;
+  const limits: MessageKey[] = ["limit.question", "list.limit.reading"];
+  if (!onlyRow) limits.push("list.limit.complete");
   // `head` holds the parts of the description that every verified file has.
-  const head = describeHead(words, list, list.effectiveMs, [
-    "limit.question",
-    "list.limit.reading",
-    "list.limit.complete",
-  ]);
+  const head = describeHead(words, list, list.effectiveMs, limits);
+  const question = words.t("question.list", {
+    party: words.member(party),
+    type: type ?? words.t("any"),
+    role: words.t(role ? `role.${role}` : "any"),
+    when: formatTimes(words, list, list.timeMs),
+  });
+  if (onlyRow) {
+    const answer = soleRow(words, onlyRow, list);
+    return { ...head, ...answer, question, notices: [...head.notices, ...answer.notices] };
+  }
   const { verdict, notices, section } = checkedList(words, list);
   return {
     ...head,
     verdict,
     subject: words.t("list.subject", { count: words.count(rows.length) }),
-    question: words.t("question.list", {
-      party: words.member(party),
-      type: type ?? words.t("any"),
-      role: words.t(role ? `role.${role}` : "any"),
-      when: formatTimes(words, list, list.timeMs),
-    }),
+    question,
     notices: [...head.notices, ...notices],
     sections: [section],
   };
@@ -159,7 +163,7 @@ function describeProof(
   const storedSummary =
     question && answer
       ? summarizeQuestion(words, proven, question, answer)
-      : summarizeSections(words, proven, sections.answers);
+      : summarizeSections(words, proven, sections.answers, defaultTimes);
   const hasTimes = listings.some(
     (it) => it.authorizations?.found.length || it.documents?.found.length || it.table,
   );
@@ -173,7 +177,7 @@ function describeProof(
     // The parts of the query that the reader may change: the times (`asks`), and type and role (`asksScope`).
     asks: hasTimes ? defaultTimes : {},
     asksScope: listings.some((it) => it.arrangement),
-    sections: sections.all,
+    sections: below(storedSummary.verdict, sections.all),
   };
   if (Object.keys(asked).length === 0) return description;
 
@@ -190,17 +194,33 @@ function describeProof(
   };
   const summary = changedQuestion
     ? summarizeQuestion(words, proven, changedQuestion, answerOf(proven, changedQuestion))
-    : summarizeSections(words, proven, answers);
+    : summarizeSections(words, proven, answers, changedQuery);
   const texts = [changedQuestion ? summary.question : formatTimes(words, changedQuery, timeMs)];
   if (changedQuery.effectiveMs > timeMs) texts.push(words.t("future"));
   return {
     ...description,
-    sections: [{ title: words.t("yourQuestion"), verdict: summary.verdict, texts }, ...all],
+    sections: [
+      { title: words.t("yourQuestion"), verdict: summary.verdict, texts },
+      ...below(summary.verdict, all),
+    ],
   };
 }
 
 const withoutValidTone = (cell: Cell): Cell =>
   cell.tone === "valid" ? { ...cell, tone: "neutral" } : cell;
+
+/** Returns the sections to show below a verdict. They are green only if the verdict is. */
+export const below = (verdict: Cell, sections: Section[]): Section[] =>
+  sections.map((it) =>
+    it.verdict && verdict.tone !== "valid" ? { ...it, verdict: withoutValidTone(it.verdict) } : it,
+  );
+
+/** Builds the verdict of a status proof in which `parties` withhold the benefits. */
+function withheldVerdict(words: Words, parties: Iterable<string>, status: Cell): Cell {
+  const members = words.list([...parties].map((it) => words.member(it)));
+  const detail = words.t("withheldStatus", { members, status: status.detail || status.text });
+  return words.answer("withholding.withhold", "ended", detail);
+}
 
 type Summary = Pick<Description, "verdict" | "subject" | "question" | "notices">;
 
@@ -224,19 +244,25 @@ function summarizeQuestion(words: Words, proven: Proven, question: Question, ans
   const withholdingLogs =
     authorization && subject.kind === "benefit"
       ? withholdingLogsForBenefit(inputs, authorization, subject, question)
-      : [];
+      : "tag" in subject
+        ? [inputs.withholdings.get(subject.tag) ?? []]
+        : [];
   const decision =
     authorization && "party" in subject
       ? decidingWithholding(authorization, subject.party, question, withholdingLogs)
       : undefined;
   const isStatus = subject.kind === "authorization" || subject.kind === "document";
+  const changeNotices = changedAnswerNotices(words, proven, question);
+  let verdict = verdictOf(words, proven, question, answer);
+  if (subject.kind === "operator" && verdict.tone === "valid" && decision?.action === "withhold")
+    verdict = withheldVerdict(words, [decision.party], verdict);
   return {
-    verdict: verdictOf(words, proven, question, answer),
+    verdict: changeNotices.length > 0 ? withoutValidTone(verdict) : verdict,
     subject: authorization ? operators.operatorName(words, proven, authorization, question) : subjectName,
     question: words.t(isStatus ? "question.status" : `question.${subject.kind}`, values),
     notices: [
       ...(decision?.action === "withhold" ? [operators.withheldText(words, decision)] : []),
-      ...changedAnswerNotices(words, proven, question),
+      ...changeNotices,
       ...("tag" in subject && !tie ? [words.t("untied", { identifier: subjectName })] : []),
     ],
   };
@@ -298,7 +324,12 @@ function verdictOf(
 /**
  * Builds the summary of a file that stores no query, from its sections' results at the time of the proof.
  */
-function summarizeSections(words: Words, proven: Proven, answers: Section[]): Summary {
+function summarizeSections(
+  words: Words,
+  proven: Proven,
+  answers: Section[],
+  times: operators.Times,
+): Summary {
   const abbreviate = (all: string[]): string =>
     joined([...all.slice(0, MAX_SUMMARY_ITEMS), all.length > MAX_SUMMARY_ITEMS && "…"], "; ");
   const verdicts = answers.flatMap((it) => it.verdict ?? []);
@@ -316,8 +347,18 @@ function summarizeSections(words: Words, proven: Proven, answers: Section[]): Su
     "neutral",
     proven.claims.length > 0 ? "" : words.t("onlyLedger"),
   );
+  const verdict = verdicts.length > 1 ? combinedVerdict : (verdicts[0] ?? defaultVerdict);
+  // The verdict on an arrangement's benefits already takes withholdings into account.
+  const hasArrangement = proven.claims.some((it) => it.kind === "listing" && it.arrangement);
+  const parties = (hasArrangement ? [] : authorizationsOf(proven))
+    .filter((it) => it.standing(times.effectiveMs, times.knownMs)?.standing === "valid")
+    .flatMap((held) =>
+      (held.withholdings ?? [])
+        .map((it) => it.party)
+        .filter((party) => decidingWithholding(held, party, times, [])?.action === "withhold"),
+    );
   return {
-    verdict: verdicts.length > 1 ? combinedVerdict : (verdicts[0] ?? defaultVerdict),
+    verdict: parties.length > 0 ? withheldVerdict(words, new Set(parties), verdict) : verdict,
     subject: abbreviate([...subjects]),
     question: words.t("noQuestion"),
     notices: [],

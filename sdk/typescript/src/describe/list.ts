@@ -1,7 +1,7 @@
 /** Describes a checked list in human-readable text. */
 import type { ProvenList } from "../list.js";
 import type { ProvenRow } from "../rows.js";
-import { type Cell, cells, clip, joined, type Section } from "./model.js";
+import { type Cell, cells, clip, type Description, facts, joined, type Section } from "./model.js";
 import { withheldText } from "./operators.js";
 import type { Words } from "./words.js";
 
@@ -53,6 +53,47 @@ function tableRow(words: Words, row: ProvenRow, index: number): Cell[] {
     },
     tie ? words.t(`list.tie.${tie}`) : row.proven ? "–" : "",
   );
+}
+
+/** Describes the only row of a list as an answer about its operator. */
+export function soleRow(
+  words: Words,
+  row: ProvenRow,
+  { atProof, signersReplaced }: ProvenList,
+): Pick<Description, "verdict" | "subject" | "notices" | "sections"> {
+  const { authorization, holder, tie } = row;
+  const group = groupOf(row);
+  const entry = `“${clip(row.entry)}”`;
+  const identifiers = row.identifiers.length > 0 ? row.identifiers : (holder?.identifiers ?? []);
+  // A yes is not green if a notice below casts doubt on it.
+  const isDoubtful = group === "eligible" && (!tie || atProof || signersReplaced);
+  const subject = joined([
+    holder?.name && clip(holder.name),
+    ...identifiers.map((it) => words.identifier(it)),
+    authorization &&
+      words.t("authorization", {
+        number: authorization.number,
+        member: words.member(authorization.issuer),
+      }),
+  ]);
+  return {
+    verdict: words.answer(group, isDoubtful ? "neutral" : TONES[group], explanation(words, row)),
+    subject,
+    notices: [
+      ...(atProof ? [words.t("atProof", { answer: rowAnswer(words, atProof) })] : []),
+      ...(row.proven && !tie ? [words.t("untied", { identifier: entry })] : []),
+    ],
+    sections: [
+      {
+        title: words.t("operator"),
+        facts: facts(
+          [words.t("issuerStatus"), authorization && words.t(`standing.${authorization.standing}`)],
+          [words.t("list.entry"), entry],
+          [words.t("list.tie"), tie && words.t(`list.tie.${tie}`)],
+        ),
+      },
+    ],
+  };
 }
 
 /** Returns the totals, their explanatory notes, and the rows. */

@@ -1,6 +1,8 @@
 //! Verifies a file with one proof bundle, and lists its claims. Answers the question stored in the
 //! file. If command-line options change that question, also answers the changed one.
 
+use std::collections::BTreeSet;
+
 use precinto_protocol::{
     aeo::{self, AsOf, Date, PublicIdentifier, Standing, proven::ProvenOperators},
     hash::Hash,
@@ -17,7 +19,7 @@ use super::{
     description::Description,
     exported, listed,
     newest::{Query, QueryKind, VerifiedPart, operator_state_key},
-    question::{AnsweredQuestion, cut_off_clause, operator},
+    question::{AnsweredQuestion, cut_off_clause, operator, withheld_answer},
     shown::{self, Names, ShownClaim},
     signers::{self, chain_or_lookup_key_failure},
     subject::Subject,
@@ -109,16 +111,38 @@ impl<'a> VerifiedFile<'a> {
 
     fn answer(&self, question: &Question) -> anyhow::Result<AnsweredQuestion> {
         let shown = self.claims_at(question.as_of);
-        if self.file.question.as_ref() == Some(question) {
-            return Ok(AnsweredQuestion::new(question, &self.proven_answer, &shown));
+        let proven = if self.file.question.as_ref() == Some(question) {
+            self.proven_answer.clone()
+        } else {
+            let mut file = self.file.clone();
+            file.question = Some(question.clone());
+            answer_stored_question(&file, self.proven_answer.proven.clone(), self.ctx)?
+        };
+        let mut answer = AnsweredQuestion::new(question, &proven, &shown);
+        if let (question::Subject::Operator { operator, party }, Some(true), Some(held)) =
+            (&question.subject, answer.yes, &proven.authorization)
+            && [operator.tag, held.authorization.operator]
+                .iter()
+                .any(|tag| self.is_withheld(tag, party, question.as_of))
+        {
+            answer.withheld_by.insert(party.clone());
         }
-        let mut file = self.file.clone();
-        file.question = Some(question.clone());
-        Ok(AnsweredQuestion::new(
-            question,
-            &answer_stored_question(&file, self.proven_answer.proven.clone(), self.ctx)?,
-            &shown,
-        ))
+        Ok(answer)
+    }
+
+    fn is_withheld(&self, tag: &Hash, party: &str, as_of: AsOf) -> bool {
+        let entry = self.removals.withholdings().deciding(tag, party, as_of);
+        entry.is_some_and(|it| it.decision.is_withheld)
+    }
+
+    /// Returns the parties that withhold the benefits of a valid authorization in `claim`.
+    fn withholding_parties(&self, claim: &ShownClaim, as_of: AsOf) -> BTreeSet<String> {
+        let ShownClaim::Authorizations(held) = claim else { return BTreeSet::new() };
+        let tag = held.operator.parse::<Hash>().ok().filter(|_| claim.in_force());
+        let parties = held.withholdings.iter().map(|it| it.party.clone());
+        parties
+            .filter(|party| tag.is_some_and(|tag| self.is_withheld(&tag, party, as_of)))
+            .collect()
     }
 
     /// Adds the eligibility under each arrangement to `shown`. Returns whether the operator is
@@ -320,6 +344,11 @@ impl Verify {
         }
         if let Err(altered) = &integrity_check {
             conclusion.answer = altered.to_string();
+        } else if stored_answer.is_none() && conclusion.kind == "status" {
+            let claims =
+                shown.iter().filter(|claim| subject.is_none_or(|it| it.matches_claim(claim)));
+            let parties = claims.flat_map(|it| verified.withholding_parties(it, as_of)).collect();
+            conclusion.qualified_answer = withheld_answer(&parties, &conclusion.answer);
         }
         let mut description = signers::describe_proven(conclusion, &ctx.verifier, bundle, proven);
         description.user_conclusion = user_answer.as_ref().map(|answer| {

@@ -15,6 +15,9 @@ pub(super) struct Conclusion {
     pub(super) subject: String,
     pub(super) question: String,
     pub(super) answer: String,
+    /// The text that people read instead of `answer`, if `answer` alone would mislead them.
+    #[serde(skip)]
+    pub(super) qualified_answer: Option<String>,
     /// Ids of the members that signed.
     pub(super) signers: Vec<String>,
     pub(super) height: Option<u64>,
@@ -83,18 +86,53 @@ impl Description {
 }
 
 impl Conclusion {
+    /// Returns the entry of a list that has only one. Such a list is a proof about one operator.
+    pub(super) fn sole_entry(&self) -> Option<&Entry> {
+        self.entries.first().filter(|_| self.entries.len() == 1)
+    }
+
+    /// Returns the answer for people. The JSON output has `answer` instead.
+    pub(super) fn headline(&self) -> &str {
+        let answer = self.sole_entry().map_or(&self.answer, |it| &it.answer);
+        self.qualified_answer.as_ref().unwrap_or(answer)
+    }
+
+    /// Returns the subject for people.
+    pub(super) fn about(&self) -> &str {
+        match self.sole_entry() {
+            Some(entry) if entry.subject.is_empty() => "no operator that the file identifies",
+            Some(entry) => &entry.subject,
+            None => &self.subject,
+        }
+    }
+
+    /// Returns the kind of file for people.
+    pub(super) fn kind_label(&self) -> &'static str {
+        self.sole_entry().map_or(self.kind, |_| "eligibility")
+    }
+
+    /// Returns the notes that the headline does not already contain.
+    pub(super) fn other_notes(&self) -> Vec<&str> {
+        self.notes.iter().map(String::as_str).filter(|it| !self.headline().contains(it)).collect()
+    }
+
+    /// Returns the entries that need rows of their own.
+    pub(super) fn listed_entries(&self) -> &[Entry] {
+        if self.sole_entry().is_some() { &[] } else { &self.entries }
+    }
+
     fn print(&self, prefix: &str, title: &str) {
-        output::line(format_args!("{prefix}{}", self.answer));
+        output::line(format_args!("{prefix}{}", self.headline()));
         if !self.question.is_empty() {
             output::line(format_args!("  {title}: {}", self.question));
         }
-        output::line(format_args!("  About: {}", self.subject));
+        output::line(format_args!("  About: {}", self.about()));
         self.notes.iter().for_each(|it| output::line(format_args!("  {it}")));
         // The text that nobody signed comes last, so that it cannot shift or imitate the proven
         // columns.
         let mut table =
             Table::new(["ROW", "ANSWER", "LINK TO ENTRY", "AUTHORIZATION", "ENTRY (NOT SIGNED)"]);
-        for (row_number, entry) in (1_usize..).zip(&self.entries) {
+        for (row_number, entry) in (1_usize..).zip(self.listed_entries()) {
             table.row(
                 [&*row_number.to_string(), &entry.answer, entry.link, &entry.subject, &entry.entry]
                     .map(Into::into),

@@ -128,6 +128,21 @@ impl Verify {
         let mut inquiry = Inquiry::new(list.party, list.as_of);
         inquiry.aeo_type = list.aeo_type;
         inquiry.role = list.role;
+        if let ([result], Some(part)) =
+            (&results.rows[..], list.parts.iter().find(|it| !it.rows.is_empty()))
+        {
+            description.not_proven_text = "that the entry has no other reading; later changes; \
+                that the data recorded by members is true";
+            // The question's times are not signed, so state the present answer if it differs.
+            let time_ms = part.bundle.head.block.time_ms;
+            let as_of = AsOf { effective_ms: time_ms, recorded_ms: time_ms };
+            let row = &part.rows[0];
+            let present =
+                reevaluate(&inquiry, row, as_of, (part.bundle.clone(), proven.clone()), ctx);
+            let changed = present.ok().filter(|it| *it != ShownRow::new(row, result).answer());
+            let note = changed.map(|it| format!("At the time of the proof, the answer is: {it}"));
+            description.conclusion.notes.splice(0..0, note);
+        }
         let part = |ListPart { rows, bundle, .. }| {
             let queries = rows.into_iter().map(|row| row_query(&inquiry, row, contract)).collect();
             VerifiedPart { bundle, proven: proven.clone(), queries }
@@ -204,6 +219,19 @@ impl<'a> ShownRow<'a> {
         }
     }
 
+    /// Returns the notes of a proof that has only this row.
+    fn notes(&self) -> Vec<String> {
+        let status = self.standing.map(|it| format!("Status at the issuer: {it}."));
+        let entry = format!("Entry in the file (not signed): {:?}.", truncate_cell(self.entry));
+        let link = match self.tie {
+            Some(tie) => Some(format!("Link to the entry: {tie}.")),
+            None => self.proven.then(|| {
+                "The officer's claim, not proven: that the answer is about this entry.".to_owned()
+            }),
+        };
+        status.into_iter().chain([entry]).chain(link).collect()
+    }
+
     fn entry(&self) -> Entry {
         let name = self.name.map(truncate_cell);
         let authorization = self
@@ -236,7 +264,10 @@ impl ShownList<'_> {
                 "Eligibility at {party} (type: {aeo_type}; role: {role}) on {effective_time} UTC{cut_off}"
             ),
             answer: self.totals(),
-            notes: self.notes().collect(),
+            notes: match &self.rows[..] {
+                [row] => row.notes(),
+                _ => self.notes().collect(),
+            },
             entries: self.rows.iter().map(ShownRow::entry).collect(),
             ..Conclusion::default()
         }

@@ -1,5 +1,7 @@
 //! The question that a proof stores, and its answer.
 
+use std::collections::BTreeSet;
+
 use precinto_protocol::{
     aeo::{AsOf, Date, StandingAuthorization},
     proof::{
@@ -35,6 +37,9 @@ pub(super) struct AnsweredQuestion {
     /// The identifier that the authorization publishes.
     #[serde(skip)]
     published_identifier: Option<String>,
+    /// The parties that withhold the benefits of the valid authorization in a status proof.
+    #[serde(skip)]
+    pub(super) withheld_by: BTreeSet<String>,
 }
 
 /// Formats an authorization's number and issuer, followed by the holder's name if it is known.
@@ -50,6 +55,13 @@ pub(super) fn cut_off_clause(AsOf { recorded_ms, .. }: AsOf, proof_time_ms: u64)
         true => format!(", according to data recorded by {} UTC", output::time(recorded_ms)),
         false => String::new(),
     }
+}
+
+/// Returns the answer of a status proof in which `parties` withhold the benefits, if any does.
+pub(super) fn withheld_answer(parties: &BTreeSet<String>, status: &str) -> Option<String> {
+    let names = Vec::from_iter(parties.iter().map(String::as_str)).join(", ");
+    (!parties.is_empty())
+        .then(|| plain(&format!("BENEFITS WITHHELD by {names}; status at the issuer: {status}")))
 }
 
 fn format_identifier(operator: &Named) -> String {
@@ -126,6 +138,7 @@ impl AnsweredQuestion {
                 .and_then(|it| it.terms.identifier.as_ref())
                 .map(|it| format!("{} {}", it.scheme, it.value)),
             asked: question.clone(),
+            withheld_by: BTreeSet::new(),
         }
     }
 
@@ -220,6 +233,7 @@ impl AnsweredQuestion {
             subject: self.subject(),
             question: self.sentence(proof_time_ms),
             answer: self.verdict(),
+            qualified_answer: withheld_answer(&self.withheld_by, &self.reason),
             notes: Vec::from_iter(self.identifier_evidence(has_lookup_key)),
             ..Conclusion::default()
         }

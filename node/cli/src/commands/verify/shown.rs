@@ -114,7 +114,7 @@ pub(super) struct ShownAuthorizations {
     /// All parties' decisions to withhold or restore the operator's benefits, including those
     /// recorded after the requested time.
     #[serde(skip_serializing_if = "Vec::is_empty")]
-    withholdings: Vec<WithholdingAnswer>,
+    pub(super) withholdings: Vec<WithholdingAnswer>,
 }
 
 #[serde_with::skip_serializing_none]

@@ -93,6 +93,6 @@ impl Subject {
                 ("another-document", format!("the file {file}"), hint)
             }
         };
-        Err(Failure::failed(code, format!("the proof is valid, but is not about {name}"), hint))
+        Err(Failure::failed(code, format!("the proof is genuine, but is not about {name}"), hint))
     }
 }

@@ -5,7 +5,7 @@ use clap::Parser;
 use precinto_protocol::{
     cbor,
     genesis::Genesis,
-    proof::{ProofBundle, question::ProofFile},
+    proof::{ProofBundle, list::ListProof, question::ProofFile},
 };
 use precinto_server::keyfile;
 use serde_json::Value;
@@ -25,6 +25,7 @@ const CONTRACT_STATES: &str = include_str!("../../../../../schemas/vectors/contr
 const LISTS: &str = include_str!("../../../../../schemas/vectors/list.json");
 const QUESTIONS: &str = include_str!("../../../../../schemas/vectors/question.json");
 const REPORTS: &str = include_str!("../../../../../schemas/vectors/report.json");
+const WITHHOLDINGS: &str = include_str!("../../../../../schemas/vectors/withholding.json");
 const PROOFS: &str = include_str!("../../../../../schemas/vectors/proof.json");
 
 #[derive(Parser)]
@@ -417,4 +418,22 @@ fn only_a_committed_call_shows_its_arguments() {
     assert!(claims[0].get("arguments").is_some());
     assert_eq!(claims[1]["status"], "rejected");
     assert!(claims[1].get("arguments").is_none());
+}
+
+#[test]
+fn a_withholding_leads_the_text_and_leaves_the_json_answer_unchanged() {
+    let vectors: Value = serde_json::from_str(WITHHOLDINGS).unwrap();
+    let trusted: TrustFile = serde_json::from_value(vectors["trust"].clone()).unwrap();
+    let file = decode_base64(&vectors["answers"][4]["file"]);
+    let status = verify(&file, &trusted, &["--check"]).unwrap();
+    assert_eq!(status.headline(), "BENEFITS WITHHELD by br-rfb; status at the issuer: valid");
+    assert_eq!(status.answer, "VALID");
+
+    let mut list = ListProof::decode(&decode_base64(&vectors["list"]["file"])).unwrap();
+    list.parts.truncate(1);
+    list.parts[0].rows.truncate(1);
+    let single = verify(&list.encode(), &trusted, &[]).unwrap();
+    assert_eq!(single.headline(), "NOT ELIGIBLE: withheld");
+    assert!(single.about().starts_with("UY-VALID of uy-dna"));
+    assert_eq!(single.answer, "Of 1 rows: 0 eligible, 1 not eligible, 0 not proven");
 }

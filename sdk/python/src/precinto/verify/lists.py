@@ -84,6 +84,8 @@ class ProvenList:
     effective: datetime
     known: datetime
     rows: tuple[ProvenRow, ...]
+    at_proof: ProvenRow | None = None
+    """For a list of one row: the result at the time of the proof, if its reason differs."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -160,7 +162,15 @@ def _read_list(reader: Reader, label: str, trust: Trust, key: bytes | None) -> P
         highest_epoch = max(highest_epoch, proof.epoch)
     assert oldest_proof is not None  # noqa: S101 - for the type checker: the loop ran at least once
     recorded_time = min(recorded_time, oldest_proof.time)
+    at_proof = None
+    if len(rows) == 1:
+        inputs = Inputs.of(proof, question, proof.time, proof.time)
+        present = _Part(party, inputs, _arrangements(proof), holders, key is not None).decide(
+            claimed_rows[0]
+        )
+        at_proof = present if present.reason != rows[0].reason else None
     return ProvenList(
+        at_proof=at_proof,
         proof=replace(oldest_proof, epoch=highest_epoch),
         party=party,
         type=aeo_type,

@@ -9,26 +9,34 @@ import json
 from collections import Counter
 from collections.abc import Iterable, Iterator
 from dataclasses import asdict, dataclass, replace
-from datetime import UTC, datetime
+from datetime import datetime
 from typing import Any
 
 from precinto.aeo_types import HistoryEntry, Mra
 from precinto.decode import from_ms, write
 from precinto.notation import to_json
 from precinto.types import Status
+from precinto.verify._answer_text import (
+    answer_lines,
+    benefit_lines,
+    row_lines,
+    row_verdict_line,
+    status_lines,
+    utc,
+    verdict_line,
+    withholding_line,
+)
 from precinto.verify._contract_states import (
     ContractState,
     contract_states,
     registry_prefix,
     states_by_prefix,
 )
-from precinto.verify._withholdings import Withholding
 from precinto.verify.answers import answer, benefit_question
 from precinto.verify.arrangements import read_alias
 from precinto.verify.authorizations import ProvenAuthorization
 from precinto.verify.bundle import Proof
 from precinto.verify.eligibility import (
-    REASONS,
     BenefitQuestion,
     ProvenBenefit,
     arrangements,
@@ -39,7 +47,7 @@ from precinto.verify.former import removal_time
 from precinto.verify.listings import Listing
 from precinto.verify.lists import ProvenList
 from precinto.verify.notarized import Disclosed, RecordVersion
-from precinto.verify.question import Answer, Question, Subject
+from precinto.verify.question import Answer, Question
 from precinto.verify.reader import ProofError
 from precinto.verify.transactions import ProvenTransaction
 from precinto.verify.trust import signer_name
@@ -67,7 +75,7 @@ def replacement_lines(*proofs: Proof) -> Iterator[str]:
     """Yields a notice if the signers of any of the proofs have been replaced."""
     if replacements := [it.signers_replaced for it in proofs if it.signers_replaced]:
         first = min(replacements, key=lambda it: it.height)
-        yield f"The signers were replaced at {_time(first.time)}, in block {first.height}."
+        yield f"The signers were replaced at {utc(first.time)}, in block {first.height}."
         yield "Retired keys could backdate a proof; request a new proof for the current state."
 
 
@@ -125,7 +133,7 @@ class Report:
         needs_arrangement = "mra" in overrides if stored_question else bool(overrides)
         if (tag is not None and tag not in tags) or (needs_arrangement and not proven_benefits):
             raise ProofError(
-                "the proof is valid, but is not about this arrangement and operator"
+                "the proof is genuine, but is not about this arrangement and operator"
                 " (a lookup tag matches only in its own channel)"
             )
         result = answer(proof, shown_question, lookup_key) if shown_question else None
@@ -145,12 +153,14 @@ class Report:
             return self.answer.yes is True
         # `UnsupportedError` completes each message below with "is not supported by this verifier".
         if self.question:
-            raise UnsupportedError(f"the proof is valid, but the answer about a {self.question.subject}")
+            raise UnsupportedError(f"the proof is genuine, but the answer about a {self.question.subject}")
         if arrangements(self.proof, self.known):
             return any(it.due for it in self.benefits)
         groups = [it.authorizations for it in self.proof.listings if it.authorizations is not None]
         if not groups:
-            raise UnsupportedError("the proof is valid, but a check of anything but a status or a benefit")
+            raise UnsupportedError(
+                "the proof is genuine, but a check of anything but a status or a benefit"
+            )
         histories = (it for group in groups for it in group if self.tag in (None, it.operator))
         return any(
             authorization and authorization.in_force
@@ -219,22 +229,36 @@ class Report:
             yield from _disclosed_lines(proof.disclosed)
         if not proof.transactions and not proof.listings:
             yield "  that the log had this size and content at that time; the bundle claims nothing else"
-        if not self.question:
-            yield from (line for it in self.benefits for line in _benefit_lines(it))
         yield ""
         yield from self._limit_lines()
 
     def _question_lines(self) -> Iterator[str]:
         proof = self.proof
         if proof.question:
-            yield from _answer_lines(
-                "Question stored in the file (not signed)", proof.question, proof.answer
+            stored = answer_lines(
+                "Question stored in the file (not signed)", proof, proof.question, proof.answer
             )
             if self.question and self.question != proof.question:
-                yield from _answer_lines("Question with your options", self.question, self.answer)
-            yield from self._answer_change_lines()
-            yield ""
-        elif any(it.contract in ("aeo", "documents", "reference-tables") for it in proof.listings):
+                yield from answer_lines("Question with your options", proof, self.question, self.answer)
+                yield from self._answer_change_lines()
+                yield f"The file's question: {next(stored)}"
+                yield from stored
+            else:
+                yield from stored
+                yield from self._answer_change_lines()
+            return
+        if self.benefits:
+            yield from (line for it in self.benefits for line in benefit_lines(it))
+        else:
+            yield from status_lines(proof, self.tag, self.effective, self.known)
+        for transaction in proof.transactions:
+            is_committed = transaction.status is Status.COMMITTED
+            outcome = "COMMITTED" if is_committed else f"REJECTED [{transaction.code}]"
+            yield f"{outcome}: transaction {transaction.id}"
+        versions = (it for listing in proof.listings for it in listing.versions or ())
+        newest = {(it.member, it.id): it for it in versions}.values()
+        yield from (f"WITHDRAWN: record {it.id} of {it.member}" for it in newest if it.withdrawn)
+        if any(it.contract in ("aeo", "documents", "reference-tables") for it in proof.listings):
             yield "This file stores no question, so it does not show what the officer asked."
 
     def _answer_change_lines(self) -> Iterator[str]:
@@ -251,12 +275,12 @@ class Report:
             yield "The question is about a time after the proof, so the answer can still change."
         latest_answer = answer(self.proof, replace(question, effective=proof_time, known=proof_time))
         if latest_answer and self.answer and latest_answer.reason != self.answer.reason:
-            yield f"At the time of the proof, the answer is: {_verdict(question, latest_answer)}"
+            yield f"At the time of the proof, the answer is: {verdict_line(question, latest_answer)}"
 
     def _limit_lines(self) -> Iterator[str]:
         proof = self.proof
         yield "Not proven:"
-        yield f"  what happened after {_time(proof.time)}; request a newer bundle for later changes"
+        yield f"  what happened after {utc(proof.time)}; request a newer bundle for later changes"
         yield "  that the recorded data is true (only that members recorded it)"
         if contract_states(proof):
             yield "  the contract's other keys, and the earlier values of these keys"
@@ -277,15 +301,14 @@ class Report:
         yield f"  all aliases of {listing.components[1].hex()}: {len(listing.records) or 'none'}"
         for alias in map(read_alias, listing.records):
             for period in (period for period in alias.periods if period.start <= self.known):
-                until = f" to {_time(period.end)}" if period.end and period.end <= self.known else ""
+                until = f" to {utc(period.end)}" if period.end and period.end <= self.known else ""
                 yield (
-                    f"    {alias.member} ({period.mode}): {alias.operator}"
-                    f" from {_time(period.start)}{until}"
+                    f"    {alias.member} ({period.mode}): {alias.operator} from {utc(period.start)}{until}"
                 )
 
     def _listing_lines(self, listing: Listing, state: ContractState | None) -> Iterator[str]:
         if (member := listing.former_member) is not None:
-            removals = [f"left the network at {_time(removal_time(it))}" for it in listing.records]
+            removals = [f"left the network at {utc(removal_time(it))}" for it in listing.records]
             yield f"  {member} {removals[0] if removals else 'was not removed from the network'}"
             return
         authorizations = listing.authorizations
@@ -305,15 +328,15 @@ class Report:
             return
         yield f"  {_listing_scope(listing)}: {len(authorizations) or 'none'}"
         if authorizations:
-            yield f"  status on {_time(self.effective)}, according to data recorded by {_time(self.known)}:"
+            yield f"  status on {utc(self.effective)}, according to data recorded by {utc(self.known)}:"
         for it in authorizations:
             yield from self._authorization_lines(it)
-        yield from (f"    {_withholding_line(it)}" for it in listing.withholdings)
+        yield from (f"    {withholding_line(it)}" for it in listing.withholdings)
 
     def _authorization_lines(self, proven_authorization: ProvenAuthorization) -> Iterator[str]:
         authorization = proven_authorization.standing(self.effective, self.known)
         status_text = (
-            f"{authorization.standing} since {_time(authorization.since)}"
+            f"{authorization.standing} since {utc(authorization.since)}"
             if authorization
             else "not recorded yet"
         )
@@ -335,6 +358,7 @@ class ListReport:
         """Returns the head of the proof, the question and the rows."""
         head = replace(self.proven.proof, listings=(), transactions=(), disclosed=None)
         fields = write(replace(self.proven, proof=head))
+        fields.pop("at_proof", None)
         claims = ("listings", "transactions", "disclosed", "membership", "question", "answer", "holders")
         return {
             "verified": True,
@@ -346,38 +370,49 @@ class ListReport:
         """Returns what is proven of each row, and what is not."""
         return "".join(f"{_printable(line)}\n" for line in self._lines())
 
-    def _lines(self) -> Iterator[str]:
+    def _answer_lines(self) -> Iterator[str]:
         proven_list = self.proven
-        yield from _head_lines(proven_list.proof)
+        is_single = len(proven_list.rows) == 1
+        if is_single:
+            yield from row_lines(proven_list.rows[0])
+        else:
+            count = Counter(row.eligible for row in proven_list.rows)
+            totals = f"{count[True]} eligible, {count[False]} not eligible, {count[None]} not proven"
+            yield f"Of {len(proven_list.rows)} rows: {totals}"
         yield (
             f"Eligibility at {proven_list.party!r};"
             f" type: {proven_list.type or 'any'}; role: {proven_list.role or 'any'}"
         )
-        yield (
-            f"on {_time(proven_list.effective)}, according to data recorded by {_time(proven_list.known)}:"
-        )
-        for number, row in enumerate(proven_list.rows, 1):
+        yield (f"on {utc(proven_list.effective)}, according to data recorded by {utc(proven_list.known)}")
+        if proven_list.at_proof:
+            yield f"At the time of the proof, the answer is: {row_verdict_line(proven_list.at_proof)}"
+        for number, row in enumerate(() if is_single else proven_list.rows, 1):
             verdict = "ELIGIBLE" if row.eligible else "NOT ELIGIBLE" if row.proven else "NOT PROVEN"
             parts = [f"{number}: {verdict} [{row.reason}]"]
             if authorization := row.authorization:
                 parts.append(f"{authorization.member} {authorization.number}: {authorization.standing}")
-            parts += [_withholding_line(row.withheld)] if row.withheld else []
+            parts += [withholding_line(row.withheld)] if row.withheld else []
             parts += [f"holder {row.name!r}"] if row.name else []
             parts += [f"tie: {row.tie}"] if row.tie else []
             parts += [f"for {it.scheme!r} {it.value!r}" for it in row.identifiers]
             # The entry comes last and in quotes, so that it cannot imitate the proven parts.
             yield f"  {'; '.join(parts)}; entry (not signed): {row.entry!r}"
-        count = Counter(row.eligible for row in proven_list.rows)
-        totals = f"{count[True]} eligible, {count[False]} not eligible, {count[None]} not proven"
-        yield f"Of {len(proven_list.rows)} rows: {totals}"
-        yield ""
+
+    def _lines(self) -> Iterator[str]:
+        proven_list = self.proven
+        yield from _head_lines(proven_list.proof, self._answer_lines())
         yield "Not proven:"
-        if untied_count := sum(1 for row in proven_list.rows if row.authorization and not row.tie):
+        is_single = len(proven_list.rows) == 1
+        untied_count = sum(1 for row in proven_list.rows if row.authorization and not row.tie)
+        if untied_count and not is_single:
             yield f"  for {untied_count} rows without a tie, that the entry names the authorization shown."
             yield "    That link is the officer's claim: compare the entry with the holder's name."
             yield "    --lookup-key can tie an identifier that the issuer neither published nor disclosed."
-        yield "  that the list is complete, and that an entry has no other reading"
-        yield f"  what happened after {_time(proven_list.proof.time)}, and that the recorded data is true"
+        if is_single:
+            yield "  that the entry has no other reading"
+        else:
+            yield "  that the list is complete, and that an entry has no other reading"
+        yield f"  what happened after {utc(proven_list.proof.time)}, and that the recorded data is true"
 
 
 def given_parts(question: BenefitQuestion | None) -> dict[str, Any]:
@@ -385,61 +420,14 @@ def given_parts(question: BenefitQuestion | None) -> dict[str, Any]:
     return {name: it for name, it in asdict(question or BenefitQuestion()).items() if it is not None}
 
 
-def _answer_lines(title: str, question: Question, result: Answer | None) -> Iterator[str]:
-    yield f"{title}:"
-    yield f"  {_question_line(question)}"
-    yield f"  on {_time(question.effective)}, according to data recorded by {_time(question.known)}"
-    if result is None:
-        yield f"NOT ANSWERED: {UnsupportedError(f'the answer about a {question.subject}')}"
-        return
-    yield _verdict(question, result)
-    if result.withheld:
-        yield f"  {_withholding_line(result.withheld)}"
-    if authorization := result.authorization:
-        yield (
-            f"  authorization {authorization.member} {authorization.number}:"
-            f" {authorization.standing} since {_time(authorization.since)}"
-        )
-        if identifier := authorization.identifier:
-            yield f"  published identifier: {identifier.scheme} {identifier.value}"
-    if holder := result.holder:
-        parts = [repr(holder.name)] if holder.name else []
-        parts += [f"{it.scheme} {it.value}" for it in holder.identifiers]
-        yield f"  holder, according to the issuer's record: {', '.join(parts)}"
-    if result.tie:
-        yield f"  tie between the question and the authorization: {result.tie}"
-
-
-def _verdict(question: Question, result: Answer) -> str:
-    word = "ELIGIBLE" if question.subject is Subject.BENEFIT else "IN FORCE"
-    verdict = {True: word, False: f"NOT {word}", None: "NOT PROVEN"}[result.yes]
-    meaning = f": {REASONS[result.reason]}" if result.reason in REASONS else ""
-    return f"{verdict}{meaning} [{result.reason}]"
-
-
-def _question_line(question: Question) -> str:
-    """Returns a question in words. Its texts are in quotes, so that they cannot imitate proven parts."""
-    operator = (
-        f"{question.identifier.scheme!r} {question.identifier.value!r}"
-        if question.identifier
-        else question.tag
-    )
-    return {
-        Subject.OPERATOR: f"status of operator {operator} at {question.party!r}",
-        Subject.AUTHORIZATION: f"status of authorization {question.number!r} of {question.issuer!r}",
-        Subject.BENEFIT: f"eligibility of operator {operator} of {question.issuer!r} at {question.party!r}"
-        f" under {question.mra!r}, for {question.type} as {question.role}",
-        Subject.DOCUMENT: f"status of document {question.document}",
-        Subject.TABLE: f"version in force of table {question.table!r} of {question.owner!r}",
-    }[question.subject]
-
-
-def _head_lines(proof: Proof, answers: Iterable[str] = ()) -> Iterator[str]:
-    yield f"VERIFIED as of {_time(proof.time)}, the ledger time of block {proof.height}."
-    yield from answers
+def _head_lines(proof: Proof, answers: Iterable[str]) -> Iterator[str]:
+    if lines := list(answers):
+        yield from lines
+        yield ""
+    yield f"The file is genuine as of {utc(proof.time)}, the ledger time of block {proof.height}."
     yield f"Channel {proof.channel}, log of {proof.size} leaves. Signed by:"
     for signer in proof.signed_by:
-        yield f"  {signer.member} ({signer_name(signer.node)}) at {_time(signer.time)}"
+        yield f"  {signer.member} ({signer_name(signer.node)}) at {utc(signer.time)}"
     yield from epoch_lines(proof.epoch)
     yield from replacement_lines(proof)
     yield ""
@@ -451,26 +439,9 @@ def _arrangement_lines(mra: Mra) -> Iterator[str]:
     yield f"    {'+'.join(mra.types)} as {'+'.join(mra.roles)}; the holder's consent is {consent}"
     yield from (f"    starts between {it.a} and {it.b} on {it.start}" for it in mra.activations)
     for party in mra.parties:
-        steps = [f"accepted at {_time(it.accepted)}" for it in mra.acceptances if it.member == party]
-        steps += [f"leaves from {_time(it.effective)}" for it in mra.departures if it.member == party]
+        steps = [f"accepted at {utc(it.accepted)}" for it in mra.acceptances if it.member == party]
+        steps += [f"leaves from {utc(it.effective)}" for it in mra.departures if it.member == party]
         yield f"    {party} {', '.join(steps) or 'has not accepted'}"
-
-
-def _benefit_lines(benefit: ProvenBenefit) -> Iterator[str]:
-    verdict = "ELIGIBLE" if benefit.due else "NOT ELIGIBLE"
-    yield ""
-    yield f"{verdict} under {benefit.mra}: operator {benefit.tag} [{benefit.reason}]"
-    for eligibility in benefit.results:
-        result = (
-            f"eligible for {'+'.join(eligibility.types)} as {'+'.join(eligibility.roles)}"
-            if eligibility.types
-            else "not eligible"
-        )
-        yield f"  at {eligibility.party}: {result}: {REASONS[eligibility.reason]} [{eligibility.reason}]"
-        consent = "consents" if eligibility.consent else "does not consent"
-        yield f"    issuer {eligibility.issuer}" + (
-            f", {eligibility.number}: the holder {consent}" if eligibility.number else ""
-        )
 
 
 def _transaction_lines(transaction: ProvenTransaction) -> Iterator[str]:
@@ -480,7 +451,7 @@ def _transaction_lines(transaction: ProvenTransaction) -> Iterator[str]:
         author += f" on behalf of its {transaction.on_behalf}"
     yield f"  transaction {transaction.id}"
     yield f"    {transaction.contract} {transaction.method}, signed by {author}"
-    yield f"    {outcome} in block {transaction.height} at {_time(transaction.time)}"
+    yield f"    {outcome} in block {transaction.height} at {utc(transaction.time)}"
     if transaction.status is Status.COMMITTED:
         yield f"    arguments: {_json_line(to_json(transaction.args))}"
 
@@ -499,7 +470,7 @@ def _state_lines(state: ContractState) -> Iterator[str]:
         content = "is a record log:" if "log" in entry else f"= {_json_line(entry['value'])}"
         yield f"    {_json_line(entry['key'])} {content}"
         for it in entry.get("log", ()):
-            yield f"      {_time(from_ms(it['time_ms']))}, {it['member']}: {_json_line(it['value'])}"
+            yield f"      {utc(from_ms(it['time_ms']))}, {it['member']}: {_json_line(it['value'])}"
     yield f"  {state.contract} has version {state.contract_version} and the module {state.code_hash}"
 
 
@@ -511,7 +482,7 @@ def _json_line(value: object) -> str:
 
 def _version_lines(version: RecordVersion) -> Iterator[str]:
     withdrawal_text = f", withdrawn ({version.withdrawn})" if version.withdrawn else ""
-    status_text = f"recorded at {_time(version.recorded)}{withdrawal_text}"
+    status_text = f"recorded at {utc(version.recorded)}{withdrawal_text}"
     yield f"  record {version.id} of {version.member}, version {version.number}, {status_text}"
     for name, fact in version.facts.items():
         yield f"    {name}: {', '.join(fact) if isinstance(fact, tuple) else fact}"
@@ -529,25 +500,7 @@ def _disclosed_lines(disclosed: Disclosed) -> Iterator[str]:
 
 def _history_line(entry: HistoryEntry) -> str:
     reason = f" ({entry.reason})" if entry.reason else ""
-    return f"{entry.action}{reason} as of {_time(entry.effective)}, recorded at {_time(entry.recorded)}"
-
-
-def _withholding_line(withholding: Withholding) -> str:
-    verb = "withheld the benefits" if withholding.action == "withhold" else "lifted its withholding"
-    grounds = ", ".join(
-        filter(
-            None,
-            (
-                withholding.reason,
-                withholding.reference,
-                withholding.result and f"control result {withholding.result}",
-            ),
-        )
-    )
-    if withholding.reference.startswith("not-published"):
-        grounds = "grounds not published"
-    times = f"from {_time(withholding.effective)}, recorded at {_time(withholding.recorded)}"
-    return f"{withholding.party} {verb} at its own border {times} ({grounds})"
+    return f"{entry.action}{reason} as of {utc(entry.effective)}, recorded at {utc(entry.recorded)}"
 
 
 def _listing_scope(listing: Listing) -> str:
@@ -559,10 +512,6 @@ def _listing_scope(listing: Listing) -> str:
 
 def _component(component: bytes) -> str:
     return component.decode("ascii") if component.isascii() else component.hex()
-
-
-def _time(time: datetime) -> str:
-    return f"{time.astimezone(UTC):%Y-%m-%d %H:%M:%S} UTC"
 
 
 def _printable(line: str) -> str:

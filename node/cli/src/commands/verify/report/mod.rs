@@ -284,19 +284,20 @@ impl Report {
                         "",
                         row.result_label(),
                         &text(&row.reason),
-                        conclusion.kind,
-                        &conclusion.subject,
+                        conclusion.kind_label(),
+                        conclusion.about(),
                         &conclusion.question,
-                        &conclusion.answer,
-                        &conclusion.notes.join(" "),
+                        conclusion.headline(),
+                        &conclusion.other_notes().join(" "),
                         &self.signers(row),
                         &text(&conclusion.height.map(|height| height.to_string())),
                         &text(&conclusion.time_ms.map(output::time)),
                         &text(&row.sha256),
                     ])?;
-                    for entry in &conclusion.entries {
+                    for entry in conclusion.listed_entries() {
                         let result = entry.result_label();
-                        let notes = entry.notes().join(" ");
+                        let notes = entry.link_note().unwrap_or_default();
+                        let answer = entry.headline();
                         let cells = [
                             &*entry.entry,
                             result,
@@ -304,7 +305,7 @@ impl Report {
                             "list entry",
                             &entry.subject,
                             &conclusion.question,
-                            &entry.answer,
+                            &answer,
                             &notes,
                         ];
                         table.row([&*row.path].into_iter().chain(cells))?;
@@ -334,9 +335,9 @@ impl Report {
         {
             table.row([
                 path.clone(),
-                conclusion.kind.into(),
-                conclusion.answer.clone(),
-                conclusion.subject.clone(),
+                conclusion.kind_label().into(),
+                conclusion.headline().into(),
+                conclusion.about().into(),
             ]);
         }
         output::table(&table);

@@ -29,6 +29,7 @@ pub(super) fn page(report: &Report) -> Markup {
             body {
                 h1 { "Verification report" }
                 p.lead { (report.headline()) }
+                p { "\"Verified\" means that a file is genuine, not that its answer is yes." }
                 @if !problems.is_empty() {
                     ul.attention {
                         @for (row, reason) in problems.iter().take(MAX_LISTED_PROBLEMS) { li { b { (row.path) } ": " (reason) } }
@@ -37,7 +38,7 @@ pub(super) fn page(report: &Report) -> Markup {
                 }
                 dl { @for (name, value) in report.header_fields() { dt { (name) } dd { (value) } } }
                 table {
-                    thead { tr { @for heading in ["File", "Result", "Subject", "Question and answer", "Signed"] { th scope="col" { (heading) } } } }
+                    thead { tr { @for heading in ["File", "Answer and question", "Subject", "Verification", "Signed"] { th scope="col" { (heading) } } } }
                     tbody { @for row in &report.files { (file_rows(report, row)) } }
                 }
                 h2 { "Limits" }
@@ -53,28 +54,31 @@ fn file_rows(report: &Report, row: &Row) -> Markup {
     html! {
         tr.failed[row.result != Outcome::Verified && !row.is_unrelated].overtaken[row.is_overtaken] {
             td { (row.path) @if let Some(digest) = &row.sha256 { code { "SHA-256 " (digest) } } }
-            td { b { (row.result_label()) } small { (conclusion.kind) } }
             @if let Some(reason) = &row.reason {
-                td colspan="3" { (reason) }
+                td colspan="4" { b { (row.result_label()) } ": " (reason) }
             } @else {
-                td { (conclusion.subject) }
                 td {
+                    b { (conclusion.headline()) }
                     @if !conclusion.question.is_empty() { div { (conclusion.question) } }
-                    b { (conclusion.answer) }
-                    @for note in &conclusion.notes { div.note { (note) } }
+                    @for note in conclusion.other_notes() { div.note { (note) } }
                 }
+                td { (conclusion.about()) }
+                td { (row.result_label()) small { (conclusion.kind_label()) } }
                 td {
                     @if let Some((height, time_ms)) = conclusion.height.zip(conclusion.time_ms) { (output::time(time_ms)) " UTC, height " (height) }
                     small { (report.signers(row)) }
                 }
             }
         }
-        @for (position, entry) in (1_usize..).zip(&conclusion.entries) {
+        @for (position, entry) in (1_usize..).zip(conclusion.listed_entries()) {
             tr.overtaken[entry.overtaken.is_some()] {
                 td { small { (row.path) ", entry " (position) } (entry.entry) }
-                td { (entry.result_label()) }
+                td {
+                    b { (entry.headline()) }
+                    @if let Some(note) = entry.link_note() { div.note { (note) } }
+                }
                 td { (entry.subject) }
-                td colspan="2" { b { (entry.answer) } @for note in entry.notes() { div.note { (note) } } }
+                td colspan="2" { (entry.result_label()) }
             }
         }
     }

@@ -73,16 +73,25 @@ pub(super) struct Row {
     queries: Vec<AnsweredQuery>,
 }
 
-const OVERTAKEN: &str = "verified, but overtaken";
+const OVERTAKEN: &str = "overtaken";
+
+/// Formats an overtaken answer. The `note` has the newer answer, so it comes first.
+fn overtaken_answer(note: &str, own_answer: &str) -> String {
+    format!("OVERTAKEN. {note} The file says: {own_answer}")
+}
 
 impl Entry {
+    pub(super) fn headline(&self) -> String {
+        let overtaken = self.overtaken.as_ref().map(|note| overtaken_answer(note, &self.answer));
+        overtaken.unwrap_or_else(|| self.answer.clone())
+    }
+
     pub(super) fn result_label(&self) -> &'static str {
         if self.overtaken.is_some() { OVERTAKEN } else { Outcome::Verified.label() }
     }
 
-    pub(super) fn notes(&self) -> Vec<String> {
-        let link = (self.link != "-").then(|| format!("Link to the entry: {}.", self.link));
-        self.overtaken.clone().into_iter().chain(link).collect()
+    pub(super) fn link_note(&self) -> Option<String> {
+        (self.link != "-").then(|| format!("Link to the entry: {}.", self.link))
     }
 }
 
@@ -97,16 +106,18 @@ impl Row {
             Vec::from_iter(self.queries.iter().map(|it| newest.describe_changed_answer(it, ctx)));
         let mut notes = Vec::from_iter(changes.iter().flatten().cloned());
         self.is_overtaken = !notes.is_empty();
-        if self.is_overtaken && !self.conclusion.entries.is_empty() {
+        if self.is_overtaken && !self.conclusion.listed_entries().is_empty() {
             notes = vec![format!(
                 "The newest data changes the answer of {} of its entries.",
                 notes.len()
             )];
-            self.conclusion
-                .entries
-                .iter_mut()
-                .zip(changes)
-                .for_each(|(entry, note)| entry.overtaken = note);
+        }
+        for (entry, note) in self.conclusion.entries.iter_mut().zip(changes) {
+            entry.overtaken = note;
+        }
+        if self.is_overtaken {
+            let answer = overtaken_answer(&notes.join(" "), self.conclusion.headline());
+            self.conclusion.qualified_answer = Some(answer);
         }
         self.conclusion.notes.splice(0..0, notes);
     }
