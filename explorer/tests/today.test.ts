@@ -82,6 +82,37 @@ story("the first page shows each role what awaits it", async ({ open, step }) =>
     await supervisor.getByText(id).first().waitFor({ state: "detached" });
   });
 
+  await step("many changes of one issuer are one notice, and a watched operator keeps its own", async () => {
+    const numbers = Array.from({ length: 12 }, (_, at) => `${number}-${at + 10}`);
+    const prefix = String(Date.now()).slice(-7);
+    const batch = (row: (at: number) => object): Promise<void> =>
+      post(officer, "/v1/aeo/authorizations/batch", {
+        rows: numbers.map((it, at) => ({ number: it, scheme: "duns", identifier: `${prefix}${at + 10}`, ...row(at) })),
+      });
+    await batch(() => ({ action: "certify", types: ["AEOS"], roles: ["importer"], valid_from: "2026-01-01" }));
+    const chile = await open("cl-sna", "officer", `/operators/pe-sunat/${numbers[0]}`);
+    await press(chile, "Watch");
+    await see(chile, "Stop watching");
+    await chile.goto("/");
+    await press(chile, /^Dismiss all/);
+    await see(chile, "There is no new change");
+    await batch((at) => ({ action: at === 1 ? "revoke" : at === 2 ? "withdraw" : "suspend", class: "holder-request" }));
+    const { pending } = await (await supervisor.request.get("/v1/aeo/pending")).json();
+    const { proposal } = pending.find((it: { number: string }) => it.number === numbers[1]);
+    await post(supervisor, "/v1/aeo/authorizations/approve", { number: numbers[1], proposal });
+    const notice = chile.getByText("Peru: 11 changes together, with 9 suspensions, 1 revocation and 1 other loss");
+    await notice.waitFor();
+    await chile.getByRole("link", { name: /^2 new changes/ }).waitFor();
+    const rows = chile.getByRole("row", { name: number });
+    await see(rows, "Watched");
+    await notice.click();
+    await rows.nth(11).waitFor();
+    await inspect(chile, "today-group");
+    await press(chile, "Dismiss these 11");
+    await notice.waitFor({ state: "detached" });
+    assert.equal(await rows.count(), 1);
+  });
+
   await step("a proposed record is shown, and a second person approves it", async () => {
     const author = await open("cl-sna", "officer", "/favicon.svg");
     const details = JSON.parse(readFileSync(EXAMPLE, "utf8"));

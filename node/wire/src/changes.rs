@@ -20,6 +20,10 @@ pub struct ChangesAnswer {
     pub total: usize,
     /// Number of these changes that concern watched operators.
     pub watched: usize,
+    /// With `grouped`: the groups of changes, newest first. `changes` and `total` omit them.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[schema(required = false)]
+    pub groups: Vec<ChangeGroup>,
     /// The arrangements with partners that began or ended. Ended arrangements come first.
     #[serde(default)]
     #[schema(required = false)]
@@ -93,6 +97,27 @@ pub struct ChangesAnswer {
     /// The ledger state on which the response is based.
     #[serde(flatten)]
     pub as_of: AsOf,
+}
+
+/// Many changes of one issuer's authorizations in quick succession, as an import causes them.
+#[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
+pub struct ChangeGroup {
+    /// The value of the parameter `group` that lists these changes.
+    pub id: String,
+    /// Id of the issuer.
+    pub member: String,
+    /// Time of the last change, Unix time in milliseconds.
+    pub changed_ms: u64,
+    /// Number of changes.
+    pub total: usize,
+    /// Number of changes that are suspensions in effect.
+    pub suspended: usize,
+    /// Number of changes that are revocations in effect.
+    pub revoked: usize,
+    /// Number of changes that are losses of any kind, including suspensions and revocations.
+    pub lost: usize,
+    /// Number of changes that took validity or benefits from past days.
+    pub backdated: usize,
 }
 
 /// A change in which an authorization lost or gained its validity or benefits.

@@ -14,18 +14,13 @@ import { Button } from "../../ui/fields";
 import { Actions, Section } from "../../ui/layout";
 import { AgreementNotices } from "./AgreementNotices";
 import { ArrangementNotices } from "./ArrangementNotices";
+import { ChangeGroups } from "./ChangeGroups";
 import { ChangeTable } from "./ChangeTable";
-import { dismissalOfAll, useDismiss, useNotices } from "./notices";
+import { dismissalOfAll, ROW_LIMITS, useDismiss, useNotices } from "./notices";
 import { OwnFindings } from "./OwnFindings";
 import { ResultTable } from "./ResultTable";
 import css from "./today.module.css";
 import { WithholdingTable } from "./Withholdings";
-
-/**
- * The row limits of the lists; each click on "more" moves to the next one. The first is small, because showing an
- * operator's name is reported to the record's owner as a read. The last is the API's maximum.
- */
-const ROW_LIMITS = [10, 100, 1000];
 
 /**
  * Shows the notices above `children`, so that the page never starts with an "all clear" message while there are
@@ -56,6 +51,7 @@ export function StatusChanges({ children }: { children: (hasNotices: boolean) =>
     const {
       changes,
       total,
+      groups = [],
       arrangements = [],
       agreements = [],
       results = [],
@@ -73,7 +69,10 @@ export function StatusChanges({ children }: { children: (hasNotices: boolean) =>
     // operators, and this member's findings one by one. Of these three kinds, it therefore dismisses only the notices
     // that the page has loaded.
     const loadedCount = withholdings.length + extensions.length + own_findings.length;
-    const dismissableCount = count - total_withholdings - total_extensions - total_own_findings + loadedCount;
+    // A group is one notice, but the button counts each of its changes.
+    const foldedCount = groups.reduce((sum, it) => sum + it.total - 1, 0);
+    const dismissableCount =
+      count + foldedCount - total_withholdings - total_extensions - total_own_findings + loadedCount;
     return (
       <>
         {count === 0 && (
@@ -91,6 +90,7 @@ export function StatusChanges({ children }: { children: (hasNotices: boolean) =>
         {moreButton(withholdings.length, total_withholdings)}
         {arrangements.length > 0 && <ArrangementNotices rows={arrangements} dismiss={dismiss} />}
         {agreements.length > 0 && <AgreementNotices rows={agreements} dismiss={dismiss} />}
+        <ChangeGroups groups={groups} dismiss={dismiss} />
         {changes.length > 0 && <ChangeTable rows={changes} dismiss={dismiss} />}
         {moreButton(changes.length, total)}
         {own_findings.length > 0 && <OwnFindings rows={own_findings} dismiss={dismiss} />}
@@ -100,7 +100,7 @@ export function StatusChanges({ children }: { children: (hasNotices: boolean) =>
         {areResultsPending && <Note tone="suspended">{t("findingsPending")}</Note>}
         {incompleteText && <Note tone="suspended">{incompleteText}</Note>}
         {notPermittedText && <Note>{notPermittedText}</Note>}
-        {count > 1 && (
+        {(count > 1 || groups.length > 0) && (
           <Actions>
             <Button {...dismiss(dismissalOfAll(notices))}>{t("dismissAll", { count: dismissableCount })}</Button>
           </Actions>

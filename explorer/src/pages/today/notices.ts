@@ -6,6 +6,12 @@ import { refresh } from "../../api/live";
 import { NOTICE_COUNTS, type Notices, RETRY_POLL_MS, statusChanges } from "../../shared/watching";
 
 /**
+ * The row limits of the lists; each click on "more" moves to the next one. The first is small, because showing an
+ * operator's name is reported to the record's owner as a read. The last is the API's maximum.
+ */
+export const ROW_LIMITS = [10, 100, 1000];
+
+/**
  * Loads the notices.
  *
  * Partners' results arrive without a ledger event, so a second query polls the counts and a digest of the results. The

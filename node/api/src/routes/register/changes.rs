@@ -27,6 +27,7 @@ use utoipa::IntoParams;
 
 use super::{
     RegisterReader,
+    change_groups::{GroupId, take_groups},
     notices::{
         open_agreements, open_arrangements, open_changes, open_extensions, open_losses,
         open_withholdings,
@@ -61,6 +62,11 @@ pub(crate) struct ChangesParams {
     /// Maximum length of each list (changes, withholdings, results and findings): up to 1000,
     /// default 50. With 0, the response has only the counts, and the node reads no names.
     limit: Option<u32>,
+    /// Return ten or more changes of one issuer, each within 30 seconds of the next, as one entry
+    /// of `groups`. The changes of watched operators stay in `changes`.
+    grouped: Option<bool>,
+    /// List only the changes of the group with this id, and no withholdings, results or findings.
+    group: Option<String>,
 }
 
 /// Lists the changes of status and eligibility, and partners' results, that the caller has not
@@ -86,8 +92,10 @@ pub(crate) async fn list(
     if limit > MAX_BATCH {
         return Err(ApiError::parameter("limit", format!("must be between 0 and {MAX_BATCH}")));
     }
+    let group = params.group.as_deref().map(GroupId::parse).transpose()?;
+    let other_limit = if group.is_some() { 0 } else { limit };
     let results =
-        open_results(&state, &caller, &state.watch_lists.read(caller.name()), limit).await;
+        open_results(&state, &caller, &state.watch_lists.read(caller.name()), other_limit).await;
     let total_results = results.as_ref().map(|it| it.newest_versions.len());
     let results_digest = results.as_ref().map(OpenResults::digest);
     let total_findings = results.as_ref().map(|it| it.authorization_findings.len());
@@ -116,7 +124,17 @@ pub(crate) async fn list(
     let now = reader.as_of(None).times();
     let view = View { register, removals: &reader.removals, party: &member, now };
     // Copy the open notices out of the register. A notice is open until the account dismisses it.
-    let undismissed = open_changes(&view, &watch);
+    let mut undismissed = open_changes(&view, &watch);
+    let mut groups = Vec::new();
+    if let Some(group) = &group {
+        undismissed.retain(|it| group.covers(it) && !is_watched(it.authorization));
+    } else if params.grouped == Some(true) {
+        groups = take_groups(
+            &mut undismissed,
+            |it| is_watched(it.authorization),
+            |it| register.backdated_ms(it).is_some() || !open_losses(&view, &watch, it).is_empty(),
+        );
+    }
     let next_status_change_ms = register.next_status_change_ms();
     let arrangements =
         open_arrangements(&view, &watch).into_iter().map(arrangement_notice).collect();
@@ -134,7 +152,7 @@ pub(crate) async fn list(
     let withholdings = Vec::from_iter(
         withholding_logs
             .iter()
-            .take(limit)
+            .take(other_limit)
             .map(|it| WithholdingHistory::from_log(it, register, now)),
     );
     let total_withholdings = withholding_logs.len();
@@ -142,7 +160,10 @@ pub(crate) async fn list(
     // An extension applies one of this member's withholdings to a linked operator.
     let extension_logs = if is_supervisor { open_extensions(&view, &watch) } else { Vec::new() };
     let extensions = Vec::from_iter(
-        extension_logs.iter().take(limit).map(|it| WithholdingHistory::from_log(it, register, now)),
+        extension_logs
+            .iter()
+            .take(other_limit)
+            .map(|it| WithholdingHistory::from_log(it, register, now)),
     );
     let total_extensions = extension_logs.len();
     let to_open_change = |change| {
@@ -183,7 +204,7 @@ pub(crate) async fn list(
     let [findings, own_findings] = [findings, own_findings].map(|list| {
         Vec::from_iter(
             list.into_iter()
-                .take(limit)
+                .take(other_limit)
                 .map(|(finding, authorizations)| (finding, with_verdicts(authorizations))),
         )
     });
@@ -280,6 +301,7 @@ pub(crate) async fn list(
         changes: changes.collect(),
         total,
         watched: watched_count,
+        groups,
         arrangements,
         withholdings: withholdings.iter().map(|it| it.row(&rows)).collect(),
         total_withholdings,

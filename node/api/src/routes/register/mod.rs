@@ -1,5 +1,6 @@
 //! Queries about many operators, served from the node's in-memory register (`precinto_register`).
 
+mod change_groups;
 pub(super) mod changes;
 pub(super) mod check;
 pub(super) mod declarations;
