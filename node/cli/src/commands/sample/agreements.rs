@@ -77,7 +77,7 @@ const AGREEMENTS: [Agreement; 7] = [
     },
     Agreement {
         id: "xray-training",
-        parties: &["pe-sunat", "br-rfb"],
+        parties: &["br-rfb", "pe-sunat"],
         shares: &[(ReferenceData, &[])],
         purposes: &[Training],
         state: State::Proposed,
@@ -112,7 +112,7 @@ const ARRANGEMENTS: [Arrangement; 3] = [
     },
     Arrangement {
         id: "br-pe",
-        parties: &["pe-sunat", "br-rfb"],
+        parties: &["br-rfb", "pe-sunat"],
         types: &["AEOC", "AEOS"],
         start_day_offset: 0,
         state: State::Proposed,

@@ -14,8 +14,8 @@ use precinto_sample::{Options, Sample, write_demo};
 use tokio::time::{Instant, sleep};
 
 use super::{
-    agreements, documents, logins, logins::Staff, member_sample_dir, model, operators, records,
-    sample_failure, tables, today,
+    agreements, documents, logins, logins::Staff, member_sample_dir, model, notices, operators,
+    records, sample_failure, tables, today,
 };
 use crate::{output, target::Target};
 
@@ -100,14 +100,7 @@ pub async fn load(genesis: &Genesis, nodes: &[Node], dir: &Path) -> anyhow::Resu
     .await?;
 
     wait_for_replication(clients).await?;
-    for member in members {
-        poll("the delivery of the sample records", async || {
-            let partners = member.staff.officer.exchange().await?.partners;
-            // Delivery is complete when no record remains to be sent or received.
-            Ok(partners.iter().all(|it| it.total.owed + it.total.lacking == 0).then_some(()))
-        })
-        .await?;
-    }
+    wait_for_delivery(members).await?;
     // Each member has filed one duplicate control result, to demonstrate a withdrawal. Withdraw it
     // only after delivery, so that its page in the explorer lists the partners that received it.
     let duplicates = members.iter().zip(&duplicate_result_ids);
@@ -120,6 +113,17 @@ pub async fn load(genesis: &Genesis, nodes: &[Node], dir: &Path) -> anyhow::Resu
         wait_for_replication(clients).await?;
         let training = members.iter().take(model::MEMBERS_WITH_MODEL).map(model::train);
         try_join_all(training).await.context("failed to train the sample models")?;
+    }
+    if has_contract("aeo") {
+        wait_for_replication(clients).await?;
+        try_join_all(members.iter().map(notices::dismiss_history))
+            .await
+            .context("failed to dismiss the notices of the sample history")?;
+        notices::record_news(members, has_contract("control-results"))
+            .await
+            .context("failed to load today's sample events")?;
+        wait_for_replication(clients).await?;
+        wait_for_delivery(members).await?;
     }
     try_join_all(members.iter().map(|it| it.staff.log_out())).await?;
     wait_for_replication(clients).await?;
@@ -152,6 +156,19 @@ async fn prepare_member(dir: &Path, node: &Node) -> anyhow::Result<Member> {
     let staff = staff.with_context(|| format!("failed to create the sample accounts of {id}"))?;
     let sample = write_task.await?.map_err(sample_failure)?;
     Ok(Member { id, target: Target::for_node(dir, node.id)?, staff, sample, folder, today })
+}
+
+/// Waits until every member has the records that its partners share with it.
+async fn wait_for_delivery(members: &[Member]) -> anyhow::Result<()> {
+    for member in members {
+        poll("the delivery of the sample records", async || {
+            let partners = member.staff.officer.exchange().await?.partners;
+            // Delivery is complete when no record remains to be sent or received.
+            Ok(partners.iter().all(|it| it.total.owed + it.total.lacking == 0).then_some(()))
+        })
+        .await?;
+    }
+    Ok(())
 }
 
 /// Waits until every node has reached the highest height that any node has now.

@@ -45,7 +45,7 @@ pub struct Login {
     pub roles: Vec<String>,
 }
 
-/// A member's demo accounts, and a logged-in client for each role that enters demo data.
+/// A member's demo accounts, and a logged-in client for each role.
 pub(super) struct Staff {
     pub(super) logins: Vec<Login>,
     pub(super) officer: Client,
@@ -53,6 +53,10 @@ pub(super) struct Staff {
     pub(super) inspector: Client,
     pub(super) analyst: Client,
     pub(super) annotator: Client,
+    auditor: Client,
+    admin: Client,
+    /// The node's built-in accounts, which the CLI uses.
+    built_in: Vec<Client>,
 }
 
 impl Staff {
@@ -80,21 +84,33 @@ impl Staff {
             let session = Client::anonymous(url)?.log_in(&login.name, &login.password).await?;
             Client::new(url, &session.token)
         };
+        let built_in = |role: &str| Target::for_account(dir, node.id, role)?.client();
         Ok(Staff {
             officer: session("officer").await?,
             supervisor: session("supervisor").await?,
             inspector: session("inspector").await?,
             analyst: session("analyst").await?,
             annotator: session("annotator").await?,
+            auditor: session("auditor").await?,
+            admin: session("admin").await?,
+            built_in: ROLES.into_iter().map(built_in).collect::<anyhow::Result<_>>()?,
             logins,
         })
     }
 
+    fn sessions(&self) -> [&Client; 7] {
+        let Staff { officer, supervisor, inspector, analyst, annotator, auditor, admin, .. } = self;
+        [officer, supervisor, inspector, analyst, annotator, auditor, admin]
+    }
+
+    /// Returns a client for each named account and each built-in account.
+    pub(super) fn accounts(&self) -> impl Iterator<Item = &Client> {
+        self.sessions().into_iter().chain(&self.built_in)
+    }
+
     /// Ends the sessions.
     pub(super) async fn log_out(&self) -> anyhow::Result<()> {
-        let sessions =
-            [&self.officer, &self.supervisor, &self.inspector, &self.analyst, &self.annotator];
-        try_join_all(sessions.map(Client::log_out)).await?;
+        try_join_all(self.sessions().map(Client::log_out)).await?;
         Ok(())
     }
 }

@@ -6,6 +6,7 @@ mod documents;
 mod load;
 pub mod logins;
 mod model;
+mod notices;
 mod operators;
 mod records;
 mod tables;

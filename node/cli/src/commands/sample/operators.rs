@@ -63,12 +63,11 @@ const ADDITIONAL_GRANTS: [Grant; 11] = [
 /// Pairs an authorization's position (see [`ADDITIONAL_GRANTS`]) with its changes. Each change has
 /// an effective day, relative to today; the contract allows backdating by at most 366 days.
 /// Authorizations 1 to 5 must stay unchanged, because the tour uses them.
-const HISTORIES: [(usize, &[(i32, Step)]); 10] = [
+const HISTORIES: [(usize, &[(i32, Step)]); 9] = [
     (7, &[(-21, Suspend("examination"))]),
     (12, &[(-330, Suspend("solvency")), (-270, Reinstate)]),
     (18, &[(-75, Suspend("restructuring"))]),
     (23, &[(-180, Suspend("holder-request")), (-150, Reinstate)]),
-    (31, &[(-3, Suspend("security"))]),
     (56, &[(-300, Suspend("criminal-procedure")), (-240, Revoke("infringement"))]),
     (57, &[(-135, Withdraw)]),
     (58, &[(0, Annul)]),
@@ -89,6 +88,9 @@ const HISTORIES: [(usize, &[(i32, Step)]); 10] = [
 /// [`MEMBERS_WITH_PENDING_REVOCATION`], its revocation also awaits approval.
 const PENDING_NUMBER: usize = 61;
 const MEMBERS_WITH_PENDING_REVOCATION: [&str; 2] = ["uy-dna", "br-rfb"];
+
+/// The position of the authorization that [`suspend_now`] suspends.
+const NEWLY_SUSPENDED_NUMBER: usize = 31;
 
 /// Positions of the authorizations whose holder's D-U-N-S number is declared as an alias.
 const ALIASED_NUMBERS: [usize; 2] = [53, 60];
@@ -143,6 +145,14 @@ pub(super) async fn load(member: &Member, with_details: bool) -> anyhow::Result<
             bail!("transaction {} is {}; expected a rejection", response.id, response.status)
         }
     }
+}
+
+/// Suspends an authorization with immediate effect.
+pub(super) async fn suspend_now(member: &Member) -> anyhow::Result<()> {
+    let company = &member.sample.companies(0)[NEWLY_SUSPENDED_NUMBER - 1];
+    let request =
+        ChangeRequest { effective: None, ..change_request(member, company, 0, "security") };
+    submit(member, vec![BatchRow::Suspend(request)]).await
 }
 
 /// Submits rows as the officer, and approves revocations and annulments as the supervisor.

@@ -57,7 +57,7 @@ fn committed_record_id(filing: Filing) -> anyhow::Result<Option<String>> {
     }
 }
 
-fn read_sample_file(member: &Member, name: &str) -> anyhow::Result<String> {
+pub(super) fn read_sample_file(member: &Member, name: &str) -> anyhow::Result<String> {
     let path = member.folder.join(name);
     fs::read_to_string(&path).with_context(|| format!("failed to read {}", path.display()))
 }
