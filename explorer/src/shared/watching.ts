@@ -27,7 +27,7 @@ export type Notices = Schemas["ChangesAnswer"];
 /** Returns the query for the account's notices. Each returned name and finding is reported to its owner as a read. */
 export const statusChanges = (limit: number) => ({
   queryKey: ["status-changes", limit],
-  queryFn: (): Promise<Notices> => ok(api.GET("/v1/aeo/changes", { params: { query: { limit } } })),
+  queryFn: (): Promise<Notices> => ok(api.GET("/v1/aeo/changes", { params: { query: { limit, grouped: true } } })),
   gcTime: 0,
 });
 
@@ -53,6 +53,7 @@ export const NOTICE_COUNTS = {
 /** Returns the total number of notices of all kinds. */
 export const countNotices = ({
   total,
+  groups = [],
   arrangements = [],
   agreements = [],
   total_results,
@@ -61,6 +62,7 @@ export const countNotices = ({
   total_own_findings = 0,
 }: Notices): number =>
   total +
+  groups.length +
   arrangements.length +
   agreements.length +
   (total_results ?? 0) +
