@@ -63,6 +63,8 @@ story("proofs and records are verified in the browser, and an auditor reads the 
       "does not prove",
     );
     await inspect(page, "audit-proof");
+    await press(page, "Verify another file");
+    await page.getByText(number).first().waitFor({ state: "detached" });
     const changed = Buffer.from(proof);
     changed[100] ^= 1;
     await verify(changed, "This file proves nothing.", "modified or truncated");

@@ -132,6 +132,7 @@ story("a control result is entered, found at a partner, corrected, proven and wi
     await see(page, "No file was written.");
 
     next = "continue";
+    await press(page, /^Filters/);
     await page.getByLabel("Finding", { exact: true }).selectOption("conforming");
     const query = "outline=true&member=uy-dna&finding=conforming";
     const lines = String(await downloaded(page, page.getByText(button)))
@@ -159,6 +160,9 @@ story("a control result is entered, found at a partner, corrected, proven and wi
     const first = partners.getByRole("row").nth(1);
     const code = /\d{4}\.\d\d/;
     assert.doesNotMatch(await first.innerText(), code, "a partner’s goods are shown only as a reported read");
+    await see(first, "Partner’s details hidden");
+    assert.equal(await partners.locator("main :is(input, select):visible").count(), 1);
+    await press(partners, /^Filters/);
     await partners.getByLabel("Show partners’ operators").check();
     await first.getByText(code).waitFor();
     await alter(partners, /records\/control-result\?/, (it) => ({
@@ -176,6 +180,7 @@ story("a control result is entered, found at a partner, corrected, proven and wi
     await inspect(partners, "controls-subjects");
     const arrived = `/v1/records/control-result?outline=true&reference=${reference}`;
     await until(async () => (await (await brazil.request.get(arrived)).json()).records.length > 0);
+    await press(brazil, /^Filters/);
     await brazil.getByLabel("Category").selectOption({ label: "Narcotics" });
     await brazil.getByLabel("Container, MRN").fill(container.toLowerCase());
     await brazil.getByLabel("Words").fill(word);

@@ -36,7 +36,8 @@ story("an extract and a checked list can be filed, and verified later", async ({
     assert(await controls.isHidden(), "the sheet has no control results");
     assert.equal(await fact("Status on (UTC)"), shownDay(day));
     assert.match(await fact("Ledger as of (signed time)"), /\d\d:\d\d UTC$/);
-    assert.match(await fact("Not proven"), /name.*eligibility/);
+    assert.match(await fact("Proven"), /^The answer on MRA benefits at this border: Brazil\./);
+    assert.match(await fact("Not proven"), /name.*findings/);
     for (const text of ["How to verify this sheet", /^QR code 2 of \d$/]) await see(page, text);
     await page.emulateMedia({ media: "screen" });
   });

@@ -39,8 +39,6 @@ story("a firm is one, whatever names it", async ({ open, step }) => {
 
   await step("one field takes a number or a name, and shows the firm", async () => {
     await officer.goto("/controls/new");
-    await officer.getByText("Office, route and operators").click();
-    await press(officer, "Add an operator");
     const firm = officer.getByLabel("Firm");
     for (const text of [number.toLowerCase(), name]) {
       await firm.fill(text);
@@ -82,5 +80,28 @@ story("a firm is one, whatever names it", async ({ open, step }) => {
     const found = await cli("--at", "uy-dna", "--account", "supervisor", "record", "mentions", word);
     assert.equal(found.mentions.length, 3);
     assert.deepEqual(found.added, [[`aeo ${number.replaceAll("-", "")}`, `duns ${duns}`]]);
+  });
+
+  await step("undoing “Same firm” removes the added identifier, and no other", async () => {
+    const identifiers = [...details.identifiers, { scheme: "duns", value: alias }];
+    await write("/v1/records/aeo?", { records: [{ ...details, identifiers }] });
+    async function matches(): Promise<string[]> {
+      const { rows } = await post(officer, "/v1/aeo/check", { entries: [duns, alias], scheme: "duns" });
+      return rows.map((it: { match: string }) => it.match);
+    }
+    assert.deepEqual(await matches(), ["identifier", "identifier"]);
+    await officer.goto(`/operators/uy-dna/${number}`);
+    await press(officer, "More actions");
+    await press(officer, "Undo “Same firm”");
+    const added = officer.getByLabel("Added identifier");
+    assert.equal(await added.inputValue(), alias);
+    await added.fill(duns);
+    await press(officer, "Remove the identifier");
+    await see(officer, `has not added this identifier to ${number}.`);
+    await inspect(officer, "operator-unlink");
+    await added.fill(alias);
+    await press(officer, "Remove the identifier");
+    await added.waitFor({ state: "detached" });
+    assert.deepEqual(await matches(), ["identifier", "none"]);
   });
 });

@@ -86,7 +86,7 @@ story("each guide's page shows what the guide promises", async ({ open, step }) 
     for (const text of [
       "Authorized by Uruguay",
       "Eligible for MRA benefits.",
-      "Proof with eligibility",
+      "Give a proof",
       "Verified in this browser",
     ])
       await see(brazil, text);
@@ -99,7 +99,7 @@ story("each guide's page shows what the guide promises", async ({ open, step }) 
   });
 
   await guide("give-proof", brazil, OPERATOR, async () => {
-    await press(brazil, /Verified in this browser/);
+    await press(brazil, "Give a proof");
     proof = await saved(brazil, dialog(brazil).getByText("Download the proof", { exact: true }));
     for (const text of ["Download the offline verifier", "Download the current trust file"])
       await see(dialog(brazil), text);
@@ -174,6 +174,7 @@ story("each guide's page shows what the guide promises", async ({ open, step }) 
   });
 
   await guide("change-status", officer, OPERATOR, async () => {
+    await press(officer, "More actions");
     await see(officer, "Propose revocation");
     await press(officer, "Suspend");
     await dialog(officer).getByLabel("Reason").selectOption("examination");

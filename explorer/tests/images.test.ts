@@ -79,6 +79,7 @@ story("the X-ray library is browsed, counted and extended", async ({ open, step 
     await tiles(page).nth(49).waitFor();
     await page.getByRole("link", { name: "Next page" }).click();
     // A filter starts again at the first page.
+    await press(page, /^Filters/);
     await page.getByLabel("Administration").selectOption({ label: "Peru" });
     await page.getByLabel("Threat").selectOption({ label: "Narcotics" });
     await page.getByLabel("Scanner").selectOption("Precinto sample portal");
@@ -90,6 +91,7 @@ story("the X-ray library is browsed, counted and extended", async ({ open, step 
     await page.keyboard.press("Enter");
     await see(page, /^1 scan$/);
     await see(tiles(page), "2 views");
+    await press(page, /^Filters/);
     await page.getByLabel("Nature").selectOption("real");
     await see(page, "No scan matches these filters.");
   });

@@ -87,7 +87,7 @@ story("an operator is certified, found, proven, suspended and revoked", async ({
     await press(uruguay, "Suspend");
     await uruguay.getByLabel("Reason", { exact: true }).selectOption({ label: "Under examination" });
     await press(uruguay.getByRole("dialog"), "Suspend");
-    await see(brazil, /Suspended by Uruguay since .* Not eligible for MRA benefits\./);
+    await see(brazil, /^Not eligible for MRA benefits\.\s+Suspended by Uruguay since/);
     await see(brazil, "Verified in this browser");
     assert.equal(await brazil.getByRole("button", { name: "Reinstate" }).count(), 0);
     await inspect(brazil, "operator");
@@ -109,6 +109,7 @@ story("an operator is certified, found, proven, suspended and revoked", async ({
     await uruguay.getByLabel("Exporter").check();
     await press(uruguay.getByRole("dialog"), "Amend");
     await see(brazil, "Importer, Exporter");
+    await press(uruguay, "More actions");
     await press(uruguay, "Propose revocation");
     await uruguay.getByLabel("Reason", { exact: true }).selectOption({ label: "Infringement" });
     await press(uruguay.getByRole("dialog"), "Propose revocation");

@@ -36,6 +36,7 @@ story("pages and proofs follow the removal of a member", async ({ open, step }) 
   });
 
   await step("the QR code holds the short proof, and the trust file has the seal", async () => {
+    await page.goto("/operators/uy-dna/UY-OEA-0001");
     await press(page, /Verified in this browser/);
     await page.getByText("The proof as a QR code").click();
     await see(page.getByRole("dialog"), "This code holds the short proof");

@@ -100,6 +100,7 @@ story("a seizure reaches a partner, is answered with a photo, and is withdrawn",
     for (const text of ["62.4 kg", "Suriname → Brazil", "Our country"]) await see(row(brazil, reference), text);
     await inspect(brazil, "today-seizure");
     await brazil.goto("/controls?departure=SR");
+    await press(brazil, /^Filters/);
     await brazil.getByLabel("Drug", { exact: true }).selectOption("cocaine");
     await see(brazil.getByRole("row", { name: reference }), "62.4 kg");
     await brazil.getByRole("link", { name: reference }).click();

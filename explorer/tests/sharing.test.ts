@@ -188,6 +188,7 @@ story("members share under an agreement, check documents and read tables", async
       new RegExp(digest),
     );
     await follow(officer, "Check another document");
+    await press(officer, /^Filters/);
     await officer.getByLabel("Status").selectOption({ label: "Revoked" });
     await see(officer.locator(`tr:has(a[href$="${digest}"])`), "Revoked");
     assert(readFileSync(await saved(officer, "Export all matching rows (CSV)"), "utf8").includes(digest));

@@ -31,10 +31,10 @@ async function confirm(page: Page, button: string, effective = ""): Promise<void
   await dialog.waitFor({ state: "detached" });
 }
 
-async function isOnFirstScreen(page: Page, text: string): Promise<void> {
+async function isOnFirstScreen(page: Page, text: string, height = PHONE.height): Promise<void> {
   await see(page, text);
   const box = await page.getByText(text).first().boundingBox();
-  assert(box && box.y >= 0 && box.y + box.height <= PHONE.height, `"${text}" is ${box?.y} pixels down`);
+  assert(box && box.y >= 0 && box.y + box.height <= height, `"${text}" is ${box?.y} pixels down`);
 }
 
 story("a party withholds benefits after its finding, and the issuer suspends", async ({ open, step }) => {
@@ -67,26 +67,54 @@ story("a party withholds benefits after its finding, and the issuer suspends", a
     await inspect(party, "withhold-form");
     await confirm(party, "Withhold benefits", inDays(-1));
     await see(party, /Not eligible for MRA benefits\. Withheld by us since .* \(Security, RES-7\)\./);
-    const [proven] = (await cli("verify", await saved(party, "Proof with eligibility"))).proves;
+    await party.evaluate("scrollTo(0, 0)");
+    await isOnFirstScreen(party, "Withheld by us since", 400);
+    await press(party, "Give a proof");
+    await see(party.getByRole("dialog").locator("p[data-tone=ended]"), "Not eligible for MRA benefits.");
+    assert.equal(await party.locator("main [data-tone=valid]").count(), 0);
+    const [proven] = (await cli("verify", await saved(party, "Download the proof"))).proves;
+    await press(party, "Close");
     assert.deepEqual([proven.rows[0].eligible, proven.rows[0].reason], [false, "withheld"]);
     await party.getByLabel("Status on").fill(inDays(-2));
     await see(party, /Eligible for MRA benefits\./);
   });
 
+  await step("the seal refuses a page that hides the withholding", async () => {
+    await alter(party, /\/eligibility\?/, (it) => ({
+      arrangements: [{ ...it.arrangements[0], due: true, reason: "due" }],
+    }));
+    await press(party, "Back to today");
+    await press(party, /Not verified/);
+    await see(party, "The signed ledger does not contain what this page shows");
+    await party.unroute(/\/eligibility\?/);
+  });
+
   await step("a list check and its export say why, and name partners whose results raise no alerts", async () => {
     await alter(party, /check\?findings/, (it) => ({
       ...it,
-      rows: [it.rows[0], { ...it.rows[1], findings: 0 }],
+      rows: [it.rows[0], { ...it.rows[1], findings: 0 }, ...it.rows.slice(2)],
       findings_not_permitted: ["br-rfb"],
     }));
     await go(party, "/operators/check");
-    await party.getByLabel("Paste the list").fill(`${number}\nUY-OEA-0001`);
+    const entries = [number, "UY-OEA-0001", ...Array<string>(29).fill(number.toLowerCase()), duns, "X-1", "X-2", "X-1"];
+    await party.getByLabel("Paste the list").fill(entries.join("\n"));
     await press(party, "Check");
     await isOnFirstScreen(party, "Withheld by us since");
+    const lines = party.getByRole("table", { name: "Checked entries" }).locator("td:last-child");
+    assert.deepEqual(await lines.allInnerTexts(), [
+      "30 entries",
+      "Line 2",
+      "Line 32",
+      "2 entries\nLine 33\nLine 35",
+      "Line 34",
+    ]);
+    await party.getByText("30 entries").click();
+    await see(party, `Line 31 · ${number.toLowerCase()}`);
     await see(party.getByRole("row", { name: number }), "1 finding");
     await see(party.getByRole("row", { name: "UY-OEA-0001" }), "None in the permitted results");
     await see(party, "No alerts on firms from the results of Brazil");
     const file = readFileSync(await saved(party, "Export the results (CSV)"), "utf8");
+    assert.equal(file.trim().split("\r\n").length, 1 + entries.length);
     assert.match(file, /"No",1,"Not eligible","Withheld by us since.*\r\n.*alerts on firms from the results of Brazil/);
     await go(party, `/search?q=${number}`);
     await see(party.getByRole("table", { name: "Authorizations" }), "Withheld by us since");

@@ -3,7 +3,7 @@
  * codes.
  */
 import { sha256 } from "@noble/hashes/sha2";
-import { type Proven, shorten, toHex, toQrText, toQrTexts } from "precinto";
+import { isListProof, type Proven, shorten, toHex, toQrText, toQrTexts } from "precinto";
 import { type ReactElement, useEffect, useMemo } from "react";
 import { createPortal } from "react-dom";
 import { encode } from "uqr";
@@ -31,7 +31,8 @@ const splitIntoQrTexts = (proof: Uint8Array): string[] =>
  */
 function qrTextsOf(proof: Uint8Array): { texts: string[]; isShort: boolean } {
   const full = splitIntoQrTexts(proof);
-  const short = splitIntoQrTexts(shorten(proof));
+  // `shorten` does not read the proof of a checked list.
+  const short = isListProof(proof) ? full : splitIntoQrTexts(shorten(proof));
   if (short.length > MAX_CODES) return { texts: [], isShort: false };
   return short.length < full.length ? { texts: short, isShort: true } : { texts: full, isShort: false };
 }

@@ -1,7 +1,7 @@
 /** The seal: fetches the proof of what a page shows, verifies it in the browser, and offers it for download. */
 import { type QueryKey, useMutation, useQuery } from "@tanstack/react-query";
-import { type Proven, Refused, verify } from "precinto";
-import { type ReactElement, type ReactNode, useState } from "react";
+import { isListProof, type Proven, type ProvenList, Refused, type Trust, verify, verifyList } from "precinto";
+import { type ReactElement, type ReactNode, type Ref, useState } from "react";
 import { ApiError } from "../api/client";
 import { useSession } from "../api/session";
 import { useFormat, useText } from "../text";
@@ -10,7 +10,7 @@ import { Button } from "../ui/fields";
 import { download } from "../ui/files";
 import { Dialog } from "../ui/forms";
 import { Actions, Facts, TechnicalDetails } from "../ui/layout";
-import { Member, Status } from "../ui/marks";
+import { Member } from "../ui/marks";
 import { Extract, QrCodes } from "./Extract";
 import css from "./proof.module.css";
 import { Ring } from "./Ring";
@@ -32,7 +32,22 @@ interface VerifiedProof {
   proven: Proven;
 }
 
+/** Verifies a proof, or the proof of a checked list that has exactly one row. */
+async function verifyProof(bytes: Uint8Array, trust: Trust): Promise<{ proven: Proven; list?: ProvenList }> {
+  if (!isListProof(bytes)) return { proven: verify(bytes, trust) };
+  const parts: Proven[] = [];
+  const list = await verifyList(bytes, trust, { onPart: (it) => parts.push(it) });
+  if (!parts[0] || list.rows.length !== 1) throw new ProofMismatch();
+  return { proven: parts[0], list };
+}
+
 interface SealProps {
+  /** The button that opens the seal's dialog. */
+  ref?: Ref<HTMLButtonElement>;
+  /** The answer that the proof gives, which leads the dialog. */
+  answer?: ReactNode;
+  /** A text that the user must see before downloading or printing the proof. */
+  warning?: string;
   /** Identifies the subject and its version, so that a change fetches a new proof. */
   queryKey: QueryKey;
   load: () => Promise<unknown>;
@@ -42,7 +57,7 @@ interface SealProps {
    */
   loadWithOperatorName?: () => Promise<unknown>;
   /** Whether the proof concerns the page's subject and agrees with the page. */
-  matchesPage: (proven: Proven) => boolean;
+  matchesPage: (proven: Proven, list?: ProvenList) => boolean;
   /** Name of the file, without its extension. */
   name: string;
   /** A text that says which parts of the page the proof does not cover. */
@@ -68,9 +83,9 @@ export function Seal(props: SealProps): ReactElement {
   const fingerprints = useFingerprints(pinned?.trust);
   async function loadAndVerify(loadProof: SealProps["load"]): Promise<VerifiedProof> {
     const bytes = new Uint8Array((await loadProof()) as ArrayBuffer);
-    const proven = verify(bytes, (await pinnedTrust()).trust);
+    const { proven, list } = await verifyProof(bytes, (await pinnedTrust()).trust);
     // A proof from signers who have since been replaced says nothing about the current state.
-    if (proven.signersReplaced || !matchesPage(proven)) throw new ProofMismatch();
+    if (proven.signersReplaced || !matchesPage(proven, list)) throw new ProofMismatch();
     return { bytes, proven };
   }
   const query = useQuery<VerifiedProof>({
@@ -96,6 +111,7 @@ export function Seal(props: SealProps): ReactElement {
     mutationFn: async (shownProof: VerifiedProof) =>
       download(file, (loadWithOperatorName ? await loadAndVerify(loadWithOperatorName) : shownProof).bytes),
   });
+  const warning = data && props.warning && <Note tone="suspended">{props.warning}</Note>;
   const hasSigned = members.map(({ id }) => data?.proven.signedBy.some((it) => it.member === id) ?? false);
   const summary = data
     ? t("signed", { count: data.proven.signedBy.length, total: members.length })
@@ -104,8 +120,10 @@ export function Seal(props: SealProps): ReactElement {
     <>
       <div>
         <button
+          ref={props.ref}
           className={css.seal}
-          data-tone={data ? "valid" : error ? "ended" : "neutral"}
+          // The seal is never green, because green would suggest that the answer is yes.
+          data-tone={data ? "open" : error ? "ended" : "neutral"}
           data-loading={query.isPending || undefined}
           aria-haspopup="dialog"
           onClick={() => setDialogOpen(true)}
@@ -118,19 +136,29 @@ export function Seal(props: SealProps): ReactElement {
         </button>
         {data && <Extract {...data} {...{ covers, limits, effectiveMs, file }} verifiedAtMs={query.dataUpdatedAt} />}
         {isDialogOpen && (
-          <Dialog title={`${t("proof")}: ${summary}`} onClose={() => setDialogOpen(false)}>
+          <Dialog title={data ? t("proof") : `${t("proof")}: ${summary}`} onClose={() => setDialogOpen(false)}>
             {error && <VerificationError error={error} retry={query.refetch} />}
+            {data && props.answer}
+            {warning}
+            {data && save.error && <VerificationError error={save.error} retry={() => save.mutate(data)} />}
+            <Actions>
+              {data && (
+                <Button kind="primary" disabled={save.isPending} onClick={() => save.mutate(data)}>
+                  {c("downloadProof")}
+                </Button>
+              )}
+              <Button onClick={() => setDialogOpen(false)}>{c("close")}</Button>
+            </Actions>
             {data && (
               <>
-                <p>{t("checks", { time: format.time(Number(data.proven.timeMs)) })}</p>
+                <p>
+                  <b>{summary}.</b> {t("checks", { time: format.time(Number(data.proven.timeMs)) })}
+                </p>
                 {data.proven.epoch > 0n && <Note>{t("recovered", { epoch: Number(data.proven.epoch) })}</Note>}
                 <ul>
                   {members.map(({ id }, index) => (
                     <li key={id}>
-                      <Member id={id} />:{" "}
-                      <Status tone={hasSigned[index] ? "valid" : "neutral"}>
-                        {t(hasSigned[index] ? "signature" : "noSignature")}
-                      </Status>
+                      <Member id={id} />: {t(hasSigned[index] ? "signature" : "noSignature")}
                     </li>
                   ))}
                 </ul>
@@ -151,18 +179,10 @@ export function Seal(props: SealProps): ReactElement {
                 {t("downloadVerifier")}
               </a>
             </Actions>
-            {data && save.error && <VerificationError error={save.error} retry={() => save.mutate(data)} />}
-            <Actions>
-              {data && (
-                <Button kind="primary" disabled={save.isPending} onClick={() => save.mutate(data)}>
-                  {c("downloadProof")}
-                </Button>
-              )}
-              <Button onClick={() => setDialogOpen(false)}>{c("close")}</Button>
-            </Actions>
           </Dialog>
         )}
       </div>
+      {warning && <div className={css.remark}>{warning}</div>}
       {data && limits && (
         <p className={css.remark}>
           <strong>{t("uncovered")}</strong> {limits}

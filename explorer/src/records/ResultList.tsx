@@ -7,6 +7,7 @@ import { skipToken, useQuery } from "@tanstack/react-query";
 import type { ReactElement } from "react";
 import { Link } from "wouter";
 import { api, ok, queries } from "../api/client";
+import { useSession } from "../api/session";
 import { useText } from "../text";
 import { Note } from "../ui/feedback";
 import { Day, Member, Status, useMembers } from "../ui/marks";
@@ -14,13 +15,16 @@ import { List } from "../ui/tables";
 import { useOutlineWords } from "./outline";
 import css from "./records.module.css";
 import { factsOf, pathOf, type Result, toneOf, type } from "./results";
-import { Corrected, useWithdrawnLabel } from "./State";
+import { Corrected, isGone, useWithdrawnLabel } from "./State";
 import { useSubjectColumns } from "./subjectColumns";
 import { Uncovered } from "./Uncovered";
+import { useWords } from "./words";
 
 const PAGE_SIZE = 50;
 /** The API's largest page size for outlines (summaries of records). */
 const MAX_PAGE_SIZE = 1000;
+/** The index of the first column that is empty without the private document. */
+const GOODS_COLUMN = 6;
 
 export function ResultList({
   query,
@@ -34,15 +38,33 @@ export function ResultList({
 }): ReactElement {
   const t = useText("controls", "resultFields", "codes");
   const c = useText("common");
+  const { member } = useSession();
   const members = useMembers();
   const withdrawnLabel = useWithdrawnLabel();
   const subjectColumns = useSubjectColumns();
+  const words = useWords();
   const outline = useOutlineWords();
   const finding = (result: Result): string =>
     result.withdrawn ? withdrawnLabel(result.withdrawn) : t.code("finding", factsOf(result).finding);
   // The categories of a withdrawn result no longer apply.
   const categories = (result: Result): string =>
     (result.withdrawn ? [] : factsOf(result).categories).map((code) => t.code("category", code)).join(", ");
+  function missingDetails(result: Result): ReactElement | false {
+    const isHidden = result.member !== member && !query.subjects && !result.withdrawn && !isGone(result);
+    const title = words.chapterTitle(factsOf(result).chapter);
+    return (
+      !result.subject && (
+        <>
+          {title && (
+            <small className={css.clipped} title={title}>
+              {title}
+            </small>
+          )}
+          <small>{t(isHidden ? "detailsHidden" : "detailsUnavailable")}</small>
+        </>
+      )
+    );
+  }
   // This query never fetches. It only subscribes to a flag that `load` below writes to the query cache.
   const unknownIdentifiersKey = ["check", "unknown-identifiers", query.identifier];
   const { data: hasUnknownIdentifiers } = useQuery<boolean>({ queryKey: unknownIdentifiersKey, queryFn: skipToken });
@@ -54,6 +76,7 @@ export function ResultList({
         queryKey={["controls", "list", query]}
         exportAs="control-results"
         empty={empty}
+        span={narrow ? undefined : { from: GOODS_COLUMN, cell: missingDetails }}
         initialSort="-date"
         nodeSorts={["date"]}
         count={async () => {

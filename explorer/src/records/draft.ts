@@ -24,6 +24,7 @@ export function newEntry(name: string, existingEntries: Json[]): Json {
 export function withBlankEntries(document: JsonObject): JsonObject {
   const lists = [
     "identifiers",
+    "operators",
     "lines",
     ...(IRREGULAR_RESULT_CODES.includes(textAt(document, "/result")) ? ["irregularities"] : []),
   ];

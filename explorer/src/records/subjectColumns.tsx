@@ -8,7 +8,7 @@ import { Withheld } from "../ui/marks";
 import type { Column } from "../ui/tables";
 import { useOutlineWords } from "./outline";
 import css from "./records.module.css";
-import { factsOf, type Result } from "./results";
+import type { Result } from "./results";
 import { useWords } from "./words";
 
 /** The maximum number of HS codes, origins or operators in a cell. An export includes all of them. */
@@ -35,17 +35,7 @@ export function useSubjectColumns(): Column<Result>[] {
       text: ({ subject }) => subject && [subject.hs.join(", "), subject.description].filter(Boolean).join(": "),
       cell(result) {
         const { subject } = result;
-        const { chapter } = factsOf(result);
-        if (!subject) {
-          const title = words.chapterTitle(chapter);
-          return (
-            title && (
-              <small className={`${css.goods} ${css.clipped}`} title={title}>
-                {title}
-              </small>
-            )
-          );
-        }
+        if (!subject) return null;
         return (
           <div className={css.goods}>
             {subject.hs.length === 0 && <WithheldMark result={result} pointer="/lines/0/hs" />}

@@ -110,22 +110,13 @@ export function BlockLink({ height }: { height: number }): ReactElement {
  * A button that fetches a file and saves it. A plain link is not used, because the browser would save an error response
  * as if it were the file.
  */
-export function Download(props: {
-  label: string;
-  name: string;
-  load: () => Promise<unknown>;
-  outlined?: boolean;
-}): ReactElement {
+export function Download(props: { label: string; name: string; load: () => Promise<unknown> }): ReactElement {
   const { mutate, error, isPending } = useMutation({
     mutationFn: async () => download(props.name, (await props.load()) as ArrayBuffer),
   });
   return (
     <div>
-      <Button
-        kind={props.outlined ? undefined : "link"}
-        aria-disabled={isPending}
-        onClick={() => isPending || mutate()}
-      >
+      <Button kind="link" aria-disabled={isPending} onClick={() => isPending || mutate()}>
         {props.label}
       </Button>
       {error && <ErrorNote error={error} />}

@@ -80,8 +80,8 @@ export interface ListProof {
   disclosesGrounds: boolean;
 }
 
-export async function listProof(body: Schemas["CheckForm"]): Promise<ListProof> {
-  const request = api.POST("/v1/aeo/check/proof", { params: { query: { names: true } }, body, parseAs: "arrayBuffer" });
+export async function listProof(body: Schemas["CheckForm"], names = true): Promise<ListProof> {
+  const request = api.POST("/v1/aeo/check/proof", { params: { query: { names } }, body, parseAs: "arrayBuffer" });
   const file = await ok(request);
   return { file, disclosesGrounds: (await request).response.headers.has("precinto-discloses") };
 }

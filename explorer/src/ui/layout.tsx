@@ -2,6 +2,7 @@
 import { Fragment, type ReactElement, type ReactNode, useEffect, useId, useRef, useState } from "react";
 import { Link, useLocation } from "wouter";
 import { useText } from "../text";
+import filterCss from "./filters.module.css";
 import { isReturning } from "./history";
 import css from "./ui.module.css";
 
@@ -15,21 +16,27 @@ export const Row = ({ children }: WithChildren): ReactElement => <div className=
 /** Buttons side by side. They are not printed. */
 export const Actions = ({ children }: WithChildren): ReactElement => <div className={css.actions}>{children}</div>;
 
+interface FilterBarProps extends WithChildren {
+  /** The values of the filters that can be folded away. The button counts those that are set. */
+  filters: object;
+  /** The search field, which is always visible. */
+  search?: ReactNode;
+  className?: string;
+}
+
 /**
- * The filters of a list, side by side or in the layout of `className`. On a phone, the filters are collapsed behind a
- * button.
+ * The filters of a list, side by side or in the layout of `className`. Beside a search field, and on a phone, the
+ * filters are folded away behind a button.
  */
-export function FilterBar({
-  filters,
-  className = css.row,
-  children,
-}: WithChildren & { filters: object; className?: string }): ReactElement {
+export function FilterBar({ filters, search, className = css.row, children }: FilterBarProps): ReactElement {
   const c = useText("common");
   const [open, setOpen] = useState(false);
+  const count = Object.values(filters).filter(Boolean).length;
   return (
-    <div className={css.filters}>
+    <div className={filterCss.filters}>
+      {search && <div className={filterCss.search}>{search}</div>}
       <button type="button" className={css.button} aria-expanded={open} onClick={() => setOpen(!open)}>
-        {c("filters", { count: Object.values(filters).filter(Boolean).length })}
+        {count > 0 ? c("filtersSet", { count }) : c("filters")}
       </button>
       <div className={className}>{children}</div>
     </div>

@@ -42,11 +42,11 @@ interface TableProps<T> {
   empty: string;
   /** Identifies a row. Needed if rows have state and can move. */
   rowKey?: (row: T) => string;
+  span?: Span<T>;
 }
 
 interface TableViewProps<T> extends TableProps<T> {
   rows: readonly T[];
-  span?: Span<T>;
   /** Turns the headings of sortable columns into buttons. `rows` must already be in this order. */
   sorting?: Pick<Sorting<T>, "order" | "toggle">;
   /** Shows the headings although the rows have not arrived. */

@@ -17,7 +17,7 @@ import {
 import { type ReactElement, useState } from "react";
 import { Ring } from "../../proof/Ring";
 import { useCallText } from "../../shared/ledger";
-import { DAY_MS, isoDay } from "../../text";
+import { DAY_MS, isoDay, useText } from "../../text";
 import { useLoadedLanguage } from "../../text/language";
 import { Note } from "../../ui/feedback";
 import { Button, DayInput, Select } from "../../ui/fields";
@@ -35,7 +35,14 @@ export function useWords(): Words {
   return new Words(verifier, { member: (id) => members.find(id) && members.name(id), action });
 }
 
-export function Description({ name, checked, trust }: { name: string; checked: Checked; trust: Trust }): ReactElement {
+export function Description(props: {
+  name: string;
+  checked: Checked;
+  trust: Trust;
+  onClose: () => void;
+}): ReactElement {
+  const { name, checked, trust, onClose } = props;
+  const t = useText("audit");
   const words = useWords();
   const [query, setQuery] = useState<Asked>({});
   const content = describe(checked, trust, words, query);
@@ -44,10 +51,20 @@ export function Description({ name, checked, trust }: { name: string; checked: C
   return (
     <>
       <Stack>
-        <small className={css.value}>{name}</small>
         <Verdict tone={content.verdict.tone ?? "neutral"} detail={content.verdict.detail}>
           {content.verdict.text}
         </Verdict>
+        {content.notices.map((text) => (
+          <Note key={text} tone="suspended">
+            {text}
+          </Note>
+        ))}
+        <small className={css.value}>
+          {name}{" "}
+          <Button kind="link" onClick={onClose}>
+            {t("anotherFile")}
+          </Button>
+        </small>
         {proven && (
           <FactList
             facts={[
@@ -60,11 +77,6 @@ export function Description({ name, checked, trust }: { name: string; checked: C
           {proven && <Ring arcs={members.map((id) => proven.signedBy.some(({ member }) => member === id))} size={56} />}
           <p>{content.signed}</p>
         </div>
-        {content.notices.map((text) => (
-          <Note key={text} tone="suspended">
-            {text}
-          </Note>
-        ))}
         {content.problem && (
           <small lang="en" className={css.value}>
             {content.problem}

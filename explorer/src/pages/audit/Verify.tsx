@@ -115,6 +115,16 @@ export function Verify(): ReactElement {
   );
   return (
     <Columns margin={sidebar}>
+      {differsFromPinned && <Note tone="suspended">{t("foreign")}</Note>}
+      {proof && trust && (
+        <Check
+          key={`${proof.serial}-${trustFile?.serial}`}
+          file={proof.file}
+          trust={trust}
+          isPinned={!trustFile}
+          onClose={() => setProof(undefined)}
+        />
+      )}
       <Stack>
         <DropZone label={t("file")} hint={t("fileHint")} onFile={(file) => setProof(newChoice(file))} />
         <details className={css.paste}>
@@ -135,11 +145,7 @@ export function Verify(): ReactElement {
             </p>
           </Note>
         )}
-        {differsFromPinned && <Note tone="suspended">{t("foreign")}</Note>}
       </Stack>
-      {proof && trust && (
-        <Check key={`${proof.serial}-${trustFile?.serial}`} file={proof.file} trust={trust} isPinned={!trustFile} />
-      )}
     </Columns>
   );
 }
@@ -148,7 +154,8 @@ export function Verify(): ReactElement {
  * Verifies one file against one trust file. The result takes the focus, so that it scrolls into view and screen readers
  * announce it.
  */
-function Check({ file, trust, isPinned }: { file: File; trust: Trust; isPinned: boolean }): ReactElement {
+function Check(props: { file: File; trust: Trust; isPinned: boolean; onClose: () => void }): ReactElement {
+  const { file, trust, isPinned, onClose } = props;
   const words = useWords();
   const [progress, setProgress] = useState<{ done: number; total: number }>();
   const onProgress = (done: number, total: number): void => setProgress({ done, total });
@@ -167,7 +174,7 @@ function Check({ file, trust, isPinned }: { file: File; trust: Trust; isPinned: 
       {query.isPending && progress ? (
         <Progress label={words.t("progress")} {...progress} />
       ) : (
-        <Loaded query={query}>{(checked) => <Description name={file.name} checked={checked} trust={trust} />}</Loaded>
+        <Loaded query={query}>{(checked) => <Description name={file.name} {...{ checked, trust, onClose }} />}</Loaded>
       )}
     </div>
   );

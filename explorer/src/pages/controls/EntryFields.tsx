@@ -42,8 +42,9 @@ export function EntryFields({ correcting }: { correcting: boolean }): ReactEleme
             </Grid>
           )}
         </Entries>
+        <Entries pointer="/operators">{(path) => <OperatorField pointer={path} />}</Entries>
         <Entries pointer="/lines">{(path) => <Line pointer={path} />}</Entries>
-        <MoreFields title={t("moreConsignment")} fields={childPointers("", "office hs_edition route operators")}>
+        <MoreFields title={t("moreConsignment")} fields={childPointers("", "office hs_edition route")}>
           <Grid>{schemaFields("", "office route/departure route/destination hs_edition")}</Grid>
           <Entries pointer="/route/via">
             {(path) => (
@@ -52,7 +53,6 @@ export function EntryFields({ correcting }: { correcting: boolean }): ReactEleme
               </Grid>
             )}
           </Entries>
-          <Entries pointer="/operators">{(path) => <OperatorField pointer={path} />}</Entries>
         </MoreFields>
       </Section>
       <Section title={t("control")}>

@@ -96,48 +96,60 @@ export function Results(): ReactElement {
   return (
     <>
       <div role="search" aria-label={t("title")}>
-        <FilterBar filters={filters.value} className={css.filters}>
-          <TextFilter label={t("words")} {...filters.bind("text")} />
-          <TextFilter label={t("identifier")} {...filters.bind("identifier")} />
-          <TextFilter label={linkText("operator")} placeholder="eori NL555000111" {...filters.bind("operator")} />
-          <TextFilter label={t("field.hs")} {...filters.bind("hs")} />
-          <Select
-            label={c("administration")}
-            blank={c("all")}
-            options={members.filterOptions}
-            {...filters.bind("member")}
-          />
-          <Select
-            label={t("finding")}
-            blank={c("all")}
-            options={options("finding", FINDINGS)}
-            {...filters.bind("finding")}
-          />
-          <Select
-            label={t("category")}
-            blank={c("all")}
-            options={options("category", CATEGORIES)}
-            {...filters.bind("category")}
-          />
-          <DayInput label={t("from")} {...filters.bind("from")} />
-          <DayInput label={t("until")} {...filters.bind("until")} />
-        </FilterBar>
-        {/* Open the group if one of its filters is set. Do not close it when the user clears the last one. */}
-        <details className={css.more} ref={(details) => void (details && hasPrivateFilter && (details.open = true))}>
-          <summary>{t("seizureFilters")}</summary>
-          <div>
-            <div className={css.filters}>
-              {select("country", t("onRoute"))}
-              {select("departure", t("field.departure"))}
-              {select("destination", t("field.destination"))}
-              {select("origin", t("field.origin"))}
-              <TextFilter label={t("field.place")} placeholder="UYMVD" {...filters.bind("place")} />
-              {codeSelect("transport_mode", "/transport_mode")}
-              {codeSelect("drug", "/irregularities/0/drug/type")}
-              {codeSelect("concealment", "/irregularities/0/concealment")}
-            </div>
+        <FilterBar
+          filters={{ ...filters.value, text: undefined }}
+          search={<TextFilter label={t("words")} {...filters.bind("text")} />}
+          className={css.folded}
+        >
+          <div className={css.filters}>
+            <TextFilter label={t("identifier")} {...filters.bind("identifier")} />
+            <TextFilter label={linkText("operator")} placeholder="eori NL555000111" {...filters.bind("operator")} />
+            <TextFilter label={t("field.hs")} {...filters.bind("hs")} />
+            <Select
+              label={c("administration")}
+              blank={c("all")}
+              options={members.filterOptions}
+              {...filters.bind("member")}
+            />
+            <Select
+              label={t("finding")}
+              blank={c("all")}
+              options={options("finding", FINDINGS)}
+              {...filters.bind("finding")}
+            />
+            <Select
+              label={t("category")}
+              blank={c("all")}
+              options={options("category", CATEGORIES)}
+              {...filters.bind("category")}
+            />
+            <DayInput label={t("from")} {...filters.bind("from")} />
+            <DayInput label={t("until")} {...filters.bind("until")} />
           </div>
-        </details>
+          {/* Open the group if one of its filters is set. Do not close it when the user clears the last one. */}
+          <details className={css.more} ref={(details) => void (details && hasPrivateFilter && (details.open = true))}>
+            <summary>{t("seizureFilters")}</summary>
+            <div>
+              <div className={css.filters}>
+                {select("country", t("onRoute"))}
+                {select("departure", t("field.departure"))}
+                {select("destination", t("field.destination"))}
+                {select("origin", t("field.origin"))}
+                <TextFilter label={t("field.place")} placeholder="UYMVD" {...filters.bind("place")} />
+                {codeSelect("transport_mode", "/transport_mode")}
+                {codeSelect("drug", "/irregularities/0/drug/type")}
+                {codeSelect("concealment", "/irregularities/0/concealment")}
+              </div>
+            </div>
+          </details>
+          {!operator && !otherFilters.text && !hasPrivateFilter && (
+            <Check
+              label={linkText("withSubjects")}
+              checked={subjects === "true"}
+              onChange={(it) => filters.set({ subjects: it ? "true" : "" })}
+            />
+          )}
+        </FilterBar>
       </div>
       {isFiltered && (
         <Actions>
@@ -152,13 +164,6 @@ export function Results(): ReactElement {
             {c("clearFilters")}
           </Button>
         </Actions>
-      )}
-      {!operator && !otherFilters.text && !hasPrivateFilter && (
-        <Check
-          label={linkText("withSubjects")}
-          checked={subjects === "true"}
-          onChange={(it) => filters.set({ subjects: it ? "true" : "" })}
-        />
       )}
       {identifier && operator ? (
         <Note tone="ended">{linkText("notBoth")}</Note>

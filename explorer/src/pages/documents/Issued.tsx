@@ -1,15 +1,14 @@
 /** The list of issued documents. */
-import { type ReactElement, useState } from "react";
+import type { ReactElement } from "react";
 import { Link } from "wouter";
 import { api, ok, type Schemas } from "../../api/client";
 import { useSession } from "../../api/session";
 import { useText } from "../../text";
-import { Button, DayInput, Input, Select } from "../../ui/fields";
+import { DayInput, Select, TextFilter } from "../../ui/fields";
 import { FilterBar, Stack } from "../../ui/layout";
 import { Day, Issuer, Time, useMembers } from "../../ui/marks";
 import { useFilters } from "../../ui/state";
 import { List } from "../../ui/tables";
-import css from "./documents.module.css";
 import { DocumentStatus } from "./parts";
 
 export function IssuedDocuments(): ReactElement {
@@ -24,8 +23,14 @@ export function IssuedDocuments(): ReactElement {
   const query = { ...filters.value, issuer };
   return (
     <Stack>
-      {hasAnyRole("officer", "supervisor", "analyst", "auditor") && <TextSearch {...filters.bind("text")} />}
-      <FilterBar filters={filters.value}>
+      <FilterBar
+        filters={{ ...query, text: undefined }}
+        search={
+          hasAnyRole("officer", "supervisor", "analyst", "auditor") && (
+            <TextFilter label={t("words")} {...filters.bind("text")} />
+          )
+        }
+      >
         <Select
           label={t("issuer")}
           blank={text ? c("all") : false}
@@ -87,24 +92,5 @@ export function IssuedDocuments(): ReactElement {
       />
       {text && <small>{t("wordsNote")}</small>}
     </Stack>
-  );
-}
-
-/** The text search. It runs only on submit, because a search reads private records. */
-function TextSearch({ value, onChange }: { value: string; onChange: (text: string) => void }): ReactElement {
-  const t = useText("documents");
-  const [typed, setTyped] = useState<string>();
-  return (
-    <form
-      className={css.words}
-      onSubmit={(event) => {
-        event.preventDefault();
-        onChange((typed ?? value).trim());
-        setTyped(undefined);
-      }}
-    >
-      <Input label={t("words")} value={typed ?? value} onChange={setTyped} maxLength={200} />
-      <Button type="submit">{t("find")}</Button>
-    </form>
   );
 }

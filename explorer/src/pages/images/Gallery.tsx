@@ -186,12 +186,17 @@ function Filters({
   }
   return (
     <div role="search" aria-label={t("title")}>
-      <FilterBar filters={selection} className={css.grid}>
-        <TextFilter
-          label={t("search")}
-          value={selection.reference ?? ""}
-          onChange={(reference) => onChange({ reference })}
-        />
+      <FilterBar
+        filters={{ ...selection, reference: undefined }}
+        search={
+          <TextFilter
+            label={t("search")}
+            value={selection.reference ?? ""}
+            onChange={(reference) => onChange({ reference })}
+          />
+        }
+        className={css.grid}
+      >
         {select("member", c("administration"), members.filterOptions)}
         {select("threat", c("threat"), t.options("category"))}
         {select("label", c("label"), labels)}

@@ -11,10 +11,12 @@ import { Actions } from "../../ui/layout";
 import { useFilters } from "../../ui/state";
 import type { DetailsRecord, OtherAuthorization } from "./Company";
 import { Correct } from "./Correct";
+import css from "./operators.module.css";
 import { Period, type PeriodChange } from "./Period";
 import { Renew } from "./Renew";
 import { Schedule, scheduledVersions, useChangeDraft, type Version } from "./Schedule";
 import { Amend } from "./TermsForms";
+import { Unlink } from "./Unlink";
 
 type Change = "suspend" | "reinstate" | "revoke" | "withdraw" | "annul";
 
@@ -25,6 +27,10 @@ const CHANGES_BY_STATUS: Record<string, (Change | "amend")[]> = {
   suspended: ["reinstate", "amend", "revoke", "withdraw", "annul"],
   expired: ["annul"],
 };
+
+type Action = [label: string, open: () => void];
+
+const offered = (...actions: (Action | false)[]): Action[] => actions.filter((it) => it !== false);
 
 export function Changes({
   authorization,
@@ -48,54 +54,68 @@ export function Changes({
     CHANGES_BY_STATUS[authorization.standing]?.find((it) => it === urlParams.value.do),
   );
   const companyText = useText("company");
-  const [form, setForm] = useState<"renew" | "correct" | PeriodChange>();
+  const [form, setForm] = useState<"renew" | "correct" | "unlink" | PeriodChange>();
+  const [isMenuOpen, setMenuOpen] = useState(false);
   function close(): void {
     setOpenChange(undefined);
     if (urlParams.value.do) urlParams.set({ do: "" });
   }
   if (!hasAnyRole("officer")) return null;
-  const isAmendable = CHANGES_BY_STATUS[authorization.standing]?.includes("amend");
+  const changes = CHANGES_BY_STATUS[authorization.standing] ?? [];
+  const isAmendable = changes.includes("amend");
   const isExtendable = isAmendable || authorization.standing === "expired";
-  function openRenewal(): void {
-    // A renewal copies the private record. Refetch the record, so that the copy includes any correction made since the
+  function openWithRecord(form: "renew" | "unlink"): void {
+    // These forms copy the private record. Refetch the record, so that the copy includes any correction made since the
     // page was opened.
     void refresh("details-record");
-    setForm("renew");
+    setForm(form);
   }
   function openAmendment(): void {
     setForm(undefined);
     setOpenChange("amend");
   }
+  const changeAction = (change: Change | "amend"): Action | false =>
+    changes.includes(change) && [t(`do.${change}`), () => setOpenChange(change)];
+  const correction: Action | false = Boolean(details) && [companyText("correct"), () => setForm("correct")];
+  const isLoaded = details !== undefined;
+  const usualActions = offered(
+    changeAction("suspend"),
+    changeAction("reinstate"),
+    changeAction("amend"),
+    isLoaded &&
+      (!isAmendable || Boolean(authorization.valid_until)) && [companyText("renew"), () => openWithRecord("renew")],
+    !isAmendable && correction,
+  );
+  const otherActions = offered(
+    changeAction("revoke"),
+    changeAction("withdraw"),
+    changeAction("annul"),
+    isAmendable && correction,
+    isExtendable && [companyText("change.firstDay"), () => setForm("firstDay")],
+    !isAmendable && authorization.consent && [companyText("change.consent"), () => setForm("consent")],
+    isLoaded && [companyText("unlink"), () => openWithRecord("unlink")],
+  );
   return (
     <Actions>
-      {details !== undefined && (!isAmendable || authorization.valid_until) && (
-        <Button onClick={openRenewal}>{companyText("renew")}</Button>
-      )}
-      {CHANGES_BY_STATUS[authorization.standing]?.map((change) => (
-        <Button
-          key={change}
-          kind={change === "withdraw" || change === "annul" ? "link" : undefined}
-          onClick={() => setOpenChange(change)}
-        >
-          {t(`do.${change}`)}
+      {usualActions.map(([label, open]) => (
+        <Button key={label} onClick={open}>
+          {label}
         </Button>
       ))}
-      {details && (
-        <Button kind="link" onClick={() => setForm("correct")}>
-          {companyText("correct")}
-        </Button>
-      )}
-      {isExtendable && (
-        <Button kind="link" onClick={() => setForm("firstDay")}>
-          {companyText("change.firstDay")}
-        </Button>
-      )}
-      {!isAmendable && authorization.consent && (
-        <Button kind="link" onClick={() => setForm("consent")}>
-          {companyText("change.consent")}
-        </Button>
-      )}
-      {form && form !== "renew" && form !== "correct" && (
+      <Button aria-expanded={isMenuOpen} onClick={() => setMenuOpen(!isMenuOpen)}>
+        {t("moreActions")}
+      </Button>
+      <ul className={css.menu} hidden={!isMenuOpen}>
+        {otherActions.map(([label, open]) => (
+          <li key={label}>
+            <Button kind="link" onClick={open}>
+              {label}
+            </Button>
+          </li>
+        ))}
+      </ul>
+      {form === "unlink" && <Unlink {...{ authorization, details }} onClose={() => setForm(undefined)} />}
+      {(form === "period" || form === "firstDay" || form === "consent") && (
         <Period change={form} {...{ authorization, versions, name }} onClose={() => setForm(undefined)} />
       )}
       {form === "renew" && (

@@ -1,73 +1,34 @@
 /** The page of one authorization: the operator's AEO status, and its eligibility for this member's MRA benefits. */
 import { keepPreviousData, useQuery } from "@tanstack/react-query";
-import type { Proven } from "precinto";
-import { type ReactElement, useState } from "react";
+import { type ReactElement, type ReactNode, useRef } from "react";
 import { api, ok, type Schemas } from "../../api/client";
-import { usePerson, useSession } from "../../api/session";
-import { Seal } from "../../proof/Seal";
+import { useSession } from "../../api/session";
 import { OperatorResults } from "../../records/OperatorResults";
 import { Approvals } from "../../shared/AuthorizationApprovals";
-import { Download } from "../../shared/ledger";
 import { toneOf, useUnchangedPeriodText } from "../../shared/operators";
-import { listProof, useDecisionText } from "../../shared/withholdings";
-import { DAY_MS, isoDay, useFormat, useText } from "../../text";
+import { useDecisionText } from "../../shared/withholdings";
+import { isoDay, useFormat, useText } from "../../text";
 import { Loaded, Note } from "../../ui/feedback";
 import { Button, DayInput } from "../../ui/fields";
-import { Actions, Columns, Facts, Page, Section, Stack, TechnicalDetails } from "../../ui/layout";
-import { Day, Member, Recorded, Status, Time, TransactionId, useMembers, Verdict } from "../../ui/marks";
+import { Actions, Columns, Facts, Page, Section, Stack } from "../../ui/layout";
+import { Day, Recorded, Status, useMembers, Verdict } from "../../ui/marks";
 import { useFilters } from "../../ui/state";
 import { Table } from "../../ui/tables";
 import { Changes } from "./Changes";
-import {
-  BetterAuthorization,
-  CompanyFacts,
-  type OtherAuthorization,
-  OtherAuthorizations,
-  useDetails,
-  useOtherAuthorizations,
-} from "./Company";
+import { BetterAuthorization, CompanyFacts, OtherAuthorizations, useDetails, useOtherAuthorizations } from "./Company";
 import css from "./operators.module.css";
+import { Provenance } from "./Provenance";
 import { Schedule, useVersionText } from "./Schedule";
+import { type Id, isEligible, load, type State } from "./state";
 import { WatchToggle } from "./Watch";
 import { FindingsAndWithholdings, Decisions } from "./Withholding";
-
-type Id = { member: string; number: string };
-
-/** Reads the status, the eligibility and the history, so that the page never shows one without the others. */
-async function load(path: Id, day: string | undefined) {
-  const { authorization, ...asOf } = await ok(
-    api.GET("/v1/aeo/numbers/{member}/{number}", { params: { path, query: { effective: day } } }),
-  );
-  // The parameter `known` is the recorded time. Passing the same value makes all requests see the same ledger state.
-  const known = String(asOf.time_ms);
-  const { arrangements, withheld } = await ok(
-    api.GET("/v1/aeo/numbers/{member}/{number}/eligibility", {
-      params: { path, query: { date: String(asOf.effective_ms), known } },
-    }),
-  );
-  const { versions, kept: unchangedPeriods = [] } = await ok(
-    api.GET("/v1/aeo/numbers/{member}/{number}/versions", { params: { path, query: { known } } }),
-  );
-  const history: Schemas["HistoryEntry"][] = [];
-  for (;;) {
-    const { entries } = await ok(
-      api.GET("/v1/aeo/numbers/{member}/{number}/history", {
-        params: { path, query: { from: history.length, known } },
-      }),
-    );
-    if (entries.length === 0)
-      return { authorization, asOf, arrangements, withheld, history, versions, unchangedPeriods, day };
-    history.push(...entries);
-  }
-}
-
-type State = Awaited<ReturnType<typeof load>>;
 
 export function Operator(path: Id): ReactElement {
   const t = useText("operators", "common");
   const format = useFormat();
   const { member, hasAnyRole } = useSession();
   const unchangedPeriodText = useUnchangedPeriodText();
+  const seal = useRef<HTMLButtonElement>(null);
   const filters = useFilters("on");
   const day = filters.value.on;
   const query = useQuery({
@@ -93,17 +54,7 @@ export function Operator(path: Id): ReactElement {
   const title = recordQuery.data?.document.names?.[0]?.name ?? details?.name ?? path.number;
   return (
     <div className={day && css.otherDay}>
-      <Page
-        title={title}
-        lead={[details ? path.number : t("noName"), ...identifiers].join(" · ")}
-        actions={
-          <>
-            {query.data && <WatchToggle operator={query.data.authorization.operator} />}
-            {query.data && <EligibilityProof state={query.data} />}
-            <Button onClick={() => print()}>{t("print")}</Button>
-          </>
-        }
-      >
+      <Page title={title} lead={[details ? path.number : t("noName"), ...identifiers].join(" · ")}>
         {day && (
           <Actions>
             <Button kind="link" onClick={() => filters.set({ on: "" })}>
@@ -113,11 +64,17 @@ export function Operator(path: Id): ReactElement {
         )}
         <Loaded query={query}>
           {(state) => (
-            <Columns margin={<Provenance state={state} />}>
+            <Columns margin={<Provenance state={state} answer={<Answer state={state} />} sealRef={seal} />}>
               <Stack>
-                <OperatorVerdict state={state} otherAuthorizations={otherAuthorizations} />
-                {state.day && (
-                  <Note tone="suspended">{t("otherDay", { day: format.day(state.asOf.effective_ms) })}</Note>
+                <Answer state={state}>
+                  <BetterAuthorization
+                    otherAuthorizations={otherAuthorizations}
+                    isValid={state.authorization.standing === "valid"}
+                    isEligible={isEligible(state)}
+                  />
+                </Answer>
+                {state.authorization.issuer_left_ms && state.authorization.standing !== "issuer-left" && (
+                  <Note tone="ended">{t("issuerLeft", { time: format.time(state.authorization.issuer_left_ms) })}</Note>
                 )}
                 <FindingsAndWithholdings
                   authorization={state.authorization}
@@ -137,13 +94,6 @@ export function Operator(path: Id): ReactElement {
                     cancellableNumber={path.member === member && hasAnyRole("officer") ? path.number : undefined}
                   />
                 )}
-                <div className={css.day}>
-                  <DayInput
-                    label={t("asOf")}
-                    value={day ?? isoDay()}
-                    onChange={(on) => filters.set({ on: on === isoDay() ? "" : on })}
-                  />
-                </div>
                 {path.member === member && !state.day && (
                   <Changes
                     versions={state.versions}
@@ -153,6 +103,22 @@ export function Operator(path: Id): ReactElement {
                     otherAuthorizations={otherAuthorizations}
                   />
                 )}
+                <div className={css.tools}>
+                  <DayInput
+                    label={t("asOf")}
+                    value={day ?? isoDay()}
+                    onChange={(on) => filters.set({ on: on === isoDay() ? "" : on })}
+                  />
+                  <Actions>
+                    <Button kind="link" aria-haspopup="dialog" onClick={() => seal.current?.click()}>
+                      {t("giveProof")}
+                    </Button>
+                    <Button kind="link" onClick={() => print()}>
+                      {t("print")}
+                    </Button>
+                    <WatchToggle operator={state.authorization.operator} />
+                  </Actions>
+                </div>
               </Stack>
               {path.member === member ? <Approvals number={path.number} /> : <Eligibility state={state} />}
               <OtherAuthorizations query={otherQuery} />
@@ -177,84 +143,46 @@ export function Operator(path: Id): ReactElement {
   );
 }
 
-/**
- * A button that downloads a proof of eligibility. The page's own proof (see `Seal`) does not cover eligibility or
- * withholdings. The proof for a checked list of operators covers both. The button therefore requests the proof for a
- * list that contains only this operator.
- */
-function EligibilityProof({ state: { authorization, asOf } }: { state: State }): ReactElement {
-  const t = useText("operators");
-  const members = useMembers();
-  const { member, number } = authorization;
-  const rows = [{ number, country: members.find(member)?.country }];
-  const body = { rows, date: String(asOf.effective_ms), known: String(asOf.time_ms) };
-  const withholdingText = useText("withholding");
-  const [disclosesGrounds, setDisclosesGrounds] = useState(false);
-  async function load(): Promise<ArrayBuffer> {
-    const proof = await listProof(body);
-    setDisclosesGrounds(proof.disclosesGrounds);
-    return proof.file;
-  }
-  return (
-    <>
-      <Download
-        outlined
-        label={t("eligibilityProof")}
-        name={`${member}-${number}-${isoDay(asOf.effective_ms)}.precinto`}
-        load={load}
-      />
-      {disclosesGrounds && (
-        <div role="alert" className={css.belowActions}>
-          <Note tone="suspended">{withholdingText("proofDiscloses")}</Note>
-        </div>
-      )}
-    </>
-  );
-}
-
-function OperatorVerdict({
-  state: { authorization, arrangements, withheld },
-  otherAuthorizations,
-}: {
-  state: State;
-  otherAuthorizations: OtherAuthorization[];
-}): ReactElement {
+/** The answer at this border. For a partner's operator that is the eligibility, and the issuer's status follows it. */
+function Answer({ state, children }: { state: State; children?: ReactNode }): ReactElement {
   const t = useText("operators");
   const format = useFormat();
   const members = useMembers();
   const { member } = useSession();
-  const c = useText("common");
   const decisionText = useDecisionText();
-  const { standing, since_ms, valid_from, issuer_left_ms } = authorization;
-  const values = {
+  const { authorization, arrangements, withheld } = state;
+  const { standing, since_ms, valid_from } = authorization;
+  const status = t(`verdict.${standing}` as "verdict.valid", {
     issuer: members.name(authorization.member),
     day: format.day(standing === "not-yet-valid" ? valid_from : since_ms),
-  };
-  // `due` means that the operator is eligible for the arrangement's benefits.
-  const isEligible = arrangements.some((it) => it.due);
-  // A valid authorization without benefits is not shown in green, which would suggest eligibility.
-  const isRefused = standing === "valid" && authorization.member !== member && !isEligible;
-  const benefits = (
+  });
+  function refusal(): string | undefined {
+    if (withheld) return decisionText(withheld);
+    // A status other than "valid" is its own explanation. If the arrangements' reasons differ, their table lists them.
+    if (standing !== "valid" || isEligible(state)) return undefined;
+    const [reason, otherReason] = new Set(arrangements.map((it) => it.reason));
+    if (!reason) return t("noArrangement");
+    return otherReason ? undefined : t.code("reason", reason);
+  }
+  const isOwn = authorization.member === member;
+  const tone = isOwn ? toneOf(standing) : isEligible(state) ? "valid" : "ended";
+  const detail = (
     <>
-      {authorization.member !== member && t(isEligible ? "eligibleVerdict" : "notEligibleVerdict")}
-      {withheld && ` ${decisionText(withheld)}`}
-      <BetterAuthorization
-        otherAuthorizations={otherAuthorizations}
-        isValid={standing === "valid"}
-        isEligible={isEligible}
-      />
+      {!isOwn && (
+        <>
+          <b className={css.refusal}>{refusal()}</b> {status}
+        </>
+      )}
+      {children}
     </>
   );
   return (
-    <>
-      {" "}
-      <Verdict tone={isRefused ? "neutral" : toneOf(standing)} detail={benefits}>
-        {t(`verdict.${standing}` as "verdict.valid", values)}
+    <div className={css.answer} data-tone={tone}>
+      <Verdict tone={tone} detail={detail}>
+        {isOwn ? status : t(isEligible(state) ? "eligibleVerdict" : "notEligibleVerdict")}
       </Verdict>
-      {issuer_left_ms && standing !== "issuer-left" && (
-        <Note tone="ended">{c("issuerLeft", { time: format.time(issuer_left_ms) })}</Note>
-      )}
-    </>
+      {state.day && <b>{t("otherDay", { day: format.day(state.asOf.effective_ms) })}</b>}
+    </div>
   );
 }
 
@@ -331,92 +259,5 @@ function History({ state: { authorization, history, versions } }: { state: State
       />
       <Decisions operator={authorization.operator} />
     </Section>
-  );
-}
-
-/** Whether the proof contains the same history as the page, and yields the same status and terms. */
-function proofMatchesPage({ claims }: Proven, { authorization: shown, asOf, history }: State): boolean {
-  const provenAuthorizations = claims.flatMap(
-    (claim) => (claim.kind === "listing" && claim.authorizations?.found) || [],
-  );
-  const match = provenAuthorizations.find((it) => it.member === shown.member && it.number === shown.number);
-  const proven = match?.standing(BigInt(asOf.effective_ms), BigInt(asOf.time_ms));
-  if (!match || !proven) return false;
-  if (String(match.issuerLeft ?? "") !== String(shown.issuer_left_ms ?? "")) return false;
-  const { types, roles, validUntil, identifier } = proven.terms;
-  const day = (days: number | null): string | undefined => (days === null ? undefined : isoDay(days * DAY_MS));
-  const inProof = [
-    [proven.standing, Number(proven.sinceMs), day(proven.validFrom), day(validUntil), types, roles, identifier?.[1]],
-    match.history.map((it) => [it.transaction, it.action, Number(it.effectiveMs), it.reason, it.reference]),
-  ];
-  const onPage = [
-    [
-      shown.standing,
-      shown.since_ms,
-      shown.valid_from,
-      shown.valid_until,
-      shown.types,
-      shown.roles,
-      shown.identifier?.value,
-    ],
-    history.map((it) => [it.transaction, it.action, it.effective_ms, it.class, it.reference]),
-  ];
-  return proven.terms.consent === shown.consent && JSON.stringify(inProof) === JSON.stringify(onPage);
-}
-
-function Provenance({ state }: { state: State }): ReactElement {
-  const t = useText("operators");
-  const c = useText("common");
-  const person = usePerson();
-  const members = useMembers();
-  const { member, number, standing, issuer_left_ms } = state.authorization;
-  const lastEntry = state.history.at(-1);
-  const times = { effective: String(state.asOf.effective_ms), known: String(state.asOf.time_ms) };
-  const load = (includesName: boolean): Promise<unknown> =>
-    ok(
-      api.GET("/v1/aeo/numbers/{member}/{number}/proof", {
-        params: { path: { member, number }, query: { ...times, names: includesName } },
-        parseAs: "arrayBuffer",
-      }),
-    );
-  return (
-    <>
-      <Seal
-        queryKey={[member, number, lastEntry?.transaction, isoDay(state.asOf.effective_ms), standing, issuer_left_ms]}
-        name={`${member}-${number}`}
-        limits={t("proofLimits")}
-        covers={t("proofCovers")}
-        effectiveMs={state.asOf.effective_ms}
-        load={() => load(false)}
-        loadWithOperatorName={() => load(true)}
-        matchesPage={(proven) => proofMatchesPage(proven, state)}
-      />
-      <Facts
-        items={[
-          [
-            t("issuer"),
-            <>
-              <Member id={member} />
-              <br />
-              {members.find(member)?.name}
-            </>,
-          ],
-          [
-            t("lastChange"),
-            lastEntry && (
-              <>
-                {state.versions.at(-1)?.phase === "cancellation"
-                  ? t("cancellation")
-                  : t.code("action", lastEntry.action)}
-                , <Time at={lastEntry.recorded_ms} />
-              </>
-            ),
-          ],
-          [c("proposedBy"), person(lastEntry?.proposed_by?.pseudonym)],
-          [t("by"), person(lastEntry?.by.pseudonym)],
-        ]}
-      />
-      {lastEntry && <TechnicalDetails items={[[c("transaction"), <TransactionId id={lastEntry.transaction} />]]} />}
-    </>
   );
 }

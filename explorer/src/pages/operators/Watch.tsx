@@ -14,10 +14,10 @@ import { WatchedFirms } from "./WatchedFirms";
 /** Adds an operator to the watch list, or removes it. */
 export function WatchToggle({ operator }: { operator: string }): ReactElement {
   const query = useQuery(WATCH_LIST);
-  return query.error ? <ErrorNote error={query.error} /> : <Toggle operator={operator} list={query.data} />;
+  return query.error ? <ErrorNote error={query.error} /> : <Toggle operator={operator} list={query.data} kind="link" />;
 }
 
-function Toggle({ operator, list }: { operator: string; list?: Set<string> }): ReactElement {
+function Toggle({ operator, list, kind }: { operator: string; list?: Set<string>; kind?: "link" }): ReactElement {
   const t = useText("watch");
   const isWatched = list?.has(operator);
   const { mutate, isPending, error } = useMutation({
@@ -27,7 +27,7 @@ function Toggle({ operator, list }: { operator: string; list?: Set<string> }): R
   const isBusy = isPending || !list;
   return (
     <>
-      <Button aria-disabled={isBusy} onClick={() => isBusy || mutate(!isWatched)}>
+      <Button kind={kind} aria-disabled={isBusy} onClick={() => isBusy || mutate(!isWatched)}>
         {t(isWatched ? "stop" : "start")}
       </Button>
       {error && <ErrorNote error={error} />}

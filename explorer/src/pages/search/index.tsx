@@ -12,7 +12,7 @@ import { Empty, Loaded, Note } from "../../ui/feedback";
 import { LinkButton } from "../../ui/fields";
 import { useListQuery } from "../../ui/history";
 import { Page, Section } from "../../ui/layout";
-import { Issuer, Member } from "../../ui/marks";
+import { Issuer, Member, Status } from "../../ui/marks";
 import { Outdated } from "../../ui/Outdated";
 import { useFilters } from "../../ui/state";
 import { Table } from "../../ui/tables";
@@ -140,8 +140,12 @@ function Operators({ label, rows }: { label: string; rows: SearchResults["operat
           title: t("status"),
           cell: (row) => (
             <>
+              {row.withheld && (
+                <div>
+                  <Status tone="ended">{t("notEligible")}</Status> {decisionText(row.withheld)}
+                </div>
+              )}
               <Standing standing={row.standing} isRefused={Boolean(row.withheld)} />
-              {row.withheld && <div>{decisionText(row.withheld)}</div>}
             </>
           ),
         },

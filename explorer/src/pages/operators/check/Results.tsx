@@ -1,9 +1,8 @@
 /** The results of a list check: a summary, the rows, and the buttons that download an export or a proof. */
 import { useMutation, useQuery } from "@tanstack/react-query";
 import { type ReactElement, type ReactNode, useEffect, useMemo, useRef, useState } from "react";
-import { useSession } from "../../../api/session";
 import { useIncompleteText, useNotPermittedText } from "../../../shared/findings";
-import { type Authorization, identifierText, OperatorLink, Standing, useStandingText } from "../../../shared/operators";
+import { type Authorization, identifierText, OperatorLink, useStandingText } from "../../../shared/operators";
 import { changeWatchList } from "../../../shared/watching";
 import { isoDay, useFormat, useText } from "../../../text";
 import { Export } from "../../../ui/Export";
@@ -26,7 +25,8 @@ import {
   loadProof,
   type Row,
 } from "./checking";
-import { Company, Findings, shortened, useEvidenceText, useReasonText, Values, valuesOf } from "./parts";
+import { Lines, merge, type Merged, Spellings, withMostFindings } from "./merged";
+import { Findings, useEvidenceText, useReasonText, valuesOf } from "./parts";
 import { Queue } from "./Queue";
 
 const PAGE_ROWS = 50;
@@ -77,9 +77,9 @@ export function Results({ columnsRead, onEdit, children }: Props): ReactElement 
     return (
       <div>
         <Verdict
-          tone={eligible === rows.length ? "valid" : "neutral"}
+          tone={eligible === rows.length ? "valid" : eligible === 0 ? "ended" : "neutral"}
           cachedResult={checkResult}
-          detail={count > 0 && t("withFindings", { count })}
+          detail={count > 0 && <b className={css.alarm}>{t("withFindings", { count })}</b>}
         >
           {t("verdict", { eligible, count: rows.length })}
         </Verdict>
@@ -91,7 +91,9 @@ export function Results({ columnsRead, onEdit, children }: Props): ReactElement 
     <section ref={containerRef} className={css.results} tabIndex={-1} aria-label={t("results")}>
       <div className={css.answer}>
         {query.data && renderSummary(query.data)}
-        <Button onClick={onEdit}>{t("edit")}</Button>
+        <Button kind="link" onClick={onEdit}>
+          {t("edit")}
+        </Button>
       </div>
       <Outdated list={CHECK_QUERY.queryKey} />
       {children}
@@ -215,11 +217,11 @@ function Rows({ checkResult }: { checkResult: CheckResult }): ReactElement {
   const notPermittedText = useNotPermittedText(checkResult);
   const incompleteText = useIncompleteText(checkResult);
   const rowsWith = (outcome?: string): Row[] => checkResult.rows.filter((it) => !outcome || it.outcome === outcome);
-  const rows = rowsWith(filters.value.outcome);
+  const rows = merge(rowsWith(filters.value.outcome), evidenceOf);
+  const outcomes = OUTCOMES.filter((it) => it === filters.value.outcome || rowsWith(it).length > 0);
   const firstRowByGroup = new Map<string, Row>();
   for (const row of rowsWith("undecided")) firstRowByGroup.set(row.group, firstRowByGroup.get(row.group) ?? row);
   const unconfirmedRows = [...firstRowByGroup.values()];
-  const canDeleteConfirmation = useSession().hasAnyRole("officer");
   const pages = Math.ceil(rows.length / PAGE_ROWS);
   const clampPage = (page: number): number => Math.max(1, Math.min(page, pages));
   const page = clampPage(Math.trunc(Number(filters.value.page)) || 1);
@@ -255,9 +257,10 @@ function Rows({ checkResult }: { checkResult: CheckResult }): ReactElement {
     );
   }
   const candidates = (row: Row): ReactElement => (
-    <div className={css.offered}>
-      <span>{row.others.map((it) => it.name ?? it.number).join(" · ")}</span>
+    <div>
+      <div>{row.others.map((it) => it.name ?? it.number).join(" · ")}</div>
       <Button
+        kind="link"
         aria-label={`${t("review")}: ${t("line")} ${row.line}`}
         onClick={() => setQueuePosition(firstRowByGroup.get(row.group)?.position)}
       >
@@ -265,6 +268,23 @@ function Rows({ checkResult }: { checkResult: CheckResult }): ReactElement {
       </Button>
     </div>
   );
+  function operator(row: Row): ReactNode {
+    const { authorization, eligible, reason } = row;
+    if (!authorization) return null;
+    return (
+      <div className={css.reason}>
+        <OperatorLink authorization={authorization} name={authorization.name} />
+        <small>
+          <Issuer id={authorization.member} /> {authorization.name && <code>{authorization.number}</code>}
+        </small>
+        <small>{t("matchedBy", { evidence: evidenceOf(row) })}</small>
+        {/* The issuer's status appears only if the result does not imply it. */}
+        {!eligible && reason !== authorization.standing && (
+          <small>{t("statusAtIssuer", { status: t.code("standing", authorization.standing) })}</small>
+        )}
+      </div>
+    );
+  }
   const otherValidAuthorization = (row: Row): Authorization | undefined =>
     row.outcome === "not-eligible" ? row.others.find((it) => it.standing === "valid") : undefined;
   // Also show the first column that the check did not use, because it usually holds the consignment's reference.
@@ -273,7 +293,7 @@ function Rows({ checkResult }: { checkResult: CheckResult }): ReactElement {
     <div ref={containerRef} className={css.rows} tabIndex={-1}>
       {incompleteText && <Note tone="suspended">{incompleteText}</Note>}
       <div className={css.totals} role="group" aria-label={t("totals")}>
-        {[undefined, ...OUTCOMES].map((outcome) => (
+        {[undefined, ...outcomes].map((outcome) => (
           <button
             key={outcome ?? ""}
             type="button"
@@ -296,37 +316,19 @@ function Rows({ checkResult }: { checkResult: CheckResult }): ReactElement {
         </Actions>
       )}
       {undo.error && <ErrorNote error={undo.error} />}
-      <Table<Row>
+      <Table<Merged>
         label={t("entries")}
         rows={rows.slice((page - 1) * PAGE_ROWS, page * PAGE_ROWS)}
-        rowKey={(it) => String(it.position)}
+        rowKey={([it]) => String(it.position)}
         empty={t("noRows")}
-        span={{ from: referenceColumn < 0 ? 3 : 4, cell: (it) => it.outcome === "undecided" && candidates(it) }}
         columns={[
-          { title: t("line"), text: (it) => it.line },
-          referenceColumn >= 0 && {
-            title: inputHeadings()[referenceColumn] ?? "",
-            cell: (it) => <bdi className={css.reference}>{shortened(it.cells[referenceColumn] ?? "")}</bdi>,
-          },
           {
             title: t("entry"),
-            cell: (row) => (
-              <div className={css.entry}>
-                <Values row={row} />
-                {(row.acceptedParts ?? row.isRejected ?? (canDeleteConfirmation && row.confirmed)) && (
-                  <small>
-                    {row.acceptedParts && t("checkedAs", { entry: valuesOf(row.acceptedParts).join(" ") })}{" "}
-                    <Button kind="link" onClick={() => undo.isPending || undo.mutate(row)}>
-                      {t(row.confirmed ? "forget" : "undo")}
-                    </Button>
-                  </small>
-                )}
-              </div>
-            ),
+            cell: (it) => <Spellings rows={it} onUndo={(row) => undo.isPending || undo.mutate(row)} />,
           },
           {
             title: t("result"),
-            cell(row) {
+            cell([row]) {
               const other = otherValidAuthorization(row);
               return (
                 <div className={css.reason}>
@@ -344,20 +346,15 @@ function Rows({ checkResult }: { checkResult: CheckResult }): ReactElement {
           checkResult.findings === "counted" && {
             title: t("findings"),
             cell: (it) => (
-              <Findings row={it} notPermittedText={notPermittedText} isIncomplete={Boolean(incompleteText)} />
+              <Findings
+                row={withMostFindings(it)}
+                notPermittedText={notPermittedText}
+                isIncomplete={Boolean(incompleteText)}
+              />
             ),
           },
-          { title: t("match"), cell: (it) => it.authorization && evidenceOf(it) },
-          {
-            title: t("operator"),
-            cell: ({ authorization }) => authorization && <Company authorization={authorization} />,
-          },
-          { title: t("issuer"), cell: ({ authorization }) => authorization && <Issuer id={authorization.member} /> },
-          {
-            title: t("status"),
-            cell: ({ authorization, eligible }) =>
-              authorization && <Standing standing={authorization.standing} isRefused={!eligible} />,
-          },
+          { title: t("operator"), cell: ([it]) => (it.outcome === "undecided" ? candidates(it) : operator(it)) },
+          { title: t("lines"), cell: (it) => <Lines rows={it} referenceColumn={referenceColumn} /> },
         ]}
       />
       {checkResult.findings === "counted" && (
