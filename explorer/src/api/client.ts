@@ -14,6 +14,14 @@ export const baseUrl = channel ? `/channels/${channel}` : "";
 /** The prefix of the CLI commands that pages show. It selects the current channel. */
 export const CLI_PREFIX = channel ? `precinto --channel ${channel}` : "precinto";
 
+/** The invalid field or parameter, the code of the cause, and the import option that would fix the error. */
+interface FieldError extends Pick<Schemas["Problem"], "field" | "cause" | "remedy"> {
+  /** The JSON pointer of the field, if the field is part of a record. */
+  pointer?: string;
+  /** The segment of the request's path after `/v1`, such as `aeo`. It distinguishes fields of the same name. */
+  resource?: string;
+}
+
 /**
  * An error response from the node. Errors that the browser detects, such as an unreachable node, use this class too.
  */
@@ -23,8 +31,7 @@ export class ApiError extends Error {
     detail = "",
     readonly hint = "",
     readonly retryable = false,
-    /** The invalid field or parameter, the code of the cause, and the import option that would fix the error. */
-    readonly fieldError: { field?: string | null; cause?: string | null; remedy?: Schemas["RemedyAnswer"] | null } = {},
+    readonly fieldError: FieldError = {},
   ) {
     super(detail);
   }
@@ -108,7 +115,8 @@ export async function ok<T>(request: Promise<{ data?: T; error?: unknown; respon
   // A reverse proxy's error page is not a problem document.
   if (!problem?.code) throw new ApiError("unreachable", `HTTP ${response.status}`);
   if (problem.code === "unauthorized") dispatchEvent(new Event("precinto:unauthorized"));
-  throw new ApiError(problem.code, problem.detail, problem.hint, problem.retryable, problem);
+  const resource = /\/v1\/([\w-]+)/.exec(response.url)?.[1];
+  throw new ApiError(problem.code, problem.detail, problem.hint, problem.retryable, { ...problem, resource });
 }
 
 export type Head = { height: number; time_ms: number };
@@ -130,10 +138,12 @@ export function requireCommitted(transaction: Schemas["TransactionAnswer"]): Sch
   throw new ApiError(transaction.code ?? "still-pending", transaction.message ?? transaction.id);
 }
 
-/**
- * Translates the code of a validation error to the cause code that form fields use. Unlisted codes need no translation.
- */
-const FAULT_CAUSES: Record<string, string> = { missing: "required", "check-digit": "wrong-check-digit" };
+/** Returns the cause code that form fields use for a record's validation error. */
+function causeOf({ code }: Schemas["FaultAnswer"], field?: string): string {
+  if (code === "wrong-form" && field === "identifier") return "bad-identifier";
+  if (code === "wrong-form" && field === "number") return "bad-authorization-number";
+  return { missing: "required", "check-digit": "wrong-check-digit" }[code] ?? code;
+}
 
 /** Returns the result of filing one record, and throws if the node refused the record. */
 export function requireFiled(result: Schemas["FilingAnswer"] | undefined): Schemas["FilingAnswer"] {
@@ -146,7 +156,7 @@ export function requireFiled(result: Schemas["FilingAnswer"] | undefined): Schem
     .replace(/^\/identifiers\/\d+\/value$/, "identifier")
     .split("/")
     .at(-1);
-  const fieldError = { field, cause: fault && (FAULT_CAUSES[fault.code] ?? fault.code) };
+  const fieldError = fault ? { field, pointer: fault.pointer, cause: causeOf(fault, field) } : (result.error ?? {});
   if (result.error)
     throw new ApiError(result.error.code, faultsText || result.error.detail, result.error.hint, false, fieldError);
   // If a document fails validation, the response has `faults` but no `error`.

@@ -16,6 +16,8 @@ interface Translator<K extends string> {
   (key: K, values?: Values): string;
   /** Whether a message has this key. */
   has: (key: string) => boolean;
+  /** Returns the message of the first key that has one. */
+  first: (...keys: (string | null | undefined)[]) => string | undefined;
   /**
    * Translates an API value by looking up the message `<prefix>.<value>`. Returns the value itself if there is no such
    * message.
@@ -44,7 +46,11 @@ export function useText<S extends Section>(...sections: [S, ...S[]]): Text<S> {
     [...new Set(tables.flatMap((it) => Object.keys(it)))]
       .filter((key) => key.startsWith(`${prefix}.`))
       .map((key) => [key.slice(prefix.length + 1), text(key)]);
-  return Object.assign(text, { has, code, options });
+  const first: Text<S>["first"] = (...keys) => {
+    const key = keys.find((it) => it && has(it));
+    return key ? text(key) : undefined;
+  };
+  return Object.assign(text, { has, first, code, options });
 }
 
 export interface Format {

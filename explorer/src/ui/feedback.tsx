@@ -1,7 +1,8 @@
 /** Loading, empty, error and success states. */
 import { type ReactElement, type ReactNode, useEffect, useState } from "react";
 import { ApiError } from "../api/client";
-import { type Key, useText } from "../text";
+import { useText } from "../text";
+import { useErrorText, useIsEnglish } from "../text/errors";
 import { Hint } from "./manual";
 import type { Tone } from "./marks";
 import css from "./ui.module.css";
@@ -35,33 +36,61 @@ export function Progress({ label, done, total }: { label: string; done?: number;
 }
 
 /**
- * Returns a translated explanation of why a field or parameter is invalid; undefined if the error's cause has no
- * translation.
+ * The node's own English text below a translated message. Only an English page shows the text directly. Any other page
+ * folds it away, as every page does with the error code.
  */
-export function useFieldErrorText(error: Error | null | undefined): string | undefined {
-  const t = useText("causes");
-  const cause = error instanceof ApiError ? error.fieldError.cause : undefined;
-  return cause && t.has(cause) ? t(cause as Key<"causes">) : undefined;
+export function NodeDetail({ text, code }: { text: string; code?: string }): ReactElement {
+  const c = useText("common");
+  const isEnglish = useIsEnglish();
+  const detail = text && (
+    <p lang="en">
+      <small>
+        <Hint>{text}</Hint>
+      </small>
+    </p>
+  );
+  return (
+    <>
+      {isEnglish && detail}
+      {(code || (detail && !isEnglish)) && (
+        <details>
+          <summary>
+            <small>{c("technical")}</small>
+          </summary>
+          {!isEnglish && detail}
+          {code && <code>[{code}]</code>}
+        </details>
+      )}
+    </>
+  );
 }
 
-/** Explains an error and what to do about it. A second line shows the node's English detail and the error code. */
-export function ErrorNote({ error, retry }: { error: Error; retry?: () => unknown }): ReactElement {
-  const t = useText("errors");
+function Refusal({ error }: { error: ApiError }): ReactElement {
   const c = useText("common");
-  const { code = "", hint = "" } = error instanceof ApiError ? error : {};
-  const hasTranslation = t.has(`error.${code}`);
-  const causeText = useFieldErrorText(error);
+  const text = useErrorText()(error);
   // Hide the detail of `irregular-rfc`, an error about a Mexican tax id (RFC). The detail tells the user to pass an API
   // or command-line option, but the form has a checkbox instead.
-  const detail = error instanceof ApiError && error.fieldError.cause === "irregular-rfc" ? "" : error.message;
+  const detail = error.fieldError.cause === "irregular-rfc" ? "" : error.message;
+  // A translation replaces the hint, unless the hint is specific to a file.
+  const hint = !text || error.code === "bad-file" ? error.hint : "";
+  return (
+    <>
+      <p>{text ?? c("unexpectedError")}</p>
+      <NodeDetail text={[detail, hint].filter(Boolean).join("; ")} code={error.code} />
+    </>
+  );
+}
+
+/** Explains an error and what to do about it. Unless it is an `ApiError`, its message must be translated already. */
+export function ErrorNote({ error, retry }: { error: Error; retry?: () => unknown }): ReactElement {
+  const c = useText("common");
   return (
     <div className={css.note} data-tone="ended" role="alert">
-      <p>{causeText ?? (hasTranslation ? t.code("error", code) : <Hint>{error.message}</Hint>)}</p>
-      {code && (
-        <p lang="en">
-          <small>
-            <Hint>{hasTranslation || causeText ? detail : hint}</Hint> <code>[{code}]</code>
-          </small>
+      {error instanceof ApiError ? (
+        <Refusal error={error} />
+      ) : (
+        <p>
+          <Hint>{error.message}</Hint>
         </p>
       )}
       {retry && (

@@ -44,8 +44,13 @@ interface FieldProps {
   "data-field"?: string;
 }
 
-/** The node's error for one field of the surrounding form. */
-export const FieldError = createContext<{ field: string; text: string } | undefined>(undefined);
+/** The node's error for the field of the surrounding form whose `data-field` is among `names`. */
+export const FieldError = createContext<{ names: string[]; text: string } | undefined>(undefined);
+
+function useNodeError(name = ""): string | undefined {
+  const error = useContext(FieldError);
+  return error?.names.includes(name) ? error.text : undefined;
+}
 
 type Value = { value: string; onChange: (value: string) => void };
 type Props<Tag extends "input" | "select" | "textarea"> = FieldProps & Value & Omit<ComponentProps<Tag>, keyof Value>;
@@ -55,8 +60,8 @@ type Control = { id: string; "aria-describedby": string; "aria-invalid": boolean
 export function Field(props: FieldProps & { children: (control: Control) => ReactNode }): ReactElement {
   const id = useId();
   const c = useText("common");
-  const nodeError = useContext(FieldError);
-  const error = props.error || (nodeError && nodeError.field === props["data-field"] ? nodeError.text : undefined);
+  const nodeError = useNodeError(props["data-field"]);
+  const error = props.error || nodeError;
   return (
     <div className={css.field}>
       <label htmlFor={id}>
@@ -278,12 +283,15 @@ export function Checks(props: {
   value: string[];
   onChange: (value: string[]) => void;
   required?: boolean;
+  "data-field"?: string;
 }): ReactElement {
+  const id = useId();
+  const error = useNodeError(props["data-field"]);
   const { options, value, onChange } = props;
   const c = useText("common");
   const validationMessage = props.required && value.length === 0 ? c("chooseOne") : "";
   return (
-    <fieldset className={css.field}>
+    <fieldset className={css.field} aria-describedby={error && id}>
       <legend>{props.label}</legend>
       <div className={css.checks}>
         {options.map(([option, label]) => (
@@ -291,11 +299,14 @@ export function Checks(props: {
             key={option}
             ref={(input) => input?.setCustomValidity(validationMessage)}
             label={label}
+            data-field={props["data-field"]}
+            aria-invalid={Boolean(error)}
             checked={value.includes(option)}
             onChange={(checked) => onChange(checked ? [...value, option] : value.filter((it) => it !== option))}
           />
         ))}
       </div>
+      {error && <strong id={id}>{error}</strong>}
       {props.hint && <small>{props.hint}</small>}
     </fieldset>
   );

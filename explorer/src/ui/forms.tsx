@@ -2,12 +2,15 @@
 import { useMutation } from "@tanstack/react-query";
 import { type ReactElement, type ReactNode, type Ref, useEffect, useId, useRef, useState } from "react";
 import { ApiError } from "../api/client";
+import { controlNamesOf } from "../api/fields";
 import { useText } from "../text";
-import { ErrorNote, Note, useFieldErrorText } from "./feedback";
+import { useErrorText } from "../text/errors";
+import { ErrorNote, Note } from "./feedback";
 import { Button, FieldError } from "./fields";
 import { Actions } from "./layout";
 import type { Draft } from "./state";
 import css from "./ui.module.css";
+import { useTranslatedValidity } from "./validity";
 
 /** A modal dialog, open while it is rendered. Without `onClose` the user cannot dismiss it. */
 export function Dialog({
@@ -94,14 +97,18 @@ export function Form({
     mutationFn: (isSecond: boolean) => (secondAction && isSecond ? secondAction.onSubmit() : onSubmit()),
   });
   const form = useRef<HTMLFormElement>(null);
-  const fieldErrorText = useFieldErrorText(error);
+  const validityHandlers = useTranslatedValidity();
+  const errorText = useErrorText();
+  const text = error instanceof ApiError && errorText(error);
   // Set to the current error when the user edits the invalid field. The field then stops showing that error.
   const [dismissedError, setDismissedError] = useState<Error | null>(null);
-  const field = (error instanceof ApiError && error.fieldError.field) || undefined;
+  const names = controlNamesOf(error);
   useEffect(() => {
-    if (field && fieldErrorText)
-      form.current?.querySelector<HTMLElement>(`[data-field="${CSS.escape(field)}"]`)?.focus();
-  }, [error, field, fieldErrorText, form]);
+    const controls = [...(form.current?.querySelectorAll<HTMLElement>("[data-field]") ?? [])];
+    const control = controls.find((it) => controlNamesOf(error).includes(it.dataset.field ?? ""));
+    control?.closest("details")?.setAttribute("open", "");
+    control?.focus();
+  }, [error, form]);
   const buttons = (
     <Actions>
       <Button
@@ -125,7 +132,8 @@ export function Form({
       ref={form}
       className={css.stack}
       data-sticky={sticky || undefined}
-      onChange={({ target }) => (target as HTMLElement).dataset.field === field && setDismissedError(error)}
+      {...validityHandlers}
+      onChange={({ target }) => names.includes((target as HTMLElement).dataset.field ?? "") && setDismissedError(error)}
       onSubmit={(event) => {
         event.preventDefault();
         event.stopPropagation();
@@ -134,11 +142,7 @@ export function Form({
       }}
     >
       {draft?.isRestored && <Note>{c("restored")}</Note>}
-      <FieldError
-        value={field && fieldErrorText && dismissedError !== error ? { field, text: fieldErrorText } : undefined}
-      >
-        {children}
-      </FieldError>
+      <FieldError value={text && dismissedError !== error ? { names, text } : undefined}>{children}</FieldError>
       {sticky ? (
         <div className={css.foot}>
           <div className={css.alerts}>
