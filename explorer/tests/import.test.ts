@@ -69,7 +69,9 @@ story("files are mapped, previewed and imported", async ({ open, step }) => {
     await see(officer, "windows-1252");
     await inspect(officer, "import-columns");
     assert.match(await saved(officer, "Download this mapping"), /^draft = true$/m);
-    await press(officer, "Confirm the proposals");
+    assert.equal(await officer.getByRole("button", { name: "Confirm" }).count(), 1);
+    await press(officer, "Confirm the proposals and show the preview");
+    await press(officer, "Back");
   });
 
   await step("the preview marks the bad row, and the command line takes the mapping", async () => {
@@ -148,11 +150,11 @@ story("files are mapped, previewed and imported", async ({ open, step }) => {
 
   const inspector = await open("pe-sunat", "inspector", "/operators/import");
   await step("an inspector imports a national table of control results with a mapping file", async () => {
-    await see(inspector.getByRole("alert"), "[role-required]");
+    await see(inspector.getByRole("alert"), "does not have the role for this page");
     await follow(inspector, "Controls");
     await follow(inspector, "Import results");
     const table = [
-      "Acta;Día;Hora;Partida;País;Kilos;Dictamen",
+      "Acta;Día;Hora;Partida;País;Kilos (aprox);Dictamen",
       `${id}-1;04/03/2026;09:30;0901.11.90;co;24.000;Sin novedad`,
       `${id}-1;04/03/2026;09:30;1801.00.19;ec;310,5;Sin novedad`,
       `${id}-2;05/03/2026;10:00;6403.99.90;cn;80;En trámite`,
@@ -183,7 +185,8 @@ story("files are mapped, previewed and imported", async ({ open, step }) => {
       "lines/hs" = { column = "Partida", take = 6 }
       "lines/origin" = "País"`);
     await see(inspector, "Mapping loaded");
-    await fieldOf(inspector, "Kilos").selectOption("lines/0/net_mass");
+    await fieldOf(inspector, "Kilos (aprox)").selectOption("lines/0/net_mass");
+    await inspector.getByLabel("Numbers of “Kilos (aprox)”").selectOption("Keep as written");
     await press(inspector, "Convert values: End of the control");
     await inspector.getByLabel("Column to join as part 2").selectOption("Hora");
     await press(inspector, "Apply");

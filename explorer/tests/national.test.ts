@@ -120,7 +120,7 @@ story("the national list is imported with its statuses", async ({ open, step }) 
     await pe(`--account supervisor aeo decline ${number(2)} --proposal ${proposal}`);
   });
 
-  await step("a preview says in the page's language what changes, and why a row is in conflict", async () => {
+  await step("changes, conflicts and a form's errors are in the page's language", async () => {
     const spanish = await open("pe-sunat", "officer", "/operators/import", { locale: "es-PE" });
     const [headings, first, second] = list(["suspended", "valid"], "2026-03-04").split("\n");
     const year = new Date().getUTCFullYear() + 10;
@@ -131,6 +131,20 @@ story("the national list is imported with its statuses", async ({ open, step }) 
     await see(spanish, new RegExp(`: [^→]+ → 30 jun\\.? ${year}`));
     await see(spanish, ": Sí → No");
     await see(spanish.getByRole("row", { name: number(1) }), "El primer día de vigencia difiere del registrado");
+    const english = spanish.locator("main [lang=en]").filter({ visible: true });
+    assert.deepEqual(await english.allInnerTexts(), []);
+
+    await spanish.goto(`/operators/pe-sunat/${number(1)}`);
+    await press(spanish, "Suspender");
+    const dialog = spanish.getByRole("dialog");
+    const reason = dialog.locator("[data-field=class]");
+    await press(dialog, "Suspender");
+    assert.equal(await reason.evaluate((it: HTMLSelectElement) => it.validationMessage), LOCALES.es.causes.required);
+    await reason.selectOption("criteria");
+    await dialog.locator("[data-field=reference]").fill("RES 7");
+    await press(dialog, "Suspender");
+    await see(dialog.locator("[aria-invalid=true]:focus + strong"), "Escriba la referencia sin espacios");
+    assert.doesNotMatch(await dialog.innerText(), /invalid-field|must have/);
   });
 
   await step("a list names what it lacks, and suspends that only after a confirmation", async () => {

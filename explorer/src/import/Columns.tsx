@@ -17,6 +17,7 @@ import { OtherFields } from "./OtherFields";
 import type { MappedKind, RowError } from "./reading";
 import { type MappingState, type FileColumn, fileColumns, isNamed, type Source, sourcesOf } from "./sources";
 import { Translations } from "./Translations";
+import { Units } from "./Units";
 
 interface Props extends MappingState {
   kind: MappedKind;
@@ -108,8 +109,7 @@ export function Columns({ kind, outdatedField, onChange, children, ...state }: P
     return (
       first && (
         <p className={css.refusal}>
-          {t("line")} {first.line}: {first.value && <q>{first.value}</q>}{" "}
-          {cause(first) ?? <span lang="en">{first.reason}</span>}{" "}
+          {t("line")} {first.line}: {first.value && <q>{first.value}</q>} {cause(first)}{" "}
           {columnErrors.length > 1 && `(${t("moreErrors", { count: columnErrors.length - 1 })})`}
         </p>
       )
@@ -171,6 +171,7 @@ export function Columns({ kind, outdatedField, onChange, children, ...state }: P
   const collapsedColumns = columns.filter((it) => !reviewColumns.includes(it));
   return (
     <Stack>
+      <Units {...sharedProps} problems={[...(state.draft?.questions ?? []), ...errors]} />
       <OtherFields {...sharedProps} columns={columns} conversionButton={conversionButton} />
       <Translations {...sharedProps} />
       {reviewColumns.length > 0 && (

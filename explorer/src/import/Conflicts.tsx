@@ -3,7 +3,7 @@
  * already recorded for a different operator identifier.
  */
 import { type ReactElement, useState } from "react";
-import { api, ApiError, requireCommitted, ok, type Schemas, WAIT } from "../api/client";
+import { api, requireCommitted, ok, type Schemas, WAIT } from "../api/client";
 import { useSession } from "../api/session";
 import { OperatorLink, useSchemeOptions } from "../shared/operators";
 import { useText } from "../text";
@@ -159,12 +159,16 @@ function AddAliasDialog({
   const { number } = row.recorded;
   const alias = parseIdentifier(row.understood?.identifier);
   const [operator, setOperator] = useState(() => parseIdentifier(row.recorded.identifier ?? alias.scheme));
+  const [wrongOperator, setWrongOperator] = useState<typeof operator>();
   const [publish, setPublish] = useState(false);
   async function submit(): Promise<void> {
     // First check the identifier that the user entered. An alias that points to another operator would make the firm
     // eligible through the wrong authorization.
     const { tags } = await ok(api.POST("/v1/aeo/tags", { body: { identifiers: [operator] } }));
-    if (tags[0] !== row.recorded.operator) throw new ApiError("other-identifier", t("notRecorded", { number }));
+    if (tags[0] !== row.recorded.operator) {
+      setWrongOperator(operator);
+      throw new Error(t("notRecorded", { number }));
+    }
     requireCommitted(
       await ok(api.POST("/v1/aeo/aliases", { params: WAIT, body: { alias, operator, mode: "sender", publish } })),
     );
@@ -186,6 +190,8 @@ function AddAliasDialog({
           <Input
             label={t("recordedIdentifier")}
             required
+            data-field="identifier"
+            error={operator === wrongOperator ? t("notRecorded", { number }) : undefined}
             value={operator.identifier}
             onChange={(it) => setOperator({ ...operator, identifier: it })}
           />

@@ -7,7 +7,7 @@ import { Button } from "../ui/fields";
 import { download } from "../ui/files";
 import { Actions, Stack } from "../ui/layout";
 import css from "./import.module.css";
-import { fromToml, type Mapping, toToml } from "./mapping";
+import { EntryError, fromToml, type Mapping, toToml } from "./mapping";
 import { OptionField } from "./OptionField";
 import { Problem } from "./parts";
 import type { MappedKind, RowError } from "./reading";
@@ -92,7 +92,11 @@ export function MappingFile({ name, mapping, onChange }: Props & { name: string 
           }}
         />
       </Actions>
-      {load.error && <Problem detail={load.error.message}>{t("badMapping")}</Problem>}
+      {load.error && (
+        <Problem detail={load.error.message}>
+          {t("badMapping")} {load.error instanceof EntryError && t("badEntry", { key: load.error.key })}
+        </Problem>
+      )}
       {save.error && <ErrorNote error={save.error} />}
     </>
   );

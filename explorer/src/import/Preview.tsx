@@ -7,7 +7,7 @@ import { fieldsOf } from "../records/schema";
 import { useWords } from "../records/words";
 import { useUnchangedPeriodText } from "../shared/operators";
 import { type Key, useFormat, useText } from "../text";
-import { Note } from "../ui/feedback";
+import { NodeDetail, Note } from "../ui/feedback";
 import { Button, Check } from "../ui/fields";
 import { Dialog, Form } from "../ui/forms";
 import { Actions, Facts } from "../ui/layout";
@@ -296,6 +296,17 @@ function RowErrors({ row }: { row: PreviewRow }): ReactElement {
   );
 }
 
+/** The reason why the import cannot store an operator's name. */
+function NameRefusal({ code, detail, hint }: NonNullable<PreviewRow["name_refusal"]>): ReactElement {
+  const t = useText("import", "errors");
+  return (
+    <>
+      <small>{t.first(`nameRefusal.${code}`, `error.${code}`) ?? t("nameRefusal.invalid")}</small>
+      <NodeDetail text={`${detail}; ${hint}`} />
+    </>
+  );
+}
+
 function useAuthorizationColumns(): PreviewColumn[] {
   const t = useText("import");
   const commonText = useText("common");
@@ -343,7 +354,7 @@ function useAuthorizationColumns(): PreviewColumn[] {
             <strong key={it.from_ms}>{unchangedPeriodText(it)}</strong>
           ))}
           {row.name_status && <small>{t.code("nameStatus", row.name_status)}</small>}
-          {row.name_refusal && <small lang="en">{`${row.name_refusal.detail}; ${row.name_refusal.hint}`}</small>}
+          {row.name_refusal && <NameRefusal {...row.name_refusal} />}
         </>
       ),
     },

@@ -4,9 +4,9 @@
  */
 import { type ReactElement, useState } from "react";
 import { ApiError } from "../api/client";
-import { type Key, useText } from "../text";
-import { Note } from "../ui/feedback";
-import { useOptionLabel } from "./causes";
+import { useText } from "../text";
+import { NodeDetail, Note } from "../ui/feedback";
+import { COLUMN_STEP_OPTIONS, useOptionLabel } from "./causes";
 import { ProposedBadge } from "./Choice";
 import css from "./import.module.css";
 import { type Answer, hasControl, OptionField } from "./OptionField";
@@ -22,9 +22,6 @@ export interface Question {
 export type Answers = Partial<Record<string, Answer>>;
 
 type ImportProblem = Omit<Question, "remedy"> & { remedy?: Remedy | null };
-
-/** The import options that need no question, because the user sets them while mapping columns to fields. */
-const COLUMN_STEP_OPTIONS = ["fields", "defaults"];
 
 const MAX_OFFERED_VALUES = 50;
 
@@ -77,7 +74,7 @@ interface Props {
 /** Shows the questions. An answered question stays visible, so that the user can change the answer. */
 export function Questions({ questions, answers, proposed = [], onChange }: Props): ReactElement {
   const t = useText("import");
-  const causes = useText("rowErrors");
+  const causes = useText("rowErrors", "causes");
   const labelOf = useOptionLabel();
   const [earlierQuestions, setEarlierQuestions] = useState<Question[]>([]);
   const valueOf = ({ remedy }: Question): Answer => (answers as Answers)[remedy.option];
@@ -86,10 +83,8 @@ export function Questions({ questions, answers, proposed = [], onChange }: Props
     ...earlierQuestions.filter((it) => valueOf(it) !== undefined || isStillAsked(it)),
     ...questions,
   ]);
-  function title({ code = "", remedy }: Question): string | false {
-    if (t.has(`question.${remedy.option}`)) return t.code("question", remedy.option);
-    return causes.has(code) && causes(code as Key<"rowErrors">);
-  }
+  const title = ({ code, remedy }: Question): string | undefined =>
+    t.first(`question.${remedy.option}`) ?? causes.first(code);
   function answer(question: Question, value: Answer): void {
     setEarlierQuestions(shown);
     onChange({ [question.remedy.option]: value });
@@ -102,11 +97,9 @@ export function Questions({ questions, answers, proposed = [], onChange }: Props
         return (
           <Note key={option} tone={value === undefined || proposed.includes(option) ? "suspended" : "neutral"}>
             <p>{title(question)}</p>
-            {question.detail && (
-              <p lang="en" className={css.detail}>
-                <small>{question.detail}</small>
-              </p>
-            )}
+            <div className={css.detail}>
+              <NodeDetail text={question.detail} />
+            </div>
             {hasControl(option) ? (
               <div className={css.answer}>
                 <OptionField isRequired {...{ option, values, value }} onChange={(it) => answer(question, it)} />

@@ -6,7 +6,7 @@ import { useMutation } from "@tanstack/react-query";
 import { type FocusEvent, type ReactElement, useState } from "react";
 import { ApiError } from "../api/client";
 import { useFormat, useText } from "../text";
-import { announce, ErrorNote, Loading, Note } from "../ui/feedback";
+import { ErrorNote, Loading, Note } from "../ui/feedback";
 import { Button } from "../ui/fields";
 import { Actions, Page, Section, Stack } from "../ui/layout";
 import { useDraft } from "../ui/state";
@@ -80,12 +80,15 @@ const scrollIntoView = (element: HTMLElement | null): void => void element?.scro
 
 function ColumnProblem({ kind, reading }: { kind: RowKind; reading: FilePreview }): ReactElement {
   const t = useText("import");
+  const causes = useText("causes");
   const format = useFormat();
   const words = useFieldWords(kind);
+  const { code, detail = "" } = reading.problem ?? {};
   const missing = reading.missing?.map(words.title) ?? [];
   return (
-    <Problem detail={reading.problem?.detail ?? ""}>
-      {t("badColumns")} {missing.length > 0 && t("missingFields", { list: format.list(missing) })}
+    <Problem detail={detail}>
+      {(code !== "bad-columns" && causes.first(code)) || t("badColumns")}{" "}
+      {missing.length > 0 && t("missingFields", { list: format.list(missing) })}
     </Problem>
   );
 }
@@ -171,9 +174,10 @@ export default function RowImport({ kind, listPath }: { kind: RowKind; listPath:
     applyAnswers(answers);
     requestPreview({ file, ...switches, ...changes.switches, statuses, mapping: { ...mapping, ...changes.options } });
   }
-  function confirm(): void {
-    changeMapping(asConfirmed(shown));
-    announce(t("proposalsConfirmed"));
+  /** Returns to the columns, where the proposals that the user confirmed for the preview are now the user's own. */
+  function leavePreview({ mapping }: PreviewState): void {
+    changeMapping(mapping);
+    setStep("columns");
   }
 
   const isCurrent = (it?: PreviewState): boolean => JSON.stringify(it?.mapping) === JSON.stringify(asConfirmed(shown));
@@ -240,12 +244,7 @@ export default function RowImport({ kind, listPath }: { kind: RowKind; listPath:
                     }
                     onChange={changeMapping}
                   >
-                    {shown.draft && (
-                      <Note>
-                        <p>{t("checkProposals")}</p>
-                        <Button onClick={confirm}>{t("confirmProposals")}</Button>
-                      </Note>
-                    )}
+                    {shown.draft && <Note>{t("checkProposals")}</Note>}
                   </Columns>
                 )}
                 <SavedMappings kind={kind} mapping={shown} onChange={changeMapping} />
@@ -299,7 +298,7 @@ export default function RowImport({ kind, listPath }: { kind: RowKind; listPath:
               statusReason={previewed.statuses ?? previewed.suspend_missing}
               answers={{ ...previewed.mapping, ...switches }}
               onUpdatePreview={(answers) => repeatPreview(previewed, answers)}
-              onBack={() => setStep("columns")}
+              onBack={() => leavePreview(previewed)}
               onImport={(restore) => {
                 setRestoresRecords(restore);
                 setStep("write");

@@ -1,5 +1,6 @@
 /** Translated explanations of row errors, and the labels of the import options that fix those errors. */
-import { type Key, useText } from "../text";
+import { useAdvice } from "../records/advice";
+import { useText } from "../text";
 import type { FilePreview, RowError } from "./reading";
 
 /**
@@ -17,20 +18,26 @@ export function useOptionLabel(): (option: string) => string {
   return (option) => (option === "statuses" ? statuses("apply") : t.code("option", option));
 }
 
-/**
- * Returns a function that describes an error's cause and remedy. That function returns undefined if the error code has
- * no translation.
- */
-export function useCause(): (error: RowError) => string | undefined {
-  const t = useText("rowErrors");
+/** The import options that have no control of their own, because the user sets them while mapping columns to fields. */
+export const COLUMN_STEP_OPTIONS = ["fields", "defaults"];
+
+/** Returns a function that describes an error's cause and remedy. */
+export function useCause(): (error: RowError) => string {
+  const t = useText("rowErrors", "errors");
   const importText = useText("import");
   const labelOf = useOptionLabel();
-  return (error) => {
-    if (error.cause === "rejected") return t("rejected");
-    if (NOTATION_ERRORS.includes(error.code ?? "") && SCIENTIFIC.test(error.value)) return importText("roundedNumber");
-    const key = error.cause ? `${error.code}.${error.cause}` : (error.code ?? "");
-    if (!t.has(key)) return undefined;
-    const cause = t(key as Key<"rowErrors">);
-    return error.remedy ? `${cause} ${importText("setOption", { option: labelOf(error.remedy.option) })}` : cause;
+  const adviceOn = useAdvice();
+  return ({ code = "", cause, field, value, remedy, pointer }) => {
+    if (cause === "rejected") return [t("rejected"), t.first(`error.${code}`)].join(" ");
+    if (NOTATION_ERRORS.includes(code) && SCIENTIFIC.test(value)) return importText("roundedNumber");
+    const sentences = [
+      t.first(`${code}.${cause}`, code, `error.${code}`) ?? t(field ? "invalidCell" : "invalidRow"),
+      // A contradiction may also be one between the rows of a record, which the advice for a form does not cover.
+      pointer && code !== "contradiction" && adviceOn({ code, pointer }),
+      remedy &&
+        !COLUMN_STEP_OPTIONS.includes(remedy.option) &&
+        importText("setOption", { option: labelOf(remedy.option) }),
+    ];
+    return sentences.filter(Boolean).join(" ");
   };
 }

@@ -164,12 +164,22 @@ const MAPPING_VALIDATORS: Record<keyof Mapping, Validator> = {
   fields: isObject,
 };
 
+/** An error in the entry `key` of a mapping. */
+export class EntryError extends Error {
+  constructor(
+    readonly key: string,
+    problem: string,
+  ) {
+    super(`${key} ${problem}`);
+  }
+}
+
 function check(table: unknown, validators: Record<string, Validator>, path: string): void {
-  if (!isObject(table)) throw new Error(`${path} must be a heading or a table`);
+  if (!isObject(table)) throw new EntryError(path, "must be a heading or a table");
   for (const [key, value] of Object.entries(table)) {
     const name = path ? `${path}.${key}` : key;
-    if (!Object.hasOwn(validators, key)) throw new Error(`${name} is an unknown key`);
-    if (!validators[key]?.(value)) throw new Error(`${name} has an invalid value`);
+    if (!Object.hasOwn(validators, key)) throw new EntryError(name, "is an unknown key");
+    if (!validators[key]?.(value)) throw new EntryError(name, "has an invalid value");
   }
 }
 

@@ -1,13 +1,14 @@
 /** The parts that all imports show: the steps, the file, and the rows with their errors. */
 import { type ReactElement, type ReactNode, useEffect, useRef, useState } from "react";
+import { useWords } from "../records/words";
 import { type Key, useFormat, useText } from "../text";
+import { useIsEnglish } from "../text/errors";
 import { Export } from "../ui/Export";
-import { Note } from "../ui/feedback";
+import { NodeDetail, Note } from "../ui/feedback";
 import { Button, Field } from "../ui/fields";
 import { FileDrop } from "../ui/FileDrop";
 import type { Cell } from "../ui/files";
 import { Actions, Facts } from "../ui/layout";
-import { Hint } from "../ui/manual";
 import { type Column, type Span, Table } from "../ui/tables";
 import { useCause, useOptionLabel } from "./causes";
 import css from "./import.module.css";
@@ -97,16 +98,16 @@ export function FileFormatSummary({
   );
 }
 
-/** An alert with a translated message, followed by the node's error detail in English. */
+/** An alert with a translated message, followed by the node's own text. */
 export function Problem({ detail, children }: { detail: string; children: ReactNode }): ReactElement {
   return (
     <div role="alert">
       <Note tone="suspended">
         <p>{children}</p>
         {detail && (
-          <p lang="en" className={css.detail}>
-            <small>{detail}</small>
-          </p>
+          <div className={css.detail}>
+            <NodeDetail text={detail} />
+          </div>
         )}
       </Note>
     </div>
@@ -116,6 +117,13 @@ export function Problem({ detail, children }: { detail: string; children: ReactN
 export function Notices({ notices = [] }: Pick<FilePreview, "notices">): ReactElement {
   const t = useText("import", "tables");
   const labelOf = useOptionLabel();
+  // The English detail includes the value. The value of `other-role` is an English code, and not a text of the file.
+  const showsValue = !useIsEnglish();
+  const translateList = (list: string): string =>
+    list
+      .replace(/\bline(?= \d)/g, t("line"))
+      .replace(/\((\d+) rows?\)/g, (_, count) => t("sheetRows", { count: Number(count) }))
+      .replaceAll("(stored as ", "(= ");
   return (
     <>
       {notices.map(({ code, detail, cause, value, line, remedy }) => (
@@ -126,7 +134,10 @@ export function Notices({ notices = [] }: Pick<FilePreview, "notices">): ReactEl
           {cause && t.has(`spelling.${cause}`) ? (
             <small>{t(`spelling.${cause}` as Key<"import">, { value: value ?? "", line: String(line) })}</small>
           ) : (
-            <small lang="en">{detail}</small>
+            <>
+              {showsValue && value && code !== "other-role" && <small>{translateList(value)}</small>}
+              <NodeDetail text={detail} />
+            </>
           )}
         </Note>
       ))}
@@ -143,17 +154,16 @@ const MAX_ERRORS_SHOWN = 5;
 export function Errors({ lines, errors }: { lines: number[]; errors: RowError[] }): ReactElement {
   const t = useText("import");
   const causeOf = useCause();
+  const words = useWords();
   const shown = errors.slice(0, MAX_ERRORS_SHOWN).map((it) => ({ ...it, cause: causeOf(it) }));
   return (
     <ul className={css.errors}>
-      {shown.map(({ line, position, field, value, reason, hint, cause }, index) => (
+      {shown.map(({ line, position, field, value, reason, hint, cause, pointer, lacksColumn }, index) => (
         <li key={index}>
           {lines.length > 1 && `${t(position ? "position" : "line")} ${position ?? line}: `}
-          {field && <strong>{field} </strong>}
-          {value && <q>{value}</q>} {cause ?? <span lang="en">{reason}</span>}
-          <small lang="en">
-            <Hint>{[cause && reason, hint].filter(Boolean).join("; ")}</Hint>
-          </small>
+          {field && <strong>{pointer && lacksColumn ? words.path(pointer) : field} </strong>}
+          {value && <q>{value}</q>} {cause}
+          <NodeDetail text={[reason, hint].filter(Boolean).join("; ")} />
         </li>
       ))}
       {errors.length > MAX_ERRORS_SHOWN && <li>{t("moreErrors", { count: errors.length - MAX_ERRORS_SHOWN })}</li>}
@@ -168,7 +178,7 @@ export function DownloadErrors({ rows }: { rows: readonly Pick<PreviewRow, "erro
     const errors = rows.flatMap(({ errors, reference }) =>
       errors.map((it) => ({ ...it, reference, explanation: cause(it) })),
     );
-    const names: (Exclude<keyof RowError, "remedy"> | "reference" | "explanation")[] = [
+    const names: (Exclude<keyof PreviewRow["errors"][number], "remedy"> | "reference" | "explanation")[] = [
       "line",
       "field",
       "value",

@@ -1,5 +1,5 @@
 /** Sends a file to the node for parsing. These requests change no data. */
-import { api, ApiError, ok, type Schemas } from "../api/client";
+import { api, ok, type Schemas } from "../api/client";
 import type { Mapping } from "./mapping";
 
 export type Absence = Schemas["MissingAnswer"];
@@ -9,7 +9,12 @@ export type Absence = Schemas["MissingAnswer"];
  */
 export type FilePreview = Schemas["ImportPreviewAnswer"] & { absence?: Absence };
 export type PreviewRow = Schemas["ImportRowAnswer"];
-export type RowError = Schemas["ImportErrorAnswer"];
+export type RowError = Schemas["ImportErrorAnswer"] & {
+  /** For a control result: the record's field, unless the column fills several. */
+  pointer?: string;
+  /** Whether `field` is the path of a record's field instead of a heading. */
+  lacksColumn?: boolean;
+};
 export type Remedy = Schemas["RemedyAnswer"];
 export type Draft = Schemas["ImportDraftAnswer"];
 export type DraftField = Schemas["ImportDraftFieldAnswer"];
@@ -45,15 +50,18 @@ export async function read(
   settings: Settings,
 ): Promise<FilePreview> {
   const body = { ...settings, file: await base64(file.bytes) };
-  return ok(api.POST("/v1/imports/{kind}", { params: { path: { kind } }, body: body as never })).catch(
-    (error: unknown) => {
-      // Append the hint to the detail, so that the user sees it. Pages omit the separate hint when an error has a
-      // translation.
-      throw error instanceof ApiError && error.code === "bad-file"
-        ? new ApiError(error.code, `${error.message}; ${error.hint}`, "", false, error.fieldError)
-        : error;
-    },
-  );
+  const preview = await ok(api.POST("/v1/imports/{kind}", { params: { path: { kind } }, body: body as never }));
+  if (kind === "control-result") addPointers(preview);
+  return preview;
+}
+
+function addPointers({ rows, fields, columns }: FilePreview): void {
+  for (const error of rows.flatMap((it): RowError[] => it.errors)) {
+    const [field, other] = fields.filter((it) => it.column === error.field);
+    error.lacksColumn = /^[a-z][\w/]*$/.test(error.field) && !columns.some((it) => it.heading === error.field);
+    if (error.lacksColumn) error.pointer = `/${error.field}`;
+    else if (field && !other) error.pointer = `/${field.name}`;
+  }
 }
 
 /** Requests a file's preview. For authorizations, also requests those that are missing from the file. */

@@ -88,7 +88,7 @@ const planRows = (rows: PreviewRow[], restore: boolean): Task[] =>
  * requests are kept as they are, so each still expects the version that the user saw in the original preview.
  */
 export function reconcile(tasks: Task[], { rows, problem, absence }: FilePreview): void {
-  if (problem) throw new ApiError(problem.code, problem.detail, problem.hint);
+  if (problem) throw new ApiError(problem.code, problem.detail, problem.hint, false, { cause: problem.code });
   for (const [index, task] of tasks.entries()) {
     // Match rows by index, because the same file always yields the same rows in the same order. Line numbers would not
     // work: a JSON file may be a single line.
@@ -147,9 +147,7 @@ const errorAt = (task: Task, code: string, field: string, reason: string, hint =
 });
 
 const markRefusedWith = (task: Task, { code, detail, hint }: Schemas["Problem"]): void =>
-  markRefused(task, [
-    errorAt(task, code, task.lines[0] ? "" : (task.status?.number ?? ""), `${detail} [${code}]`, hint),
-  ]);
+  markRefused(task, [errorAt(task, code, task.lines[0] ? "" : (task.status?.number ?? ""), detail, hint)]);
 
 async function sendBatch(
   tasks: Task[],
