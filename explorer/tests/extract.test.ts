@@ -43,11 +43,12 @@ story("an extract and a checked list can be filed, and verified later", async ({
   });
 
   await step("the Audit page joins the codes, and reports a wrong order", async () => {
-    const proof = await (await page.request.get(`/v1/aeo/numbers/uy-dna/${number}?proof=bundle`)).body();
+    const request = { data: { rows: [{ number }] }, headers: headers("br-rfb") };
+    const proof = await (await page.request.post("/v1/aeo/check/proof", request)).body();
     const [first, second, ...rest] = toQrTexts(proof, 1000);
     await uruguay.getByText("Paste the text of a QR code").click();
     for (const [texts, result] of [
-      [[second, first, ...rest], "missing, repeated, misread or out of order"],
+      [[first, ...rest, second], "missing, repeated, misread or out of order"],
       [[first, second, ...rest], `${number}, issued by Uruguay`],
     ] as const) {
       await uruguay.getByLabel("Scanned text").fill(texts.join("\n"));

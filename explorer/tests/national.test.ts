@@ -172,6 +172,7 @@ story("the national list is imported with its statuses", async ({ open, step }) 
     await pe(`aeo amend ${number(3)} --until ${lastDay}`);
     await page.goto(`/operators/pe-sunat/${number(3)}`);
     const dialog = page.getByRole("dialog");
+    await press(page, "More actions");
     await press(page, "Correct the first day");
     await dialog.getByLabel("Valid from").fill("2026-02-03");
     await press(dialog, "Correct the first day");

@@ -73,6 +73,13 @@ export async function checkFile(
     }
     // `unscanned` decodes the text of QR codes, and returns any other file unchanged.
     const proof = unscanned(bytes);
+    if (isListProof(proof)) {
+      kind = "list";
+      const list = await verifyList(proof, trust, options).catch((error: unknown) => {
+        throw error instanceof Refused && error.reason === "damaged" ? new BrokenScan() : error;
+      });
+      return { kind, result: "verified", list };
+    }
     // An unrecognized `.precinto` file is treated as a damaged proof, unless its name starts with "._".
     // macOS uses that prefix for metadata files.
     if (kind === "unknown" && proof === bytes && !/^(?!\._).*\.precinto$/is.test(file.name ?? "")) {

@@ -1,5 +1,6 @@
 /** Proofs as the text of a QR code: a prefix, then Base45 (RFC 9285). */
 import { readFile } from "./bundle.js";
+import { isListProof } from "./list.js";
 import { BrokenScan, Refused, unlessRefused } from "./refused.js";
 
 const PREFIX = "PRECINTO:";
@@ -67,6 +68,8 @@ export function unscanned(file: Uint8Array): Uint8Array {
   // alphabet.
   if (!text.startsWith(PREFIX) && (text === "" || /[^0-9A-Z $%*+\-./:\r\n]/.test(text))) return file;
   const proof = unlessRefused(() => fromQrText(text));
+  // `verifyList` detects a damaged list proof.
+  if (proof !== null && isListProof(proof)) return proof;
   if (proof === null || unlessRefused(() => readFile(proof)) === null) throw new BrokenScan();
   return proof;
 }
