@@ -155,7 +155,7 @@ story("no correction is lost, and no number is misread", async ({ open, step }) 
 
   await step("consent restores the row, but only over the version that the preview showed", async () => {
     for (const [meanwhile, outcome] of [
-      ["700", "[not-newest]"],
+      ["700", "A colleague made a change after the preview."],
       ["", "1 row was imported."],
     ]) {
       await preview(officer, reference);

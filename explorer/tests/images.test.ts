@@ -211,7 +211,7 @@ story("the X-ray library is browsed, counted and extended", async ({ open, step 
     await supervisor.goto(`/images?reference=${reference}`);
     await see(tiles(supervisor), "Staged");
     await supervisor.goto("/images/new");
-    await see(supervisor, "[role-required]");
+    await see(supervisor, "does not have the role for this page");
   });
 
   await step("an image classifier has a card, and is neither activated nor offered for scoring", async () => {

@@ -147,6 +147,6 @@ story("a transaction is found, read and proven", async ({ open, step }) => {
     await see(page, "Signed two different histories");
     await inspect(page, "ledger-evidence");
     await press(page, "Download");
-    await see(page.getByRole("alert"), "unknown-evidence");
+    await see(page.getByRole("alert"), "This node has no such evidence.");
   });
 });

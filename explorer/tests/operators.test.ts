@@ -228,7 +228,7 @@ story("scheduled and concurrent changes are announced, and never lost", async ({
     await dialog.getByLabel("Manufacturer").check();
     await Promise.all([aeo("amend", number, "--roles=exporter+carrier"), aeo("amend", number, "--consent=false")]);
     await press(dialog, "Amend");
-    await see(dialog.getByRole("alert"), "[not-newest]");
+    await see(dialog.getByRole("alert"), "The record has changed in the meantime");
     await see(dialog, "Consent to benefits abroad: Yes → No");
     await inspect(page, "operator-conflict");
     await submit("Amend");

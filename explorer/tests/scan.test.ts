@@ -145,7 +145,7 @@ story("a scan is examined, annotated twice, adjudicated, and agreed by a partner
     await views.selectOption("View 3");
     await see(first, "The record states 1200 × 480 pixels, but the file’s preview has 40 × 20.");
     await views.selectOption("View 4");
-    await see(first, "[no-preview]");
+    await see(first, "The node cannot show this file");
     await views.selectOption("View 7");
     await see(first, "This node does not have the file of this view.");
   });

@@ -14,7 +14,7 @@ const SCALES = [0, 3, 6, -3];
 
 interface Props {
   /** The draft's questions and the rows' errors. */
-  problems: Pick<RowError, "code" | "remedy">[];
+  problems: Pick<RowError, "remedy">[];
   sources: Source[];
   words: FieldWords;
   onChange: (field: string, rule: Rule) => void;
@@ -27,7 +27,7 @@ export function Units({ problems, sources, words, onChange }: Props): ReactEleme
   const t = useText("import");
   const format = useFormat();
   const [answered, setAnswered] = useState<string[]>([]);
-  const fields = new Set(problems.flatMap((it) => (it.code === "unknown-unit" && it.remedy?.values) || []));
+  const fields = new Set(problems.flatMap((it) => (it.remedy?.option === "fields" && it.remedy.values) || []));
   const asked = [...fields].map(fieldKey);
   const labelOf = (scale: number): string =>
     t(scale === 0 ? "unit.keep" : scale > 0 ? "unit.multiply" : "unit.divide", { factor: 10 ** Math.abs(scale) });

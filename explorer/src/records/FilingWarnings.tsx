@@ -2,7 +2,7 @@
 import type { ReactElement } from "react";
 import type { Schemas } from "../api/client";
 import { useText } from "../text";
-import { Note } from "../ui/feedback";
+import { NodeDetail, Note } from "../ui/feedback";
 
 type Warning = Schemas["FaultAnswer"];
 
@@ -10,8 +10,8 @@ const isAboutModel = (warning: Warning): boolean => warning.pointer === "/select
 const distinctHints = (warnings: Warning[]): string[] => [...new Set(warnings.map((it) => it.hint))];
 
 /**
- * Shows each distinct warning once, in the node's English. The warnings about models share a translated explanation,
- * and `label` introduces each of the others.
+ * Shows each distinct warning once. The warnings about models share an explanation, and `label` introduces each of the
+ * others, which concern units.
  */
 export function FilingWarnings({ warnings, label }: { warnings: Warning[]; label?: string }): ReactElement {
   const t = useText("records");
@@ -22,15 +22,16 @@ export function FilingWarnings({ warnings, label }: { warnings: Warning[]; label
         <Note tone="suspended">
           <p>{t("modelWarning")}</p>
           {modelHints.map((hint) => (
-            <p key={hint} lang="en">
-              <small>{hint}</small>
-            </p>
+            <NodeDetail key={hint} text={hint} />
           ))}
         </Note>
       )}
       {distinctHints(warnings.filter((it) => !isAboutModel(it))).map((hint) => (
         <Note key={hint} tone="suspended">
-          {label} <span lang="en">{hint}</span>
+          <p>
+            {label} {t("unitWarning")}
+          </p>
+          <NodeDetail text={hint} />
         </Note>
       ))}
     </>

@@ -45,8 +45,8 @@ pub(crate) struct ApiError {
     cause: Option<Cause>,
 }
 
-/// The reason why a field or parameter is invalid, for clients that translate errors. The names are
-/// stable, and [`Problem::cause`] lists them.
+/// The reason why a field, a parameter or a file is invalid, for clients that translate errors. The
+/// names are stable, and [`Problem::cause`] lists them.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub(crate) enum Cause {
@@ -63,6 +63,31 @@ pub(crate) enum Cause {
     BadDate,
     BadTime,
     EndsBeforeStart,
+    // The remaining causes are the codes with which an import refuses a whole file.
+    UnsupportedFile,
+    EmptyFile,
+    TooLarge,
+    Unreadable,
+    BadEncoding,
+    UnclosedQuote,
+    BadWorkbook,
+    NotJson,
+    BadXml,
+    BadMessage,
+    WhichSheet,
+    OtherSheets,
+    NoHeadings,
+    NoRows,
+    BadRows,
+    BadColumns,
+    MixedCells,
+    TooManyEntries,
+    BadMapping,
+    BadOption,
+    NoCodes,
+    BadLabel,
+    BadArgument,
+    AmbiguousTable,
 }
 
 impl ApiError {
@@ -96,7 +121,7 @@ impl ApiError {
         ApiError { code: codes::INVALID_PARAMETER.into(), ..ApiError::field(name, rule) }
     }
 
-    /// Sets the cause of an invalid field or parameter.
+    /// Sets the cause of an invalid field, parameter or file.
     pub(crate) fn with_cause(self, cause: impl Into<Option<Cause>>) -> ApiError {
         ApiError { cause: cause.into(), ..self }
     }
@@ -321,7 +346,12 @@ pub(crate) struct Problem {
     /// A stable name for the mistake in `field`. Present only for common mistakes: `required`,
     /// `too-long`, `out-of-range`, `unknown-value`, `bad-identifier`, `wrong-check-digit`,
     /// `irregular-rfc`, `bad-authorization-number`, `bad-hs-code`, `bad-date`, `bad-time` and
-    /// `ends-before-start`. Later releases may add causes.
+    /// `ends-before-start`. With `bad-file`, the kind of error in the file: `unsupported-file`,
+    /// `empty-file`, `too-large`, `unreadable`, `bad-encoding`, `unclosed-quote`, `bad-workbook`,
+    /// `not-json`, `bad-xml`, `bad-message`, `which-sheet`, `other-sheets`, `no-headings`,
+    /// `no-rows`, `bad-rows`, `bad-columns`, `mixed-cells`, `too-many-entries`, `bad-mapping`,
+    /// `bad-option`, `no-codes`, `bad-label`, `bad-argument` or `ambiguous-table`. Later releases
+    /// may add causes.
     #[schema(value_type = Option<String>)]
     pub(crate) cause: Option<Cause>,
     /// The progress of the indexes that the node is loading, if the request failed for that reason.

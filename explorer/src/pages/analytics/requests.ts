@@ -115,7 +115,12 @@ export async function scoreAll(
         outcome.scored.push({ ...entry, ...scoreResult, score: scoreResult.score });
       else {
         const location = { line: entry.lines[0] ?? 0, position: entry.position, value: "", hint: "" };
-        const errors = (scoreResult?.faults ?? []).map((it) => ({ ...location, field: it.pointer, reason: it.hint }));
+        const errors = (scoreResult?.faults ?? []).map((it) => ({
+          ...location,
+          code: it.code,
+          field: it.pointer,
+          reason: it.hint,
+        }));
         refused.push({ ...entry, reference: textAt(entry.declaration, "/reference"), errors });
       }
     });

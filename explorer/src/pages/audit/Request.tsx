@@ -15,7 +15,7 @@ import { documentOf } from "../../records/record";
 import { HolderReads, HolderState, State } from "../../records/State";
 import { useFormat, useText } from "../../text";
 import { Export } from "../../ui/Export";
-import { ErrorNote, Note, Progress } from "../../ui/feedback";
+import { ErrorNote, NodeDetail, Note, Progress } from "../../ui/feedback";
 import { Button, Check, Input } from "../../ui/fields";
 import { Form } from "../../ui/forms";
 import { isReturning, useListQuery } from "../../ui/history";
@@ -112,7 +112,7 @@ function Search({ request, onStart }: { request: SearchRequest; onStart: (person
       <div role="alert">
         <Note tone="ended">
           <p>{t("needsKind")}</p>
-          <small lang="en">{error.message}</small>
+          <NodeDetail text={error.message} />
         </Note>
       </div>
     );

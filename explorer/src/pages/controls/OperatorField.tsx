@@ -2,6 +2,7 @@
 import { keepPreviousData, useQuery } from "@tanstack/react-query";
 import { type ReactElement, useEffect, useState } from "react";
 import { api, ok, type Schemas } from "../../api/client";
+import { useFaultHint } from "../../records/advice";
 import { get, type JsonObject, textAt } from "../../records/json";
 import { useFormat, useText } from "../../text";
 import { ErrorNote } from "../../ui/feedback";
@@ -39,6 +40,7 @@ async function lookUpOperator(entry: string, scheme: string, signal: AbortSignal
 export function OperatorField({ pointer }: { pointer: string }): ReactElement {
   const t = useText("resultEntry");
   const errorText = useValidationErrorText();
+  const hintOf = useFaultHint();
   const { document, faults, change } = useEditor();
   const [isFocused, setFocused] = useState(false);
   const scheme = textAt(document, `${pointer}/scheme`);
@@ -73,7 +75,7 @@ export function OperatorField({ pointer }: { pointer: string }): ReactElement {
       <div className={css.wide}>
         <Input
           label={t("firm")}
-          hint={fault?.hint ?? t("firmHint")}
+          hint={(fault && hintOf(fault)) ?? t("firmHint")}
           error={fault && errorText(fault)}
           value={value}
           onChange={(text) => setIdentifier({ value: text })}

@@ -13,6 +13,7 @@ import {
 } from "react";
 import { flushSync } from "react-dom";
 import type { Schemas } from "../../api/client";
+import { useFaultHint } from "../../records/advice";
 import { newEntry, zoneAt } from "../../records/draft";
 import { get, isWithin, type Json, type JsonObject, listAt, nameOf, parentOf, textAt } from "../../records/json";
 import { DECIMALS, isRequired, ruleAt } from "../../records/schema";
@@ -74,6 +75,7 @@ export function SchemaField({
   const words = useWords();
   const format = useFormat();
   const errorText = useValidationErrorText();
+  const hintOf = useFaultHint();
   const t = useText("resultEntry");
   const language = useLanguage();
   const [focused, setFocused] = useState(false);
@@ -90,7 +92,7 @@ export function SchemaField({
     label: props.label ?? words.label(fieldPointer),
     error: fault ? errorText(fault) : clashes.some((it) => isWithin(fieldPointer, it)) ? t("bothChanged") : undefined,
     // For a missing field, ignore the node's hint, because it only repeats the field's title.
-    hint: (fault?.code !== "missing" && fault?.hint) || props.hint,
+    hint: (fault && fault.code !== "missing" && hintOf(fault)) || props.hint,
     value,
     onChange: (text: string) => change(fieldPointer, normalize(kind, text)),
   };
@@ -159,11 +161,12 @@ export const Grid = ({ children }: { children: ReactNode }): ReactElement => <di
 
 function ValidationErrors({ faults }: { faults: ValidationError[] }): ReactElement {
   const errorText = useValidationErrorText();
+  const hintOf = useFaultHint();
   return (
     <>
       {faults.map((fault) => (
         <p key={fault.pointer} className={css.fault}>
-          <strong>{errorText(fault)}</strong> <small lang="en">{fault.hint}</small>
+          <strong>{errorText(fault)}</strong> <small>{hintOf(fault)}</small>
         </p>
       ))}
     </>

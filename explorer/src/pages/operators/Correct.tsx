@@ -44,6 +44,7 @@ export function Correct(props: { number: string; record: DetailsRecord; onClose:
   const addresses = document.addresses?.length ? document.addresses : [{ kind: "registered", city: "", country }];
   const baseDocument = { ...document, addresses } as unknown as JsonObject;
   const bind = (pointer: string) => ({
+    "data-field": pointer,
     maxLength: MAX_TEXT_LENGTH,
     value: edits[pointer] ?? textAt(baseDocument, pointer),
     onChange: (it: string) => draft.set({ edits: { ...edits, [pointer]: it } }),

@@ -165,6 +165,7 @@ export function Certify({ renewal, onClose }: { renewal?: Renewal; onClose: () =
               label={t("number")}
               hint={t("numberHint")}
               required
+              data-field="number"
               value={form.number}
               onChange={(it) => draft.set({ number: it.toUpperCase() })}
             />

@@ -3,6 +3,7 @@ import { type ReactElement, type RefObject, useRef, useState } from "react";
 import { flushSync } from "react-dom";
 import { useRouter } from "wouter";
 import type { Schemas } from "../../../api/client";
+import { useFaultHint } from "../../../records/advice";
 import { isWithin } from "../../../records/json";
 import { type Text, useText } from "../../../text";
 import { Note } from "../../../ui/feedback";
@@ -55,12 +56,13 @@ export function NewTabLink({ href, children }: { href: string; children: string 
 /** Shows a field's name, followed by its error. For an image, shows the name of its file in `files`. */
 export function FaultLine({ fault, files = [] }: { fault: Fault; files?: File[] }): ReactElement {
   const t = useText("upload", "resultEntry", "common");
-  const { pointer, hint, href } = fault;
+  const { pointer, href } = fault;
+  const hint = useFaultHint()(fault);
   const file = files[Number(/^\/images\/(\d+)/.exec(pointer)?.[1])];
   const fieldName = file?.name ?? (isWithin(pointer, "/goods/irregularities") ? t("threat") : t.code("field", pointer));
   return (
     <>
-      {fieldName}: {textOf(t, fault)} <small lang="en">{hint}</small>
+      {fieldName}: {textOf(t, fault)} <small>{hint}</small>
       {href && <NewTabLink href={href}>{t("openExisting")}</NewTabLink>}
     </>
   );

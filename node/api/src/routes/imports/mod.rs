@@ -39,7 +39,7 @@ use super::records::{author_roles, check_reader};
 use crate::{
     access::{auth::Caller, read_audit::ReadAudit},
     codes,
-    error::ApiError,
+    error::{ApiError, Cause},
     http::{
         extract::{ApiJson, ApiPath},
         limits::{MAX_IMPORT_BYTES, MAX_MAPPING_BYTES, PREVIEW_UPLOAD_TIMEOUT, PREVIEW_WAIT},
@@ -249,7 +249,9 @@ impl Slot {
 
 impl From<Error> for ApiError {
     fn from(error: Error) -> ApiError {
+        let cause = serde_json::from_value::<Cause>(error.code.into()).ok();
         ApiError::new(codes::BAD_FILE, error.to_string())
+            .with_cause(cause)
             .with_hint(error.hint)
             .with_remedy(error.remedy)
     }
@@ -385,7 +387,8 @@ fn decode_file(text: &str) -> Result<Vec<u8>, ApiError> {
         return Err(ApiError::new(codes::BODY_TOO_LARGE, detail).with_hint(answers::USE_CLI_HINT));
     }
     if file.is_empty() {
-        return Err(ApiError::new(codes::BAD_FILE, "the file is empty"));
+        let error = ApiError::new(codes::BAD_FILE, "the file is empty");
+        return Err(error.with_cause(Cause::EmptyFile));
     }
     Ok(file)
 }
