@@ -96,7 +96,13 @@ fn string_schema() -> ObjectBuilder {
     ObjectBuilder::new().schema_type(Type::String)
 }
 
+/// Marks the operation's deprecated parameters. Marks the operation too if its summary or its
+/// description starts with "Deprecated:".
 fn mark_deprecated(operation: &mut Operation) {
+    let texts = [&operation.summary, &operation.description];
+    if texts.into_iter().flatten().any(|it| it.starts_with("Deprecated:")) {
+        operation.deprecated = Some(Deprecated::True);
+    }
     if operation.operation_id.as_ref().is_some_and(|it| it.ends_with("_proof")) {
         return;
     }

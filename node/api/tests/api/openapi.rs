@@ -74,6 +74,19 @@ fn every_array_states_its_items() {
 }
 
 #[test]
+fn deprecated_routes_are_marked() {
+    let document = serde_json::to_value(precinto_api::openapi()).unwrap();
+    let paths = document["paths"].as_object().unwrap().values();
+    let mut deprecated: Vec<&str> = paths
+        .flat_map(|methods| methods.as_object().unwrap().values())
+        .filter(|it| it["deprecated"] == true)
+        .map(|it| it["operationId"].as_str().unwrap())
+        .collect();
+    deprecated.sort_unstable();
+    assert_eq!(deprecated, ["export_user", "import_user", "list_mentions"]);
+}
+
+#[test]
 fn the_parameter_proof_is_deprecated_where_a_path_replaces_it() {
     let document = serde_json::to_value(precinto_api::openapi()).unwrap();
     let mut deprecated = Vec::new();
