@@ -15,7 +15,10 @@ from probe import Node, Request
 
 PAGE = Path(__file__).parents[2] / "docs/assurance/ROLES.md"
 MARK = "<!-- The rest of this page is generated. -->\n"
-CALLERS = ["admin", "officer", "supervisor", "inspector", "annotator", "analyst", "auditor", "restore"]
+ROLES = ["admin", "officer", "supervisor", "inspector", "annotator", "analyst", "auditor"]
+# The kinds of token that have no role.
+SCOPES = ["restore", "monitoring"]
+CALLERS = ROLES + SCOPES
 
 
 def permitted(node: Node, request: Request) -> tuple[bool, ...]:
@@ -24,7 +27,7 @@ def permitted(node: Node, request: Request) -> tuple[bool, ...]:
     passed = tuple(body.get("code") != "role-required" for _, body in responses)
     assert any(passed) and all(body.get("code") != "unauthorized" for _, body in responses), responses
     # A request that is invalid for every role may have ended before the role check.
-    is_invalid = all(status in (400, 415) for status, _ in responses[:-1])
+    is_invalid = all(status in (400, 415) for status, _ in responses[: len(ROLES)])
     assert not is_invalid, f"probe.py needs valid input for {request.method} {request.route}: {responses[0]}"
     return passed
 
@@ -56,13 +59,15 @@ def tables(node: Node) -> str:
 
 def main() -> None:
     node = Node(*sys.argv[1:])
-    form = {"name": "probe", "roles": [], "days": 1, "restore": True}
-    node.tokens["restore"] = node.ok("admin", "POST", "/v1/users/admin/tokens", form)["token"]
+    for scope in SCOPES:
+        form = {"name": f"probe-{scope}", "roles": [], "days": 1, scope: True}
+        node.tokens[scope] = node.ok("admin", "POST", "/v1/users/admin/tokens", form)["token"]
     committed = PAGE.read_text()
     try:
         observed = committed.split(MARK)[0] + MARK + tables(node)
     finally:
-        node.ok("admin", "DELETE", "/v1/users/admin/tokens/probe")
+        for scope in SCOPES:
+            node.ok("admin", "DELETE", f"/v1/users/admin/tokens/probe-{scope}")
     if os.environ.get("UPDATE_DOCS"):
         PAGE.write_text(observed)
     elif observed != committed:
