@@ -10,6 +10,7 @@ export interface Site {
   assets: { script: string; style: string; index: string };
 }
 
+const CONTENTS = "docs/README.md";
 const GUIDES = "docs/guides/README.md";
 
 const locales = new Map<string, typeof english>();
@@ -38,23 +39,16 @@ function groups(page: Page, links: Page["links"], language: string, isOpen: bool
   return all.join("");
 }
 
-/**
- * Renders the navigation: first the guides in the page's language, then the pages in the README's documentation table.
- */
+/** Renders the navigation: first the guides in the page's language, then the pages in the manual's index. */
 function navigation(page: Page, { pages }: Site): string {
   const { shell } = locale(page.language);
   const index = pages.get(translatedPath(GUIDES, page.language)) ?? pages.get(GUIDES);
   const guides = index?.links.filter((it) => /^docs\/guides\/.*(?<!README)\.md$/.test(it.source)) ?? [];
-  const reference = pages.get("README.md")?.links.filter((it) => it.heading === "Documentation") ?? [];
+  const reference = pages.get(CONTENTS)?.links.filter((it) => it.source !== GUIDES) ?? [];
   return `${index ? `<b>${link(page, index.source, shell["manual.guides"])}</b>` : ""}
 ${groups(page, guides, page.language, page.language !== "en")}
-<b>${escapeHtml(shell["manual.reference"])}</b>
-${groups(
-  page,
-  reference.filter((it) => it.source !== GUIDES),
-  "en",
-  false,
-)}`;
+<b>${link(page, CONTENTS, shell["manual.reference"])}</b>
+${groups(page, reference, "en", false)}`;
 }
 
 /** Returns links to the same guide in the other languages, and the table of contents. */

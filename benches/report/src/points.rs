@@ -129,8 +129,9 @@ pub(crate) fn headline(run: &NetworkRun, machine: &Machine) -> Option<String> {
         })
     };
     Some(format!(
-        "Three voters commit **{} transactions a second**, with 256 clients and one transaction per request. A lone\n\
-         client's transaction commits in {} ms at a follower. The voters and the load generator share {} cores of an\n{}.",
+        "Three nodes commit **{} transactions a second** from 256 clients.\n\
+         A single client's transaction commits in {} ms.\n\
+         These medians and ranges come from short runs on a shared machine\n({} cores, {}).",
         rates(find(256, At::Spread)?),
         latencies(find(1, At::Follower)?, |it| it.p50),
         machine.cores,

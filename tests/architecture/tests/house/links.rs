@@ -73,14 +73,10 @@ impl Repository {
         missing
     }
 
-    /// Returns the pages of the manual to which neither the README nor an index of guides has a
-    /// link.
+    /// Returns the pages of the manual to which no index links. An index is a README under `docs`.
     fn unlisted_pages(&self) -> Vec<&str> {
-        let is_index = |page: &str| {
-            page == "README.md"
-                || (page.starts_with("docs/guides/") && page.ends_with("/README.md"))
-        };
-        let mut listed = BTreeSet::new();
+        let is_index = |page: &str| page.starts_with("docs/") && page.ends_with("/README.md");
+        let mut listed = BTreeSet::from([String::from("docs/README.md")]);
         for (index, text) in self.pages().filter(|it| is_index(it.0)) {
             listed.extend(links(text).iter().filter_map(|it| resolve(index, it)));
         }
@@ -192,10 +188,10 @@ fn every_page_that_a_source_names_exists() {
 }
 
 #[test]
-fn the_readme_links_to_every_page() {
+fn an_index_links_to_every_page() {
     let repository = Repository::read();
     let unlisted = repository.unlisted_pages();
-    assert!(unlisted.is_empty(), "neither README.md nor an index of guides links to {unlisted:?}");
+    assert!(unlisted.is_empty(), "no index under docs links to {unlisted:?}");
 }
 
 #[test]
@@ -212,6 +208,7 @@ fn the_checks_find_each_kind_of_mistake() {
     let source = format!("// See ../{listed}, {gone}. https://example.org/{gone}");
     let files = [
         ("README.md", readme.as_str()),
+        ("docs/README.md", "[a](A.md)"),
         (&listed, page),
         (&unlisted, ""),
         ("main.rs", &source),

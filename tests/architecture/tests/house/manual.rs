@@ -1,4 +1,4 @@
-//! The shape of the manual's guides.
+//! The shape of the README and of the manual's guides.
 
 use crate::links::{Repository, prose};
 
@@ -15,6 +15,14 @@ fn is_translation(page: &str) -> bool {
 
 fn is_step(line: &str) -> bool {
     line.trim_start().split_once(". ").is_some_and(|(number, _)| number.parse::<u8>().is_ok())
+}
+
+#[test]
+fn the_readme_has_at_most_700_words_and_links_to_the_index() {
+    let repository = Repository::read();
+    let (_, text) = repository.pages().find(|it| it.0 == "README.md").unwrap();
+    assert!(words(text) <= 700, "README.md has {} words", words(text));
+    assert!(text.contains("](docs/README.md)"));
 }
 
 #[test]
