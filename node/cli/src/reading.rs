@@ -130,7 +130,7 @@ fn read_mapping(file: &Path) -> anyhow::Result<Mapping> {
         Failure::failed(
             "bad-mapping",
             message.trim_end(),
-            "docs/using/IMPORT.md describes the format",
+            "docs/reference/IMPORTS.md describes the format",
         )
         .into()
     })

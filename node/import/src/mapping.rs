@@ -1,4 +1,4 @@
-//! The mapping file: how to read a table, and the source of each field. docs/using/IMPORT.md
+//! The mapping file: how to read a table, and the source of each field. docs/reference/IMPORTS.md
 //! describes the format.
 
 use std::{collections::BTreeMap, fmt};

@@ -125,7 +125,7 @@ pub struct RowError {
     pub reason: String,
     /// Advice on fixing the error.
     pub hint: String,
-    /// Stable name of the cause. docs/using/IMPORT.md lists the codes.
+    /// Stable name of the cause. docs/reference/IMPORTS.md lists the codes.
     pub code: Cow<'static, str>,
     /// The option to which the hint refers.
     #[serde(default)]

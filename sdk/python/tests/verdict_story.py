@@ -1,6 +1,6 @@
 """Random acts of an issuer and a party on two companies, with a model of whom the party must withhold.
 
-The model follows "Linked operators" in docs/using/AEO.md, and shares no code with the node.
+The model follows "Linked operators" in docs/reference/AUTHORIZATIONS.md, and shares no code with the node.
 """
 
 from __future__ import annotations

@@ -3,7 +3,7 @@
 //!
 //! `source` opens each channel's vault and ledger read-only, `selection` determines the status of
 //! each document, and `output` writes one document or chunk at a time. Only a ledger shows which
-//! documents are current. docs/operating/RECOVERY.md has the layout.
+//! documents are current. docs/reference/NODES.md has the layout.
 
 mod output;
 mod selection;

@@ -31,7 +31,7 @@ const INDEX: &str = "index.jsonl";
 const TABLES: &str = "tables.jsonl";
 const PROBLEMS: &str = "problems.txt";
 
-/// The status of an entry in `index.jsonl`. docs/operating/RECOVERY.md defines the values.
+/// The status of an entry in `index.jsonl`. docs/reference/NODES.md defines the values.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Status {
     Current,

@@ -227,7 +227,7 @@ pub struct ModelHealth {
 /// A warning about a model.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, ToSchema)]
 pub struct ModelWarning {
-    /// Stable code (docs/using/ANALYTICS.md).
+    /// Stable code (docs/reference/MODELS.md).
     #[schema(example = "uncovered-data")]
     pub code: String,
     /// Explanation in English.
@@ -238,7 +238,7 @@ pub struct ModelWarning {
 #[serde_with::skip_serializing_none]
 #[derive(Clone, PartialEq, Debug, Serialize, ToSchema)]
 pub struct ScoreReason {
-    /// Name of the feature (docs/using/ANALYTICS.md).
+    /// Name of the feature (docs/reference/MODELS.md).
     #[schema(example = "rate_exporter_hs6")]
     pub feature: &'static str,
     /// TreeSHAP contribution to the log-odds of the score. A positive contribution raises the

@@ -76,7 +76,7 @@ pub enum Verdict {
     OtherOperator,
     /// The row cannot be applied.
     Conflict {
-        /// Stable name of the cause. docs/using/IMPORT.md lists the names.
+        /// Stable name of the cause. docs/reference/IMPORTS.md lists the names.
         cause: &'static str,
         /// Explanation of the conflict.
         reason: String,

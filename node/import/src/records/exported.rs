@@ -1,5 +1,5 @@
 //! Exports records as a table. Importing that table gives exactly the same records.
-//! docs/using/EXPORT.md defines the layout.
+//! docs/reference/RECORDS.md defines the layout.
 
 use std::collections::BTreeMap;
 

@@ -7,8 +7,9 @@
 //!                                                  |
 //!                                                  +--> heights: waiters, events, attestation
 //! ```
-//! Each piece of mutable state belongs to one thread, its [`owner`]. Tokio tasks only read that
-//! state: they serve peers and, on separate threads, [`clients`]. Every queue is bounded, by its
+//! The replica, the Raft log and the execution each belong to one thread, their [`owner`]. Tokio
+//! tasks serve peers and, on separate threads, [`clients`]. Locks protect the state that these
+//! tasks share, such as the vault and the indexes in memory. Every queue is bounded, by its
 //! own capacity or by the Raft replica's limits on entries in flight. The HTTP API passes
 //! transactions to `port`, and `ledger` orders and executes them. For private records, the API
 //! calls `services`.

@@ -163,7 +163,7 @@ def history_frame(entries: Iterable[HistoryEntry]) -> pd.DataFrame:
 def control_results_frame(results: Iterable[ControlResult], *, lines: bool = False) -> pd.DataFrame:
     """Returns one row per control result; with `lines`, one per line of its declaration.
 
-    docs/using/EXPORT.md describes the columns.
+    docs/reference/RECORDS.md describes the columns.
 
     If the goods were not inspected, the cells `finding` and `category_...` are empty (NA). An empty cell
     means that the outcome is unknown. It does not mean that an inspection found nothing. Likewise, a

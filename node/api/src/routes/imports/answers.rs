@@ -322,11 +322,11 @@ pub(crate) struct ImportErrorAnswer {
     /// Suggested action; empty if `reason` includes it.
     hint: String,
     /// Stable code of the cause, such as `check-digit` or `ambiguous-date`: see
-    /// docs/using/IMPORT.md. Earlier releases return a code only for validation errors.
+    /// docs/reference/IMPORTS.md. Earlier releases return a code only for validation errors.
     #[schema(required = false)]
     code: String,
     /// For the code `conflict`: the kind of conflict, such as `number-taken`; see
-    /// docs/using/IMPORT.md. The value `rejected` means that the row's request failed in a
+    /// docs/reference/IMPORTS.md. The value `rejected` means that the row's request failed in a
     /// simulation; `code` is then the API's error code.
     cause: Option<&'static str>,
     /// The option to which the hint refers.

@@ -76,8 +76,8 @@ pub(crate) struct ImportForm {
     /// them.
     #[serde(default)]
     no_amend: bool,
-    /// For `authorizations`: how to treat a row that changes the first day of validity without
-    /// extending the last day. `renew` renews the authorization, and `correct` corrects a mistyped
+    /// For `authorizations`: how to treat a row that changes the first day of validity, but is
+    /// not clearly a renewal. `renew` renews the authorization, and `correct` corrects a mistyped
     /// date. If omitted, such a row is a conflict.
     first_day: Option<String>,
     /// For `authorizations`: the reason class that the client passes to

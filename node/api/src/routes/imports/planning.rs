@@ -36,9 +36,9 @@ pub(crate) struct PlanForm {
     /// Report differing terms and names, but return no request that amends them.
     #[serde(default)]
     no_amend: bool,
-    /// Selects how to treat a row that changes the first day of validity without extending the last
-    /// day. `renew` renews the authorization, and `correct` corrects a mistyped date. If omitted,
-    /// such a row is a conflict.
+    /// Selects how to treat a row that changes the first day of validity, but is not clearly a
+    /// renewal. `renew` renews the authorization, and `correct` corrects a mistyped date. If
+    /// omitted, such a row is a conflict.
     first_day: Option<String>,
     /// The reason class that the client passes to `POST /v1/aeo/authorizations/missing`. With this
     /// option, an authorization that was suspended because an earlier list lacked it is reinstated

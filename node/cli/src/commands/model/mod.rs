@@ -122,7 +122,7 @@ pub(crate) fn read_model(path: &Path) -> anyhow::Result<(Vec<u8>, Model)> {
     let file = input::read_all(path, MAX_MODEL_BYTES)?;
     let model = Model::read(&file).and_then(|it| Model::check_keys(&file).map(|()| it));
     let model = model.map_err(|error| {
-        let hint = "docs/using/ANALYTICS.md describes the model file; `model register --external` takes any other";
+        let hint = "docs/reference/MODELS.md describes the model file; `model register --external` takes any other";
         Failure::failed("invalid-model", format!("{}: {error}", path.display()), hint)
     })?;
     Ok((file, model))

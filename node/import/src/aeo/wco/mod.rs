@@ -1,7 +1,7 @@
 //! XML messages that follow the structure of the WCO Data Model's package *AEO Master Data*.
 //!
 //! This module is untested against messages from other systems, so it claims no conformance.
-//! docs/using/IMPORT.md describes the elements and the codes, which are those of UN/EDIFACT D.24A.
+//! docs/reference/IMPORTS.md describes the elements, and their codes from UN/EDIFACT D.24A.
 //! A *party* (`MasterDataParty`) is an operator in one role, and one `AdditionalDocument` is one
 //! authorization. The message has no elements for the fields `consent` and `publish`.
 

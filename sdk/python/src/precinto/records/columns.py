@@ -1,6 +1,6 @@
 """The columns of a table of control results, and the rows of one result.
 
-docs/using/EXPORT.md describes the columns. Their names and order are public: append new ones.
+docs/reference/RECORDS.md describes the columns. Their names and order are public: append new ones.
 """
 
 from __future__ import annotations

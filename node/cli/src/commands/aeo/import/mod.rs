@@ -122,8 +122,8 @@ pub struct Options {
     /// Confirm that the file is complete although it lacks up to this many authorizations
     #[arg(long, value_name = "COUNT", requires = "suspend_missing")]
     expect_missing: Option<usize>,
-    /// Treat a changed first day of validity as a renewal or as a correction; applies only to rows
-    /// that do not also extend the last day
+    /// Treat a changed first day of validity as a renewal or as a correction, if the row is not
+    /// clearly a renewal
     #[arg(long, value_name = "MEANING", value_parser = ["renew", "correct"])]
     first_day: Option<String>,
     /// List the authorizations that are missing from the file, including suspended ones
