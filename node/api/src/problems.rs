@@ -120,8 +120,8 @@ codes! {
         "The identity provider was unreachable or refused this node. The problem ends with the next successful login or restart",
         "Check the provider, and the client id and secret. A new secret needs a restart";
     RecoveryPending, "recovery-pending", Critical,
-        "A recovery has begun, and the channel refuses all writes until the recovery statement is on the ledger",
-        "Apply the recovery statement at the other surviving nodes, and start them";
+        "A recovery has begun, and the channel refuses all writes until the members' signed decision (the recovery statement) is on the ledger",
+        "Apply the recovery statement at the other surviving nodes with `precinto root apply`, and start them";
     ChannelStopped, "channel-stopped", Critical,
         "An additional channel failed to start, or has a problem that stops its service",
         "Run `precinto status` with `--channel`. After a failed start, fix the cause and restart the node";
@@ -172,7 +172,7 @@ codes! {
         "Find the cause in the log, and check `tlog.witnesses`";
     HistoryIncomplete, "history-incomplete", Warning,
         "The node lacks earlier blocks, and none has arrived for 15 minutes",
-        "Start a node that has the whole history, or supply an archive";
+        "Start a node that has the whole history, or supply a ledger archive (see RECOVERY.md)";
     History, "history", Warning,
         "A peer or an archive supplied an invalid history, or the node could not store the history. The node tries other sources",
         "Find the source and the cause in the log";
@@ -193,7 +193,7 @@ codes! {
         "Find the cause in the log: no disk space, a damaged ledger, or a state above 64 GiB";
     Record, "record", Warning,
         "A partner delivered a record that does not match its commitment on the ledger, or that this node cannot read",
-        "Contact the partner that the log names. If the log says `unknown-schema`, upgrade this node. If a wrong table of schemas is the cause, ask its publisher to withdraw it";
+        "Contact the partner that the log names. If the log says `unknown-schema`, upgrade this node. If a member published a wrong schema in a reference table, ask that member to withdraw it";
     Quota, "quota", Warning,
         "A member reached its hourly limit for fetching records. Delivery resumes in the next hour",
         "The log names the member. Ask that member whether one of its nodes is fetching records that it missed. If not, run `precinto agreement suspend`";
