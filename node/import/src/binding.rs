@@ -50,7 +50,9 @@ pub struct Binding {
     /// Whether text cells are used verbatim, because Precinto itself exported the table.
     pub(crate) is_exact: bool,
     /// The group heading above each column; see [`Head::groups`].
-    pub(crate) groups: Vec<String>,
+    groups: Vec<String>,
+    /// The remark on each column; see [`Head::remarks`].
+    remarks: Vec<String>,
     /// Whether the file has several rows on one line.
     shares_lines: bool,
     /// The columns of dates or numbers, by column index.
@@ -243,6 +245,7 @@ impl Mapping {
                 mapping,
                 is_exact: false,
                 groups: head.groups.clone(),
+                remarks: head.remarks.clone(),
                 shares_lines: head.shares_lines,
                 typed_columns,
                 untyped_evidence: head.format.is_workbook().then(ConversionEvidence::default),
@@ -369,6 +372,11 @@ impl Binding {
     pub(crate) fn place(&self, row: &Row) -> Place {
         // The cast is safe: files are limited to 2 GiB, so they have fewer than 2^32 rows.
         Place { line: row.line, position: self.shares_lines.then_some(row.position as u32) }
+    }
+
+    /// Returns the texts that describe a column beside its own heading. They may be empty.
+    pub(crate) fn captions(&self, column: usize) -> [&str; 2] {
+        [&self.groups, &self.remarks].map(|it| it.get(column).map_or("", String::as_str))
     }
 
     /// Whether the mapping skips this row, because the row is hidden, struck through, or a harmless

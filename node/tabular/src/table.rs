@@ -169,6 +169,9 @@ pub struct Head {
     /// The group heading above each column's heading, such as `Validity` above `From`, or an empty
     /// string. The list is empty if there is only one heading row.
     pub groups: Vec<String>,
+    /// For each column, the text directly above or below the headings that may describe it, such
+    /// as its unit. The list may be shorter than `headings`.
+    pub remarks: Vec<String>,
     /// Line and text of the cells above the headings.
     pub titles: Vec<(u64, String)>,
     /// Line and text of the comments on the cells of an XLSX or ODS sheet.

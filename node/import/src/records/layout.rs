@@ -211,8 +211,7 @@ impl Layout {
                 continue;
             }
             let unit_check = bound.columns().iter().try_for_each(|&index| {
-                let group = self.binding.groups.get(index).map_or("", String::as_str);
-                units::check(bound, group, &row.cells[index], text_of)
+                units::check(bound, self.binding.captions(index), &row.cells[index], text_of)
             });
             match unit_check.and_then(|()| self.value(kind, cell)) {
                 Ok(value) => tree.insert(

@@ -158,7 +158,7 @@ impl RecordUnit {
 
     /// Returns the unit that a column's headings state, and the first other word in their brackets
     /// that the import does not know.
-    fn read_headings<'h>(&self, headings: [&'h str; 2]) -> (Option<&str>, Option<&'h str>) {
+    fn read_headings<'h>(&self, headings: [&'h str; 3]) -> (Option<&str>, Option<&'h str>) {
         let headings = headings.map(Heading::new);
         let mut unit = headings.iter().filter_map(|it| it.last_word).find_map(|word| {
             // Outside brackets, `all` is an English word and not the Albanian lek.
@@ -168,7 +168,8 @@ impl RecordUnit {
         let mut unknown = None;
         for heading in &headings {
             let is_harmless = |text: &str| self.is_spelt(text) || heading.is_qualifier(text);
-            for text in &heading.bracketed {
+            let sign = heading.last_word.filter(|it| matches!(*it, "£" | "¥"));
+            for text in heading.bracketed.iter().chain(&sign) {
                 for word in words(text) {
                     let is_known = match self.of_symbol(word) {
                         // A second unit, as in `USD/kg`, changes the meaning of the first.
@@ -191,17 +192,17 @@ fn shown_symbol(cell: &Cell) -> Option<&str> {
 }
 
 /// Checks that the unit in an amount's display format or heading matches the unit that the record
-/// would have. `group` is the heading above the column's own heading, and may be empty.
+/// would have. A group heading and a remark beside the headings count as the column's heading.
 /// `field_text` returns the value of another field in the same row.
 pub(super) fn check(
     field: &BoundField,
-    group: &str,
+    [group, remark]: [&str; 2],
     cell: &Cell,
     field_text: impl Fn(&str) -> Option<String>,
 ) -> Result<(), Misread> {
     let Some(record) = RecordUnit::of(&field.name, field_text) else { return Ok(()) };
     let remedy = || Remedy::new("fields", &[&field.name]);
-    let (heading_unit, unknown_word) = record.read_headings([&field.column, group]);
+    let (heading_unit, unknown_word) = record.read_headings([&field.column, group, remark]);
     // The format of a sum of money usually shows a national sign, which is no multiplier.
     let unknown_format = shown_symbol(cell).filter(|it| {
         !record.is_money
@@ -215,8 +216,8 @@ pub(super) fn check(
         let reason = format!("has a {place} in which {word:?} may be a unit or a multiplier");
         let hint = format!(
             "set `scale` in the mapping to the power of ten that converts the numbers to {unit}: \
-             3 multiplies them by 1,000, and 0 keeps them. If no power of ten fits, convert the \
-             column first"
+             3 multiplies them by 1,000, and 0 keeps them. For pounds or another currency, \
+             convert the column first"
         );
         return Err(misread(reason, hint).with_code("unknown-unit").with_remedy(remedy()));
     }

@@ -341,6 +341,7 @@ fn an_amount_is_read_in_the_unit_of_its_heading_or_refused() {
         (value, "Value ('000)", None, question),
         (value, "Value (000'USD)", None, question),
         (value, "Valor (USD/kg)", None, question),
+        (value, "Value £", None, question),
         (value, "Value (£)", None, question),
         (value, "Valor (C.I.F.)", None, "24.5"),
         (value, "Valor (CIF)", None, "24.5"),

@@ -42,6 +42,15 @@ fn a_unit_in_a_group_heading_applies_to_its_columns() {
     assert_refused(&read("t", "").errors, &[3], "is in TNE");
     assert_eq!(read("TM", ", scale = 3").values(MASS), ["24000"]);
     assert_eq!(read("kg", "").values(MASS), ["24"]);
+    let headings = "reference;office;lines/net_mass";
+    let read = |text: String| results_of(text.as_bytes(), headings, "");
+    assert_refused(
+        &read(format!(";;Pesos (TM)\n{headings}\nA;1;24")).errors,
+        &[3],
+        "may be a unit",
+    );
+    assert!(read(format!("{headings}\n;;(TM)\nA;1;24")).documents.is_empty());
+    assert_eq!(read(format!("Actas (marzo);;\n{headings}\nA;1;24")).values(MASS), ["24"]);
 }
 
 #[test]

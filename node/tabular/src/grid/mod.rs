@@ -66,6 +66,8 @@ pub(crate) struct Headings {
     pub(crate) names: Vec<String>,
     /// The group heading above each column, as in [`Head::groups`].
     groups: Vec<String>,
+    /// See [`Head::remarks`].
+    remarks: Vec<String>,
     /// The line number and text of each cell above the headings.
     titles: Vec<(u64, String)>,
     /// The original text of each heading row, used to skip repeated headings.
@@ -98,6 +100,7 @@ impl Headings {
             line: self.line,
             headings,
             groups,
+            remarks: self.remarks.clone(),
             titles: self.titles.clone(),
             ..Head::default()
         }
@@ -179,6 +182,7 @@ impl Sample {
             line: line.number,
             names: line.texts(),
             groups: Vec::new(),
+            remarks: Vec::new(),
             titles: Vec::new(),
             rows: vec![line.texts()],
             recognized_count: count_known(line),
@@ -189,6 +193,9 @@ impl Sample {
             tiers::extend_headings(&mut headings, &self.lines, index, is_known);
         }
         let first_heading_line = headings.line + 1 - headings.rows.len() as u64;
+        let line_at = |number: u64| self.lines.iter().find(|it| it.number == number);
+        let above = line_at(first_heading_line - 1);
+        headings.remarks = tiers::remarks(&headings.names, above, line_at(headings.line + 1));
         for line in self
             .title_lines
             .iter()

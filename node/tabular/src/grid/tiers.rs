@@ -63,6 +63,22 @@ pub(super) fn extend_headings(
     headings.line = lines[last].number;
 }
 
+/// Returns the remarks on each column, from the lines next to the headings. A text above the first
+/// heading is the table's title, and a text below is a remark only if it is in brackets.
+pub(super) fn remarks(names: &[String], above: Option<&Line>, below: Option<&Line>) -> Vec<String> {
+    let first = names.iter().position(|it| !it.is_empty()).unwrap_or(0);
+    let above = above.filter(|it| it.text(first).is_empty());
+    let above = above.map(|line| (line, heading_columns(line, names.len())));
+    let is_remark =
+        |text: &&str| text.starts_with(['(', '[']) && text.contains(char::is_alphabetic);
+    let remark = |column: usize| {
+        let upper = above.as_ref().map(|(line, columns)| line.text(columns[column]));
+        let lower = below.map(|it| it.text(column)).filter(is_remark);
+        [upper, lower].into_iter().flatten().collect()
+    };
+    (0..names.len()).map(remark).collect()
+}
+
 /// Maximum length, in bytes, of a heading that spans several columns. The limit bounds memory,
 /// because each of these columns gets a copy of the heading.
 const MAX_GROUP_BYTES: usize = 256;
