@@ -1,6 +1,5 @@
 /** The verification page. It verifies the chosen files as soon as it also has a trust file. */
 import { equal, tagged } from "../src/bytes.js";
-import { below } from "../src/describe/index.js";
 import { code, facts as factsOf, sanitize } from "../src/describe/model.js";
 import {
   type Asked,
@@ -23,8 +22,8 @@ import { description, facts, problem } from "./description.js";
 import { element, requireElement } from "./dom.js";
 import { addDirectory, checkAll, type ChosenFile, toChosenFile, type Item, MAX_FILES } from "./files.js";
 import { type Member, memberNames, provenMembers, readNames } from "./members.js";
-import { notesOf } from "./notes.js";
-import { currentAnswer, report, summary } from "./report.js";
+import { type Notes, notesOf } from "./notes.js";
+import { report, withNewerAnswers } from "./report.js";
 
 /** The files of `src/locales/` by language tag. `build.ts` inserts them. */
 declare const LOCALES: Record<string, Messages> & { en: Messages };
@@ -115,12 +114,8 @@ async function checkChosenFiles(signal: AbortSignal): Promise<void> {
   function describer(words: Words, item: Item): (query: Asked) => Description {
     const list = item.checked.result === "verified" && item.checked.list;
     const mayBeOvertaken = items.length > 1 || (list && list.knownMs < list.timeMs);
-    const note = mayBeOvertaken ? summary(words, item, notesOf(items, trust, words, [item])) : "";
-    return (query) => {
-      const content = describe(item.checked, trust, words, query);
-      const verdict = currentAnswer(words, content.verdict, note);
-      return note ? { ...content, verdict, sections: below(verdict, content.sections) } : content;
-    };
+    const notes: Notes = mayBeOvertaken ? notesOf(items, trust, words, [item]) : new Map();
+    return (query) => withNewerAnswers(words, item, describe(item.checked, trust, words, query), notes);
   }
   const showFile = (item: Item, { path, digest } = item): void =>
     showResult((words) => [

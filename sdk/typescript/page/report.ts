@@ -1,6 +1,8 @@
 /**
  * The printable audit report on several files: the checker's name, the time, the network and the results.
  */
+import { below, withoutValidTone } from "../src/describe/index.js";
+import { rowTone } from "../src/describe/list.js";
 import { sanitize, joined } from "../src/describe/model.js";
 import { type Cell, describe, type Description, type Fact, type Trust, type Words } from "../src/index.js";
 import type { ProvenHead } from "../src/list.js";
@@ -19,6 +21,8 @@ const TONES = {
   "not-checked": "suspended",
   overtaken: "suspended",
 } as const;
+/** The classes in which the report counts answers, in the order of its headline. */
+const ANSWER_CLASSES = ["no", "overtaken", "yes", "other"] as const;
 const COLUMNS = ["file", "answer", "subject", "question", "report.verification"] as const;
 const LIMITS = [
   "limit.question",
@@ -56,6 +60,17 @@ export function report(
     words.t("report.verified", { count: words.count(verifiedCount), total: words.count(items.length) }),
     ...groups.map(([it, files]) => words.t(`report.${it}`, { count: words.count(files.length) })),
   ];
+  const answers = items.flatMap((it) => answerClasses(words, it, trust, notes));
+  const counts = ANSWER_CLASSES.flatMap((name) => {
+    const count = answers.filter((it) => it === name).length;
+    return count > 0 ? words.t(`report.answers.${name}`, { count: words.count(count) }) : [];
+  });
+  const headlines = answers.some((it) => it !== "other")
+    ? [
+        element("h2", words.t("report.answers", { counts: counts.join(", ") })),
+        element("p.lead", headlineParts.join("; ")),
+      ]
+    : [element("h2", headlineParts.join("; "))];
   const flaggedItems = flagged.map((entry) => {
     const { result } = entry.checked;
     const reason = result === "verified" ? summary(words, entry, notes) : words.t(`result.${result}`);
@@ -67,8 +82,8 @@ export function report(
   return element(
     "section.report",
     element(
-      `div.verdict.${groups[0] ? TONES[groups[0][0]] : "neutral"}`,
-      element("h2", headlineParts.join("; ")),
+      `div.verdict.${answers.includes("no") ? "ended" : groups[0] ? TONES[groups[0][0]] : "neutral"}`,
+      ...headlines,
       element(
         "ul",
         ...flaggedItems.slice(0, MAX_NAMED_FILES),
@@ -99,17 +114,59 @@ const hasEntries = ({ checked }: Item): boolean =>
   checked.result === "verified" && (checked.list?.rows.length ?? 0) > 1;
 
 /** Returns the answer to show. If `note` has a newer answer, that answer comes first. */
-export const currentAnswer = (words: Words, own: Cell, note: string | null | undefined): Cell =>
-  note
-    ? words.answer(
-        "overtaken",
-        "suspended",
-        `${note.replace(/\.$/, "")}. ${words.t("fileSays", { answer: own.text })}`,
-      )
-    : own;
+function currentAnswer(words: Words, own: Cell, note: string | null | undefined): Cell {
+  if (!note) return own;
+  // Only the newer answer is in capitals.
+  const answer = own.text === own.text.toUpperCase() ? own.text.toLowerCase() : own.text;
+  return words.answer(
+    "overtaken",
+    "suspended",
+    `${note.replace(/\.$/, "")}. ${words.t("outdated", { answer })}`,
+  );
+}
+
+/** Returns a file's description with the newer answers. Nothing in an overtaken file is green. */
+export function withNewerAnswers(
+  words: Words,
+  item: Item,
+  content: Description,
+  notes: Notes,
+): Description {
+  const note = summary(words, item, notes);
+  if (!note) return content;
+  const verdict = currentAnswer(words, content.verdict, note);
+  const sections = below(verdict, structuredClone(content.sections));
+  const entryNotes = hasEntries(item) ? notes.get(item) : [];
+  // The rows change in place, because a table's groups share them. Only an answer has a tone.
+  for (const [index, cells] of sections.flatMap((it) => it.table?.rows ?? []).entries()) {
+    for (const [column, own] of cells.entries()) {
+      if (own.tone) cells[column] = currentAnswer(words, withoutValidTone(own), entryNotes?.[index]);
+    }
+  }
+  return { ...content, verdict, sections };
+}
+
+/** Returns the class of each answer in a verified file. A list has one answer per entry. */
+function answerClasses(
+  words: Words,
+  item: Item,
+  trust: Trust,
+  notes: Notes,
+): (typeof ANSWER_CLASSES)[number][] {
+  const { checked } = item;
+  if (checked.result !== "verified") return [];
+  const tones =
+    checked.list && hasEntries(item)
+      ? checked.list.rows.map(rowTone)
+      : [describe(checked, trust, words).verdict.tone];
+  return tones.map((tone, index) => {
+    if (notes.get(item)?.[index]) return "overtaken";
+    return tone === "valid" ? "yes" : tone === "ended" ? "no" : "other";
+  });
+}
 
 /** Says how the newest data changes a file's answers; empty if it does not. */
-export function summary(words: Words, item: Item, notes: Notes): string {
+function summary(words: Words, item: Item, notes: Notes): string {
   const changeNotes = notes.get(item)?.filter(Boolean) ?? [];
   return hasEntries(item) && changeNotes.length > 0
     ? words.t("note.entries", { count: words.count(changeNotes.length) })

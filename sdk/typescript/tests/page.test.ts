@@ -79,7 +79,7 @@ async function checkReport(page: Page): Promise<void> {
   );
   assert.match(
     await answer(page, "files verified"),
-    /^1 of 5 files verified; 1 refused; 1 of another network; 2 not checked altered.precinto – Refused foreign.precinto – Another network /,
+    /^Answers: 1 no 1 of 5 files verified; 1 refused; 1 of another network; 2 not checked altered.precinto – Refused foreign.precinto – Another network /,
   );
   await page.getByLabel("Checked by").fill("A. Auditor");
   await page.emulateMedia({ media: "print" });
@@ -221,6 +221,9 @@ test("the page says what is proven, and what is refused", { skip, timeout: 300_0
       await answer(page, "overtaken by newer data"),
       /Entries whose answer .* 2\. two .* the answer/,
     );
+    await page.getByRole("button", { name: set.find((it) => it.overtaken[1]).name, exact: true }).click();
+    assert.match(await answer(page, "Back to the report"), /2\. two OVERTAKEN .* is out of date/);
+    assert.equal(await page.locator(".valid").count(), 0);
 
     await checkReport(page);
     assert.deepEqual(complaints, []);

@@ -61,6 +61,7 @@ test("the description names the party's decision, and keeps the issuer's status"
     [brazil, chile, status].map((it) => it.verdict.tone),
     ["ended", "valid", "ended"],
   );
+  assert.match(chile.verdict.detail ?? "", /^On \d+ \w+ 2026, /);
   assert.equal(status.verdict.text, "BENEFITS WITHHELD");
   assert.match(status.verdict.detail ?? "", /^Withheld by br-rfb\. Status at the issuer: Valid since/);
   assert.doesNotMatch(JSON.stringify(status.sections), /"tone":"valid"/);

@@ -49,9 +49,19 @@ const EMPTY_DESCRIPTION = {
  */
 export function describe(checked: Checked, trust: Trust, words: Words, asked: Asked = {}): Description {
   if (checked.result === "verified") {
-    return checked.list
+    const content = checked.list
       ? describeList(words, checked.list)
       : describeProof(words, checked.proven, checked.exported, trust, asked);
+    if (content.verdict.tone !== "valid") return content;
+    // A green answer states its time, so that nobody takes an old proof for today's answer.
+    const effectiveMs = checked.list
+      ? checked.list.effectiveMs
+      : (checked.proven.question?.effectiveMs ?? checked.proven.timeMs);
+    const detail = joined([
+      words.t("answerTime", { time: words.time(effectiveMs) }),
+      content.verdict.detail,
+    ]);
+    return { ...content, verdict: { ...content.verdict, detail } };
   }
   const problem = checked.error?.message ?? "";
   if (checked.result === "not-checked") {
@@ -206,7 +216,7 @@ function describeProof(
   };
 }
 
-const withoutValidTone = (cell: Cell): Cell =>
+export const withoutValidTone = (cell: Cell): Cell =>
   cell.tone === "valid" ? { ...cell, tone: "neutral" } : cell;
 
 /** Returns the sections to show below a verdict. They are green only if the verdict is. */

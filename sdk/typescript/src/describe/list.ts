@@ -1,7 +1,16 @@
 /** Describes a checked list in human-readable text. */
 import type { ProvenList } from "../list.js";
 import type { ProvenRow } from "../rows.js";
-import { type Cell, cells, clip, type Description, facts, joined, type Section } from "./model.js";
+import {
+  type Cell,
+  cells,
+  clip,
+  type Description,
+  facts,
+  joined,
+  type Section,
+  type Tone,
+} from "./model.js";
 import { withheldText } from "./operators.js";
 import type { Words } from "./words.js";
 
@@ -14,6 +23,9 @@ const GROUPS = ["eligible", "ineligible", "unproven"] as const;
  */
 const groupOf = ({ proven, reason }: ProvenRow): (typeof GROUPS)[number] =>
   !proven ? "unproven" : reason === "due" ? "eligible" : "ineligible";
+
+/** Returns the colour of a row's result. */
+export const rowTone = (row: ProvenRow): Tone => TONES[groupOf(row)];
 
 function explanation(words: Words, { reason, withheld }: ProvenRow): string {
   if (withheld) return withheldText(words, withheld);
@@ -33,7 +45,7 @@ function explanation(words: Words, { reason, withheld }: ProvenRow): string {
 
 /** A row's result in one line. */
 export const rowAnswer = (words: Words, { withheld, ...row }: ProvenRow): string =>
-  joined([words.t(groupOf(row)), explanation(words, row)], " – ");
+  joined([words.answer(groupOf(row), "neutral").text, explanation(words, row)], " – ");
 
 function tableRow(words: Words, row: ProvenRow, index: number): Cell[] {
   const { entry, authorization, holder, tie, identifiers } = row;
@@ -46,7 +58,7 @@ function tableRow(words: Words, row: ProvenRow, index: number): Cell[] {
   ];
   return cells(
     `${index + 1}. ${clip(entry)}`,
-    { text: words.t(group), tone: TONES[group], detail: explanation(words, row) },
+    { text: words.t(group), tone: rowTone(row), detail: explanation(words, row) },
     {
       text: joined([authorization?.number, holder?.name && clip(holder.name)]),
       detail: joined(detail ?? []),

@@ -279,6 +279,12 @@ impl ShownArrangement {
         }
     }
 
+    /// Returns whether the operator is eligible, if the file proves exactly one decision.
+    pub(super) fn is_eligible(&self) -> Option<bool> {
+        let [decision] = self.eligibility.as_slice() else { return None };
+        (decision.due || decision.complete).then_some(decision.due)
+    }
+
     /// Prints the terms and the decisions.
     pub(super) fn print(&self, names: &Names) {
         let id = self.id();

@@ -349,6 +349,14 @@ impl Verify {
                 shown.iter().filter(|claim| subject.is_none_or(|it| it.matches_claim(claim)));
             let parties = claims.flat_map(|it| verified.withholding_parties(it, as_of)).collect();
             conclusion.qualified_answer = withheld_answer(&parties, &conclusion.answer);
+            if conclusion.qualified_answer.is_some() {
+                conclusion.yes = Some(false);
+            } else if !in_force {
+                conclusion.cast_doubt();
+            }
+        }
+        if change_note.is_some() {
+            conclusion.cast_doubt();
         }
         let mut description = signers::describe_proven(conclusion, &ctx.verifier, bundle, proven);
         description.user_conclusion = user_answer.as_ref().map(|answer| {

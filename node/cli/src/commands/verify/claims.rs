@@ -4,7 +4,7 @@
 //! authorization was valid at a given time. If the file stores no question, `verify` builds its
 //! conclusion from these summaries.
 
-use precinto_protocol::aeo;
+use precinto_protocol::{aeo, proof::ISSUER_UNPROVEN};
 
 use super::{
     description::Conclusion,
@@ -21,6 +21,8 @@ pub(super) struct ClaimSummary {
     kind: &'static str,
     subject: String,
     pub(super) answer: String,
+    /// Whether the answer is a yes or a no; `None` for any other result.
+    yes: Option<bool>,
     /// The version, if the subject is a record.
     pub(super) version: Option<ShownVersion>,
 }
@@ -40,7 +42,8 @@ pub(super) fn summarize(
     shown: &[ShownClaim],
     is_relevant: impl Fn(&ShownClaim) -> bool,
 ) -> Vec<ClaimSummary> {
-    let summary = |kind, subject, answer| ClaimSummary { kind, subject, answer, version: None };
+    let summary =
+        |kind, subject, answer, yes| ClaimSummary { kind, subject, answer, yes, version: None };
     let mut summaries = Vec::new();
     let has_authorizations = shown.iter().any(|it| matches!(it, ShownClaim::Authorizations(_)));
     for claim in shown {
@@ -53,6 +56,7 @@ pub(super) fn summarize(
                         kind,
                         format!("arrangement {}", arrangement.id()),
                         arrangement.answer(),
+                        arrangement.is_eligible(),
                     ),
                 );
             }
@@ -66,18 +70,21 @@ pub(super) fn summarize(
                     "{status}: {}.{} by {}",
                     transaction.contract, transaction.method, transaction.member
                 );
-                summaries.push(summary("transaction", subject, answer));
+                let yes = transaction.code.is_some().then_some(false);
+                summaries.push(summary("transaction", subject, answer, yes));
             }
             ShownClaim::Authorizations(operator) => {
                 for authorization in &operator.authorizations {
-                    let answer = match authorization.standing == aeo::Standing::Valid.name() {
+                    let is_valid = authorization.standing == aeo::Standing::Valid.name();
+                    let yes = (authorization.standing != ISSUER_UNPROVEN).then_some(is_valid);
+                    let answer = match is_valid {
                         true => format!("{} VALID", authorization.number),
                         false => format!(
                             "{} NOT VALID: {}",
                             authorization.number, authorization.standing
                         ),
                     };
-                    summaries.push(summary("status", authorization.title(), answer));
+                    summaries.push(summary("status", authorization.title(), answer, yes));
                 }
             }
             ShownClaim::Versions { versions } if !has_authorizations => {
@@ -93,6 +100,7 @@ pub(super) fn summarize(
                     "document",
                     format!("document with SHA-256 {}", document.document),
                     answer,
+                    document.answer().0,
                 ));
             }
             ShownClaim::Table(table) => {
@@ -101,10 +109,11 @@ pub(super) fn summarize(
                     "table",
                     subject,
                     format!("in force: {}", table.answer().1),
+                    table.answer().0,
                 ));
             }
             ShownClaim::ContractState(state) => {
-                summaries.push(summary("contract state", state.subject(), state.answer()));
+                summaries.push(summary("contract state", state.subject(), state.answer(), None));
             }
             _ => {}
         }
@@ -114,14 +123,18 @@ pub(super) fn summarize(
             true => ("status", "NOT VALID: no-authorization"),
             false => ("proof", "no record of a known kind"),
         };
-        summaries.push(summary(kind, "not named in the file".into(), answer.into()));
+        let yes = has_authorizations.then_some(false);
+        summaries.push(summary(kind, "not named in the file".into(), answer.into(), yes));
     }
     summaries
 }
 
 /// Combines the summaries from [`summarize`] into one conclusion.
 pub(super) fn conclusion(summaries: &[ClaimSummary]) -> Conclusion {
+    // The authorizations that follow a benefit are only its evidence.
+    let is_evidence = |it: &ClaimSummary| summaries[0].kind == "benefit" && it.kind == "status";
     Conclusion {
+        yes: summaries[0].yes.filter(|_| summaries[1..].iter().all(is_evidence)),
         kind: summaries[0].kind,
         subject: join_truncated(summaries.iter().map(|it| it.subject.clone()).collect()),
         answer: join_truncated(summaries.iter().map(|it| it.answer.clone()).collect()),
@@ -153,10 +166,12 @@ fn summarize_record(versions: &[ShownVersion], shown: &[ShownClaim]) -> ClaimSum
     let name = reference.map_or_else(|| version.id.clone(), |it| format!("{it} ({})", version.id));
     let record_type = record_type(&version.contract).unwrap_or("record");
     let subject = format!("{record_type} {name} of {}, version {number}", version.member);
+    let is_outdated = newest.withdrawn.is_some() || newest.commitment != version.commitment;
     ClaimSummary {
         kind,
         subject,
         answer: version.status(versions.iter()),
+        yes: is_outdated.then_some(false),
         version: Some(version.clone()),
     }
 }

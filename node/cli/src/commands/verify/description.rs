@@ -18,6 +18,10 @@ pub(super) struct Conclusion {
     /// The text that people read instead of `answer`, if `answer` alone would mislead them.
     #[serde(skip)]
     pub(super) qualified_answer: Option<String>,
+    /// Whether the headline is a yes or a no. It is `None` for any other result, and for a yes on
+    /// which a note casts doubt.
+    #[serde(skip)]
+    pub(super) yes: Option<bool>,
     /// Ids of the members that signed.
     pub(super) signers: Vec<String>,
     pub(super) height: Option<u64>,
@@ -34,6 +38,9 @@ pub(super) struct Entry {
     pub(super) entry: String,
     pub(super) subject: String,
     pub(super) answer: String,
+    /// Whether the operator is eligible; `None` if that is not proven.
+    #[serde(skip)]
+    pub(super) yes: Option<bool>,
     /// The kind of evidence that links the entry to the subject.
     pub(super) link: &'static str,
     /// A note that gives the new answer, if newer data changes it. Set only in reports.
@@ -95,6 +102,11 @@ impl Conclusion {
     pub(super) fn headline(&self) -> &str {
         let answer = self.sole_entry().map_or(&self.answer, |it| &it.answer);
         self.qualified_answer.as_ref().unwrap_or(answer)
+    }
+
+    /// Stops a report from counting this answer as a yes. A no stays a no.
+    pub(super) fn cast_doubt(&mut self) {
+        self.yes = self.yes.filter(|yes| !yes);
     }
 
     /// Returns the subject for people.

@@ -140,6 +140,9 @@ impl Verify {
             let present =
                 reevaluate(&inquiry, row, as_of, (part.bundle.clone(), proven.clone()), ctx);
             let changed = present.ok().filter(|it| *it != ShownRow::new(row, result).answer());
+            if changed.is_some() || result.tie.is_none() {
+                description.conclusion.cast_doubt();
+            }
             let note = changed.map(|it| format!("At the time of the proof, the answer is: {it}"));
             description.conclusion.notes.splice(0..0, note);
         }
@@ -244,6 +247,7 @@ impl<'a> ShownRow<'a> {
             entry: truncate_cell(self.entry),
             subject: Vec::from_iter(authorization.into_iter().chain(identifiers)).join(", "),
             answer: self.answer(),
+            yes: self.eligible,
             link: self.tie.or(self.number.map(|_| "officer's claim")).unwrap_or("-"),
             overtaken: None,
         }
@@ -264,6 +268,7 @@ impl ShownList<'_> {
                 "Eligibility at {party} (type: {aeo_type}; role: {role}) on {effective_time} UTC{cut_off}"
             ),
             answer: self.totals(),
+            yes: self.rows.first().filter(|_| self.rows.len() == 1).and_then(|it| it.eligible),
             notes: match &self.rows[..] {
                 [row] => row.notes(),
                 _ => self.notes().collect(),

@@ -234,6 +234,7 @@ impl AnsweredQuestion {
             question: self.sentence(proof_time_ms),
             answer: self.verdict(),
             qualified_answer: withheld_answer(&self.withheld_by, &self.reason),
+            yes: self.yes.map(|yes| yes && self.withheld_by.is_empty()),
             notes: Vec::from_iter(self.identifier_evidence(has_lookup_key)),
             ..Conclusion::default()
         }

@@ -62,7 +62,10 @@ fn describe(
     if epoch > 0 {
         conclusion.notes.push(recovery_note(epoch));
     }
-    conclusion.notes.extend(replacement.map(|it| it.sentence(signers)));
+    if let Some(replacement) = replacement {
+        conclusion.notes.push(replacement.sentence(signers));
+        conclusion.cast_doubt();
+    }
     let count = members.len();
     let total = signers.members();
     let signers_line =

@@ -428,6 +428,7 @@ fn a_withholding_leads_the_text_and_leaves_the_json_answer_unchanged() {
     let status = verify(&file, &trusted, &["--check"]).unwrap();
     assert_eq!(status.headline(), "BENEFITS WITHHELD by br-rfb; status at the issuer: valid");
     assert_eq!(status.answer, "VALID");
+    assert_eq!(status.yes, Some(false));
 
     let mut list = ListProof::decode(&decode_base64(&vectors["list"]["file"])).unwrap();
     list.parts.truncate(1);
@@ -436,4 +437,9 @@ fn a_withholding_leads_the_text_and_leaves_the_json_answer_unchanged() {
     assert_eq!(single.headline(), "NOT ELIGIBLE: withheld");
     assert!(single.about().starts_with("UY-VALID of uy-dna"));
     assert_eq!(single.answer, "Of 1 rows: 0 eligible, 1 not eligible, 0 not proven");
+    assert_eq!(single.yes, Some(false));
+
+    list.as_of.effective_ms = 0;
+    let earlier = verify(&list.encode(), &trusted, &[]).unwrap();
+    assert_eq!(earlier.notes[0], "At the time of the proof, the answer is: NOT ELIGIBLE: withheld");
 }

@@ -17,7 +17,7 @@ use precinto_protocol::hash::{Hash, sha256};
 use precinto_server::genesis::read_genesis;
 use serde::Serialize;
 
-use self::rows::{Outcome, Row};
+use self::rows::{AnswerClass, Outcome, Row};
 use super::{Verify, VerifyContext, newest::NewestData};
 use crate::{
     exit::{Failure, ProblemsFound},
@@ -209,6 +209,17 @@ impl Verify {
 }
 
 impl Report {
+    /// Counts the answers by class. Returns `None` if the files have only other results.
+    fn answer_counts(&self) -> Option<String> {
+        let mut counts = BTreeMap::<AnswerClass, usize>::new();
+        for class in self.files.iter().flat_map(Row::answers) {
+            *counts.entry(class).or_default() += 1;
+        }
+        let parts = counts.iter().map(|(class, count)| format!("{count} {}", class.label()));
+        let has_answers = counts.keys().any(|it| *it != AnswerClass::Other);
+        has_answers.then(|| Vec::from_iter(parts).join(", "))
+    }
+
     fn headline(&self) -> String {
         let mut parts = vec![format!(
             "{} of {} files verified",
@@ -288,7 +299,7 @@ impl Report {
                         conclusion.about(),
                         &conclusion.question,
                         conclusion.headline(),
-                        &conclusion.other_notes().join(" "),
+                        &row.notes().join(" "),
                         &self.signers(row),
                         &text(&conclusion.height.map(|height| height.to_string())),
                         &text(&conclusion.time_ms.map(output::time)),
@@ -296,7 +307,7 @@ impl Report {
                     ])?;
                     for entry in conclusion.listed_entries() {
                         let result = entry.result_label();
-                        let notes = entry.link_note().unwrap_or_default();
+                        let notes = entry.notes().join(" ");
                         let answer = entry.headline();
                         let cells = [
                             &*entry.entry,
@@ -311,8 +322,11 @@ impl Report {
                         table.row([&*row.path].into_iter().chain(cells))?;
                     }
                 }
-                let summary_rows = [("Result", self.headline())]
+                let summary_rows = self
+                    .answer_counts()
+                    .map(|it| ("Answers", it))
                     .into_iter()
+                    .chain([("Result", self.headline())])
                     .chain(self.header_fields())
                     .chain([("Limits", NOT_PROVEN.into())]);
                 table.add_sheet("Check", summary_rows)?;
@@ -323,6 +337,9 @@ impl Report {
     }
 
     fn print(&self, report_file: Option<&Path>) {
+        if let Some(counts) = self.answer_counts() {
+            output::line(format_args!("Answers: {counts}"));
+        }
         output::line(format_args!("{}", self.headline()));
         self.needing_attention()
             .for_each(|(it, reason)| output::line(format_args!("  {}: {reason}", it.path)));

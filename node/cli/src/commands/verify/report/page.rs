@@ -27,22 +27,25 @@ pub(super) fn page(report: &Report) -> Markup {
                 style { (PreEscaped(STYLE)) }
             }
             body {
-                h1 { "Verification report" }
-                p.lead { (report.headline()) }
-                p { "\"Verified\" means that a file is genuine, not that its answer is yes." }
-                @if !problems.is_empty() {
-                    ul.attention {
-                        @for (row, reason) in problems.iter().take(MAX_LISTED_PROBLEMS) { li { b { (row.path) } ": " (reason) } }
-                        @if problems.len() > MAX_LISTED_PROBLEMS { li { (problems.len() - MAX_LISTED_PROBLEMS) " more at the top of the table" } }
+                main {
+                    h1 { "Verification report" }
+                    @if let Some(counts) = report.answer_counts() { p.lead { "Answers: " (counts) } }
+                    p { b { (report.headline()) } }
+                    p { "\"Verified\" means that a file is genuine, not that its answer is yes." }
+                    @if !problems.is_empty() {
+                        ul.attention {
+                            @for (row, reason) in problems.iter().take(MAX_LISTED_PROBLEMS) { li { b { (row.path) } ": " (reason) } }
+                            @if problems.len() > MAX_LISTED_PROBLEMS { li { (problems.len() - MAX_LISTED_PROBLEMS) " more at the top of the table" } }
+                        }
                     }
+                    dl { @for (name, value) in report.header_fields() { dt { (name) } dd { (value) } } }
+                    table {
+                        thead { tr { @for heading in ["File", "Answer and question", "Subject", "Verification", "Signed"] { th scope="col" { (heading) } } } }
+                        tbody { @for row in &report.files { (file_rows(report, row)) } }
+                    }
+                    h2 { "Limits" }
+                    p { (NOT_PROVEN) }
                 }
-                dl { @for (name, value) in report.header_fields() { dt { (name) } dd { (value) } } }
-                table {
-                    thead { tr { @for heading in ["File", "Answer and question", "Subject", "Verification", "Signed"] { th scope="col" { (heading) } } } }
-                    tbody { @for row in &report.files { (file_rows(report, row)) } }
-                }
-                h2 { "Limits" }
-                p { (NOT_PROVEN) }
             }
         }
     }
@@ -57,10 +60,10 @@ fn file_rows(report: &Report, row: &Row) -> Markup {
             @if let Some(reason) = &row.reason {
                 td colspan="4" { b { (row.result_label()) } ": " (reason) }
             } @else {
-                td {
+                td class=(row.class().label()) {
                     b { (conclusion.headline()) }
                     @if !conclusion.question.is_empty() { div { (conclusion.question) } }
-                    @for note in conclusion.other_notes() { div.note { (note) } }
+                    @for note in row.notes() { div.note { (note) } }
                 }
                 td { (conclusion.about()) }
                 td { (row.result_label()) small { (conclusion.kind_label()) } }
@@ -73,9 +76,9 @@ fn file_rows(report: &Report, row: &Row) -> Markup {
         @for (position, entry) in (1_usize..).zip(conclusion.listed_entries()) {
             tr.overtaken[entry.overtaken.is_some()] {
                 td { small { (row.path) ", entry " (position) } (entry.entry) }
-                td {
+                td class=(entry.class().label()) {
                     b { (entry.headline()) }
-                    @if let Some(note) = entry.link_note() { div.note { (note) } }
+                    @for note in entry.notes() { div.note { (note) } }
                 }
                 td { (entry.subject) }
                 td colspan="2" { (entry.result_label()) }

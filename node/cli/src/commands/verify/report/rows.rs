@@ -68,6 +68,9 @@ pub(super) struct Row {
     pub(super) is_unrelated: bool,
     #[serde(flatten)]
     pub(super) conclusion: Conclusion,
+    /// The note that quotes an overtaken file's own answer.
+    #[serde(skip)]
+    outdated_note: Option<String>,
     /// The file's questions. A list proof has one question per entry.
     #[serde(skip)]
     queries: Vec<AnsweredQuery>,
@@ -75,27 +78,82 @@ pub(super) struct Row {
 
 const OVERTAKEN: &str = "overtaken";
 
-/// Formats an overtaken answer. The `note` has the newer answer, so it comes first.
-fn overtaken_answer(note: &str, own_answer: &str) -> String {
-    format!("OVERTAKEN. {note} The file says: {own_answer}")
+/// The classes in which a report counts answers, in the order of its headline.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum AnswerClass {
+    No,
+    Overtaken,
+    Yes,
+    Other,
+}
+
+impl AnswerClass {
+    fn new(yes: Option<bool>, is_overtaken: bool) -> AnswerClass {
+        match yes {
+            _ if is_overtaken => AnswerClass::Overtaken,
+            Some(true) => AnswerClass::Yes,
+            Some(false) => AnswerClass::No,
+            None => AnswerClass::Other,
+        }
+    }
+
+    pub(super) fn label(self) -> &'static str {
+        match self {
+            AnswerClass::No => "no",
+            AnswerClass::Overtaken => OVERTAKEN,
+            AnswerClass::Yes => "yes",
+            AnswerClass::Other => "other",
+        }
+    }
+}
+
+/// Formats an overtaken answer. The `note` has the newer answer.
+fn overtaken_answer(note: &str) -> String {
+    format!("OVERTAKEN. {note}")
+}
+
+fn outdated_note(own_answer: &str) -> String {
+    format!("The file's own answer ({own_answer}) is out of date.")
 }
 
 impl Entry {
     pub(super) fn headline(&self) -> String {
-        let overtaken = self.overtaken.as_ref().map(|note| overtaken_answer(note, &self.answer));
-        overtaken.unwrap_or_else(|| self.answer.clone())
+        self.overtaken.as_deref().map_or_else(|| self.answer.clone(), overtaken_answer)
+    }
+
+    pub(super) fn class(&self) -> AnswerClass {
+        AnswerClass::new(self.yes, self.overtaken.is_some())
     }
 
     pub(super) fn result_label(&self) -> &'static str {
         if self.overtaken.is_some() { OVERTAKEN } else { Outcome::Verified.label() }
     }
 
-    pub(super) fn link_note(&self) -> Option<String> {
-        (self.link != "-").then(|| format!("Link to the entry: {}.", self.link))
+    pub(super) fn notes(&self) -> Vec<String> {
+        let outdated = self.overtaken.is_some().then(|| outdated_note(&self.answer));
+        let link = (self.link != "-").then(|| format!("Link to the entry: {}.", self.link));
+        outdated.into_iter().chain(link).collect()
     }
 }
 
 impl Row {
+    pub(super) fn class(&self) -> AnswerClass {
+        AnswerClass::new(self.conclusion.yes, self.is_overtaken)
+    }
+
+    /// Returns the class of each answer in a verified file. A list has one answer per entry.
+    pub(super) fn answers(&self) -> Vec<AnswerClass> {
+        match self.conclusion.listed_entries() {
+            [] => Vec::from_iter((self.result == Outcome::Verified).then(|| self.class())),
+            entries => entries.iter().map(Entry::class).collect(),
+        }
+    }
+
+    /// Returns the notes to show below the headline.
+    pub(super) fn notes(&self) -> Vec<&str> {
+        self.outdated_note.as_deref().into_iter().chain(self.conclusion.other_notes()).collect()
+    }
+
     pub(super) fn result_label(&self) -> &'static str {
         if self.is_overtaken { OVERTAKEN } else { self.result.label() }
     }
@@ -116,8 +174,8 @@ impl Row {
             entry.overtaken = note;
         }
         if self.is_overtaken {
-            let answer = overtaken_answer(&notes.join(" "), self.conclusion.headline());
-            self.conclusion.qualified_answer = Some(answer);
+            self.outdated_note = Some(outdated_note(self.conclusion.headline()));
+            self.conclusion.qualified_answer = Some(overtaken_answer(&notes.join(" ")));
         }
         self.conclusion.notes.splice(0..0, notes);
     }
@@ -200,6 +258,7 @@ impl Verify {
             is_overtaken: false,
             is_unrelated: false,
             conclusion: Conclusion::default(),
+            outdated_note: None,
             queries: Vec::new(),
         };
         let verification = digest(path).and_then(|digest| {
