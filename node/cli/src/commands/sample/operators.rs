@@ -62,12 +62,14 @@ const ADDITIONAL_GRANTS: [Grant; 11] = [
 
 /// Pairs an authorization's position (see [`ADDITIONAL_GRANTS`]) with its changes. Each change has
 /// an effective day, relative to today; the contract allows backdating by at most 366 days.
-/// Authorizations 1 to 5 must stay unchanged, because the tour uses them.
-const HISTORIES: [(usize, &[(i32, Step)]); 9] = [
+/// Authorizations 1 to 5 must stay unchanged, because the tour uses them. There are ten histories,
+/// because the page Today shows ten or more changes of one issuer as a single notice.
+const HISTORIES: [(usize, &[(i32, Step)]); 10] = [
     (7, &[(-21, Suspend("examination"))]),
     (12, &[(-330, Suspend("solvency")), (-270, Reinstate)]),
     (18, &[(-75, Suspend("restructuring"))]),
     (23, &[(-180, Suspend("holder-request")), (-150, Reinstate)]),
+    (54, &[(-350, Suspend("holder-request")), (-340, Reinstate)]),
     (56, &[(-300, Suspend("criminal-procedure")), (-240, Revoke("infringement"))]),
     (57, &[(-135, Withdraw)]),
     (58, &[(0, Annul)]),
