@@ -363,8 +363,8 @@ impl NodePort for SharedPort {
     }
 
     fn evidence(&self) -> BoxFuture<'_, Result<Vec<EvidenceView>, NodeError>> {
+        let nodes = self.0.registered.borrow().clone();
         let evidence_store = self.0.evidence_store.borrow();
-        let nodes = self.0.registered.borrow();
         let view = |entry: &EvidenceEntry| EvidenceView {
             number: entry.number,
             node: entry.node,
@@ -428,17 +428,18 @@ impl NodePort for SharedPort {
 
     fn health(&self) -> Health {
         let raft = self.0.raft.status();
+        let misconduct = self.0.evidence_store.borrow().proven_faulty.clone();
         Health {
             leader_known: raft.leader.is_some(),
             leader_serves_reads: raft.has_committed_in_term,
             lag: raft.commit.saturating_sub(raft.applied),
             halt_reason: self.0.halt.reason().map(str::to_owned),
             disputed: self.0.halt.is_forked(),
-            convicted: self.0.evidence_store.borrow().proven_faulty.contains(&self.0.node.id),
+            convicted: misconduct.contains(&self.0.node.id),
             disk_full: self.0.halt.disk_full(),
             has_clock_skew: self.0.halt.is_clock_wrong(),
             no_quorum_reason: self.0.link.no_quorum_reason(),
-            misconduct: self.0.evidence_store.borrow().proven_faulty.clone(),
+            misconduct,
             problems: self.0.metrics.problems.active_at(Instant::now()),
         }
     }

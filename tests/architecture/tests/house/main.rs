@@ -7,6 +7,7 @@ mod declarations;
 mod dependencies;
 mod determinism;
 mod links;
+mod locks;
 mod manual;
 mod operation;
 mod rust_api;
