@@ -54,9 +54,17 @@ story("a firm is one, whatever names it", async ({ open, step }) => {
     for (const label of ["Direction", "Mode of transport", "Reason for selection", "Result", "Based on"])
       await officer.getByLabel(label, { exact: true }).selectOption({ index: 1 });
     await press(officer, "File the result");
-    await see(officer, "The result was not filed. Check each firm");
+    await see(officer.locator("[aria-invalid=true]:focus + strong"), "Check this firm");
     await press(officer, `${name}, ${number}`);
     assert.equal(await firm.inputValue(), duns);
+    await officer.getByLabel("Role", { exact: true }).selectOption("exporter");
+    await officer.getByLabel("Result", { exact: true }).selectOption("B1");
+    await officer.getByLabel("End of the control").fill("2999-01-01T09:00");
+    await press(officer, "File the result");
+    await see(officer.getByRole("alert"), "This time is in the future.");
+    assert.doesNotMatch(await officer.getByRole("alert").innerText(), /Earlier than the end/);
+    for (const label of ["Physical control", "Type"])
+      assert.equal(await officer.getByLabel(label, { exact: true }).getAttribute("aria-invalid"), "true", label);
   });
 
   await step("the operator's page and the search have the result that names its number", async () => {
@@ -65,6 +73,8 @@ story("a firm is one, whatever names it", async ({ open, step }) => {
       await see(officer, `${number}/1`);
       await see(officer, "an unpublished identifier that this node does not know");
     }
+    await officer.goto(`/controls?text=${number}/2`);
+    await officer.getByRole("link", { name: `${number}/2` }).waitFor();
   });
 
   await step("a request by name finds both results, unless the firm is a namesake", async () => {
@@ -95,9 +105,13 @@ story("a firm is one, whatever names it", async ({ open, step }) => {
     await press(officer, "Undo “Same firm”");
     const added = officer.getByLabel("Added identifier");
     assert.equal(await added.inputValue(), alias);
+    const error = officer.locator("[aria-invalid=true]:focus + strong");
+    await added.fill("12");
+    await press(officer, "Remove the identifier");
+    await error.waitFor();
     await added.fill(duns);
     await press(officer, "Remove the identifier");
-    await see(officer, `has not added this identifier to ${number}.`);
+    await see(error, `has not added this identifier to ${number}.`);
     await inspect(officer, "operator-unlink");
     await added.fill(alias);
     await press(officer, "Remove the identifier");

@@ -85,6 +85,8 @@ story("files are mapped, previewed and imported", async ({ open, step }) => {
     await press(officer, "Show the preview");
     await see(officer, "52 of 53 rows can be imported: 52 new.");
     await see(officer, "Rows that are not imported: 1 with errors.");
+    await see(officer, "it is unknown which authorizations the list lacks");
+    assert.equal(await officer.getByText("To suspend them").count(), 0);
     for (const text of [name(0), `PE-${id}-0`, "4 Mar 2026", "AEOC+AEOS"]) await see(rowOf(officer, 4), text);
     for (const text of ["Invalid", "Válido desde", "31/02/2026"]) await see(rowOf(officer, 5), text);
     assert.equal(await officer.locator("main img").count(), 0);

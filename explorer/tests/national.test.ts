@@ -71,7 +71,7 @@ story("the national list is imported with its statuses", async ({ open, step }) 
     await see(page, "Other columns of the file");
     await press(page, "Show the preview");
     await see(page, "No row can be imported.");
-    await see(page, "The status differs from the ledger.");
+    await see(page, /The status differs from the ledger\..* Recorded value: Suspended\./);
     await press(page, "Back");
     await page.getByLabel("Apply the statuses of this list").check();
     assert.equal(await page.getByText("The status differs from the ledger.").count(), 0);
@@ -131,6 +131,10 @@ story("the national list is imported with its statuses", async ({ open, step }) 
     await see(spanish, new RegExp(`: [^→]+ → 30 jun\\.? ${year}`));
     await see(spanish, ": Sí → No");
     await see(spanish.getByRole("row", { name: number(1) }), "El primer día de vigencia difiere del registrado");
+    const [errors] = await Promise.all([spanish.waitForEvent("download"), press(spanish, /errores \(CSV\)/)]);
+    const exported = readFileSync(await errors.path(), "utf8");
+    assert.match(exported, /"Columna","Valor","Explicación"\r\n.*Valor registrado: 4 mar/);
+    assert.doesNotMatch(exported, /ledger/);
     const english = spanish.locator("main [lang=en]").filter({ visible: true });
     assert.deepEqual(await english.allInnerTexts(), []);
 
@@ -222,11 +226,20 @@ story("the national list is imported with its statuses", async ({ open, step }) 
     await press(page, "Import 2 rows");
     await see(page, "Suspended: 2.");
 
-    await preview(later);
     const taken = page.getByRole("region", { name: "Numbers with another identifier" });
     const merged = taken.getByRole("row", { name: number(5) });
     const mistyped = taken.getByRole("row", { name: number(6) });
     const dialog = page.getByRole("dialog");
+    // The row has the identifier of another authorization.
+    await preview(later.replace(duns(8), duns(0)));
+    await see(page, `Recorded value: DUNS ${duns(5)}.`);
+    await press(merged, "Same firm");
+    for (const text of [`${number(0)}, Lanas`, "even while its own authorization is suspended"])
+      await see(dialog, text);
+    await press(dialog, "Add the identifier");
+    await dialog.getByLabel("belong to the same firm").and(page.locator(":invalid:focus")).waitFor();
+
+    await preview(later);
     await press(mistyped, "Same firm");
     await dialog.getByLabel("Recorded identifier").fill(duns(5));
     await press(dialog, "Add the identifier");
@@ -246,6 +259,12 @@ story("the national list is imported with its statuses", async ({ open, step }) 
     await see(dialog, "The change was sent but is not confirmed yet.");
     await press(dialog, "Add the identifier");
     await see(page, `${number(6)} → ${number(6)}-R1`);
+    // No record has the added identifier until the import has finished.
+    await page.goto(`/operators/pe-sunat/${number(5)}`);
+    await press(page, "More actions");
+    await press(page, "Undo “Same firm”");
+    await dialog.locator(`[data-field=added][value="${duns(8)}"]`).waitFor();
+    await preview(later);
     await press(page, "Import 2 rows");
     await see(page, "Suspended: 1.");
   });

@@ -72,6 +72,7 @@ story("the first page shows each role what awaits it", async ({ open, step }) =>
     await see(supervisor, `agreement “${id}” with Chile awaits your signature.`);
     const proposal = supervisor.getByRole("region", { name: "second person" }).getByRole("row", { name: number });
     await proposal.waitFor();
+    assert.match(await supervisor.innerText("main"), /matters await your decision.*Changes and findings/s);
     await inspect(supervisor, "today-supervisor");
     await press(proposal, "Approve");
     await press(supervisor.getByRole("dialog"), "Approve");
@@ -103,6 +104,7 @@ story("the first page shows each role what awaits it", async ({ open, step }) =>
     const notice = chile.getByText("Peru: 11 changes together, with 9 suspensions, 1 revocation and 1 other loss");
     await notice.waitFor();
     await chile.getByRole("link", { name: /^2 new changes/ }).waitFor();
+    await see(chile, /^Dismiss all 2$/);
     const rows = chile.getByRole("row", { name: number });
     await see(rows, "Watched");
     await notice.click();

@@ -61,6 +61,7 @@ story("a party withholds benefits after its finding, and the issuer suspends", a
     await isOnFirstScreen(party, "1 serious finding in the last 90 days");
     await go(party, "/");
     const own = party.getByRole("table", { name: "Our serious findings" }).getByRole("row", { name: number });
+    await see(own, "Serious");
     await own.getByRole("link", { name: "Withhold for this finding…" }).click();
     await see(party, "The reason, the reference and the control result stay with your administration.");
     await party.getByLabel("Reference of the decision").fill("RES-7");
@@ -72,6 +73,7 @@ story("a party withholds benefits after its finding, and the issuer suspends", a
     await press(party, "Give a proof");
     await see(party.getByRole("dialog").locator("p[data-tone=ended]"), "Not eligible for MRA benefits.");
     assert.equal(await party.locator("main [data-tone=valid]").count(), 0);
+    assert.doesNotMatch(await party.getByRole("dialog").innerText(), /Security|RES-7/);
     const [proven] = (await cli("verify", await saved(party, "Download the proof"))).proves;
     await press(party, "Close");
     assert.deepEqual([proven.rows[0].eligible, proven.rows[0].reason], [false, "withheld"]);
@@ -118,6 +120,9 @@ story("a party withholds benefits after its finding, and the issuer suspends", a
     assert.match(file, /"No",1,"Not eligible","Withheld by us since.*\r\n.*alerts on firms from the results of Brazil/);
     await go(party, `/search?q=${number}`);
     await see(party.getByRole("table", { name: "Authorizations" }), "Withheld by us since");
+    await go(party, "/search?q=UY-OEA-0001");
+    await see(party, "At the issuer.");
+    assert.equal(await party.locator("main [data-tone=valid]").count(), 0);
   });
 
   await step("the supervisor is told of an extension, and releases that operator", async () => {

@@ -1,6 +1,16 @@
 /** Finds the form field that an error of the node concerns. */
 import { ApiError } from "./client";
 
+/** An error that the page itself finds in the control whose `data-field` is `field`. The message is translated. */
+export class InputError extends Error {
+  constructor(
+    readonly field: string,
+    message: string,
+  ) {
+    super(message);
+  }
+}
+
 /** The field to correct, for the error codes that always concern the same field. */
 const FIELD_BY_CODE: Partial<Record<string, string>> = {
   "number-taken": "number",
@@ -41,6 +51,7 @@ export function fieldOf({ code, message, fieldError }: ApiError): string | undef
 
 /** Returns the values of `data-field` that select the control which an error concerns. */
 export function controlNamesOf(error: Error | null): string[] {
+  if (error instanceof InputError) return [error.field];
   if (!(error instanceof ApiError)) return [];
   const field = fieldOf(error);
   return [error.fieldError.pointer, field, SHORT_NAMES[field ?? ""]].flatMap((it) => it || []);

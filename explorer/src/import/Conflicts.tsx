@@ -2,12 +2,15 @@
  * The imported rows that need an officer's decision: reinstatements without a date, and authorization numbers that are
  * already recorded for a different operator identifier.
  */
+import { useQuery } from "@tanstack/react-query";
 import { type ReactElement, useState } from "react";
+import { flushSync } from "react-dom";
 import { api, requireCommitted, ok, type Schemas, WAIT } from "../api/client";
+import { InputError } from "../api/fields";
 import { useSession } from "../api/session";
-import { OperatorLink, useSchemeOptions } from "../shared/operators";
-import { useText } from "../text";
-import { announce } from "../ui/feedback";
+import { OperatorLink, Standing, useLastSameFirm, useSchemeOptions } from "../shared/operators";
+import { useFormat, useText } from "../text";
+import { announce, Loading, Note } from "../ui/feedback";
 import { Button, Check, Input, Select } from "../ui/fields";
 import { FormDialog } from "../ui/forms";
 import { Actions, Section } from "../ui/layout";
@@ -143,6 +146,16 @@ function parseIdentifier(text?: string | null): Schemas["IdentifierForm"] {
   return { scheme, identifier };
 }
 
+/** Returns the authorizations to which an identifier already leads, except those of the operator with this tag. */
+async function otherAuthorizationsOf(
+  path: Schemas["IdentifierForm"],
+  tag: string,
+): Promise<Schemas["StandingAnswer"][]> {
+  const params = { path, query: { names: true } };
+  const { operators } = await ok(api.GET("/v1/aeo/operators/{scheme}/{identifier}", { params }));
+  return operators.filter((it) => it.operator !== tag).flatMap((it) => it.authorizations);
+}
+
 function AddAliasDialog({
   row,
   onDone,
@@ -154,21 +167,31 @@ function AddAliasDialog({
 }): ReactElement {
   const t = useText("importStatuses");
   const operatorText = useText("operators", "common");
+  const validityText = useText("validity");
+  const format = useFormat();
   const schemes = useSchemeOptions();
   const identifier = useIdentifier();
   const { number } = row.recorded;
   const alias = parseIdentifier(row.understood?.identifier);
   const [operator, setOperator] = useState(() => parseIdentifier(row.recorded.identifier ?? alias.scheme));
-  const [wrongOperator, setWrongOperator] = useState<typeof operator>();
   const [publish, setPublish] = useState(false);
+  const [isConfirmed, setConfirmed] = useState(false);
+  const lastSameFirm = useLastSameFirm(number);
+  const others = useQuery({
+    queryKey: ["certified-identifier", "others", alias, row.recorded.operator],
+    queryFn: () => otherAuthorizationsOf(alias, row.recorded.operator),
+    gcTime: 0,
+  });
   async function submit(): Promise<void> {
     // First check the identifier that the user entered. An alias that points to another operator would make the firm
     // eligible through the wrong authorization.
     const { tags } = await ok(api.POST("/v1/aeo/tags", { body: { identifiers: [operator] } }));
-    if (tags[0] !== row.recorded.operator) {
-      setWrongOperator(operator);
-      throw new Error(t("notRecorded", { number }));
-    }
+    if (tags[0] !== row.recorded.operator) throw new InputError("identifier", t("notRecorded", { number }));
+    // The user may submit the form before the lookup has finished, or after it has failed.
+    const { data } = others.data ? others : await others.refetch({ throwOnError: true, cancelRefetch: false });
+    if (data?.length !== 0 && !isConfirmed) throw new Error(validityText("unticked"));
+    const identifiers = [alias, operator].map((it) => ({ scheme: it.scheme, value: it.identifier }));
+    flushSync(() => lastSameFirm.set({ identifiers }));
     requireCommitted(
       await ok(api.POST("/v1/aeo/aliases", { params: WAIT, body: { alias, operator, mode: "sender", publish } })),
     );
@@ -177,6 +200,27 @@ function AddAliasDialog({
   }
   return (
     <FormDialog title={`${t("sameFirm")}: ${number}`} submit={t("addIdentifier")} onSubmit={submit} onClose={onClose}>
+      {others.isLoading && <Loading />}
+      {others.data && others.data.length > 0 && (
+        <div role="alert">
+          <Note tone="ended">
+            <p>{t("holdsOther", { identifier: identifier(row) })}</p>
+            {others.data.map((it) => (
+              <p key={`${it.member}/${it.number}`}>
+                <b>{[it.number, it.details?.name].filter(Boolean).join(", ")}</b>{" "}
+                <Standing standing={it.standing} isRefused />
+              </p>
+            ))}
+            <p>{t("holdsOtherEffect", { number })}</p>
+            <Check
+              required
+              label={t("confirmSameFirm", { numbers: format.list([number, ...others.data.map((it) => it.number)]) })}
+              checked={isConfirmed}
+              onChange={setConfirmed}
+            />
+          </Note>
+        </div>
+      )}
       <p>{t("sameFirmEffect", { number, identifier: identifier(row) })}</p>
       {!row.recorded.identifier && (
         <>
@@ -191,7 +235,6 @@ function AddAliasDialog({
             label={t("recordedIdentifier")}
             required
             data-field="identifier"
-            error={operator === wrongOperator ? t("notRecorded", { number }) : undefined}
             value={operator.identifier}
             onChange={(it) => setOperator({ ...operator, identifier: it })}
           />

@@ -22,9 +22,12 @@ const MAX_EXPANDED_ROWS = 10;
  */
 export function MissingAuthorizations({
   absence,
+  hasUnreadRows,
   onConfirm,
 }: {
   absence: Absence;
+  /** Whether the number of any row is unknown. Such a row may hold an authorization that seems to be missing. */
+  hasUnreadRows: boolean;
   onConfirm: (count: number) => void;
 }): ReactElement | false {
   const t = useText("importStatuses");
@@ -34,6 +37,8 @@ export function MissingAuthorizations({
   const counts = { count: rows.length, all: absence.in_force };
   // A row's `request` is the suspension that the import will send.
   const willSuspend = rows.some((it) => it.request);
+  if (hasUnreadRows && !willSuspend)
+    return rows.length > 0 && <Note tone={absence.problem ? "suspended" : "neutral"}>{t("lacksUnknown")}</Note>;
   return (
     rows.length > 0 && (
       <Section title={t("missing")}>

@@ -37,6 +37,8 @@ interface Props {
   onBack: () => void;
   /** Starts the import. With `restore`, the rows that repeat an earlier version are written too. */
   onImport: (restore: boolean) => void;
+  /** Content to show below the result. */
+  children: ReactNode;
 }
 
 function changeKindOf(row: PreviewRow): string {
@@ -108,6 +110,7 @@ export function Preview({
   onUpdatePreview,
   onBack,
   onImport,
+  children,
 }: Props): ReactElement {
   const { rows, unread, unknown = [], notices = [] } = reading;
   const t = useText("import");
@@ -150,10 +153,12 @@ export function Preview({
           : t(writeCount > 0 ? "onlySuspensions" : validCount === omittedCount ? "noneGood" : "nothingToImport")}
       </Verdict>
       {skippedCounts.length > 0 && <p>{t("summarySkipped", { list: formatCounts(skippedCounts) })}</p>}
+      {children}
       {statusReason && <StatusPreview rows={rows} reason={statusReason} />}
       {reading.absence && (
         <MissingAuthorizations
           absence={reading.absence}
+          hasUnreadRows={rows.some((it) => !it.understood?.number)}
           onConfirm={(count) => onUpdatePreview({ expect_missing: count })}
         />
       )}
@@ -343,11 +348,13 @@ function useAuthorizationColumns(): PreviewColumn[] {
           {row.amendment && <small>{t.code("amendment", row.amendment)}</small>}
           {row.differences?.map(({ field, from, to }) => (
             <small key={field}>
-              {t("difference", {
-                field: t.code("field", field),
-                from: formatValue(field, from),
-                to: formatValue(field, to),
-              })}
+              {field === "publish" && to === "no"
+                ? t("unpublished")
+                : t("difference", {
+                    field: t.code("field", field),
+                    from: formatValue(field, from),
+                    to: formatValue(field, to),
+                  })}
             </small>
           ))}
           {row.kept?.map((it) => (

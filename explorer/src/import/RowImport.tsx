@@ -189,14 +189,10 @@ export default function RowImport({ kind, listPath }: { kind: RowKind; listPath:
   const questions = questionsOf([error, ...(draft?.questions ?? []), problem]);
   // The node would refuse a half-typed option, so the page requests no new draft while a text field has the focus.
   const onFocus = ({ target }: FocusEvent): void => setTyping(target.matches("input:not([type=checkbox])"));
+  const fileSummary = latestPreview && <FileFormatSummary {...latestPreview} zone={latestPreview.mapping.zone} />;
   return (
-    <Page title={t(`title.${kind}`)} lead={t(`lead.${kind}`)}>
+    <Page title={t(`title.${kind}`)} lead={step === "file" && t(`lead.${kind}`)}>
       <Steps steps={["file", "columns", "preview", "write"]} current={step} />
-      {(step === "file" || step === "columns") && (
-        <FileField value={file} hint={kind === "authorizations" ? t("xmlHint") : undefined} onChange={chooseFile} />
-      )}
-      {step === "file" && <Template kind={kind} />}
-      {latestPreview && <FileFormatSummary {...latestPreview} zone={latestPreview.mapping.zone} />}
       {step === "columns" && (
         <>
           {error && (
@@ -217,6 +213,19 @@ export default function RowImport({ kind, listPath }: { kind: RowKind; listPath:
               )}
             </div>
           )}
+        </>
+      )}
+      {(step === "file" || step === "columns") && (
+        <FileField
+          value={file}
+          hidesHint={step === "columns" && !error}
+          hint={kind === "authorizations" ? t("xmlHint") : undefined}
+          onChange={chooseFile}
+        />
+      )}
+      {step === "file" && <Template kind={kind} />}
+      {step === "columns" && (
+        <>
           {!latestPreview && !error ? (
             <Loading />
           ) : (
@@ -247,6 +256,7 @@ export default function RowImport({ kind, listPath }: { kind: RowKind; listPath:
                     {shown.draft && <Note>{t("checkProposals")}</Note>}
                   </Columns>
                 )}
+                {fileSummary}
                 <SavedMappings kind={kind} mapping={shown} onChange={changeMapping} />
                 <MappingFile name={`${kind}.toml`} mapping={shown} onChange={changeMapping} />
                 {kind === "authorizations" && (
@@ -303,7 +313,9 @@ export default function RowImport({ kind, listPath }: { kind: RowKind; listPath:
                 setRestoresRecords(restore);
                 setStep("write");
               }}
-            />
+            >
+              {fileSummary}
+            </Preview>
           </Stack>
         </fieldset>
       )}
@@ -323,6 +335,7 @@ export default function RowImport({ kind, listPath }: { kind: RowKind; listPath:
           onRestart={() => chooseFile(undefined)}
         />
       )}
+      {step === "write" && fileSummary}
     </Page>
   );
 }

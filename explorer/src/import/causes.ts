@@ -1,6 +1,7 @@
 /** Translated explanations of row errors, and the labels of the import options that fix those errors. */
 import { useAdvice } from "../records/advice";
-import { useText } from "../text";
+import { SCHEMES } from "../shared/operators";
+import { useFormat, useText } from "../text";
 import type { FilePreview, RowError } from "./reading";
 
 /**
@@ -21,17 +22,34 @@ export function useOptionLabel(): (option: string) => string {
 /** The import options that have no control of their own, because the user sets them while mapping columns to fields. */
 export const COLUMN_STEP_OPTIONS = ["fields", "defaults"];
 
+/** Returns a function that formats the ledger's value in a conflict. An error has that value only in its `reason`. */
+function useRecordedValue(): (reason: string) => string | undefined {
+  const t = useText("operators");
+  const format = useFormat();
+  return (reason) => {
+    const [, day] = /^valid_from on the ledger is (\d{4}-\d\d-\d\d)$/.exec(reason) ?? [];
+    if (day) return format.day(day);
+    const [, standing] = /^(?:disagrees with the ledger, where \S+|the authorization) is (\S+)$/.exec(reason) ?? [];
+    if (standing) return t.first(`standing.${standing}`);
+    const [, scheme = "", value] = /^\S+ is recorded for (\S+) (\S+), but /.exec(reason) ?? [];
+    return SCHEMES.includes(scheme) ? format.identifier({ scheme, value }) : undefined;
+  };
+}
+
 /** Returns a function that describes an error's cause and remedy. */
 export function useCause(): (error: RowError) => string {
   const t = useText("rowErrors", "errors");
   const importText = useText("import");
   const labelOf = useOptionLabel();
   const adviceOn = useAdvice();
-  return ({ code = "", cause, field, value, remedy, pointer }) => {
+  const recordedValueIn = useRecordedValue();
+  return ({ code = "", cause, field, value, reason, remedy, pointer }) => {
     if (cause === "rejected") return [t("rejected"), t.first(`error.${code}`)].join(" ");
     if (NOTATION_ERRORS.includes(code) && SCIENTIFIC.test(value)) return importText("roundedNumber");
+    const recorded = recordedValueIn(reason);
     const sentences = [
       t.first(`${code}.${cause}`, code, `error.${code}`) ?? t(field ? "invalidCell" : "invalidRow"),
+      recorded && importText("recordedValue", { value: recorded }),
       // A contradiction may also be one between the rows of a record, which the advice for a form does not cover.
       pointer && code !== "contradiction" && adviceOn({ code, pointer }),
       remedy &&

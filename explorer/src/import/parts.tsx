@@ -37,6 +37,7 @@ export function Steps({ steps, current }: { steps: Step[]; current: Step }): Rea
 export function FileField(props: {
   value?: Upload;
   hint?: string;
+  hidesHint?: boolean;
   onChange: (file: Upload | undefined) => void;
 }): ReactElement {
   const t = useText("import", "common");
@@ -53,7 +54,7 @@ export function FileField(props: {
   return (
     <Field
       label={t("file")}
-      hint={[t("fileHint", limit), props.hint].join(" ").trim()}
+      hint={props.hidesHint ? undefined : [t("fileHint", limit), props.hint].join(" ").trim()}
       error={problem && t(problem, limit)}
     >
       {(control) => (
@@ -172,8 +173,9 @@ export function Errors({ lines, errors }: { lines: number[]; errors: RowError[] 
 }
 
 export function DownloadErrors({ rows }: { rows: readonly Pick<PreviewRow, "errors" | "reference">[] }): ReactElement {
-  const t = useText("import");
+  const t = useText("import", "common");
   const cause = useCause();
+  const isEnglish = useIsEnglish();
   function cells(): Cell[][] {
     const errors = rows.flatMap(({ errors, reference }) =>
       errors.map((it) => ({ ...it, reference, explanation: cause(it) })),
@@ -182,13 +184,13 @@ export function DownloadErrors({ rows }: { rows: readonly Pick<PreviewRow, "erro
       "line",
       "field",
       "value",
-      "reason",
-      "hint",
+      ...(isEnglish ? (["reason", "hint"] as const) : []),
       "explanation",
     ];
     if (errors[0]?.position) names.push("position");
     if (errors.some((it) => it.reference)) names.unshift("reference");
-    return [names, ...errors.map((it) => names.map((name) => it[name] ?? ""))];
+    const headings = isEnglish ? names : names.map((it) => t.first(it === "field" ? "column" : it) ?? it);
+    return [headings, ...errors.map((it) => names.map((name) => it[name] ?? ""))];
   }
   return <Export label={t("downloadErrors")} name="errors" rows={cells} />;
 }

@@ -26,12 +26,25 @@ const MAX_PAGE_SIZE = 1000;
 /** The index of the first column that is empty without the private document. */
 const GOODS_COLUMN = 6;
 
+type Query = { identifier?: string; member?: string; text?: string; limit?: number; subjects?: boolean };
+
+/** Returns the results whose reference is the searched text, except those that the search for words finds too. */
+async function foundOnlyByReference({ text: reference, ...filters }: Query): Promise<Result[]> {
+  async function find(text?: string): Promise<Result[]> {
+    const params = { path: { type }, query: { ...filters, reference, text, outline: true } };
+    return (await ok(api.GET("/v1/records/{type}", { params }))).records;
+  }
+  const results = reference ? await find() : [];
+  const foundByWords = results.length > 0 ? (await find(reference)).map(pathOf) : [];
+  return results.filter((it) => !foundByWords.includes(pathOf(it)));
+}
+
 export function ResultList({
   query,
   empty,
   narrow,
 }: {
-  query: { identifier?: string; member?: string; limit?: number; subjects?: boolean };
+  query: Query;
   empty: string;
   /** Omits the columns for goods, operators and route, to save space. */
   narrow?: boolean;
@@ -85,7 +98,8 @@ export function ResultList({
             query: { ...query, subjects: undefined, limit: 1, outline: true, total: true },
           };
           const { total } = await ok(api.GET("/v1/records/{type}", { params }));
-          return total ?? { count: 0, exact: false };
+          const { length } = await foundOnlyByReference({ ...query, subjects: undefined });
+          return total ? { ...total, count: total.count + length } : { count: 0, exact: false };
         }}
         load={async (cursor, bulkPageSize, order) => {
           const oldest_first = order?.descending === false || undefined;
@@ -94,7 +108,8 @@ export function ResultList({
           const params = { path: { type }, query: { ...query, limit, cursor, outline: true, oldest_first } };
           const page = await ok(api.GET("/v1/records/{type}", { params }));
           queries.setQueryData(unknownIdentifiersKey, Boolean(page.unknown_identifiers));
-          return { rows: page.records, next: page.next };
+          const byReference = cursor ? [] : await foundOnlyByReference(query);
+          return { rows: [...byReference, ...page.records], next: page.next };
         }}
         columns={[
           {

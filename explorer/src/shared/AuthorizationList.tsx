@@ -7,7 +7,7 @@ import { useText } from "../text";
 import { Note } from "../ui/feedback";
 import { Day, Issuer, useMembers } from "../ui/marks";
 import { List } from "../ui/tables";
-import { Eligible, identifierText, OperatorLink, sinceDay, Standing, useStandingText } from "./operators";
+import { Eligible, identifierText, mayBeGreen, OperatorLink, sinceDay, Standing, useStandingText } from "./operators";
 import { useRefusalText } from "./withholdings";
 
 type Query = NonNullable<operations["list_register"]["parameters"]["query"]>;
@@ -63,9 +63,7 @@ export function AuthorizationList({ filters, empty, sort = "name", action }: Pro
             title: t("status"),
             sort: "standing",
             text: (row) => [standingText(row), members.departureText(row.member)].filter(Boolean).join(". "),
-            cell: (row) => (
-              <Standing standing={row.standing} isRefused={!row.eligible && row.reason !== "own-authorization"} />
-            ),
+            cell: (row) => <Standing standing={row.standing} isRefused={!mayBeGreen(row)} />,
           },
           {
             title: t("since"),

@@ -6,6 +6,7 @@ import { useSession } from "../api/session";
 import { isoDay, useFormat, useText } from "../text";
 import type { Options } from "../ui/fields";
 import { Status, type Tone } from "../ui/marks";
+import { type Draft, useDraft } from "../ui/state";
 import { useDecisionText } from "./withholdings";
 
 export const SCHEMES =
@@ -24,6 +25,10 @@ export function useHomeCountry(): { country: string; scheme: string } {
   const country = members.find((it) => it.id === member)?.country ?? "";
   return { country, scheme: SCHEMES.find((it) => it.startsWith(`${country.toLowerCase()}-`)) ?? "" };
 }
+
+/** Remembers in this tab the identifiers of the last "Same firm", because the ledger may have only their tags. */
+export const useLastSameFirm = (number: string): Draft<{ identifiers: Schemas["IdentifierAnswer"][] }> =>
+  useDraft(`same-firm:${number}`, { identifiers: [] as Schemas["IdentifierAnswer"][] });
 
 export type Authorization = Schemas["AuthorizationRow"];
 
@@ -52,9 +57,13 @@ export function useStandingText(): (authorization: Authorization) => string {
     (issuerStatus ? `. ${t("ownStanding", { status: t.code("standing", issuerStatus) })}` : "");
 }
 
+/** Whether a valid authorization may be shown in green: it is this member's own, or is eligible at this border. */
+export const mayBeGreen = (decision?: Schemas["DecisionAnswer"]): boolean =>
+  Boolean(decision?.eligible) || decision?.reason === "own-authorization";
+
 /**
- * An authorization's status badge. With `isRefused`, the operator gets no benefits, so even a valid authorization is
- * not shown in green.
+ * An authorization's status badge. With `isRefused`, the operator is not known to get benefits, so even a valid
+ * authorization is not shown in green.
  */
 export function Standing({ standing, isRefused }: { standing: string; isRefused?: boolean }): ReactElement {
   return (

@@ -76,6 +76,7 @@ const OFFSET = /[+-]\d\d:\d\d$/;
 
 export function useFormat(): Format {
   const locale = useLanguage().locale;
+  const c = useText("common");
   function formatDate(time: number | string, options: Intl.DateTimeFormatOptions): string {
     // Replace the offset with "Z" and format in UTC, so that the date and time appear as the string has them.
     const wallClockTime = new Date(typeof time === "string" ? time.replace(OFFSET, "Z") : time);
@@ -85,6 +86,7 @@ export function useFormat(): Format {
   const country = (code: string): string =>
     (/^[A-Z]{2}$/.test(code) && new Intl.DisplayNames(locale, { type: "region" }).of(code)) || code;
   function scheme(code: string): string {
+    if (code === "aeo") return c("aeo");
     const [, region, register] = /^([A-Z]{2})-(.+)$/.exec(code.toUpperCase()) ?? [];
     return region ? `${register} (${country(region)})` : code.toUpperCase();
   }

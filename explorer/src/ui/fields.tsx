@@ -283,10 +283,11 @@ export function Checks(props: {
   value: string[];
   onChange: (value: string[]) => void;
   required?: boolean;
+  error?: string;
   "data-field"?: string;
 }): ReactElement {
   const id = useId();
-  const error = useNodeError(props["data-field"]);
+  const error = useNodeError(props["data-field"]) ?? props.error;
   const { options, value, onChange } = props;
   const c = useText("common");
   const validationMessage = props.required && value.length === 0 ? c("chooseOne") : "";

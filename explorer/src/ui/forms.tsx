@@ -99,7 +99,7 @@ export function Form({
   const form = useRef<HTMLFormElement>(null);
   const validityHandlers = useTranslatedValidity();
   const errorText = useErrorText();
-  const text = error instanceof ApiError && errorText(error);
+  const text = error instanceof ApiError ? errorText(error) : error?.message;
   // Set to the current error when the user edits the invalid field. The field then stops showing that error.
   const [dismissedError, setDismissedError] = useState<Error | null>(null);
   const names = controlNamesOf(error);

@@ -6,7 +6,7 @@ import { api, requireFiled, ok, type Schemas, WAIT } from "../../api/client";
 import { useSession } from "../../api/session";
 import { type Edit, now, rebaseEdit, withoutBlanks, withBlankEntries } from "../../records/draft";
 import { FilingWarnings } from "../../records/FilingWarnings";
-import { get, isEqual, isWithin, type Json, type JsonObject, listAt, put, textAt } from "../../records/json";
+import { get, isEqual, isWithin, type Json, type JsonObject, listAt, parentOf, put, textAt } from "../../records/json";
 import { isProposed } from "../../records/proposals";
 import { documentOf } from "../../records/record";
 import { type Id, pathOf, reload, type Result, type, useResult } from "../../records/results";
@@ -126,7 +126,10 @@ function EntryForm({ name, initial, version = 0, correctedId, readNewest, onFile
   function change(pointer: string, value: Json | undefined): void {
     const changed = put(document, pointer, value);
     draft.set({ ...edit, document: pointer === "/result" ? withBlankEntries(changed) : changed });
-    setFaults(faults.filter((it) => !isWithin(it.pointer, pointer) && !isWithin(pointer, it.pointer)));
+    // Choosing the register also resolves a firm.
+    const resolves = (it: ValidationError): boolean =>
+      it.code === "unresolved" && pointer === `${parentOf(it.pointer)}/scheme`;
+    setFaults(faults.filter((it) => !isWithin(it.pointer, pointer) && !isWithin(pointer, it.pointer) && !resolves(it)));
   }
 
   function showErrors(sentDocument: JsonObject, errors: ValidationError[]): void {
@@ -151,7 +154,10 @@ function EntryForm({ name, initial, version = 0, correctedId, readNewest, onFile
     // it, because the user must first see which firm the node finds.
     const isUnresolved = (operator: Json): boolean =>
       Boolean(textAt(operator, "/value")) && !textAt(operator, "/scheme");
-    if (listAt(sentDocument, "/operators").some(isUnresolved)) throw new Error(t("firmOpen"));
+    const unresolved = listAt(sentDocument, "/operators").flatMap((it, index) =>
+      isUnresolved(it) ? { pointer: `/operators/${index}/value`, code: "unresolved", hint: "" } : [],
+    );
+    if (unresolved.length > 0) return showErrors(sentDocument, unresolved);
     if (!correctedId && (await isProposed(type, textAt(sentDocument, "/reference"))))
       return refuseReference("proposed");
     // The node fills in the time of entry and the author's pseudonym.
@@ -159,7 +165,7 @@ function EntryForm({ name, initial, version = 0, correctedId, readNewest, onFile
     const params = { path: { type }, query: { ...WAIT.query, complete: true } };
     const body = { records: [record], follows: [follows] };
     const [filingResult] = (await ok(api.POST("/v1/records/{type}", { params, body }))).results;
-    if (filingResult?.faults?.length) return showErrors(sentDocument, filingResult.faults);
+    if (filingResult?.faults?.length) return showErrors(sentDocument, withoutEntryTime(filingResult.faults));
     if (filingResult?.error?.code === "not-newest" || filingResult?.error?.code === "record-withdrawn") {
       // `readNewest` is absent for a new result. These errors then mean that its reference is already taken.
       if (!readNewest) return refuseReference("exists");
@@ -229,6 +235,13 @@ function EntryForm({ name, initial, version = 0, correctedId, readNewest, onFile
       )}
     </div>
   );
+}
+
+/** Reports a time of entry that precedes the control as a control in the future, because the node sets that time. */
+function withoutEntryTime(faults: ValidationError[]): ValidationError[] {
+  const others = faults.filter((it) => it.pointer !== "/entered" || it.code !== "too-early");
+  if (others.length === faults.length || others.some((it) => it.pointer === "/controlled")) return others;
+  return [{ pointer: "/controlled", code: "in-future", hint: "" }, ...others];
 }
 
 function submitOnControlEnter(event: KeyboardEvent<HTMLElement>): void {

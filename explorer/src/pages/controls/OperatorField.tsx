@@ -75,7 +75,7 @@ export function OperatorField({ pointer }: { pointer: string }): ReactElement {
       <div className={css.wide}>
         <Input
           label={t("firm")}
-          hint={(fault && hintOf(fault)) ?? t("firmHint")}
+          hint={(fault && hintOf(fault)) || t("firmHint")}
           error={fault && errorText(fault)}
           value={value}
           onChange={(text) => setIdentifier({ value: text })}

@@ -98,7 +98,7 @@ export function Results(): ReactElement {
       <div role="search" aria-label={t("title")}>
         <FilterBar
           filters={{ ...filters.value, text: undefined }}
-          search={<TextFilter label={t("words")} {...filters.bind("text")} />}
+          search={<TextFilter label={t("referenceOrWords")} {...filters.bind("text")} />}
           className={css.folded}
         >
           <div className={css.filters}>

@@ -51,6 +51,8 @@ function normalize(kind: string, text: string): string {
   return kind === "hs" || kind === "national_code" ? text.replace(/[\s.]/g, "") : text;
 }
 
+const errorIdOf = ({ pointer, code }: ValidationError): string => `${code}:${pointer}`;
+
 interface SchemaFieldProps {
   pointer: string;
   /** If false, the field is hidden unless it has a value, a validation error or the focus. */
@@ -87,8 +89,13 @@ export function SchemaField({
     ({ pointer }) => pointer === fieldPointer || (pointer === parentOf(fieldPointer) && isRequired(fieldPointer)),
   );
   if (!applies && !value && !fault && !focused) return null;
+  // An error on a whole list marks the required fields of its entries. Its text appears once, below the list.
+  const listFault =
+    isRequired(fieldPointer) &&
+    faults.find((it) => it.pointer === parentOf(parentOf(fieldPointer)) && ruleAt(it.pointer).items);
   const field = {
     ...props,
+    ...(listFault && !fault && { "aria-invalid": true, "aria-describedby": errorIdOf(listFault) }),
     label: props.label ?? words.label(fieldPointer),
     error: fault ? errorText(fault) : clashes.some((it) => isWithin(fieldPointer, it)) ? t("bothChanged") : undefined,
     // For a missing field, ignore the node's hint, because it only repeats the field's title.
@@ -165,7 +172,7 @@ function ValidationErrors({ faults }: { faults: ValidationError[] }): ReactEleme
   return (
     <>
       {faults.map((fault) => (
-        <p key={fault.pointer} className={css.fault}>
+        <p key={fault.pointer} id={errorIdOf(fault)} className={css.fault}>
           <strong>{errorText(fault)}</strong> <small>{hintOf(fault)}</small>
         </p>
       ))}
@@ -177,17 +184,18 @@ function ValidationErrors({ faults }: { faults: ValidationError[] }): ReactEleme
 export function Choices({ pointer: fieldPointer }: { pointer: string }): ReactElement {
   const { document, faults, change } = useEditor();
   const words = useWords();
-  const listErrors = faults.filter((it) => isWithin(it.pointer, fieldPointer));
+  const errorText = useValidationErrorText();
+  const hintOf = useFaultHint();
+  const fault = faults.find((it) => isWithin(it.pointer, fieldPointer));
   return (
-    <div data-invalid={listErrors.length > 0}>
-      <Checks
-        label={words.label(fieldPointer)}
-        options={words.options(`${fieldPointer}/0`) ?? []}
-        value={listAt(document, fieldPointer).map(String)}
-        onChange={(codes) => change(fieldPointer, codes)}
-      />
-      <ValidationErrors faults={listErrors} />
-    </div>
+    <Checks
+      label={words.label(fieldPointer)}
+      options={words.options(`${fieldPointer}/0`) ?? []}
+      value={listAt(document, fieldPointer).map(String)}
+      onChange={(codes) => change(fieldPointer, codes)}
+      error={fault && errorText(fault)}
+      hint={fault && hintOf(fault)}
+    />
   );
 }
 
@@ -225,7 +233,12 @@ export function Entries({
         </fieldset>
       ))}
       <ValidationErrors faults={listErrors} />
-      <Button ref={addButton} kind="link" onClick={append}>
+      <Button
+        ref={addButton}
+        aria-describedby={listErrors.map(errorIdOf).join(" ") || undefined}
+        kind="link"
+        onClick={append}
+      >
         {t.code("add", nameOf(fieldPointer))}
       </Button>
     </div>

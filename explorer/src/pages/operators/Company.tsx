@@ -5,7 +5,7 @@ import { api, ok, type Schemas } from "../../api/client";
 import { refresh } from "../../api/live";
 import { useSession } from "../../api/session";
 import { EraseCopy, EraseReplaced } from "../../records/Erase";
-import { Eligible, OperatorLink, sinceDay, Standing } from "../../shared/operators";
+import { Eligible, mayBeGreen, OperatorLink, sinceDay, Standing } from "../../shared/operators";
 import { useFormat, useText } from "../../text";
 import { ErrorNote, Loaded } from "../../ui/feedback";
 import { Facts, Section } from "../../ui/layout";
@@ -107,7 +107,7 @@ export function OtherAuthorizations({
                   </>
                 ),
               },
-              { title: t("status"), cell: (it) => <Standing standing={it.standing} /> },
+              { title: t("status"), cell: (it) => <Standing standing={it.standing} isRefused={!mayBeGreen(it)} /> },
               { title: t("since"), cell: (it) => sinceDay(it) && <Day at={it.since_ms} /> },
               { title: t("issuer"), cell: (it) => <Issuer id={it.member} /> },
               { title: t("eligible"), cell: (it) => <Eligible eligibility={it} /> },

@@ -64,7 +64,9 @@ export function Operator(path: Id): ReactElement {
         )}
         <Loaded query={query}>
           {(state) => (
-            <Columns margin={<Provenance state={state} answer={<Answer state={state} />} sealRef={seal} />}>
+            <Columns
+              margin={<Provenance state={state} answer={<Answer state={state} omitsGrounds />} sealRef={seal} />}
+            >
               <Stack>
                 <Answer state={state}>
                   <BetterAuthorization
@@ -144,7 +146,17 @@ export function Operator(path: Id): ReactElement {
 }
 
 /** The answer at this border. For a partner's operator that is the eligibility, and the issuer's status follows it. */
-function Answer({ state, children }: { state: State; children?: ReactNode }): ReactElement {
+function Answer({
+  state,
+  omitsGrounds,
+  children,
+}: {
+  state: State;
+  /** Whether to omit the private grounds of a withholding, which are not part of a proof's answer. */
+  omitsGrounds?: boolean;
+  children?: ReactNode;
+}): ReactElement {
+  const withholdingText = useText("withholding");
   const t = useText("operators");
   const format = useFormat();
   const members = useMembers();
@@ -157,6 +169,7 @@ function Answer({ state, children }: { state: State; children?: ReactNode }): Re
     day: format.day(standing === "not-yet-valid" ? valid_from : since_ms),
   });
   function refusal(): string | undefined {
+    if (withheld && omitsGrounds) return withholdingText("byUsSince", { day: format.day(withheld.effective_ms) });
     if (withheld) return decisionText(withheld);
     // A status other than "valid" is its own explanation. If the arrangements' reasons differ, their table lists them.
     if (standing !== "valid" || isEligible(state)) return undefined;

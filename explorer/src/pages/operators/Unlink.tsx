@@ -4,11 +4,13 @@
  */
 import { useQuery } from "@tanstack/react-query";
 import type { ReactElement } from "react";
-import { api, ok, requireCommitted, requireFiled, type Schemas, WAIT } from "../../api/client";
+import { api, ApiError, ok, requireCommitted, requireFiled, type Schemas, WAIT } from "../../api/client";
+import { InputError } from "../../api/fields";
 import { refresh } from "../../api/live";
 import { useSession } from "../../api/session";
-import { useHomeCountry, useSchemeOptions } from "../../shared/operators";
+import { useHomeCountry, useLastSameFirm, useSchemeOptions } from "../../shared/operators";
 import { useText } from "../../text";
+import { useErrorText } from "../../text/errors";
 import { announce, Loaded } from "../../ui/feedback";
 import { Input, Select } from "../../ui/fields";
 import { FormDialog } from "../../ui/forms";
@@ -32,6 +34,13 @@ async function aliasesOf(operator: Identifier, member: string): Promise<Schemas[
   return aliases.filter((it) => it.member === member);
 }
 
+/** Returns the identifier behind a lookup tag, if an authorization was granted to it and shows it. */
+async function certifiedIdentifierOf(operator: string): Promise<Identifier | undefined> {
+  const { authorizations } = await ok(api.GET("/v1/aeo/register", { params: { query: { operator } } }));
+  const identifiers = authorizations.flatMap((it) => it.identifier ?? []);
+  return identifiers[(await tagsOf(identifiers)).indexOf(operator)];
+}
+
 interface Props {
   authorization: Schemas["StandingAnswer"];
   details?: DetailsRecord | null;
@@ -45,16 +54,21 @@ export function Unlink({ authorization, details, onClose }: Props): ReactElement
   const home = useHomeCountry();
   const { number } = authorization;
   const listed = details?.document.identifiers ?? [];
-  // The ledger has only the lookup tag of an unpublished identifier. The user enters what the record lacks too.
+  const known = [...listed, ...useLastSameFirm(number).value.identifiers];
+  const errorText = useErrorText();
+  // The ledger has only the lookup tag of an unpublished identifier. The user enters what no other source has.
   const query = useQuery({
-    queryKey: ["certified-identifier", "alias", authorization.operator, listed],
+    queryKey: ["certified-identifier", "alias", authorization.operator, known],
     gcTime: 0,
     async queryFn() {
-      const tags = await tagsOf(listed);
-      const certified = authorization.identifier ?? listed[tags.indexOf(authorization.operator)];
+      const tags = await tagsOf(known);
+      const certified = authorization.identifier ?? known[tags.indexOf(authorization.operator)];
       const aliases = certified ? await aliasesOf(certified, member) : [];
-      const [alias, otherAlias] = aliases.filter((it) => it.in_force || tags.includes(it.alias));
-      const added = alias && !otherAlias ? (alias.identifier ?? listed[tags.indexOf(alias.alias)]) : undefined;
+      const [alias, otherAlias] = aliases.filter(
+        (it) => it.in_force || tags.slice(0, listed.length).includes(it.alias),
+      );
+      if (!alias || otherAlias) return { certified, added: undefined };
+      const added = alias.identifier ?? known[tags.indexOf(alias.alias)] ?? (await certifiedIdentifierOf(alias.alias));
       return { certified, added };
     },
   });
@@ -66,13 +80,24 @@ export function Unlink({ authorization, details, onClose }: Props): ReactElement
     recorded: "",
   });
 
+  /** Returns the lookup tag of a field's identifier. A malformed identifier is an error of that field. */
+  async function tagAt(field: string, identifier: Identifier): Promise<string | undefined> {
+    try {
+      return (await tagsOf([identifier]))[0];
+    } catch (error) {
+      const text = error instanceof ApiError && error.code === "invalid-field" && errorText(error);
+      throw text ? new InputError(field, text) : error;
+    }
+  }
   async function submit(): Promise<void> {
     const alias = { scheme: draft.value.addedScheme, value: draft.value.added };
     const operator = certified ?? { scheme: draft.value.recordedScheme, value: draft.value.recorded };
-    const [aliasTag, operatorTag, ...listedTags] = await tagsOf([alias, operator, ...listed]);
-    if (operatorTag !== authorization.operator) throw new Error(t("notRecorded", { number }));
+    const aliasTag = await tagAt("added", alias);
+    const operatorTag = await tagAt("recorded", operator);
+    const listedTags = await tagsOf(listed);
+    if (operatorTag !== authorization.operator) throw new InputError("recorded", t("notRecorded", { number }));
     const declaration = (await aliasesOf(operator, member)).find((it) => it.alias === aliasTag);
-    if (!declaration) throw new Error(t("notLinked", { number }));
+    if (!declaration) throw new InputError("added", t("notLinked", { number }));
     // The alias is already retired if an earlier attempt failed at the record.
     if (declaration.in_force) {
       const body = { alias: formOf(alias), operator: formOf(operator) };
@@ -94,7 +119,12 @@ export function Unlink({ authorization, details, onClose }: Props): ReactElement
   const fields = (name: "added" | "recorded"): ReactElement => (
     <Row>
       <Select label={t("scheme")} options={schemes} required {...draft.bind(`${name}Scheme`)} />
-      <Input label={t(`${name}Identifier`)} required {...draft.bind(name)} />
+      <Input
+        label={t(`${name}Identifier`)}
+        hint={added ? undefined : t(`${name}Hint`, { number })}
+        required
+        {...draft.bind(name)}
+      />
     </Row>
   );
   return (

@@ -128,6 +128,8 @@ function Results({ results, q }: { results: SearchResults; q: string }): ReactEl
 /** The table of matching authorizations, with the valid ones first. */
 function Operators({ label, rows }: { label: string; rows: SearchResults["operators"] }): ReactElement {
   const t = useText("operators", "common");
+  const searchText = useText("search");
+  const { member } = useSession();
   const decisionText = useDecisionText();
   return (
     <Table
@@ -145,7 +147,13 @@ function Operators({ label, rows }: { label: string; rows: SearchResults["operat
                   <Status tone="ended">{t("notEligible")}</Status> {decisionText(row.withheld)}
                 </div>
               )}
-              <Standing standing={row.standing} isRefused={Boolean(row.withheld)} />
+              {/* A search does not return the eligibility, so a partner's status is never green. */}
+              <Standing standing={row.standing} isRefused={Boolean(row.withheld) || row.member !== member} />
+              {row.member !== member && row.standing === "valid" && !row.withheld && (
+                <div>
+                  <small>{searchText("issuerOnly")}</small>
+                </div>
+              )}
             </>
           ),
         },

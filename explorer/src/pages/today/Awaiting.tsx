@@ -132,7 +132,7 @@ export function Awaiting({ hasNotices }: { hasNotices: boolean }): ReactElement 
       {error ? (
         <ErrorNote error={error} retry={() => allQueries.forEach((it) => it.error && void it.refetch())} />
       ) : (
-        showsVerdict && <Verdict tone={count > 0 ? "neutral" : "valid"}>{t("awaits", { count })}</Verdict>
+        showsVerdict && <Verdict tone={count > 0 ? "suspended" : "valid"}>{t("awaits", { count })}</Verdict>
       )}
       <ProposalsElsewhere counts={otherNodes} />
       {items.length > 0 && (

@@ -1,7 +1,7 @@
 /** The table of authorizations that have lost or gained validity or benefits, or are scheduled to lose them. */
 import type { ReactElement, ReactNode } from "react";
 import type { Schemas } from "../../api/client";
-import { OperatorLink, Standing } from "../../shared/operators";
+import { mayBeGreen, OperatorLink, Standing } from "../../shared/operators";
 import { useRefusalText } from "../../shared/withholdings";
 import { useFormat, useText } from "../../text";
 import { Button } from "../../ui/fields";
@@ -104,7 +104,7 @@ export function ChangeTable({ rows, dismiss }: { rows: Change[]; dismiss: Dismis
         },
         {
           title: t("statusNow"),
-          cell: (it) => <Standing standing={it.authorization.standing} isRefused={isRefused(it)} />,
+          cell: (it) => <Standing standing={it.authorization.standing} isRefused={!mayBeGreen(it.decision)} />,
         },
         { title: t("issuer"), cell: (it) => <Issuer id={it.authorization.member} /> },
         { title: t("date"), cell: (it) => <Time at={it.changed_ms} /> },

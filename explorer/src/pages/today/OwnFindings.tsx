@@ -10,7 +10,7 @@ import { useControlDateText, useCategoriesText } from "../../shared/findings";
 import { operatorPath } from "../../shared/operators";
 import { useText } from "../../text";
 import { Button } from "../../ui/fields";
-import { Issuer } from "../../ui/marks";
+import { Issuer, Status } from "../../ui/marks";
 import { Table } from "../../ui/tables";
 import { Holder } from "./Holder";
 import { type Dismiss, ownFindingDismissal } from "./notices";
@@ -34,6 +34,7 @@ function Operators({ notice }: { notice: Notice }): ReactElement[] {
 
 export function OwnFindings({ rows, dismiss }: { rows: Notice[]; dismiss: Dismiss }): ReactElement {
   const t = useText("withholding", "watch", "operators", "common");
+  const watchText = useText("watch");
   const findingText = useCategoriesText();
   const controlledText = useControlDateText();
   return (
@@ -51,7 +52,8 @@ export function OwnFindings({ rows, dismiss }: { rows: Notice[]; dismiss: Dismis
             title: t("finding"),
             cell: (notice) => (
               <>
-                <Link href={pathOf(notice)}>{findingText(notice)}</Link>
+                <Link href={pathOf(notice)}>{findingText(notice)}</Link>{" "}
+                {notice.serious && <Status tone="ended">{watchText("serious")}</Status>}
                 <small className={css.detail}>{controlledText(notice)}</small>
               </>
             ),

@@ -7,13 +7,13 @@ import { useOutlineWords } from "../../records/outline";
 import { pathOf } from "../../records/results";
 import { useWords } from "../../records/words";
 import { useControlDateText, useCategoriesText } from "../../shared/findings";
-import { operatorPath } from "../../shared/operators";
+import { mayBeGreen, operatorPath } from "../../shared/operators";
 import { useFormat, useText } from "../../text";
 import { Button } from "../../ui/fields";
 import { Member, Status } from "../../ui/marks";
 import { Table } from "../../ui/tables";
 import { Holder, HolderStatus } from "./Holder";
-import { type Dismiss, resultDismissal, isRefused } from "./notices";
+import { type Dismiss, resultDismissal } from "./notices";
 import css from "./today.module.css";
 
 type Notice = Schemas["ResultNotice"];
@@ -118,7 +118,7 @@ function NamedHolder({
       {operator.authorization.member === member && <b className={css.tag}>{t("ownAeo")}</b>}
       <HolderStatus
         authorization={operator.authorization}
-        isRefused={isRefused(operator)}
+        isRefused={!mayBeGreen(operator.decision)}
         hidesSuspendLink={operator.former || !hasCurrentFinding}
       />
       {operator.former && <div>{t("former")}</div>}

@@ -22,10 +22,7 @@ import { ResultTable } from "./ResultTable";
 import css from "./today.module.css";
 import { WithholdingTable } from "./Withholdings";
 
-/**
- * Shows the notices above `children`, so that the page never starts with an "all clear" message while there are
- * notices. Without notices, the section comes after `children`.
- */
+/** Shows the notices below `children`, which must give no "all clear" message while there may be notices. */
 export function StatusChanges({ children }: { children: (hasNotices: boolean) => ReactNode }): ReactElement {
   const t = useText("watch", "common");
   const { hasAnyRole } = useSession();
@@ -69,10 +66,7 @@ export function StatusChanges({ children }: { children: (hasNotices: boolean) =>
     // operators, and this member's findings one by one. Of these three kinds, it therefore dismisses only the notices
     // that the page has loaded.
     const loadedCount = withholdings.length + extensions.length + own_findings.length;
-    // A group is one notice, but the button counts each of its changes.
-    const foldedCount = groups.reduce((sum, it) => sum + it.total - 1, 0);
-    const dismissableCount =
-      count + foldedCount - total_withholdings - total_extensions - total_own_findings + loadedCount;
+    const dismissableCount = count - total_withholdings - total_extensions - total_own_findings + loadedCount;
     return (
       <>
         {count === 0 && (
@@ -84,6 +78,8 @@ export function StatusChanges({ children }: { children: (hasNotices: boolean) =>
             )}
           </Empty>
         )}
+        {own_findings.length > 0 && <OwnFindings rows={own_findings} dismiss={dismiss} />}
+        {moreButton(own_findings.length, total_own_findings)}
         {extensions.length > 0 && <WithholdingTable kind="extensions" rows={extensions} dismiss={dismiss} />}
         {moreButton(extensions.length, total_extensions)}
         {withholdings.length > 0 && <WithholdingTable kind="notices" rows={withholdings} dismiss={dismiss} />}
@@ -93,8 +89,6 @@ export function StatusChanges({ children }: { children: (hasNotices: boolean) =>
         <ChangeGroups groups={groups} dismiss={dismiss} />
         {changes.length > 0 && <ChangeTable rows={changes} dismiss={dismiss} />}
         {moreButton(changes.length, total)}
-        {own_findings.length > 0 && <OwnFindings rows={own_findings} dismiss={dismiss} />}
-        {moreButton(own_findings.length, total_own_findings)}
         {results.length > 0 && <ResultTable rows={results} dismiss={dismiss} />}
         {moreButton(results.length, total_results ?? 0)}
         {areResultsPending && <Note tone="suspended">{t("findingsPending")}</Note>}
@@ -108,10 +102,7 @@ export function StatusChanges({ children }: { children: (hasNotices: boolean) =>
       </>
     );
   }
-  // The section stays on top after the last dismissal, because moving it would drop the focus.
-  const [isOnTop, setIsOnTop] = useState(false);
-  const hasNotices = Boolean(query.data && countNotices(query.data) > 0);
-  if (!isOnTop && hasNotices) setIsOnTop(true);
+  const hasNotices = !query.data || countNotices(query.data) > 0;
   const section = (
     <div ref={sectionRef} className={css.changes} tabIndex={-1}>
       <Section title={t("changes")} actions={<Link href="/operators/watched">{t("title")}</Link>}>
@@ -122,9 +113,8 @@ export function StatusChanges({ children }: { children: (hasNotices: boolean) =>
   );
   return (
     <>
-      {isOnTop && section}
       {children(hasNotices)}
-      {!isOnTop && section}
+      {section}
     </>
   );
 }
