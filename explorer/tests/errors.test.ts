@@ -76,7 +76,7 @@ test("every field that a contract refuses in a form has a message", () => {
 });
 
 test("every error of a row or a record, and every conflict, has a message", () => {
-  const [table] = find(read("docs/using/IMPORT.md"), /^\| Subject \| Codes \|\n((?:\|.*\n)+)/gm);
+  const [table] = find(read("docs/reference/IMPORTS.md"), /^\| Subject \| Codes \|\n((?:\|.*\n)+)/gm);
   const codes = [
     ...find(table, /`([a-z-]+)`/g),
     ...find(importSource, /\.(?:with_code|coded)\("([a-z-]+)"/g),
@@ -84,7 +84,7 @@ test("every error of a row or a record, and every conflict, has a message", () =
   ];
   // The general code has the messages `invalidCell` and `invalidRow`.
   assertCovered(codes, (it) => it in rowErrors, "invalid");
-  const [conflicts] = find(read("docs/using/IMPORT.md"), /The `cause` of a conflict is (.+?)The `cause`/gs);
+  const [conflicts] = find(read("docs/reference/IMPORTS.md"), /`conflict` also has a `cause`(.+?)\n\n/gs);
   assertCovered(find(conflicts, /`([a-z-]+)`/g), (it) => `conflict.${it}` in rowErrors);
 });
 
