@@ -130,7 +130,7 @@ story("each guide's page shows what the guide promises", async ({ open, step }) 
     assert.doesNotMatch(await verifier.innerText("main"), /uy-dna|br-rfb|ledger|Block/);
     await verifier.getByLabel("Checked by").fill("Internal audit");
     await see(verifier, "Print the report");
-    await shoot(verifier, "guides/images/write-report", verifier.getByText("2 of 3 files verified").first());
+    await shoot(verifier, "guides/images/write-report", verifier.getByText(/^Answers: /).first());
     await verifier.close();
   });
 
