@@ -128,12 +128,18 @@ async fn nginx_separates_clients_guards_metrics_and_passes_streams_and_imports()
     assert!(first.starts_with(b"id:"), "{first:?}");
 
     // The node reads the largest import to its end, where it finds that the body is an empty
-    // object.
-    let body = " ".repeat(45_000_000) + "{}";
-    let import = ana.post(format!("{url}/v1/imports/aeo")).bearer_auth(token("officer"));
-    let import = import.header("content-type", "application/json").body(body);
-    let problem: Value = import.send().await.unwrap().json().await.unwrap();
-    assert_eq!(problem["code"], "malformed-body", "{problem}");
+    // object. The other routes that take a whole file must pass the usual limit of 4 MiB too.
+    for (path, role, bytes) in [
+        ("imports/aeo", "officer", 45_000_000),
+        ("aeo/authorizations/missing", "officer", 5_000_000),
+        ("analytics/evaluation", "analyst", 5_000_000),
+    ] {
+        let request = ana.post(format!("{url}/v1/{path}")).bearer_auth(token(role));
+        let body = " ".repeat(bytes) + "{}";
+        let request = request.header("content-type", "application/json").body(body);
+        let problem: Value = request.send().await.unwrap().json().await.unwrap();
+        assert_eq!(problem["code"], "malformed-body", "{path}: {problem}");
+    }
 
     network.kill(1);
     assert_eq!(status(ana.get(format!("{url}/v1/search?q=Quintanilla"))).await, 502);
