@@ -67,7 +67,7 @@ impl Code {
 codes! {
     CutOff, "cut-off", Service,
         "For five seconds, a majority of the voters has not confirmed this node's ledger. The node marks its answers as possibly out of date, and refuses writes",
-        "Restore the links to the voters that the problem names. If other members list this node as retired, it was replaced. If most voters are lost, recover the network";
+        "Restore the links to the voters that the problem names. If other members list this node as retired, stop this node permanently. If most voters are lost, recover the network";
     NoLeader, "no-leader", Service,
         "The voters are electing a leader",
         "Wait a few seconds";
@@ -76,7 +76,7 @@ codes! {
         "Check the node's disk and CPU";
     Halted, "halted", Service,
         "The node found an error in its history, and has stopped executing blocks",
-        "Read the cause in the problem's details. Compare the evidence with the other members, and run `precinto fsck --replay`";
+        "Read the cause in the problem's details. If the network has lost blocks, keep the node running, and follow \"Lost blocks\" in OPERATIONS.md. Otherwise stop the node, and run `precinto fsck --replay`";
     Disputed, "disputed", Service,
         "This node's history differs from the history of the leader, or of half of the members. The node stops signing. It refuses all writes, except the replacement of a node",
         "Compare the ledger's root hashes with every member, and replace the faulty node";
@@ -127,25 +127,25 @@ codes! {
         "Run `precinto status` with `--channel`. After a failed start, fix the cause and restart the node";
     FormerMember, "former-member", Critical,
         "A member was removed from `main`, but not from an additional channel. That member receives no records. However, it can still write to the channel, and its authorizations stay in force there",
-        "Run the listed commands as an admin";
+        "As an admin, run the commands that `precinto status` shows";
     MemberDiffers, "member-differs", Warning,
         "Another node of this member may answer differently: it is unreachable or outdated, or has other settings or accounts",
         "If settings differ, make them equal. If an account differs, run `precinto user share` at the node that has the correct account. If a node is unreachable or outdated, start, upgrade or retire it";
     ChannelDiffers, "channel-differs", Warning,
         "A change of keys or of governance was made in `main`, but not in an additional channel",
-        "Run the listed commands";
+        "Run the commands that `precinto status` shows";
     ChannelWeaker, "channel-weaker", Warning,
         "An additional channel has less strict settings than its node, for example in `records.approval`",
         "Remove those settings from the channel's `node.toml`, and restart the node";
     PlaintextMemberKey, "plaintext-member-key", Warning,
         "A root or admin key is in a plaintext file in or beside the directory of a production node",
-        "Move the listed files to an offline machine. If others could read or copy a file, replace its key";
+        "Move the files that `precinto status` shows to an offline machine. If others could read or copy a file, replace its key";
     PlaintextKey, "plaintext-key", Warning,
         "A secret in the node's directory is not encrypted, although `key_source` is set",
         "Run `precinto node protect-keys`. You need not stop the node. Remove any key files that the node does not use";
     UpgradeUnfinished, "upgrade-unfinished", Warning,
         "The channel still uses the protocol version or the contracts of an earlier release, or has not enabled governance",
-        "Once every node is upgraded, one member runs the listed commands as an admin, and the members vote";
+        "Once every node is upgraded, one member's admin runs the commands that `precinto status` shows, and the members vote";
     BackupOverdue, "backup-overdue", Warning,
         "The last good backup is older than `backup.max_age_hours`",
         "Check `systemctl status 'precinto-backup@*'`, or run `precinto node backup` with `--ledger` and `--check`";
@@ -193,7 +193,7 @@ codes! {
         "Find the cause in the log: no disk space, a damaged ledger, or a state above 64 GiB";
     Record, "record", Warning,
         "A partner delivered a record that does not match its commitment on the ledger, or that this node cannot read",
-        "Contact the partner that the log names. If the log says `unknown-schema`, upgrade this node. If a member published a wrong schema in a reference table, ask that member to withdraw it";
+        "Contact the partner that the log names. If the log says `unknown-schema`, upgrade this node. If a member published a wrong schema in a reference table, ask that member to withdraw the table";
     Quota, "quota", Warning,
         "A member reached its hourly limit for fetching records. Delivery resumes in the next hour",
         "The log names the member. Ask that member whether one of its nodes is fetching records that it missed. If not, run `precinto agreement suspend`";
