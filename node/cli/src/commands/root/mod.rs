@@ -68,8 +68,8 @@ pub enum RootCommand {
         #[arg(long = "output", short = 'o', alias = "to", value_name = "FILE")]
         to: PathBuf,
     },
-    /// Draft the statement that recovers a channel after a majority of its voters is lost. Every
-    /// node that you do not specify is retired
+    /// Draft the statement that recovers a channel after at least half of its voters are lost.
+    /// Every node that you do not specify is retired
     Recover {
         /// Directory of the surviving node with the longest ledger; the node must be stopped. If
         /// all nodes are lost, the directory of an archive
