@@ -66,7 +66,7 @@ impl Code {
 
 codes! {
     CutOff, "cut-off", Service,
-        "For five seconds, a majority of the voters has not confirmed this node's ledger. The node marks its answers as possibly out of date, and refuses writes",
+        "This node has been out of contact with the majority of the voters for five seconds. The node marks its answers as possibly out of date, and refuses writes",
         "Restore the links to the voters that the problem names. If other members list this node as retired, stop this node permanently. If most voters are lost, recover the network";
     NoLeader, "no-leader", Service,
         "The voters are electing a leader",
@@ -102,20 +102,20 @@ codes! {
         "This node received two different blocks for the same position in the ledger",
         "Keep the log, and run `precinto evidence`";
     Seal, "seal", Critical,
-        "The set of members' nodes that sign the ledger has changed, but too few previous signers have approved (sealed) the change. Writes continue, but new proofs may be impossible",
-        "Start the offline signers, or complete the seal with `precinto root seal`";
+        "The ledger has new signers, but too few of the previous signers have approved (sealed) this change. Writes continue, but new proofs may be impossible",
+        "Start the previous signers that are not running, or complete the seal with `precinto root seal`";
     MissingModule, "missing-module", Critical,
         "The node needs a contract's code (module) to continue, but no peer supplies it",
         "Check the links. The log names the module, which you can also get from another member and copy into the directory `code`";
     Vault, "vault", Critical,
-        "Some of your records are missing, or a record or file is damaged. The problem also appears if the node cannot destroy the keys of erased records",
+        "Some of your records are missing, or a record or file is damaged. The problem also appears if the node cannot finish erasing a record",
         "Keep the earlier backups, and check that the vault's disk is mounted. Run `precinto exchange status`. Then stop the node, and run `precinto fsck`";
     KeySource, "key-source", Critical,
         "The node, or a command such as the daily backup, could not decrypt the node's keys with `key_source`. The node's next start might fail",
         "Keep the node running. Repair the source, and repeat the command that failed, if any. If the key was changed, follow \"A source that fails\" in KEYS.md";
     Webhook, "webhook", Critical,
         "A webhook is not delivering changes. It is disabled, or no node is available to send it, or its receiver has been failing for three minutes",
-        "Repair the receiver, or start the webhook's node. `precinto webhook list` has the details";
+        "Repair the receiver, or start the node that sends this webhook. `precinto webhook list` has the details";
     SingleSignOn, "single-sign-on", Critical,
         "The identity provider was unreachable or refused this node. The problem ends with the next successful login or restart",
         "Check the provider, and the client id and secret. A new secret needs a restart";
@@ -135,7 +135,7 @@ codes! {
         "A change of keys or of governance was made in `main`, but not in an additional channel",
         "Run the commands that `precinto status` shows";
     ChannelWeaker, "channel-weaker", Warning,
-        "An additional channel has less strict settings than its node, for example in `records.approval`",
+        "At this node, the settings for an additional channel are less strict than the settings for `main`, for example in `records.approval`",
         "Remove those settings from the channel's `node.toml`, and restart the node";
     PlaintextMemberKey, "plaintext-member-key", Warning,
         "A root or admin key is in a plaintext file in or beside the directory of a production node",
