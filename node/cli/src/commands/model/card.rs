@@ -90,7 +90,7 @@ pub(super) fn source_table(data: &Data) -> Table {
 
 pub(super) fn describe_excluded_results(data: &Data) -> String {
     format!(
-        "Left out: {} results without a label, {} under findings-only agreements.",
+        "Left out: {} results without a label, and {} from partners that share only findings.",
         data.unlabelled, data.findings_only
     )
 }
@@ -137,7 +137,7 @@ pub(super) fn random_control_summary(evaluation: &Evaluation) -> Option<String> 
     );
     Some(match metrics.as_ref().and_then(|it| Some((it.auc, it.at_percent(BUDGET_PERCENT)?))) {
         None => format!(
-            "At the border: unknown. There are too few random controls: {test_description}."
+            "The accuracy at the border is unknown. There are too few random controls: {test_description}."
         ),
         Some((auc, at_budget)) => format!(
             "At the border, measured on {test_description} (95 % intervals): AUC {auc}, precision at {BUDGET_PERCENT} % {}, recall {}. \
@@ -204,7 +204,7 @@ pub(super) fn describe_test_cases(evaluation: &Evaluation) -> String {
     let case_kind = if evaluation.basis == "truth" {
         "sample declarations"
     } else {
-        "own controls, however selected,"
+        "own controls (selected or random)"
     };
     format!(
         "Tested on {cases} {case_kind} from {from} on, {findings} of them irregular (95 % intervals):"
