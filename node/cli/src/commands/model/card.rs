@@ -17,7 +17,7 @@ const THREAT_BUDGET_PERCENT: u8 = 1;
 
 /// The introduction to the table of threats.
 pub(super) const THREATS_INTRODUCTION: &str =
-    "Scores by threat, tested on the same cases, each with a budget of its own:";
+    "Scores by threat, tested on the same cases. Each threat has its own budget:";
 
 /// Prints a model that was just registered, and the next step.
 pub(super) fn print_registered(model: &RegisteredModel<Card>, json: bool) {
