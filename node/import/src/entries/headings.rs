@@ -90,7 +90,7 @@ pub(crate) fn mentions_firm(heading: &str) -> bool {
     // A general word such as `Identifier` may as well mean the row itself.
     let is_register = |word: &str| is_in(IDENTIFIERS, word) && !word.starts_with("identifi");
     let mut words = words(heading).into_iter().chain([fold(heading)]);
-    words.any(|it| party_of(&it).is_some() || is_register(&it))
+    words.any(|it| party_of(&it).is_some() || is_register(&it) || is_in(TAXES, &it))
 }
 
 /// Whether a heading refers to the country of a party. Origin and destination do not match, because

@@ -27,6 +27,8 @@ const FINDINGS: [Finding; 3] = [Finding::Conforming, Finding::Minor, Finding::Di
 pub(super) struct Repeats {
     /// Rows whose repeated values count once.
     pub counted_once: Examples,
+    /// Whether one of those rows repeats an amount. The option `equal_rows` affects only amounts.
+    pub has_repeated_amount: bool,
     /// Rows that repeat a declaration line. Each counts as an additional line, because the user has
     /// not set `equal_rows`.
     pub additional_lines: Examples,
@@ -108,6 +110,7 @@ impl Group {
                 );
             } else if is_duplicate || merge.has_dropped_amount {
                 repeats.counted_once.add(place);
+                repeats.has_repeated_amount |= merge.has_dropped_amount;
             }
         }
         for [(first, earlier), (second, Origin { place, field_index, .. })] in conflicts {

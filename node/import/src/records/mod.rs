@@ -219,9 +219,12 @@ fn read_rows<E: From<Error>>(
     visit(assembler.finish(last))?;
     let repeated_message = "these lines repeat values of their record, which count once";
     let with_remedy = |it: Notice| it.with(Decision::remedy("equal_rows"));
-    assembler.summary.notices.extend(
-        assembler.repeats.counted_once.notice("equal-rows", repeated_message).map(with_remedy),
-    );
+    let has_choice = assembler.repeats.has_repeated_amount;
+    let repeated = assembler.repeats.counted_once.notice("equal-rows", repeated_message);
+    assembler
+        .summary
+        .notices
+        .extend(repeated.map(|it| if has_choice { with_remedy(it) } else { it }));
     let extra_line_message = "these lines repeat a declaration line, and count as a further one";
     assembler.summary.notices.extend(
         assembler

@@ -15,7 +15,7 @@ use crate::{
     draft::{
         DateReader, DraftField, ImportTarget, Input, Reading, Sources, State,
         columns::Column,
-        labels::{Labels, country},
+        labels::{Labels, codes_named, country},
         rule_of,
     },
     entries,
@@ -158,7 +158,7 @@ impl RecordTarget {
     fn candidate_fields(&self, heading: &str, fields: &[String]) -> Vec<String> {
         let declaration_field = declarations::field(heading)
             .map(|it| if it == "accepted" { "controlled".into() } else { it });
-        let keys = Labels::named("field").map_or(&[][..], |it| it.codes_with_label(heading));
+        let keys = codes_named("field", heading);
         let has_label = |field: &&String| {
             let steps: Vec<&str> = field.split('/').filter(|it| *it != "0").collect();
             let path = format!(".{}", steps.join("."));
@@ -180,7 +180,8 @@ impl RecordTarget {
             candidates.extend(masses.filter(|it| it.ends_with("mass")));
             // A heading such as `Type` or `Unit` is ambiguous. Accept it only if most of the
             // column's values translate to the field's codes.
-            let is_vague = candidates.iter().any(|it| it == "kind" || it.ends_with("/unit"));
+            let is_vague = codes_named("field", &column.heading).contains(&"type")
+                || candidates.iter().any(|it| it == "kind" || it.ends_with("/unit"));
             let has_code_labels = |field: &str| {
                 let is_specific_label =
                     |it: &str| it.contains(char::is_alphabetic) && fold(it) != "other";

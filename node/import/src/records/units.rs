@@ -16,11 +16,14 @@ const SYMBOLS: [(&str, &str); 13] = [
     ("LTR", "l lt lts л"),
     ("MLT", "ml мл"),
     ("EUR", "€ eur euro euros"),
-    ("USD", "us$ u$s usd"),
+    ("USD", "us$ u$s usd usdollars"),
     ("BRL", "r$"),
     ("CNY", "rmb"),
     ("ILS", "₪ nis"),
 ];
+
+/// The prepositions that introduce a unit, as in `Weight in pounds`.
+const PREPOSITIONS: [&str; 3] = ["in", "en", "em"];
 
 const OPENING_BRACKETS: [char; 6] = ['(', '[', '{', '（', '［', '【'];
 const CLOSING_BRACKETS: [char; 6] = [')', ']', '}', '）', '］', '】'];
@@ -51,14 +54,40 @@ fn is_separator(character: char) -> bool {
 /// Splits the text in a pair of brackets into words, without prepositions and footnote marks.
 fn words(text: &str) -> impl Iterator<Item = &str> {
     text.split(|it| is_separator(it) || "-;:*".contains(it))
-        .filter(|it| !["", "in", "en", "em"].contains(&&*it.to_lowercase()))
+        .filter(|it| !it.is_empty() && !is_preposition(it))
+}
+
+fn is_preposition(word: &str) -> bool {
+    PREPOSITIONS.iter().any(|it| it.eq_ignore_ascii_case(word))
+}
+
+/// Splits a text without brackets before its last part, if that part stands where headings put a
+/// unit: after a preposition or a comma, or as a final abbreviation such as `TM`.
+fn split_trailing_unit(text: &str) -> Option<(&str, &str)> {
+    // A known heading, such as `Valor en aduana`, needs no interpretation.
+    if declarations::field(text).is_some() {
+        return None;
+    }
+    let text = text.trim_end_matches(is_separator);
+    let mut splits = text.rmatch_indices(is_separator).map(|(at, _)| text.split_at(at));
+    let is_abbreviation =
+        |it: &str| it.len() <= 2 && it.bytes().all(|byte| byte.is_ascii_alphabetic());
+    splits
+        .clone()
+        .find(|(_, rest)| {
+            rest.starts_with(',') || rest.split(is_separator).nth(1).is_some_and(is_preposition)
+        })
+        .or_else(|| {
+            splits.next().filter(|(_, rest)| is_abbreviation(rest.trim_start_matches(is_separator)))
+        })
+        .filter(|(_, rest)| rest.contains(char::is_alphabetic))
 }
 
 /// A heading, divided into the parts that may state a unit.
 struct Heading<'a> {
     /// The text before the first bracket.
     name: &'a str,
-    /// The text of each pair of brackets.
+    /// The text of each pair of brackets, and any other part that has the position of a unit.
     bracketed: Vec<&'a str>,
     /// The last word, unless the heading ends with a bracket.
     last_word: Option<&'a str>,
@@ -77,6 +106,19 @@ impl<'a> Heading<'a> {
         }
     }
 
+    /// Divides a column's own heading, in which a unit may also stand outside brackets.
+    fn of_column(heading: &'a str) -> Heading<'a> {
+        let mut parts = Heading::new(heading);
+        if let Some((name, unit)) = split_trailing_unit(parts.name) {
+            parts.last_word = parts.last_word.filter(|_| !parts.bracketed.is_empty());
+            parts.name = name;
+            parts.bracketed.push(unit);
+        }
+        let after_brackets = heading.rsplit_once(CLOSING_BRACKETS).map(|it| it.1);
+        parts.bracketed.extend(after_brackets.and_then(split_trailing_unit).map(|it| it.1));
+        parts
+    }
+
     /// Whether a word in brackets is a known heading, such as `FOB`, or completes one, as in
     /// `Weight (net)`. Such a word says which amount the column has, and not in which unit.
     fn is_qualifier(&self, word: &str) -> bool {
@@ -90,7 +132,7 @@ impl<'a> Heading<'a> {
 /// Splits the heading of a mass into its name and the power of ten that converts its unit to
 /// kilograms. The power is `None` unless a metric symbol alone states the unit.
 pub(super) fn split_mass_unit(heading: &str) -> (&str, Option<i8>) {
-    let Heading { name, bracketed, last_word } = Heading::new(heading);
+    let Heading { name, bracketed, last_word } = Heading::of_column(heading);
     let to_kilograms = |symbol| scale(code_for_symbol(symbol)?, "KGM");
     let words: Vec<&str> = bracketed.into_iter().flat_map(words).collect();
     match (&words[..], last_word) {
@@ -159,7 +201,8 @@ impl RecordUnit {
     /// Returns the unit that a column's headings state, and the first other word in their brackets
     /// that the import does not know.
     fn read_headings<'h>(&self, headings: [&'h str; 3]) -> (Option<&str>, Option<&'h str>) {
-        let headings = headings.map(Heading::new);
+        let [column, group, remark] = headings;
+        let headings = [Heading::of_column(column), Heading::new(group), Heading::new(remark)];
         let mut unit = headings.iter().filter_map(|it| it.last_word).find_map(|word| {
             // Outside brackets, `all` is an English word and not the Albanian lek.
             let symbol = self.of_symbol(word).filter(|it| *it != "ALL");

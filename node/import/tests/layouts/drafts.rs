@@ -326,6 +326,19 @@ fn an_amount_is_read_in_the_unit_of_its_heading_or_refused() {
         (mass, "净重（万吨）", None, question),
         (mass, "Peso (1000 kg)", None, question),
         (mass, "Peso neto (TM)", Some(3), "24500"),
+        (mass, "Peso neto TM", None, question),
+        (mass, "Peso neto TM", Some(3), "24500"),
+        (mass, "Peso (neto) TM", None, question),
+        (mass, "net_weight_mt", None, question),
+        (mass, "Net weight in pounds", None, question),
+        (mass, "Net weight, pounds", None, question),
+        (value, "Valor en miles de USD", None, question),
+        (mass, "Weight, net", None, "24.5"),
+        (mass, "Peso en kilogramos", None, "24.5"),
+        (mass, "Peso neto declarado", None, "24.5"),
+        (mass, "Peso 2", None, "24.5"),
+        (value, "Valor en aduana", None, "24.5"),
+        (value, "Value (US dollars)", None, "24.5"),
         (mass, "Peso (aprox.)", Some(0), "24.5"),
         (mass, "Peso (t) neto", None, "set `scale = 3`"),
         ("lines/0/checked/net_mass/found", "Hallado (t)", None, "set `scale = 3`"),
@@ -409,14 +422,24 @@ fn a_draft_asks_only_what_the_dates_leave_open() {
 
 #[test]
 fn the_reference_may_span_adjacent_rows_but_is_no_firm_and_no_hour() {
-    let file = "Acta;Hora;RUT del infractor;Contribuyente;Puesto;Fin\n\
-                A-1;09:15;111;216601000012;P1;0930\n\
-                A-1;10:30;222;216601010018;P2;1045\n\
-                A-2;17:45;333;217850030010;P1;1800";
+    let file = "Acta;Hora;RUT del infractor;Contribuyente;Puesto;Fin;Tax number\n\
+                A-1;09:15;111;216601000012;P1;0930;123456\n\
+                A-1;10:30;222;216601010018;P2;1045;123457\n\
+                A-2;17:45;333;217850030010;P1;1800;123458";
     let draft = draft_of(RESULTS, file);
     let reference = draft.fields.iter().find(|it| it.name == "reference").unwrap();
     let columns = reference.suggested_sources.iter().filter_map(|it| it.column.as_deref());
     assert_eq!(Vec::from_iter(columns), ["Acta"]);
+}
+
+#[test]
+fn a_column_named_type_is_proposed_as_the_drug_only_if_it_names_drugs() {
+    let proposes_drug = |values: &str| {
+        let draft = draft_of(RESULTS, &format!("Notice;Type\n{values}"));
+        draft.fields.iter().any(|it| it.name.ends_with("drug/type") && it.column.is_some())
+    };
+    assert!(proposes_drug("A-1;Cocaine\nA-2;Heroin"));
+    assert!(!proposes_drug("A-1;food\nA-2;feed"));
 }
 
 #[test]

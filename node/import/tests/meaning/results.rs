@@ -170,11 +170,13 @@ fn equal_rows_are_never_dropped_silently() {
             (findings, notices)
         );
     }
-    for text in [
-        "reference,office\nA,1\nA,1",
-        "reference,controls,irregularities/quantity/amount\nA,10,5\nA,40,5",
+    // The notice offers `equal_rows` only if that option would change the record.
+    for (text, has_choice) in [
+        ("reference,office\nA,1\nA,1", false),
+        ("reference,controls,irregularities/quantity/amount\nA,10,5\nA,40,5", true),
     ] {
         let read = results(text, "");
+        assert_eq!(read.notices[0].remedy.is_some(), has_choice, "{read:?}");
         assert!(read.errors.is_empty() && read.notices[0].detail.ends_with(": 3"), "{read:?}");
     }
 }
