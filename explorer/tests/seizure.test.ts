@@ -99,11 +99,14 @@ story("a seizure reaches a partner, is answered with a photo, and is withdrawn",
     await brazil.goto("/");
     for (const text of ["62.4 kg", "Suriname → Brazil", "Our country"]) await see(row(brazil, reference), text);
     await inspect(brazil, "today-seizure");
+    await brazil.goto(`/controls?text=${exporter}`);
+    await brazil.getByRole("link", { name: `Search for the firm “${exporter}”` }).waitFor();
     await brazil.goto("/controls?departure=SR");
     await press(brazil, /^Filters/);
     await brazil.getByLabel("Drug", { exact: true }).selectOption("cocaine");
     await see(brazil.getByRole("row", { name: reference }), "62.4 kg");
     await brazil.getByRole("link", { name: reference }).click();
+    await brazil.getByRole("status").getByRole("link", { name: exporter }).waitFor();
   });
 
   await step("the partner's control answers it, and only the sender sees the link and the photo", async () => {

@@ -62,6 +62,7 @@ story("a party withholds benefits after its finding, and the issuer suspends", a
     await go(party, "/");
     const own = party.getByRole("table", { name: "Our serious findings" }).getByRole("row", { name: number });
     await see(own, "Serious");
+    await see(party.getByRole("status"), /awaits? your decision\. .* our serious findings? on/);
     await own.getByRole("link", { name: "Withhold for this finding…" }).click();
     await see(party, "The reason, the reference and the control result stay with your administration.");
     await party.getByLabel("Reference of the decision").fill("RES-7");

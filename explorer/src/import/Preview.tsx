@@ -66,7 +66,12 @@ function countChanges(rows: PreviewRow[]): Count[] {
 /** The authorization number or record reference in the example row of an import template. */
 const EXAMPLE = "EXAMPLE-1";
 
-const TONES: Record<string, Tone> = { unchanged: "neutral", earlier: "suspended", withdrawn: "suspended" };
+const TONES: Record<string, Tone> = {
+  unchanged: "neutral",
+  correction: "suspended",
+  earlier: "suspended",
+  withdrawn: "suspended",
+};
 
 /** The import options that may fix the rows' errors. */
 function Remedies(

@@ -156,7 +156,12 @@ export function Errors({ lines, errors }: { lines: number[]; errors: RowError[] 
   const t = useText("import");
   const causeOf = useCause();
   const words = useWords();
-  const shown = errors.slice(0, MAX_ERRORS_SHOWN).map((it) => ({ ...it, cause: causeOf(it) }));
+  const shown = errors.slice(0, MAX_ERRORS_SHOWN).map((it) => ({
+    ...it,
+    cause: causeOf(it),
+    // An error that compares rows names the field, not the file's heading.
+    field: it.code === "repeated-number" ? t("field.number") : it.field,
+  }));
   return (
     <ul className={css.errors}>
       {shown.map(({ line, position, field, value, reason, hint, cause, pointer, lacksColumn }, index) => (

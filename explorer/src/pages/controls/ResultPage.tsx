@@ -1,5 +1,6 @@
 /** The page of one control result. */
-import type { ReactElement } from "react";
+import { Fragment, type ReactElement } from "react";
+import { Link } from "wouter";
 import { useSession } from "../../api/session";
 import { Changes } from "../../records/Changes";
 import { EraseCopy } from "../../records/Erase";
@@ -20,6 +21,8 @@ import { useFilters } from "../../ui/state";
 import { Content } from "./Content";
 import { OwnerActions } from "./OwnerActions";
 import { Related } from "./Related";
+
+const MAX_FIRMS_IN_VERDICT = 2;
 
 export function ResultPage(id: Id): ReactElement {
   const t = useText("controls");
@@ -84,9 +87,26 @@ function ResultVerdict({ result }: { result: Result }): ReactElement {
       ? [...new Set(types)].map((it) => words.value("/irregularities/0/type", it))
       : categories.map((it) => t.code("category", it));
   const details = result.withdrawn ? [t.code("withdrawal", result.withdrawn)] : findings;
+  const document = result.withdrawn ? undefined : documentOf(result);
+  const measures = listAt(document, "/measures").map((it) => words.value("/measures/0", String(it)));
+  const firms = listAt(document, "/operators")
+    .map((it) => ({ role: textAt(it, "/role"), scheme: textAt(it, "/scheme"), value: textAt(it, "/value") }))
+    .filter((it) => it.role && it.scheme && it.value)
+    .slice(0, MAX_FIRMS_IN_VERDICT);
+  const detail = (
+    <>
+      {[...details, ...measures].map((it) => `${it}.`).join(" ")}
+      {firms.map((firm, index) => (
+        <Fragment key={index}>
+          {` ${words.value("/operators/0/role", firm.role)}: `}
+          <Link href={`/search?${new URLSearchParams({ q: firm.value })}`}>{format.identifier(firm)}</Link>.
+        </Fragment>
+      ))}
+    </>
+  );
   const values = { owner: members.name(result.member), day: format.day(result.recorded_ms) };
   return (
-    <Verdict tone={toneOf(result)} detail={details.map((it) => `${it}.`).join(" ")}>
+    <Verdict tone={toneOf(result)} detail={detail}>
       {t(`verdict.${result.withdrawn ? "withdrawn" : finding}` as "verdict.withdrawn", values)}
     </Verdict>
   );

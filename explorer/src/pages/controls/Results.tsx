@@ -165,6 +165,14 @@ export function Results(): ReactElement {
           </Button>
         </Actions>
       )}
+      {otherFilters.text && (
+        <p>
+          {t("textOmitsFirms")}{" "}
+          <Link href={`/search?${new URLSearchParams({ q: otherFilters.text })}`}>
+            {t("searchFirms", { value: otherFilters.text })}
+          </Link>
+        </p>
+      )}
       {identifier && operator ? (
         <Note tone="ended">{linkText("notBoth")}</Note>
       ) : operator && !hasScheme(operator) ? (

@@ -7,6 +7,7 @@ import { AGREEMENTS } from "../../shared/agreements";
 import { ARRANGEMENTS, nextStep } from "../../shared/arrangements";
 import { Approvals } from "../../shared/AuthorizationApprovals";
 import { needsBallot, PENDING, proposalPath, useSummary } from "../../shared/governance";
+import { countNotices, type Notices } from "../../shared/watching";
 import { useFormat, useText } from "../../text";
 import { ErrorNote, Loading } from "../../ui/feedback";
 import { Button, LinkButton } from "../../ui/fields";
@@ -37,10 +38,10 @@ const APPROVAL_PAGES: Record<string, string> = {
 };
 
 /**
- * Lists the pending items. If there are none, it shows an "all clear" message, unless `hasNotices` is set: a notice may
- * need a decision too.
+ * Lists the pending items, below a summary that also counts the findings among the `notices`. The summary gives no "all
+ * clear" message while there may be notices, because a notice may need a decision too.
  */
-export function Awaiting({ hasNotices }: { hasNotices: boolean }): ReactElement {
+export function Awaiting({ notices }: { notices?: Notices }): ReactElement {
   const t = useText("today");
   const c = useText("common");
   const format = useFormat();
@@ -121,7 +122,16 @@ export function Awaiting({ hasNotices }: { hasNotices: boolean }): ReactElement 
   const approvable = aeoProposals.data?.filter(
     (it) => isSupervisor && !it.expired && it.proposed_by.pseudonym !== account.pseudonym,
   );
-  const count = items.length + (approvable?.length ?? 0);
+  const ownFindings = notices?.total_own_findings ?? 0;
+  const partnerFindings = notices?.total_results ?? 0;
+  const count = items.length + (approvable?.length ?? 0) + ownFindings;
+  const findingsText = [
+    ownFindings > 0 && t("ownFindings", { count: ownFindings }),
+    partnerFindings > 0 && t("partnerFindings", { count: partnerFindings }),
+  ]
+    .filter(Boolean)
+    .join(" ");
+  const hasNotices = !notices || countNotices(notices) > 0;
   const otherNodes = recordProposals.data?.otherNodes ?? [];
   const showsVerdict = count > 0 || (!hasNotices && otherNodes.length === 0);
   const allQueries = [aeoProposals, arrangements, agreements, recordProposals, models, keys, governanceProposals];
@@ -132,7 +142,11 @@ export function Awaiting({ hasNotices }: { hasNotices: boolean }): ReactElement 
       {error ? (
         <ErrorNote error={error} retry={() => allQueries.forEach((it) => it.error && void it.refetch())} />
       ) : (
-        showsVerdict && <Verdict tone={count > 0 ? "suspended" : "valid"}>{t("awaits", { count })}</Verdict>
+        showsVerdict && (
+          <Verdict tone={count > 0 ? "suspended" : "valid"} detail={findingsText}>
+            {t("awaits", { count })}
+          </Verdict>
+        )
       )}
       <ProposalsElsewhere counts={otherNodes} />
       {items.length > 0 && (

@@ -22,8 +22,8 @@ import { ResultTable } from "./ResultTable";
 import css from "./today.module.css";
 import { WithholdingTable } from "./Withholdings";
 
-/** Shows the notices below `children`, which must give no "all clear" message while there may be notices. */
-export function StatusChanges({ children }: { children: (hasNotices: boolean) => ReactNode }): ReactElement {
+/** Shows the notices below `children`, which gets them once they are loaded. */
+export function StatusChanges({ children }: { children: (notices?: Notices) => ReactNode }): ReactElement {
   const t = useText("watch", "common");
   const { hasAnyRole } = useSession();
   const sectionRef = useRef<HTMLDivElement>(null);
@@ -80,17 +80,22 @@ export function StatusChanges({ children }: { children: (hasNotices: boolean) =>
         )}
         {own_findings.length > 0 && <OwnFindings rows={own_findings} dismiss={dismiss} />}
         {moreButton(own_findings.length, total_own_findings)}
+        {results.length > 0 && <ResultTable rows={results} dismiss={dismiss} />}
+        {moreButton(results.length, total_results ?? 0)}
         {extensions.length > 0 && <WithholdingTable kind="extensions" rows={extensions} dismiss={dismiss} />}
         {moreButton(extensions.length, total_extensions)}
         {withholdings.length > 0 && <WithholdingTable kind="notices" rows={withholdings} dismiss={dismiss} />}
         {moreButton(withholdings.length, total_withholdings)}
         {arrangements.length > 0 && <ArrangementNotices rows={arrangements} dismiss={dismiss} />}
         {agreements.length > 0 && <AgreementNotices rows={agreements} dismiss={dismiss} />}
+        {groups.length + changes.length > 0 && (
+          <div className={css.findings}>
+            <h3>{t("statusChanges")}</h3>
+          </div>
+        )}
         <ChangeGroups groups={groups} dismiss={dismiss} />
         {changes.length > 0 && <ChangeTable rows={changes} dismiss={dismiss} />}
         {moreButton(changes.length, total)}
-        {results.length > 0 && <ResultTable rows={results} dismiss={dismiss} />}
-        {moreButton(results.length, total_results ?? 0)}
         {areResultsPending && <Note tone="suspended">{t("findingsPending")}</Note>}
         {incompleteText && <Note tone="suspended">{incompleteText}</Note>}
         {notPermittedText && <Note>{notPermittedText}</Note>}
@@ -102,7 +107,6 @@ export function StatusChanges({ children }: { children: (hasNotices: boolean) =>
       </>
     );
   }
-  const hasNotices = !query.data || countNotices(query.data) > 0;
   const section = (
     <div ref={sectionRef} className={css.changes} tabIndex={-1}>
       <Section title={t("changes")} actions={<Link href="/operators/watched">{t("title")}</Link>}>
@@ -113,7 +117,7 @@ export function StatusChanges({ children }: { children: (hasNotices: boolean) =>
   );
   return (
     <>
-      {children(hasNotices)}
+      {children(query.data)}
       {section}
     </>
   );

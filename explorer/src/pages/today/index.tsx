@@ -23,7 +23,7 @@ export default function Today(): ReactElement {
       lead={`${format.day(Date.now())} · ${members.find((it) => it.id === member)?.name}`}
       actions={<LinkButton href="/operators/check">{listCheckText("title")}</LinkButton>}
     >
-      <StatusChanges>{(hasNotices) => <Awaiting hasNotices={hasNotices} />}</StatusChanges>
+      <StatusChanges>{(notices) => <Awaiting notices={notices} />}</StatusChanges>
       <OpenWithholdings />
       <OutstandingErasures />
       <FirstSteps />
