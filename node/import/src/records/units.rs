@@ -61,26 +61,32 @@ fn is_preposition(word: &str) -> bool {
     PREPOSITIONS.iter().any(|it| it.eq_ignore_ascii_case(word))
 }
 
-/// Splits a text without brackets before its last part, if that part stands where headings put a
-/// unit: after a preposition or a comma, or as a final abbreviation such as `TM`.
+/// Whether `rest` stands where headings put a unit, if it follows `name` without brackets.
+fn is_place_of_unit(name: &str, rest: &str) -> bool {
+    let mut words = rest.split(is_separator).filter(|it| !it.is_empty());
+    let Some(first) = words.next() else { return false };
+    let is_abbreviation = first.len() <= 2
+        && first.bytes().all(|it| it.is_ascii_alphabetic())
+        && words.next().is_none();
+    // A plural after a known heading is a unit or a multiplier, as in `Net weight pounds`. After a
+    // heading for taxes, it is usually an adjective, as in `Tributos pagados`.
+    let is_plural = first.ends_with(['s', 'S'])
+        && declarations::field(name).is_some_and(|it| !it.contains("taxes"));
+    rest.starts_with(',') || is_preposition(first) || is_abbreviation || is_plural
+}
+
+/// Splits a text without brackets before the words that have the place of a unit.
 fn split_trailing_unit(text: &str) -> Option<(&str, &str)> {
     // A known heading, such as `Valor en aduana`, needs no interpretation.
     if declarations::field(text).is_some() {
         return None;
     }
-    let text = text.trim_end_matches(is_separator);
-    let mut splits = text.rmatch_indices(is_separator).map(|(at, _)| text.split_at(at));
-    let is_abbreviation =
-        |it: &str| it.len() <= 2 && it.bytes().all(|byte| byte.is_ascii_alphabetic());
+    let splits = text.match_indices(is_separator).map(|(at, _)| text.split_at(at));
+    // Look after the longest known heading, because that heading may contain a preposition.
+    let known = splits.clone().filter(|(name, _)| declarations::field(name).is_some()).last();
     splits
-        .clone()
-        .find(|(_, rest)| {
-            rest.starts_with(',') || rest.split(is_separator).nth(1).is_some_and(is_preposition)
-        })
-        .or_else(|| {
-            splits.next().filter(|(_, rest)| is_abbreviation(rest.trim_start_matches(is_separator)))
-        })
-        .filter(|(_, rest)| rest.contains(char::is_alphabetic))
+        .filter(|(name, _)| known.is_none_or(|(known, _)| name.len() >= known.len()))
+        .find(|(name, rest)| is_place_of_unit(name, rest) && rest.contains(char::is_alphabetic))
 }
 
 /// A heading, divided into the parts that may state a unit.
