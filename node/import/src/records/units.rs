@@ -83,7 +83,7 @@ fn split_trailing_unit(text: &str) -> Option<(&str, &str)> {
     }
     let splits = text.match_indices(is_separator).map(|(at, _)| text.split_at(at));
     // Look after the longest known heading, because that heading may contain a preposition.
-    let known = splits.clone().filter(|(name, _)| declarations::field(name).is_some()).last();
+    let known = splits.clone().rfind(|(name, _)| declarations::field(name).is_some());
     splits
         .filter(|(name, _)| known.is_none_or(|(known, _)| name.len() >= known.len()))
         .find(|(name, rest)| is_place_of_unit(name, rest) && rest.contains(char::is_alphabetic))
