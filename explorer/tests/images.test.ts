@@ -143,7 +143,7 @@ story("the X-ray library is browsed, counted and extended", async ({ open, step 
     await brazil.getByLabel("Reference").fill(reference);
     await brazil.route(/\/v1\/files\/\w+\/1\?/, (route) => route.abort(), { times: 1 });
     await press(brazil, "File the scan");
-    await see(brazil, "[unreachable]");
+    await see(brazil, "The node does not respond");
     await press(brazil, "File the scan");
     await brazil.getByRole("heading", { name: reference }).waitFor();
     // The noise fills all 16 bits.
@@ -308,7 +308,7 @@ story("a collection is uploaded as a batch, and two people annotate it in turn",
     await see(page, "2 of 11 files processed.");
     await press(page, "Stop");
     await see(page, "1 scan was filed. 1 file failed. 9 files are still waiting.");
-    await see(row("b.png"), "[unreachable]");
+    await see(row("b.png"), "The node does not respond");
     await press(page, "File 10 scans");
     await see(page, "7 scans were filed. 1 image was there already, and keeps its earlier facts. 3 files failed.");
     await see(row("cut.png"), "The file is damaged");

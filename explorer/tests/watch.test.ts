@@ -216,7 +216,8 @@ story("an officer checks a list, watches it, and learns of a suspension and a re
 
   await step("the header counts a change and a finding, and Today names each until it is dismissed", async () => {
     await counter(2).click();
-    const first = changes.locator("tbody tr").first().filter({ hasText: names[0] });
+    const statuses = changes.getByRole("table", { name: "Status and eligibility" });
+    const first = statuses.locator("tbody tr").first().filter({ hasText: names[0] });
     await see(first, "Suspended");
     await see(first, numberOf(0));
     const finding = changes.getByRole("row", { name: "In the consignment: Importer" });
