@@ -1,7 +1,11 @@
 //! Checks each state of a partner's copy on every route that returns records. Also follows a
 //! person's request from search to erasure.
 
-use std::{collections::BTreeSet, fs};
+use std::{
+    collections::BTreeSet,
+    fs::{self, File},
+    io::Write,
+};
 
 use precinto_client::types::{BatchMode, Share, SharingTerms};
 use precinto_cluster_tests::{Network, PATIENCE, VOTERS, WAIT, eventually, terms, vault::Traces};
@@ -274,16 +278,16 @@ async fn every_route_follows_the_state_of_a_copy() {
     // counts.
     owner.change_agreement("pool", "leave", Some(WAIT)).await.unwrap();
     network.reached(2, network.status(1).await.as_of.height).await;
+    let backup = begin_backup(&network).await;
     cli(&network, &all);
     kept.assert_is(&network, "erased").await;
-    let erased = async || owner.holders(TYPE, &kept.result).await.unwrap().holders[0].destroyed_ms;
-    eventually("the declaration", PATIENCE, erased).await;
-    let declared = async || owner.holders(SCAN, &kept.scan).await.unwrap().holders[0].destroyed_ms;
-    eventually("the scan's declaration", PATIENCE, declared).await;
-    agree(&network, [1, 2], "again", shares()).await;
+    nothing_is_fetched_before_its_erasure_is_declared(&network).await;
+    drop(backup);
     let overturned = &Case::file(&network, "later").await;
     assert_counts(&network, 3).await;
-    assert_eq!(erased().await, None);
+    for (record_type, id) in kept.records() {
+        assert_eq!(owner.holders(record_type, id).await.unwrap().holders[0].destroyed_ms, None);
+    }
     for (record_type, id) in overturned.records() {
         owner.withdraw_record(record_type, id, "overturned", Some(WAIT)).await.unwrap();
     }
@@ -311,6 +315,37 @@ async fn every_route_follows_the_state_of_a_copy() {
     // Any change of an agreement starts a pass over all records.
     owner.change_agreement("short", "leave", Some(WAIT)).await.unwrap();
     eventually("the wipe", PATIENCE, async || traces.found_in().is_empty().then_some(())).await;
+}
+
+/// Requests a copy of Brazil's vault, as a backup does. The node declares no erasure until the
+/// returned file is closed.
+async fn begin_backup(network: &Network) -> File {
+    let directory = network.node(2).directory();
+    let mut request = File::create(directory.join("backup.request")).unwrap();
+    request.write_all(&[0; 16]).unwrap();
+    request.lock().unwrap();
+    let reply = directory.join("vault/backup-copy").join("00".repeat(16));
+    eventually("the copy of the vault", PATIENCE, async || reply.exists().then_some(())).await;
+    request
+}
+
+/// Signs a new agreement while Brazil's node has undeclared erasures. The node repeats an erasure
+/// until it is declared, so a copy that arrived now would be erased again.
+async fn nothing_is_fetched_before_its_erasure_is_declared(network: &Network) {
+    let metric = r#"precinto_received_records_total{result="verified"}"#;
+    let received = async || network.node(2).metrics().await.value(metric);
+    let before = received().await;
+    agree(network, [1, 2], "again", shares()).await;
+    // The node examines the earlier records before it fetches this newer one.
+    let newer = file(&network.client(1), finding("R-newer", "Routine.")).await;
+    let path = format!("records/control-result/{newer}?member=uy-dna");
+    let has_arrived = async || {
+        (get(network, &path).await.contains("Routine.") && received().await > before).then_some(())
+    };
+    eventually("the newer result", PATIENCE, has_arrived).await;
+    assert_eq!(received().await, before + 1.0);
+    let owner = network.node(1).client("supervisor");
+    owner.withdraw_record(TYPE, &newer, "overturned", Some(WAIT)).await.unwrap();
 }
 
 /// Files a case and corrects its result. Returns when Brazil's node holds both versions of the
