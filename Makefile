@@ -1,5 +1,5 @@
 # The targets only call the scripts in scripts/, which do the work.
-.PHONY: help setup contracts reproducible verify-proposal build run package deployment-test plain-test test check lint simulate mutations properties chaos ageing clients failover fuzz bench bench-long clean-network
+.PHONY: help setup contracts reproducible verify-proposal build run package deployment-test plain-test test check lint simulate mutations mutants properties chaos ageing clients failover fuzz bench bench-long clean-network
 .DEFAULT_GOAL := help
 
 help: ## list the targets
@@ -43,6 +43,9 @@ lint: ## check formatting, style, types, licences and advisories
 
 mutations: ## check that simulation finds every deliberate bug
 	@scripts/mutations.sh
+
+mutants: ## check that the tests notice small changes of the deciding code (ARGS="--since main", "--count 100 --seed 2")
+	@scripts/mutants.sh $(ARGS)
 
 properties: ## run the property tests with new seeds (ROUNDS=n, SEED=s)
 	@scripts/properties.sh $(or $(ROUNDS),10) $(SEED)

@@ -31,7 +31,7 @@ lint_the_rest() {
 
   "$venv/bin/ruff" format --quiet --no-cache --check tests/clients
   "$venv/bin/ruff" check --quiet --no-cache tests/clients
-  "$venv/bin/mypy" --strict --cache-dir "$venv/mypy-clients" scripts/{integration_api,older_libstdcxx,packed_statements,sbom}.py tests/clients
+  "$venv/bin/mypy" --strict --cache-dir "$venv/mypy-clients" scripts/{integration_api,mutants,older_libstdcxx,packed_statements,sbom}.py tests/clients
 
   npm --prefix explorer run --silent lint
   npm --prefix sdk/typescript run --silent lint

@@ -9,7 +9,7 @@ set -euo pipefail
 # shellcheck source=scripts/versions.sh
 . "$(dirname "$0")/versions.sh"
 
-readonly PARTS="tests, python, training, postgresql, chaos, bench, typescript, ops, package, containers, deployment, lint"
+readonly PARTS="tests, python, training, postgresql, chaos, bench, typescript, ops, package, containers, deployment, lint, mutants"
 # Fetching the wasm target from a server that does not answer must not hold up the set-up.
 readonly RUSTUP_SECONDS=60
 readonly SLOW_ROCKSDB="the system has no RocksDB 7, 8 or 9: the first build compiles RocksDB from source (40 CPU-minutes)"
@@ -153,6 +153,13 @@ install_cargo_deny() {
   fi
 }
 
+# The version determines the set of mutants. Versions 26 and 27 add mutants of struct fields that ignore the filters, so
+# a draw could not select among them.
+install_cargo_mutants() {
+  say "installing cargo-mutants into $PRECINTO_TOOLS"
+  cargo install --quiet --locked --debug --version 25.3.1 --root "$PRECINTO_TOOLS" cargo-mutants
+}
+
 # explain PACKAGE...: fails with the commands that install these Debian packages' programs on a system without apt.
 explain() {
   local package fedora=() homebrew=()
@@ -243,6 +250,7 @@ main() {
       have age || missing+=(age)
       ;;
     lint) have cargo-deny || install_cargo_deny ;;
+    mutants) have cargo-mutants || install_cargo_mutants ;;
     *) fail "unknown part $part; expected one of: $PARTS" ;;
     esac
   done
