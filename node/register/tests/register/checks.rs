@@ -209,3 +209,39 @@ fn aliases_and_private_identifiers_lead_to_the_operator() {
         ],
     );
 }
+
+#[test]
+fn a_code_or_a_few_initials_are_not_searched_as_a_name() {
+    let mut world = World::new();
+    world.grant(UY, "A-1", (Duns, "150000011"), "JP Navieras Ltda.");
+    world.grant(UY, "A-2", (Duns, "150000012"), "Taller4 Norte S.A.");
+    expect(
+        &world,
+        &[
+            ("J", "none not-found -"),
+            ("J.P.", "none not-found -"),
+            ("J. P.", "similar similar - A-1"),
+            ("JP", "similar similar - A-1"),
+            ("Navieras", "similar similar - A-1"),
+            ("Taller4", "none not-found -"),
+            ("Taller4 Norte", "similar similar - A-2"),
+        ],
+    );
+}
+
+#[test]
+fn an_identifier_from_a_record_is_looked_up_in_its_scheme_without_candidates() {
+    let mut world = World::new();
+    world.grant(UY, "A-1", (Duns, "150000012"), "");
+    world.grant(UY, "A-2", (BoNit, "150000012"), "");
+    let inquiry = Inquiry::new(BR.into(), world.now());
+    for (text, scheme, value, expected) in [
+        ("15-000-0012", Duns, "150000012", "identifier due A-1"),
+        ("150000012", BoNit, "150000012", "identifier due A-2"),
+        ("", Duns, "150000012", "identifier due A-1"),
+        ("150000013", Duns, "150000013", "none not-found -"),
+    ] {
+        let checked = world.with_checker(|it| it.identify(text, (scheme, value.into()), &inquiry));
+        assert_eq!(brief(&checked), expected, "{text}");
+    }
+}

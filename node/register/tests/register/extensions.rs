@@ -1,5 +1,9 @@
 //! The operators that a withholding reaches. Brazil withholds, and Uruguay issues.
 
+mod cache;
+mod periods;
+mod releases;
+
 use std::sync::Arc;
 
 use precinto_protocol::{
@@ -33,7 +37,7 @@ fn operator(world: &World, number: &str) -> Hash {
     world.register.authorization(UY, number, world.now()).unwrap().authorization.operator
 }
 
-fn decision(world: &World, number: &str, is_withheld: bool, from: u64) -> Withholding {
+pub(crate) fn decision(world: &World, number: &str, is_withheld: bool, from: u64) -> Withholding {
     Withholding {
         operator: operator(world, number),
         party: BR.into(),
@@ -46,14 +50,21 @@ fn decision(world: &World, number: &str, is_withheld: bool, from: u64) -> Withho
     }
 }
 
-fn record(world: &mut World, decision: Withholding) {
+pub(crate) fn record(world: &mut World, decision: Withholding) {
+    record_together(world, [decision]);
+}
+
+/// Records decisions in one block, one millisecond later.
+fn record_together(world: &mut World, decisions: impl IntoIterator<Item = Withholding>) {
     world.pass_to(world.now_ms + 1);
     let mut all = Withholdings::clone(world.removals.withholdings());
-    all.push(RecordedWithholding { recorded_ms: world.now_ms, decision, is_implied: false });
+    for decision in decisions {
+        all.push(RecordedWithholding { recorded_ms: world.now_ms, decision, is_implied: false });
+    }
     world.removals = Removals::default().with_withholdings(Arc::new(all));
 }
 
-fn decide(world: &mut World, number: &str, is_withheld: bool, from: u64) {
+pub(crate) fn decide(world: &mut World, number: &str, is_withheld: bool, from: u64) {
     let decision = decision(world, number, is_withheld, from);
     record(world, decision);
 }
@@ -61,6 +72,18 @@ fn decide(world: &mut World, number: &str, is_withheld: bool, from: u64) {
 fn extend(world: &mut World, source: &str, number: &str, from: u64) {
     let extension = decision(world, source, true, from).extended_to(operator(world, number));
     record(world, extension);
+}
+
+/// Returns the lifting of a source, and the automatic lifting of its extension to `number`.
+fn lifting_with_extension(
+    world: &World,
+    source: &str,
+    number: &str,
+    from: u64,
+) -> [Withholding; 2] {
+    let lifting = decision(world, source, false, from);
+    let automatic = lifting.extended_to(operator(world, number));
+    [lifting, automatic]
 }
 
 /// Declares one operator's identifier an alias of another, now or until a past day.
@@ -227,8 +250,7 @@ fn a_recorded_extension_also_leads_back_to_its_source() {
     decide(&mut world, "A", true, 50);
     extend(&mut world, "A", "B", 50);
     decide(&mut world, "B", true, 60);
-    let lifting = decision(&world, "A", false, 50);
-    let together = lifting.extended_to(operator(&world, "B"));
+    let [lifting, together] = lifting_with_extension(&world, "A", "B", 50);
     for entry in [lifting, together, decision(&world, "B", true, 60)] {
         record(&mut world, entry);
     }
@@ -267,7 +289,11 @@ fn a_question_reveals_a_branch_that_the_ledger_has_only_as_a_tag() {
     let links = world.with_checker(|it| it.revealed_links(&checked));
     assert_eq!(links.len(), 1);
     assert_eq!(links[0].queried, operator(&world, "BRANCH"));
-    assert!(links[0].head_office.contains(&operator(&world, "HEAD")));
+    let tin = |cnpj| tag(Scheme::Tin, &format!("BR{cnpj}"));
+    assert_eq!(links[0].equivalent, [tin(BRANCH)]);
+    assert_eq!(links[0].head_office, [operator(&world, "HEAD"), tin(HEAD)]);
+    let head_office = world.check(HEAD);
+    assert_eq!(world.with_checker(|it| it.revealed_links(&head_office)), []);
     extensions.learn(&links[0]);
     decide(&mut world, "HEAD", true, 50);
     assert_eq!(extended(&world).missing, []);

@@ -106,3 +106,50 @@ fn a_search_gets_every_identifier_that_the_node_knows() {
         "the caller may not read the record"
     );
 }
+
+#[test]
+fn the_firm_of_a_tag_has_an_unpublished_alias_without_knowing_its_text() {
+    let world = world();
+    let firm = world.with_checker(|it| it.firm_of(tag(RUT.0, RUT.1), BR));
+    let has = |it: Identifier| firm.has_identifier(it.0, it.1, &tag);
+    assert_eq!([TIN, BRANCH, SECRET, LISTED, FOREIGN].map(has), [true, true, true, true, false]);
+    assert!(firm.has_unknown_identifier());
+    assert!(!world.with_checker(|it| it.firm(SECRET.0, SECRET.1, BR)).has_unknown_identifier());
+}
+
+#[test]
+fn only_the_issuer_retires_a_listed_identifier() {
+    let mut world = world();
+    let operator = tag(RUT.0, RUT.1);
+    let is_listed = |world: &World| {
+        world.with_checker(|it| it.firm(LISTED.0, LISTED.1, BR)).tags.contains(&operator)
+    };
+    declare(&mut world, CL, LISTED, false, Some(day(1)));
+    assert!(is_listed(&world));
+    let mode = AliasMode::Sender;
+    world.register.set_alias(Alias {
+        alias: tag(LISTED.0, LISTED.1),
+        operator: tag(Duns, "150000014"),
+        member: UY.into(),
+        mode,
+        identifier: None,
+        periods: vec![Period { from_ms: 0, until_ms: Some(day(1)), mode }],
+    });
+    assert!(is_listed(&world), "the alias was another operator's");
+    declare(&mut world, UY, LISTED, false, Some(day(1)));
+    assert!(!is_listed(&world));
+}
+
+#[test]
+fn a_number_that_is_an_operators_identifier_names_only_that_operator() {
+    let mut world = world();
+    let found = |world: &World| {
+        world.with_checker(|checker| {
+            let all = checker.authorizations(&(NUMBER.0, NUMBER.1.into()), BR);
+            Vec::from_iter(all.into_iter().map(|it| it.number.clone()))
+        })
+    };
+    assert_eq!(found(&world), ["U-1"]);
+    world.grant(CL, "C-1", NUMBER, "");
+    assert_eq!(found(&world), ["C-1"]);
+}

@@ -3,6 +3,7 @@
 
 mod changes;
 mod checks;
+mod eligibility;
 mod extensions;
 mod firms;
 mod links;

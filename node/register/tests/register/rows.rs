@@ -9,6 +9,7 @@ use precinto_register::{CheckedEntry, Entry, Part};
 
 use crate::{
     checks::{brief, expect},
+    extensions::decide,
     world::*,
 };
 
@@ -86,6 +87,9 @@ fn an_officer_decides_only_among_the_candidates_of_a_name_that_nothing_contradic
             world.with_checker(|it| it.apply_confirmation(&open, member, number, &inquiry));
         assert_eq!(confirmed.as_ref().map(brief).as_deref(), expected, "{cells}");
     }
+    for cells in ["||Química Albatros S.A.|", "||Otra S.A.|", "||Química Albatros S.A.|CL"] {
+        assert_eq!(check_cells(&world, cells).confirmable_name, None, "{cells}");
+    }
     let id = |cells| check_cells(&world, cells).confirmable_name.unwrap().spelling;
     assert_eq!(id("||Quimica Albatross SA|UY"), id("||QUIMICA  ALBATROSS, S.A.|URUGUAY (UY)"));
     assert_ne!(id("||Quimica Albatross SA|UY"), id("||Quimica Albatross SA|"));
@@ -146,6 +150,7 @@ fn a_line_is_read_in_its_parts() {
                 "identifier due M-2",
             ),
             ("Frigorífico Tres Ombúes S.A. (AEO M-2)", "number due M-2"),
+            ("Frigorífico Tres Ombúes S.A. (AEO M-2), RUT 217586480010", "identifier due M-2"),
             ("Frigorífico Tres Ombúes S.A., RUT 217586480010, CL", "similar country-differs - M-2"),
             ("Frigorífico Tres Ombúes S.A., RUT 211000010012", "similar similar - M-2"),
             ("Química Albatros S.A., UY", "name due M-1"),
@@ -184,5 +189,10 @@ fn a_branch_leads_to_its_head_office_unless_it_has_its_own_authorization() {
     world.set(UY, "B-2", AeoStatus::Suspended, None);
     expect(&world, &[(branch, "identifier suspended B-2"), (head, "identifier due B-1")]);
     world.set(UY, "B-2", AeoStatus::Withdrawn, None);
+    expect(&world, &[(branch, "identifier due B-1")]);
+    // The head office's authorization is no way around a withholding.
+    decide(&mut world, "B-2", true, 50);
+    assert_eq!(world.check(branch).verdict.unwrap().authorization.authorization.number, "B-2");
+    decide(&mut world, "B-2", false, 60);
     expect(&world, &[(branch, "identifier due B-1")]);
 }
