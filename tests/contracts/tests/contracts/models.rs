@@ -119,6 +119,10 @@ fn activation_needs_a_second_person(mut ledger: MockLedger) {
     assert_eq!(refused.unwrap_err().code, "bad-arguments");
     change(&mut ledger, SUPERVISOR, "activate", 1).unwrap();
     assert_eq!(newest(&ledger, 1).approved_by, Some([SUPERVISOR; 16]));
+    let retired_ms = ledger.time_ms;
+    change(&mut ledger, SUPERVISOR, "retire", 1).unwrap();
+    let retired = newest(&ledger, 1);
+    assert_eq!((retired.recorded_ms, retired.approved_by), (retired_ms, None), "one is enough");
 }
 
 fn each_activation_keeps_its_reason(mut ledger: MockLedger) {

@@ -22,6 +22,7 @@ native_and_wasm![
     every_bad_field_of_a_change_is_named,
     arguments_are_deterministic_cbor,
     effective_times_are_within_a_year_and_not_before_the_grant,
+    the_first_day_is_at_most_366_days_ahead,
     the_largest_authorization_fits,
     one_member_grants_an_operator_only_so_many,
 ];
@@ -162,6 +163,15 @@ fn effective_times_are_within_a_year_and_not_before_the_grant(mut ledger: MockLe
     ledger.call(&uy, "suspend", &at(&ledger, last_ms)).expect("a year ahead");
     let first_ms = ledger.time_ms - far;
     ledger.call(&uy, "reinstate", &at(&ledger, first_ms)).expect("a year back");
+}
+
+fn the_first_day_is_at_most_366_days_ahead(mut ledger: MockLedger) {
+    let args = Certify { valid_from: date("2027-06-01"), ..certify(operator(1), "UY-1") };
+    let earliest_ms = args.valid_from.start_ms() - 366 * DAY_MS;
+    ledger.time_ms = earliest_ms - 1;
+    assert_eq!(code_of(ledger.call(&officer("uy-dna"), "certify", &args)), "bad-arguments");
+    ledger.time_ms = earliest_ms;
+    ledger.call(&officer("uy-dna"), "certify", &args).expect("exactly 366 days ahead");
 }
 
 /// Every part of the key at its longest: a tag of zeros doubles when it is escaped.

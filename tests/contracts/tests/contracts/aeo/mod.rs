@@ -1,9 +1,13 @@
-//! Tests of the contract `aeo`. Each test runs natively and on the built module.
+//! Tests of the contract `aeo`. Most run natively and on the built module.
 
 mod aliases;
+mod amendments;
 mod benefit;
+mod diary;
+mod extensions;
 mod fields;
 mod fuel;
+mod history_limit;
 mod lifecycle;
 mod manifest;
 mod model;
@@ -12,6 +16,7 @@ mod pending;
 mod queries;
 mod renewals;
 mod scheduled;
+mod statuses;
 mod withholding;
 mod withholding_periods;
 

@@ -19,6 +19,7 @@ native_and_wasm![
     an_arrangement_is_proposed_accepted_and_left,
     who_may_do_what,
     every_bad_term_is_named,
+    a_pair_can_start_from_the_second_day_to_the_last,
     leaving_is_not_before_it_is_recorded,
     the_largest_arrangement_fits,
     arrangements_come_in_pages,
@@ -184,6 +185,16 @@ fn every_bad_term_is_named(mut ledger: MockLedger) {
         let result = ledger.call(&supervisor("br-rfb"), "propose-mra", &args);
         assert_eq!(code_of(result), "bad-arguments", "{id}");
     }
+}
+
+fn a_pair_can_start_from_the_second_day_to_the_last(mut ledger: MockLedger) {
+    let activations = vec![
+        activation("br-rfb", "cl-sna", "2025-06-02"),
+        activation("br-rfb", "uy-dna", "2030-05-31"),
+    ];
+    let terms = MraTerms { activations, ..mra_terms(&["br-rfb", "cl-sna", "uy-dna"]) };
+    propose(&mut ledger, "mra", terms.clone());
+    assert_eq!(mra(&ledger, "mra").expect("proposed").terms, terms);
 }
 
 fn leaving_is_not_before_it_is_recorded(mut ledger: MockLedger) {

@@ -5,6 +5,7 @@ use precinto_contract::{MAX_PAGE, testing::MockLedger};
 use precinto_protocol::aeo::{
     AeoType, AsOf, Certify, Standing, SupplyChainRole, Terms,
     query::{FindQuery, HistoryQuery, ListFilter, ListPage, ListQuery, NumberQuery},
+    withholding::EXTENDING_REVISION,
 };
 
 use super::{
@@ -25,6 +26,7 @@ native_and_wasm![
     what_will_be_recorded_is_not_asked_for,
     a_long_history_comes_in_parts,
     bad_queries_are_refused,
+    the_revision_says_that_withholdings_can_be_extended,
 ];
 
 fn list(filter: ListFilter, as_of: Option<AsOf>, after: Vec<u8>, limit: u32) -> ListQuery {
@@ -89,6 +91,11 @@ fn pages_are_complete_in_order_and_end(ledger: MockLedger) {
     for limit in [1, 7, 10, 29, 30, 31, 100] {
         assert_eq!(listed(&ledger, &ListFilter::default(), limit), all, "limit {limit}");
         assert_eq!(listed(&ledger, &brazil, limit), of_brazil, "limit {limit}");
+    }
+    for (limit, is_last) in [(29, false), (30, true)] {
+        let page: ListPage =
+            ask(&ledger, "list", &list(ListFilter::default(), None, vec![], limit));
+        assert_eq!(page.next.is_empty(), is_last, "limit {limit}");
     }
 }
 
@@ -228,6 +235,10 @@ fn a_long_history_comes_in_parts(mut ledger: MockLedger) {
     assert_eq!(heights(98), [99, 100, 101]);
     assert!(part(101).is_empty() && part(u64::MAX).is_empty());
     assert!(history(&ledger, operator(1), "br-rfb", "UY-1", 0).is_empty());
+}
+
+fn the_revision_says_that_withholdings_can_be_extended(ledger: MockLedger) {
+    assert_eq!(ask::<_, u32>(&ledger, "revision", &()), EXTENDING_REVISION);
 }
 
 fn bad_queries_are_refused(ledger: MockLedger) {

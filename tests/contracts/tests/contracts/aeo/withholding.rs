@@ -8,8 +8,8 @@ use precinto_contract::{
 use precinto_contract_testing::Built;
 use precinto_protocol::{
     aeo::{
-        AeoStatus, AeoType, AliasMode, AsOf, BenefitAnswer, BenefitQuery, DAY_MS, DeclareAlias,
-        ReasonClass, SupplyChainRole,
+        AeoStatus, AeoType, AliasMode, AsOf, BenefitAnswer, BenefitQuery, DAY_MS, Date,
+        DeclareAlias, ReasonClass, SupplyChainRole,
         withholding::{ChangeWithholding, EndedPeriod, ExtendWithholding, MAX_LIFTED_TOGETHER},
     },
     call::ContractInput,
@@ -173,6 +173,8 @@ fn a_decision_that_changes_nothing_or_has_no_basis_is_refused(ledger: MockLedger
     assert_eq!(code_of(ledger.call(&supervisor("uy-dna"), "lift", &stale)), code::NOT_NEWEST);
     let by_another = ledger.call(&supervisor("cl-sna"), "lift", &args(1, None));
     assert_eq!(code_of(by_another), code::NOT_WITHHELD);
+    let midnight_ms = Date::of_ms(now_ms).start_ms();
+    decide(&mut ledger, "lift", Some(midnight_ms)).expect("from the start of its first day");
 }
 
 fn an_operator_that_an_alias_joins_with_a_withheld_one_is_marked(ledger: MockLedger) {
@@ -209,16 +211,16 @@ pub(super) fn grant(ledger: &mut MockLedger, tag: u8) {
     ledger.call(&officer("br-rfb"), "certify", &granted).expect("granted");
 }
 
-fn decide_on(ledger: &mut MockLedger, method: &str, tag: u8, ms: Option<u64>) {
+pub(super) fn decide_on(ledger: &mut MockLedger, method: &str, tag: u8, ms: Option<u64>) {
     ledger.call(&supervisor("uy-dna"), method, &args(tag, ms)).expect(method);
 }
 
 /// Has Uruguay's node extend the withholding of operator 1.
-fn extend(ledger: &mut MockLedger, tag: u8, follows: u32) -> Result<Vec<u8>, Failure> {
+pub(super) fn extend(ledger: &mut MockLedger, tag: u8, follows: u32) -> Result<Vec<u8>, Failure> {
     extend_for(ledger, tag, follows, None)
 }
 
-fn extend_for(
+pub(super) fn extend_for(
     ledger: &mut MockLedger,
     tag: u8,
     follows: u32,

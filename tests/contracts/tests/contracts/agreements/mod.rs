@@ -1,5 +1,7 @@
 //! The lifecycle of agreements. Each test runs natively and on the built module.
 
+mod fields;
+
 use agreements::{Agreements, MAX_PARTIES, code};
 use precinto_contract::testing::{Failure, MockLedger, signer};
 use precinto_contract_testing::{Built, native_and_wasm};
@@ -10,11 +12,13 @@ use precinto_protocol::{
         EraseCopies, EraseReplaced, ListQuery, Obstacle, Propose, Purpose, Reading, RecordRef,
         ReplacedDestroyed, Share, Terms, granted,
     },
+    call::Signer,
     commitment::RecordType,
     hash::Hash,
     identity::Role,
     limits::MAX_EVENT_BYTES,
     records::{Category, RecordId},
+    state::RecordLogEntry,
 };
 
 fn native() -> MockLedger {
@@ -30,9 +34,13 @@ native_and_wasm!(
     two_sign_and_either_suspends,
     an_agreement_of_many_begins_with_the_first_two,
     one_person_initials_and_another_one_signs,
+    the_history_keeps_every_state,
+    nothing_changes_after_the_last_day,
+    only_a_party_replaces_an_agreement,
     terms_are_checked,
     who_destroyed_a_record_is_on_record,
     a_member_orders_and_declares_erasures_only_for_itself,
+    another_person_approves_an_erasure,
     a_node_notarizes_its_reading_once_for_each_period,
     the_largest_agreement_can_still_be_suspended_and_left,
 );
@@ -59,8 +67,17 @@ fn terms() -> Terms {
 }
 
 fn propose(ledger: &mut MockLedger, parties: &[&str], terms: Terms) -> Result<(), Failure> {
+    propose_as(ledger, "pool", parties, terms)
+}
+
+fn propose_as(
+    ledger: &mut MockLedger,
+    id: &str,
+    parties: &[&str],
+    terms: Terms,
+) -> Result<(), Failure> {
     let parties = parties.iter().map(|it| (*it).to_owned()).collect();
-    let args = Propose { id: "pool".into(), parties, terms };
+    let args = Propose { id: id.into(), parties, terms };
     ledger.call(&[signer("uy-dna", &[Role::Supervisor])], "propose", &args).map(drop)
 }
 
@@ -127,8 +144,9 @@ fn one_person_initials_and_another_one_signs(mut ledger: MockLedger) {
     assert_eq!(change(&mut ledger, "uy-dna", "sign"), code::SAME_PERSON);
     assert_eq!(second_signs(&mut ledger, "uy-dna"), "agreements.signed");
 
+    let initialled_ms = ledger.time_ms;
     assert_eq!(change(&mut ledger, "br-rfb", "sign"), "ok");
-    ledger.time_ms += PENDING_FOR_MS;
+    ledger.time_ms = initialled_ms + PENDING_FOR_MS;
     assert_eq!(second_signs(&mut ledger, "br-rfb"), "agreements.initialled", "too late to sign");
     assert_eq!(obstacle(&mut ledger, "uy-dna", "br-rfb"), Some(Obstacle::NotSigned));
     assert_eq!(change(&mut ledger, "br-rfb", "sign"), "ok");
@@ -136,6 +154,45 @@ fn one_person_initials_and_another_one_signs(mut ledger: MockLedger) {
 
     assert_eq!(change(&mut ledger, "br-rfb", "suspend"), "ok");
     assert_eq!(obstacle(&mut ledger, "uy-dna", "br-rfb"), Some(Obstacle::Suspended), "by one");
+}
+
+fn the_history_keeps_every_state(mut ledger: MockLedger) {
+    propose(&mut ledger, &["br-rfb", "uy-dna"], terms()).unwrap();
+    let mut events = ledger.events().to_vec();
+    for method in ["sign", "suspend", "resume", "leave"] {
+        assert_eq!(change(&mut ledger, "br-rfb", method), "ok");
+        events.extend_from_slice(ledger.events());
+    }
+    let (topics, states): (Vec<_>, Vec<_>) = events.into_iter().unzip();
+    let names = ["proposed", "signed", "suspended", "resumed", "left"];
+    assert_eq!(topics, names.map(|name| format!("agreements.{name}")));
+    for from in [0, 3, 5] {
+        let page = ledger.query("history", &AgreementQuery { id: "pool".into(), from }).unwrap();
+        let entries: Vec<RecordLogEntry> = minicbor::decode(&page).unwrap();
+        let kept = Vec::from_iter(entries.into_iter().map(|entry| entry.payload));
+        assert_eq!(kept, states[from as usize..]);
+    }
+}
+
+fn nothing_changes_after_the_last_day(mut ledger: MockLedger) {
+    let last = Date::of_ms(ledger.time_ms);
+    let terms = Terms { valid_until: Some(last), ..terms() };
+    propose(&mut ledger, &["br-rfb", "uy-dna"], terms).unwrap();
+    ledger.time_ms = last.end_ms() - 1;
+    assert_eq!(change(&mut ledger, "br-rfb", "sign"), "ok");
+    ledger.time_ms = last.end_ms();
+    assert_eq!(change(&mut ledger, "br-rfb", "suspend"), code::AGREEMENT_ENDED);
+}
+
+fn only_a_party_replaces_an_agreement(mut ledger: MockLedger) {
+    let both = ["br-rfb", "uy-dna"];
+    let replacing = || Terms { replaces: Some("pool".into()), ..terms() };
+    propose(&mut ledger, &both, terms()).unwrap();
+    let parties = vec!["br-rfb".into(), "pe-sunat".into()];
+    let args = Propose { id: "next".into(), parties, terms: replacing() };
+    let refused = ledger.call(&[signer("pe-sunat", &[Role::Supervisor])], "propose", &args);
+    assert!(refused.unwrap_err().message.starts_with("terms.replaces: "));
+    propose_as(&mut ledger, "next", &both, replacing()).unwrap();
 }
 
 fn the_largest_agreement_can_still_be_suspended_and_left(mut ledger: MockLedger) {
@@ -230,12 +287,32 @@ fn a_member_orders_and_declares_erasures_only_for_itself(mut ledger: MockLedger)
 
     let declared = ReplacedDestroyed::new(order(3), "br-rfb".into(), 2);
     assert_eq!(code(ledger.call(&owner, "destroyed-replaced", &declared)), "bad-arguments");
-    ledger.call(&partner, "destroyed-replaced", &declared).unwrap();
+    for (before, node, events) in [(3, 2, 1), (2, 2, 0), (3, 2, 0), (4, 2, 1), (3, 5, 1)] {
+        let declared = ReplacedDestroyed::new(order(before), "br-rfb".into(), node);
+        ledger.call(&partner, "destroyed-replaced", &declared).unwrap();
+        assert_eq!(ledger.events().len(), events, "node {node} declares before {before}");
+    }
 
     let copies = EraseCopies::new("uy-dna".into(), Some((record_type, id)));
     assert_eq!(code(ledger.call(&owner, "erase-copies", &copies)), "bad-arguments");
     ledger.call(&partner, "erase-copies", &copies).unwrap();
     assert_eq!(ledger.events()[0].0, EraseCopies::TOPIC);
+}
+
+fn another_person_approves_an_erasure(mut ledger: MockLedger) {
+    let record = RecordRef {
+        owner: "uy-dna".into(),
+        record_type: RecordType::ControlResult,
+        id: RecordId([1; 16]),
+    };
+    let order = EraseReplaced::new(record, 3, Some([2; 16]));
+    for (pseudonym, expected) in
+        [(None, code::SAME_PERSON), (Some([2; 16]), code::SAME_PERSON), (Some([1; 16]), "ok")]
+    {
+        let author = Signer { pseudonym, ..signer("uy-dna", &[Role::Supervisor]) };
+        let result = ledger.call(&[author], "erase-replaced", &order);
+        assert_eq!(result.map_or_else(|it| it.code, |_| "ok".into()), expected, "{pseudonym:?}");
+    }
 }
 
 fn a_node_notarizes_its_reading_once_for_each_period(mut ledger: MockLedger) {
@@ -252,10 +329,11 @@ fn a_node_notarizes_its_reading_once_for_each_period(mut ledger: MockLedger) {
     assert_eq!(notarize(&mut ledger, 2_002, ("uy-dna", 2, 2_000)), "ok", "another member");
     assert_eq!(notarize(&mut ledger, 5_000, ("br-rfb", 2, 2_001)), code::WRONG_PERIOD, "the same");
     assert_eq!(notarize(&mut ledger, 5_000, ("br-rfb", 2, 4_000)), "ok", "a later one");
+    assert_eq!(notarize(&mut ledger, 6_000, ("br-rfb", 2, 6_000)), "ok", "just over");
 }
 
 #[test]
 fn the_contract_knows_every_method_of_its_manifest() {
-    let manifest = include_str!("../../../../contracts/agreements/manifest.toml");
+    let manifest = include_str!("../../../../../contracts/agreements/manifest.toml");
     precinto_contract_testing::check_manifest::<Agreements>(manifest);
 }
