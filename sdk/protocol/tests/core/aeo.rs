@@ -1,5 +1,16 @@
 //! Authorizations, and the results that are derived from them.
 
+mod aliases;
+mod benefits;
+mod changes;
+mod identifiers;
+pub(crate) mod samples;
+mod schedules;
+mod spellings;
+mod statuses;
+mod verdicts;
+mod withholdings;
+
 use minicbor::{Decode, Encode};
 use precinto_protocol::{
     aeo::{

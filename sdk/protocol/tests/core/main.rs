@@ -4,6 +4,7 @@
 #![cfg(feature = "signatures")]
 
 mod aeo;
+mod agreements;
 mod blocks;
 mod documents;
 mod genesis;

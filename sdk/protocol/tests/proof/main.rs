@@ -5,6 +5,7 @@
 mod benefits;
 mod bundles;
 mod chain;
+mod completeness;
 mod evidence;
 mod forgeries;
 mod former;
