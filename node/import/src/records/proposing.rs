@@ -53,7 +53,7 @@ const NOTES: [(&str, &str); 11] = [
     ("lines/0/net_mass", "needs lines/0/hs; in kilograms: scale = 3 reads tonnes"),
     (
         "irregularities/0/quantity/amount",
-        "needs irregularities/0/quantity/unit, and scale if the heading's brackets have another word than that unit",
+        "needs irregularities/0/quantity/unit, and scale if the heading names another unit or a multiplier",
     ),
     (
         "result",

@@ -61,6 +61,11 @@ fn is_preposition(word: &str) -> bool {
     PREPOSITIONS.iter().any(|it| it.eq_ignore_ascii_case(word))
 }
 
+/// Whether a word looks like a plural. A shorter word is usually an article, such as `las`.
+fn is_plural(word: &str) -> bool {
+    word.len() > 3 && word.ends_with(['s', 'S'])
+}
+
 /// Whether `rest` stands where headings put a unit, if it follows `name` without brackets.
 fn is_place_of_unit(name: &str, rest: &str) -> bool {
     let mut words = rest.split(is_separator).filter(|it| !it.is_empty());
@@ -70,9 +75,9 @@ fn is_place_of_unit(name: &str, rest: &str) -> bool {
         && words.next().is_none();
     // A plural after a known heading is a unit or a multiplier, as in `Net weight pounds`. After a
     // heading for taxes, it is usually an adjective, as in `Tributos pagados`.
-    let is_plural = first.ends_with(['s', 'S'])
+    let is_plural_unit = first.ends_with(['s', 'S'])
         && declarations::field(name).is_some_and(|it| !it.contains("taxes"));
-    rest.starts_with(',') || is_preposition(first) || is_abbreviation || is_plural
+    rest.starts_with(',') || is_preposition(first) || is_abbreviation || is_plural_unit
 }
 
 /// Splits a text without brackets before the words that have the place of a unit.
@@ -125,6 +130,27 @@ impl<'a> Heading<'a> {
         parts
     }
 
+    /// Returns the plurals in the name that may be a unit or a multiplier. If `is_unit_assumed`,
+    /// nothing but the heading could contradict the unit, so every unknown plural counts.
+    fn doubtful_plurals(&self, is_unit_assumed: bool) -> Vec<&'a str> {
+        let words: Vec<&str> = words(self.name).collect();
+        let ends_with_symbol = self.last_word.is_some_and(|word| {
+            code_for_symbol(word).or_else(|| declarations::currency_of(word)).is_some()
+        });
+        let is_doubtful = |(index, word): &(usize, &&str)| {
+            let has_place_of_unit = match index.checked_sub(1).map(|it| words[it]) {
+                // The first word names the goods in `Cigarettes seized`, but not in `Miles de USD`.
+                None => ends_with_symbol,
+                // The word is an adjective in `Multas pagadas`, and the goods in `Number of boxes`.
+                Some(previous) => previous.len() > 3 && !is_plural(previous),
+            };
+            let is_symbol = word.ends_with(['s', 'S']) && code_for_symbol(word).is_some();
+            let is_unknown = is_plural(word) && !declarations::is_part_of_heading(word);
+            is_symbol || is_unknown && (is_unit_assumed || has_place_of_unit)
+        };
+        words.iter().enumerate().filter(is_doubtful).map(|(_, word)| *word).collect()
+    }
+
     /// Whether a word in brackets is a known heading, such as `FOB`, or completes one, as in
     /// `Weight (net)`. Such a word says which amount the column has, and not in which unit.
     fn is_qualifier(&self, word: &str) -> bool {
@@ -155,6 +181,8 @@ struct RecordUnit {
     /// The code, unless the row states none.
     code: Option<String>,
     is_money: bool,
+    /// Whether the field has a fixed unit, so that neither the mapping nor the row states one.
+    is_fixed: bool,
 }
 
 impl RecordUnit {
@@ -164,14 +192,14 @@ impl RecordUnit {
         let found = field.strip_suffix("/found").map(|it| it.replace("/checked/", "/"));
         let name = found.as_deref().unwrap_or(field);
         if name.ends_with("mass") || name.ends_with("weight") {
-            return Some(RecordUnit { code: Some("KGM".into()), is_money: false });
+            return Some(RecordUnit { code: Some("KGM".into()), is_money: false, is_fixed: true });
         }
         let is_found_amount =
             found.is_some() && (name.ends_with("/quantity") || name.ends_with("/value"));
         let parent = name.strip_suffix("/amount").or(is_found_amount.then_some(name))?;
         let is_money = !parent.ends_with("quantity");
         let code = field_text(&format!("{parent}/{}", if is_money { "currency" } else { "unit" }));
-        Some(RecordUnit { code: code.map(|it| it.to_uppercase()), is_money })
+        Some(RecordUnit { code: code.map(|it| it.to_uppercase()), is_money, is_fixed: false })
     }
 
     /// Returns the unit or the currency that a symbol or a code stands for.
@@ -204,9 +232,13 @@ impl RecordUnit {
         code.is_some_and(|code| self.code.as_deref().is_none_or(|it| it == code))
     }
 
-    /// Returns the unit that a column's headings state, and the first other word in their brackets
-    /// that the import does not know.
-    fn read_headings<'h>(&self, headings: [&'h str; 3]) -> (Option<&str>, Option<&'h str>) {
+    /// Returns the unit that a column's headings state, and the first unknown word that has the
+    /// place of a unit. A word of the `field`'s own name, such as `lines`, is not unknown.
+    fn read_headings<'h>(
+        &self,
+        field: &str,
+        headings: [&'h str; 3],
+    ) -> (Option<&str>, Option<&'h str>) {
         let [column, group, remark] = headings;
         let headings = [Heading::of_column(column), Heading::new(group), Heading::new(remark)];
         let mut unit = headings.iter().filter_map(|it| it.last_word).find_map(|word| {
@@ -214,11 +246,18 @@ impl RecordUnit {
             let symbol = self.of_symbol(word).filter(|it| *it != "ALL");
             symbol.or_else(|| declarations::currency_of(word).filter(|_| self.is_money))
         });
+        let states_unit =
+            |text: &&str| self.is_spelt(text) || words(text).any(|it| self.of_symbol(it).is_some());
+        let written = Heading::new(column);
+        // Before a unit of measure in brackets, a plural names the goods: `Seized drugs (kg)`.
+        let names_goods = !self.is_money && written.bracketed.iter().any(states_unit);
+        let mut plurals = written.doubtful_plurals(self.is_fixed && unit.is_none());
+        plurals.retain(|it| !names_goods && !field.contains(&fold(it)));
         let mut unknown = None;
-        for heading in &headings {
+        for (heading, plurals) in headings.iter().zip([&plurals[..], &[], &[]]) {
             let is_harmless = |text: &str| self.is_spelt(text) || heading.is_qualifier(text);
             let sign = heading.last_word.filter(|it| matches!(*it, "£" | "¥"));
-            for text in heading.bracketed.iter().chain(&sign) {
+            for text in heading.bracketed.iter().chain(&sign).chain(plurals) {
                 for word in words(text) {
                     let is_known = match self.of_symbol(word) {
                         // A second unit, as in `USD/kg`, changes the meaning of the first.
@@ -251,7 +290,8 @@ pub(super) fn check(
 ) -> Result<(), Misread> {
     let Some(record) = RecordUnit::of(&field.name, field_text) else { return Ok(()) };
     let remedy = || Remedy::new("fields", &[&field.name]);
-    let (heading_unit, unknown_word) = record.read_headings([&field.column, group, remark]);
+    let (heading_unit, unknown_word) =
+        record.read_headings(&field.name, [&field.column, group, remark]);
     // The format of a sum of money usually shows a national sign, which is no multiplier.
     let unknown_format = shown_symbol(cell).filter(|it| {
         !record.is_money

@@ -164,6 +164,12 @@ pub fn field(heading: &str) -> Option<String> {
     find(heading).map(|(field, _)| field)
 }
 
+/// Whether a known heading begins or ends with this word, as `Poids net` does with `Poids`.
+pub(crate) fn is_part_of_heading(word: &str) -> bool {
+    let word = fold(word);
+    FIELDS.keys().any(|it| it.starts_with(&word) || it.ends_with(&word))
+}
+
 /// Resolves a heading to a field name. The flag is `true` if the heading takes precedence over
 /// vaguer headings for that field.
 pub(super) fn find(heading: &str) -> Option<(String, bool)> {

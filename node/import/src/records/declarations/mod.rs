@@ -16,8 +16,8 @@ use std::{
 use precinto_records::read_declaration;
 use precinto_tabular::Error;
 
-pub(super) use self::headings::currency_of;
 use self::headings::{ROLES, SHAPE};
+pub(super) use self::headings::{currency_of, is_part_of_heading};
 pub use self::{headings::field, plan::Plan};
 use super::{Record, RefusedRecord, Summary, read_rows, shape::Step, tree::Tree};
 use crate::{Mapping, Place, RowError, survey::Table};
