@@ -218,16 +218,16 @@ fn extend_ended(
     source_end_ms: u64,
 ) -> Result<()> {
     let end = Withholding { is_withheld: false, effective_ms: until_ms, ..extension.clone() };
-    if periods_after(host, &end)?.iter().any(|period| period.stems_from(extension)) {
-        // Only a supervisor may end an extension earlier than its source ends.
-        if until_ms < source_end_ms {
-            return Err(already_withheld(extension));
-        }
-    } else if since_ms < until_ms && until_ms <= host.context().time_ms {
-        append_and_publish(host, extension)?;
-    } else {
+    let is_recorded = periods_after(host, &end)?.iter().any(|period| period.stems_from(extension));
+    // Only a supervisor may end an extension earlier than its source ends.
+    if is_recorded && until_ms < source_end_ms {
+        return Err(already_withheld(extension));
+    } else if until_ms > host.context().time_ms || !is_recorded && until_ms <= since_ms {
         let message = "an ended extension must end after its start, and not in the future";
         return Err(Rejection::new(code::EFFECTIVE_TIME_OUT_OF_RANGE, message));
+    }
+    if !is_recorded {
+        append_and_publish(host, extension)?;
     }
     end_extension(host, extension, &end)
 }

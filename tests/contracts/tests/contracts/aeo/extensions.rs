@@ -19,6 +19,7 @@ native_and_wasm![
     in crate::aeo;
     an_event_names_the_decision_that_now_holds_for_an_operator,
     an_ended_extension_ends_after_its_start_and_not_in_the_future,
+    an_open_extension_cannot_be_ended_while_its_source_is_open,
 ];
 
 /// Returns each event's topic and operator, and the source if the entry is automatic.
@@ -76,4 +77,18 @@ fn an_ended_extension_ends_after_its_start_and_not_in_the_future(ledger: MockLed
     }
     extend_until(now_ms).expect("ends now");
     assert_eq!([now_ms - 1, now_ms].map(|ms| reason_at(&ledger, 2, ms)), ["withheld", "due"]);
+}
+
+fn an_open_extension_cannot_be_ended_while_its_source_is_open(ledger: MockLedger) {
+    let mut ledger = arranged(ledger);
+    grant(&mut ledger, 2);
+    let since_ms = ledger.time_ms - DAY_MS;
+    decide_on(&mut ledger, "withhold", 1, Some(since_ms));
+    extend_for(&mut ledger, 2, 0, None).expect("extends");
+    for (until_ms, expected) in
+        [(ledger.time_ms, code::ALREADY_WITHHELD), (u64::MAX, code::EFFECTIVE_TIME_OUT_OF_RANGE)]
+    {
+        let ended = Some(EndedPeriod { since_ms, until_ms });
+        assert_eq!(code_of(extend_for(&mut ledger, 2, 1, ended)), expected);
+    }
 }
