@@ -38,8 +38,27 @@ story("the national list is imported with its statuses", async ({ open, step }) 
     await choose(page, "list.csv", list(["valid", "valid", "valid"], "04/03/2026"));
     await see(page.getByRole("row", { name: /^valid_from/ }), "See the option “Order in dates”.");
     await see(page, "Does the day or the month come first");
+    await see(page.locator("main p[data-tone]").first(), /1 question needs your answer\.\s+Order in dates\./);
     assert.doesNotMatch(await page.locator("main").innerText(), /--[a-z]/);
     await days.selectOption("day-first");
+  });
+
+  await step("the templates have Portuguese headings, and fit", async () => {
+    const other = await open("pe-sunat", "officer", "/favicon.svg", { locale: "pt-BR" });
+    for (const [path, heading] of [
+      ["/operators/import", "Tipo de identificador"],
+      ["/controls/import", "Referência"],
+    ] as const) {
+      await other.goto(path);
+      const [saved] = await Promise.all([other.waitForEvent("download"), press(other, "Baixar um modelo (CSV)")]);
+      const text = readFileSync(await saved.path(), "utf8");
+      assert.equal(text.split('"')[1], heading);
+      await other.getByLabel("Arquivo", { exact: true }).setInputFiles(file("modelo.csv", text));
+      await see(other, "Não há perguntas pendentes.");
+      await press(other, "Mostrar a prévia");
+      await see(other, "É possível importar 1 de 1 linha");
+    }
+    await other.close();
   });
 
   await step("a saved mapping replaces a colleague's only after a confirmation", async () => {

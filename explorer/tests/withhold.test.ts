@@ -82,6 +82,16 @@ story("a party withholds benefits after its finding, and the issuer suspends", a
     await see(party, /Eligible for MRA benefits\./);
   });
 
+  await step("a list check leads with its refusals", async () => {
+    const phone = await open("pe-sunat", "officer", "/operators/check", { viewport: PHONE });
+    await phone.getByLabel("Paste the list").fill(`${number}\nUY-OEA-0001`);
+    await press(phone, "Check");
+    await see(phone.locator("main p[data-tone=ended]"), /entr(y is|ies are) not eligible\./);
+    await phone.evaluate("scrollTo(0, 0)");
+    await isOnFirstScreen(phone, "Eligible for MRA benefits:", 400);
+    await phone.close();
+  });
+
   await step("the seal refuses a page that hides the withholding", async () => {
     await alter(party, /\/eligibility\?/, (it) => ({
       arrangements: [{ ...it.arrangements[0], due: true, reason: "due" }],

@@ -10,6 +10,7 @@ import { ErrorNote, Loading, Note } from "../ui/feedback";
 import { Button } from "../ui/fields";
 import { Actions, Page, Section, Stack } from "../ui/layout";
 import { useDraft } from "../ui/state";
+import { Attention } from "./Attention";
 import { errorsOf } from "./causes";
 import { Columns } from "./Columns";
 import { useDrafting } from "./drafting";
@@ -195,6 +196,14 @@ export default function RowImport({ kind, listPath }: { kind: RowKind; listPath:
       <Steps steps={["file", "columns", "preview", "write"]} current={step} />
       {step === "columns" && (
         <>
+          {latestPreview && !error && (
+            <Attention
+              {...{ kind, questions, draft, mapping, shown }}
+              answers={{ ...shown, ...switches }}
+              preview={latestPreview.reading}
+              previewMapping={latestPreview.mapping}
+            />
+          )}
           {error && (
             <div ref={scrollIntoView}>
               {error instanceof ApiError && error.code === "too-many-items" ? (

@@ -4,11 +4,13 @@ import { type ReactElement, useState } from "react";
 import { api, ApiError, ok, queries, type Schemas } from "../api/client";
 import { useSession } from "../api/session";
 import { useFormat, useLanguage, useText } from "../text";
+import { useIsEnglish } from "../text/errors";
 import { Export } from "../ui/Export";
 import { announce, ErrorNote, Note } from "../ui/feedback";
 import { Button, Input, Select } from "../ui/fields";
 import { FormDialog } from "../ui/forms";
 import { Actions, Row } from "../ui/layout";
+import { useFieldWords } from "./fields";
 import { validateMapping, withoutFileOptions, type Mapping } from "./mapping";
 import { Problem } from "./parts";
 import type { MappedKind } from "./reading";
@@ -17,9 +19,14 @@ type SavedMapping = Schemas["SavedMapping"];
 
 export function Template({ kind }: { kind: MappedKind }): ReactElement {
   const t = useText("import");
+  const words = useFieldWords(kind);
+  const isEnglish = useIsEnglish();
   async function rows(): Promise<string[][]> {
     const { headings, example } = await ok(api.GET("/v1/imports/{kind}/template", { params: { path: { kind } } }));
-    return [headings, example];
+    if (isEnglish || kind === "declarations") return [headings, example];
+    // The node knows the titles of a list's columns. A table of results also needs the names of its nested fields.
+    const titles = headings.map(words.title);
+    return kind === "authorizations" ? [titles, example] : [titles, headings, example];
   }
   return (
     <Actions>

@@ -26,13 +26,16 @@ type Code = DraftField["codes"][number];
  */
 const PAGE_VALUES = 20;
 
+/**
+ * Whether `drafted`, the node's proposal for a field, lists the values of the field's column. If the user has since
+ * chosen a different column, it lists the values of the old one.
+ */
+export const hasDraftedCodes = ({ drafted, columns: [column] }: Source): boolean =>
+  Boolean(column && drafted?.codes.length && isNamed(column, drafted.column ?? ""));
+
 export function Translations({ sources, ...props }: Props & { sources: Source[] }): ReactElement | false {
   const t = useText("import");
-  // Skip fields that are now mapped to a different column: `drafted`, the node's proposal for the field,
-  // lists the values of the old column.
-  const codedSources = sources.filter(
-    ({ drafted, columns: [column] }) => column && drafted?.codes.length && isNamed(column, drafted.column ?? ""),
-  );
+  const codedSources = sources.filter(hasDraftedCodes);
   return (
     codedSources.length > 0 && (
       <Section title={t("translations")}>

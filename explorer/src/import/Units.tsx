@@ -22,13 +22,18 @@ interface Props {
 
 const keyOf = ({ field, rule }: Source): string => JSON.stringify([field, columnsOf(rule)]);
 
+/** Returns the keys of the fields about whose unit the node asks. */
+export function fieldsWithUnclearUnit(problems: Props["problems"]): string[] {
+  const fields = new Set(problems.flatMap((it) => (it.remedy?.option === "fields" && it.remedy.values) || []));
+  return [...fields].map(fieldKey);
+}
+
 /** Asks for the `scale` of each such column. An answered question stays visible, so that the user can change it. */
 export function Units({ problems, sources, words, onChange }: Props): ReactElement {
   const t = useText("import");
   const format = useFormat();
   const [answered, setAnswered] = useState<string[]>([]);
-  const fields = new Set(problems.flatMap((it) => (it.remedy?.option === "fields" && it.remedy.values) || []));
-  const asked = [...fields].map(fieldKey);
+  const asked = fieldsWithUnclearUnit(problems);
   const labelOf = (scale: number): string =>
     t(scale === 0 ? "unit.keep" : scale > 0 ? "unit.multiply" : "unit.divide", { factor: 10 ** Math.abs(scale) });
   function question(source: Source): ReactElement {

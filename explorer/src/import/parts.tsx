@@ -156,18 +156,21 @@ export function Errors({ lines, errors }: { lines: number[]; errors: RowError[] 
   const t = useText("import");
   const causeOf = useCause();
   const words = useWords();
-  const shown = errors.slice(0, MAX_ERRORS_SHOWN).map((it) => ({
-    ...it,
-    cause: causeOf(it),
+  const isEnglish = useIsEnglish();
+  /** Returns the file's heading, or the field's title if the error has only the field's English name. */
+  function placeOf({ code, field, pointer, lacksColumn }: RowError): string {
     // An error that compares rows names the field, not the file's heading.
-    field: it.code === "repeated-number" ? t("field.number") : it.field,
-  }));
+    if (code === "repeated-number") return t("field.number");
+    if (pointer) return lacksColumn || (!isEnglish && pointer === `/${field}`) ? words.path(pointer) : field;
+    return !isEnglish && t.has(`field.${field}`) ? t.code("field", field) : field;
+  }
+  const shown = errors.slice(0, MAX_ERRORS_SHOWN).map((it) => ({ ...it, cause: causeOf(it), field: placeOf(it) }));
   return (
     <ul className={css.errors}>
-      {shown.map(({ line, position, field, value, reason, hint, cause, pointer, lacksColumn }, index) => (
+      {shown.map(({ line, position, field, value, reason, hint, cause }, index) => (
         <li key={index}>
           {lines.length > 1 && `${t(position ? "position" : "line")} ${position ?? line}: `}
-          {field && <strong>{pointer && lacksColumn ? words.path(pointer) : field} </strong>}
+          {field && <strong>{field} </strong>}
           {value && <q>{value}</q>} {cause}
           <NodeDetail text={[reason, hint].filter(Boolean).join("; ")} />
         </li>

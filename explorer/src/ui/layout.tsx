@@ -133,8 +133,14 @@ export function TechnicalDetails({ items }: Parameters<typeof Facts>[0]): ReactE
 /** Links to the pages of one section. */
 export function Tabs({ tabs }: { tabs: [href: string, label: string][] }): ReactElement {
   const [location] = useLocation();
+  const nav = useRef<HTMLElement>(null);
+  useEffect(() => {
+    // On a phone, the tabs scroll sideways. Centre the current one, so that its neighbours show.
+    const current = nav.current?.querySelector("[aria-current]")?.getBoundingClientRect();
+    if (current) nav.current?.scrollBy({ left: (current.left + current.right - innerWidth) / 2 });
+  }, [location, nav]);
   return (
-    <nav className={css.tabs} aria-label={useText("common")("sections")}>
+    <nav ref={nav} className={css.tabs} aria-label={useText("common")("sections")}>
       {tabs.map(([href, label]) => (
         <Link key={href} href={href} aria-current={href === location ? "page" : undefined}>
           {label}

@@ -74,14 +74,21 @@ export function Results({ columnsRead, onEdit, children }: Props): ReactElement 
       columnsRead,
     ];
     const count = rows.filter((it) => it.findings).length;
+    const refused = rows.filter((it) => it.outcome === "not-eligible").length;
+    const eligibleText = t("verdict", { eligible, count: rows.length });
     return (
       <div>
         <Verdict
-          tone={eligible === rows.length ? "valid" : eligible === 0 ? "ended" : "neutral"}
+          tone={eligible === rows.length ? "valid" : eligible === 0 || refused > 0 ? "ended" : "neutral"}
           cachedResult={checkResult}
-          detail={count > 0 && <b className={css.alarm}>{t("withFindings", { count })}</b>}
+          detail={
+            <>
+              {refused > 0 && <b>{eligibleText}</b>}{" "}
+              {count > 0 && <b className={css.alarm}>{t("withFindings", { count })}</b>}
+            </>
+          }
         >
-          {t("verdict", { eligible, count: rows.length })}
+          {refused > 0 ? t("refused", { count: refused }) : eligibleText}
         </Verdict>
         <small>{facts.filter(Boolean).join(" · ")}</small>
       </div>
