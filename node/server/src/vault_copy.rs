@@ -39,7 +39,7 @@ pub const REQUEST_FILE: &str = "backup.request";
 /// Name of the vault's subdirectory that holds the copy and the node's reply.
 pub const COPY_DIRECTORY: &str = "backup-copy";
 
-const CONTENT: &str = "content";
+pub(crate) const CONTENT: &str = "content";
 const VAULT: &str = "vault";
 const LEDGER: &str = "ledger";
 

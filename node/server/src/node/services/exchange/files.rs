@@ -109,7 +109,7 @@ impl Exchange {
         if !is_recorded {
             let record = self.own_record_ref(record);
             self.vault.record_deliveries(&[delivery]).map_err(vault_error)?;
-            self.notify_changed(vec![record]);
+            self.custody().notify_changed(vec![record]);
         }
         Ok(())
     }

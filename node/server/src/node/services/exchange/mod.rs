@@ -17,7 +17,7 @@
 //! ([`copying`]). Those nodes share all records and the keys that derive record ids ([`id_keys`]).
 //! They also supply each other with the copies that an owner does not deliver ([`gap_filler`]).
 //! The files of common reference tables need no agreement ([`tables`]). Owners learn how their
-//! records are read ([`access_reports`]), can have all copies erased ([`erasure`]), and get lost
+//! records are read ([`access_reports`]), can have all copies erased ([`custody`]), and get lost
 //! records back from partners ([`recovery`]).
 
 mod access;
@@ -26,9 +26,10 @@ mod agreement_view;
 mod alerts;
 mod arrivals;
 mod copying;
+mod custody;
+mod declaring;
 mod deliveries;
 mod details;
-mod erasure;
 mod events;
 mod files;
 mod gap_filler;
@@ -43,7 +44,6 @@ mod receiver;
 mod recovery;
 mod references;
 mod removed;
-mod replaced;
 mod returning;
 mod sender;
 mod sibling_copies;
@@ -56,6 +56,7 @@ mod validation;
 
 pub(in crate::node) use access::Access;
 pub(in crate::node) use agreement_view::AgreementView;
+pub(in crate::node) use custody::IN_FLIGHT_MS;
 pub(in crate::node) use details::DetailsIndex;
 pub(in crate::node) use events::EventReader;
 pub(in crate::node) use gap_filler::GapFiller;
@@ -68,7 +69,6 @@ pub(in crate::node) use receiver::fetch_missing;
 pub use references::Duplicates;
 pub(in crate::node) use references::ReferenceMatch;
 pub(in crate::node) use removed::MainChannel;
-pub(in crate::node) use replaced::IN_FLIGHT_MS;
 pub(in crate::node) use state::Subject;
 pub(in crate::node) use status::Status;
 pub(in crate::node) use usage::{Basis, usable_entry};
@@ -99,9 +99,10 @@ use tokio::{
     time::sleep,
 };
 
+use self::custody::{Custody, ReplacedVersions};
 use super::loading::Loading;
 use crate::node::{
-    health::{clock::wall_clock_ms, disk::Disk, halt::Halt, link::Link, metrics::Metrics},
+    health::{disk::Disk, halt::Halt, link::Link, metrics::Metrics},
     ledger::{allow_list::RegisteredNodes, own_calls::OwnCalls, raft::RaftHandle},
     port::{disk_full, internal},
 };
@@ -165,7 +166,7 @@ pub(in crate::node) struct Exchange {
     /// Files of this member's records that no other node could return.
     pub lost_files: parking_lot::Mutex<BTreeSet<(VersionRef, Hash)>>,
     /// The in-memory state for the erasure of replaced versions.
-    pub replaced_versions: replaced::ReplacedVersions,
+    pub replaced_versions: ReplacedVersions,
     /// Number of fetched chunks that could not be stored, for example because the file's digest was
     /// wrong. Each failure changes which node is tried first.
     pub rejected_chunk_count: AtomicUsize,
@@ -200,32 +201,32 @@ fn not_caught_up() -> NodeError {
 }
 
 impl Exchange {
+    /// Returns the part of the exchange that decides which copies this node holds.
+    pub(in crate::node) fn custody(&self) -> Custody<'_> {
+        Custody {
+            node: self.node,
+            member: &self.member,
+            nodes: &self.nodes,
+            vault: &self.vault,
+            ledger: &self.ledger,
+            events: &self.events,
+            replaced_versions: &self.replaced_versions,
+            delivery_changes: &self.delivery_changes,
+            metrics: &self.metrics,
+        }
+    }
+
     /// Returns the exchange rules for one ledger state and the current time.
     fn rules<'a>(
         &'a self,
         agreement_view: &'a AgreementView,
     ) -> ExchangeRules<'a, AgreementView, Vault> {
-        let is_sole_node =
-            self.nodes.borrow().iter().all(|it| it.member != self.member || it.id == self.node);
-        ExchangeRules {
-            member: &self.member,
-            ledger: agreement_view,
-            store: &self.vault,
-            now_ms: wall_clock_ms(),
-            is_sole_node,
-        }
+        self.custody().rules(agreement_view)
     }
 
     /// Counts the keys of the newest state that start with `prefix`.
     pub(in crate::node) fn count_keys(&self, prefix: &StateKey) -> u64 {
         self.provable.newest().map_or(0, |it| it.trie.prefix_count(prefix))
-    }
-
-    /// Announces a change of these records' delivery status.
-    fn notify_changed(&self, records: Vec<RecordRef>) {
-        // Sending fails until the delivery counters have subscribed. That is harmless: they start
-        // with a scan of all records, which sees the change.
-        let _ = self.delivery_changes.send(records);
     }
 
     fn own_record_ref(&self, record: &VersionRef) -> RecordRef {

@@ -394,10 +394,10 @@ impl Exchange {
         if !entries.is_empty() {
             self.vault.put(&entries).map_err(vault_error)?;
             tracing::info!(node, versions = entries.len(), "recovered own records");
-            self.repeat_erasures(&affected_records)?;
+            self.custody().repeat_erasures(&affected_records)?;
             self.newest_arrival.send_replace(self.vault.newest_arrival());
         }
-        self.notify_changed(affected_records);
+        self.custody().notify_changed(affected_records);
         Ok(page)
     }
 
@@ -462,7 +462,7 @@ impl Exchange {
         let ledger = LedgerState::newest(&self.ledger)?;
         for record in &newly_lost {
             if let Some(newest) = ledger.version(record)? {
-                self.clear_stale_lost_mark(record.record_type, &newest);
+                self.custody().clear_stale_lost_mark(record.record_type, &newest);
             }
         }
         tracing::warn!(
@@ -470,19 +470,8 @@ impl Exchange {
             records = newly_lost.len(),
             "records are lost: `precinto exchange status` lists them"
         );
-        self.notify_changed(newly_lost);
+        self.custody().notify_changed(newly_lost);
         Ok(())
-    }
-
-    /// Removes the lost mark from a record that was filed again or withdrawn.
-    pub(super) fn clear_stale_lost_mark(&self, record_type: RecordType, newest: &Version<Facts>) {
-        let record = RecordKey::of(newest).into_record_ref(record_type);
-        let result = self.vault.unmark_lost(&record, |lost_commitment| {
-            *lost_commitment != newest.commitment || newest.withdrawn.is_some()
-        });
-        if let Err(error) = result {
-            tracing::error!(%error, record = %record.id, "failed to remove the mark of a lost record");
-        }
     }
 
     /// Whether the recovery is unfinished and may still restore this version, which the vault

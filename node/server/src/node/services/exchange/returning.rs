@@ -39,9 +39,11 @@ impl Exchange {
             let mut belongs_to_record = false;
             // Check every stored version, because the file may belong to an earlier one.
             let VersionRef { record_type, id, .. } = record;
-            for commitment in
-                this.stored_commitments(&RecordRef { owner: owner.clone(), record_type, id })?
-            {
+            for commitment in this.custody().stored_commitments(&RecordRef {
+                owner: owner.clone(),
+                record_type,
+                id,
+            })? {
                 let copy = this
                     .rules(agreement_view)
                     .copy_of(owner, &VersionRef { commitment, ..record })

@@ -79,7 +79,7 @@ impl Exchange {
         let affected_records = affected_records.map(|it| self.own_record_ref(it)).collect();
         let requested = request.records.clone();
         let delivery = self.rules(&agreement_view).deliver((member, node), request, within_quota);
-        self.notify_changed(affected_records);
+        self.custody().notify_changed(affected_records);
         let Delivery { mut replies, record_count, bytes, unreadable } =
             delivery.map_err(rules_error)?;
         for (record, reply) in requested.iter().zip(&mut replies) {

@@ -140,7 +140,7 @@ impl Exchange {
             } else {
                 self.acks_queued.send_replace(());
             }
-            self.repeat_erasures(&stored)?;
+            self.custody().repeat_erasures(&stored)?;
         }
         Ok(outcome.denied)
     }

@@ -237,7 +237,7 @@ impl Exchange {
         for record_type in NOTARIZED_TYPES {
             ledger.each_record(record_type, owner, |version| {
                 if version.number > 1 {
-                    let stored_versions = self.stored_commitments(
+                    let stored_versions = self.custody().stored_commitments(
                         &RecordKey::of(&version).into_record_ref(record_type),
                     )?;
                     presence.held += u64::from(!stored_versions.is_empty());

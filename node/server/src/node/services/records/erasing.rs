@@ -58,7 +58,7 @@ impl Inner {
         // Several versions can have the current document. Only the versions before the first of
         // them count as replaced.
         let before = ledger.filing_of(record_type, &newest)?.number;
-        if before == 1 && self.exchange.erase_abandoned_drafts(&record)? {
+        if before == 1 && self.exchange.custody().erase_abandoned_drafts(&record)? {
             return Ok(Draft { id, version: newest.number, step: Step::Nothing });
         } else if before == 1 {
             let message = format!("record {id} was never corrected, so it has no replaced version");

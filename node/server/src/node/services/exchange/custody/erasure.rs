@@ -15,29 +15,27 @@
 //! node therefore catches up with the ledger before it shows private records, and repeats those
 //! erasures.
 
-use std::{collections::BTreeSet, sync::Arc, time::Duration};
+use std::collections::BTreeSet;
 
 use precinto_api::NodeError;
 use precinto_exchange::{Entry, VaultError};
 use precinto_protocol::{
-    agreements::{self, Destroyed, RecordRef},
+    agreements::{Destroyed, RecordRef, ReplacedDestroyed},
     cbor,
     hash::Hash,
 };
-use tokio::time::{Instant, sleep};
 
-use super::{AgreementView, Exchange, vault_error};
+use super::Custody;
 use crate::{
-    node::{health::clock::wall_clock_ms, owner, services::ledger_state::LedgerState},
+    node::{
+        health::clock::wall_clock_ms,
+        services::{
+            exchange::{AgreementView, vault_error},
+            ledger_state::LedgerState,
+        },
+    },
     vault_copy,
 };
-
-/// Interval at which the node checks for erasures to declare, or to declare again.
-const DECLARE_EVERY: Duration = Duration::from_secs(3);
-
-/// Pause after a round of erasing, wiping and declaring, as a multiple of the round's duration. A
-/// round can be slow, because a wipe rewrites the whole search index.
-const PAUSE_FACTOR: u32 = 4;
 
 /// Maximum number of declarations in one round. Many records may expire on the same day.
 const DECLARATION_BATCH: usize = 100;
@@ -45,7 +43,7 @@ const DECLARATION_BATCH: usize = 100;
 /// Maximum number of records that are erased in one write.
 const ERASURE_BATCH: usize = 1000;
 
-impl Exchange {
+impl Custody<'_> {
     /// Erases all stored documents of these records, including those that never reached the ledger.
     pub(super) fn erase(
         &self,
@@ -71,12 +69,12 @@ impl Exchange {
 
     /// Applies the ledger's erasures to records that were just stored, because an erasure may have
     /// run during their transfer.
-    pub(super) fn repeat_erasures(&self, records: &[RecordRef]) -> Result<(), NodeError> {
-        let agreement_view = AgreementView::newest(&self.ledger, &self.member)?;
+    pub(in super::super) fn repeat_erasures(&self, records: &[RecordRef]) -> Result<(), NodeError> {
+        let agreement_view = AgreementView::newest(self.ledger, self.member)?;
         for record in records {
             let Some(newest) = agreement_view.version(record)? else { continue };
             let newest = (record.record_type, &newest);
-            let state = agreement_view.copy_terms(&self.member, newest.into(), None)?.state;
+            let state = agreement_view.copy_terms(self.member, newest.into(), None)?.state;
             // `erase_replaced` returns true if the whole record must be erased instead.
             if !state.is_readable() || self.erase_replaced(&agreement_view, newest)? {
                 self.erase(&agreement_view.ledger, std::slice::from_ref(record))?;
@@ -86,7 +84,10 @@ impl Exchange {
     }
 
     /// Returns the commitments of all stored documents of a record.
-    pub(super) fn stored_commitments(&self, record: &RecordRef) -> Result<Vec<Hash>, NodeError> {
+    pub(in super::super) fn stored_commitments(
+        &self,
+        record: &RecordRef,
+    ) -> Result<Vec<Hash>, NodeError> {
         let RecordRef { owner, record_type, id } = record;
         self.vault.versions(record_type.name(), owner, id).map_err(vault_error)
     }
@@ -156,30 +157,12 @@ impl Exchange {
     ) -> Result<Option<u64>, NodeError> {
         let declarations = ledger.erasure_declarations(record)?;
         let own_declaration =
-            declarations.into_iter().find(|it| it.holder == self.member && it.node == self.node);
+            declarations.into_iter().find(|it| it.holder == *self.member && it.node == self.node);
         Ok(own_declaration.map(|it| it.declared_ms))
     }
 
-    /// Wipes the vault and declares erasures, for the life of the node.
-    pub(in crate::node) async fn declare_erasures(self: Arc<Self>) {
-        // Finish any wipe left over from the last run, without waiting for a leader.
-        let this = self.clone();
-        if let Err(error) = owner::blocking(move || this.wipe()).await {
-            tracing::error!(%error, "failed to wipe erased records");
-        }
-        self.wait_until_caught_up().await;
-        loop {
-            let this = self.clone();
-            let start = Instant::now();
-            if let Err(error) = owner::blocking(move || this.erase_and_declare()).await {
-                tracing::error!(%error, "failed to erase records or to declare their erasure");
-            }
-            sleep(DECLARE_EVERY.max(start.elapsed() * PAUSE_FACTOR)).await;
-        }
-    }
-
     /// Removes the keys and search tokens of erased records from the vault's files.
-    fn wipe(&self) -> Result<(), NodeError> {
+    pub(in super::super) fn wipe(&self) -> Result<(), NodeError> {
         self.vault.wipe().map_err(|error| {
             if !matches!(error, VaultError::Full) {
                 self.metrics.raise_alarm("vault");
@@ -188,8 +171,13 @@ impl Exchange {
         })
     }
 
-    fn erase_and_declare(&self) -> Result<(), NodeError> {
-        let ledger = LedgerState::newest(&self.ledger)?;
+    /// Carries out the erasures that are due, and wipes the vault. Then passes each outstanding
+    /// declaration to `declare`, as a method of the contract `agreements` and its arguments.
+    pub(in super::super) fn erase_and_declare(
+        &self,
+        mut declare: impl FnMut(&str, Vec<u8>),
+    ) -> Result<(), NodeError> {
+        let ledger = LedgerState::newest(self.ledger)?;
         self.erase_expired(&ledger)?;
         let mut undeclared = self.vault.undeclared_erasures().map_err(vault_error)?;
         undeclared.truncate(DECLARATION_BATCH);
@@ -200,17 +188,20 @@ impl Exchange {
         let mut orders = Vec::new();
         if !replaced.is_empty() {
             orders = self.carry_out_erasure_orders(
-                &AgreementView::newest(&self.ledger, &self.member)?,
+                &AgreementView::newest(self.ledger, self.member)?,
                 replaced,
             )?;
         }
         self.wipe()?;
         // While a backup is running, its copy of the vault may still contain the erased keys, so
         // declare nothing yet.
-        if vault_copy::exists(&self.vault) {
+        if vault_copy::exists(self.vault) {
             return Ok(());
         }
-        orders.into_iter().for_each(|it| self.declare_replaced(it));
+        for order in orders {
+            let declaration = ReplacedDestroyed::new(order, self.member.clone(), self.node);
+            declare(ReplacedDestroyed::METHOD, cbor::encode(&declaration));
+        }
         for (record, previous_declared_ms) in undeclared {
             let declared_ms = self.declared_ms(&ledger, &record)?;
             // A record can be erased more than once, so the ledger may still hold the declaration
@@ -219,8 +210,7 @@ impl Exchange {
             if declared_ms.is_some() && declared_ms != previous_declared_ms {
                 self.vault.remove_declared_erasure(&record).map_err(vault_error)?;
             } else {
-                let args = cbor::encode(&Destroyed { record, node: self.node });
-                self.calls.submit(agreements::CONTRACT, "destroyed", args);
+                declare("destroyed", cbor::encode(&Destroyed { record, node: self.node }));
             }
         }
         Ok(())

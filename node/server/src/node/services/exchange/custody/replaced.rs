@@ -12,17 +12,20 @@ use std::collections::{BTreeSet, VecDeque};
 use parking_lot::Mutex;
 use precinto_api::NodeError;
 use precinto_protocol::{
-    agreements::{self, EraseReplaced, RecordRef, ReplacedDestroyed},
-    cbor,
+    agreements::{EraseReplaced, RecordRef},
     hash::Hash,
     records::Version,
 };
 use precinto_records::{Facts, RecordType};
 
-use super::{AgreementView, Exchange, Subject, vault_error};
+use super::Custody;
 use crate::node::{
     health::clock::wall_clock_ms,
-    services::{cursor::RecordKey, ledger_state::LedgerState},
+    services::{
+        cursor::RecordKey,
+        exchange::{AgreementView, Subject, vault_error},
+        ledger_state::LedgerState,
+    },
 };
 
 /// Time within which a signed call might still reach the ledger, in milliseconds. A call expires
@@ -64,7 +67,7 @@ impl ReplacedVersions {
     }
 }
 
-impl Exchange {
+impl Custody<'_> {
     /// Erases those replaced versions of a record that this node may no longer hold. Returns
     /// whether the caller must instead erase the whole record and declare that erasure. That is the
     /// case if all stored versions have expired, and the owner has not ordered their erasure. This
@@ -78,7 +81,7 @@ impl Exchange {
             return Ok(false);
         }
         let record = RecordKey::of(newest).into_record_ref(record_type);
-        let is_own = newest.member == self.member;
+        let is_own = newest.member == *self.member;
         let order = agreement_view.ledger.erase_replaced_order(&record)?;
         let may_expire =
             !is_own && agreement_view.agreements.iter().any(|it| it.terms.keep_days.is_some());
@@ -94,7 +97,7 @@ impl Exchange {
             {
                 Some(version) => {
                     let subject = Subject { record_type, version: &version, newest };
-                    !agreement_view.copy_terms(&self.member, subject, None)?.state.is_readable()
+                    !agreement_view.copy_terms(self.member, subject, None)?.state.is_readable()
                 }
                 None => is_own && self.is_abandoned_draft(&record, commitment)?,
             };
@@ -146,7 +149,7 @@ impl Exchange {
             .map(|it| it.replaces_version);
         // Read the ledger last: a document that is no longer proposed or in flight may just have
         // been notarized.
-        let ledger = LedgerState::newest(&self.ledger)?;
+        let ledger = LedgerState::newest(self.ledger)?;
         let Some(newest) = ledger.version(record)? else { return Ok(false) };
         Ok(proposal.is_none_or(|it| it.record.commitment != *commitment)
             && replaced_number.is_none_or(|it| it < newest.number)
@@ -155,7 +158,7 @@ impl Exchange {
 
     fn has_declared(&self, ledger: &LedgerState, order: &EraseReplaced) -> Result<bool, NodeError> {
         let declarations = ledger.declarations_for_order(order)?;
-        Ok(declarations.iter().any(|it| it.holder == self.member && it.node == self.node))
+        Ok(declarations.iter().any(|it| it.holder == *self.member && it.node == self.node))
     }
 
     /// Carries out the erasure orders for `records`. Returns the orders that this node has not
@@ -177,12 +180,5 @@ impl Exchange {
             orders.extend((!self.has_declared(&agreement_view.ledger, &order)?).then_some(order));
         }
         Ok(orders)
-    }
-
-    /// Declares on the ledger that this node has carried out an erasure order. The vault must first
-    /// have wiped the erased versions' keys.
-    pub(super) fn declare_replaced(&self, order: EraseReplaced) {
-        let args = cbor::encode(&ReplacedDestroyed::new(order, self.member.clone(), self.node));
-        self.calls.submit(agreements::CONTRACT, ReplacedDestroyed::METHOD, args);
     }
 }

@@ -1,0 +1,8 @@
+//! Tests of one node's decisions, with a real vault and a ledger in memory.
+
+mod agreements;
+mod erasure;
+mod replaced;
+mod scan;
+mod states;
+mod world;
