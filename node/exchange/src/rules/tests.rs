@@ -1,3 +1,6 @@
+mod receiver;
+mod returning;
+mod sender;
 mod siblings;
 
 use precinto_protocol::{
@@ -438,4 +441,19 @@ fn only_the_owner_can_reclaim_a_copy_and_only_if_complete_and_not_erased() {
         ledger.versions[0].withdrawn = Some(precinto_protocol::records::WithdrawalReason::Rights);
         assert_eq!(reclaim(&ledger, "uy", true), ReclaimReply::Held);
     }
+}
+
+/// Returns a ledger with an agreement that withholds these fields, the owner's store, and the
+/// owner's record with this text.
+fn shared_record(withheld: &[&str], text: &str) -> (TestLedger, MemoryStore, VersionRef) {
+    let mut ledger = TestLedger::default();
+    let store = MemoryStore::default();
+    ledger.add_agreement(withheld);
+    let record = ledger.file_version(&store, text);
+    (ledger, store, record)
+}
+
+/// Replaces a stored document by one of this size. A sender does not check what it sends whole.
+fn inflate(store: &MemoryStore, record: &VersionRef, bytes: usize) {
+    store.put(entry(record, Opening::Secret([7; 32]), &"x".repeat(bytes)));
 }

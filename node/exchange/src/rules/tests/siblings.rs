@@ -138,3 +138,31 @@ fn the_owner_replaces_a_supplied_copy_only_with_more_fields() {
     assert!(is_dropped(content));
     assert!(!is_dropped(RecordReply::Whole { text: r#"{"a":1,"b":2}"#.into(), secret: [7; 32] }));
 }
+
+#[test]
+fn only_the_owners_node_records_a_supplied_copy_and_gets_no_ack_for_it() {
+    let fixture = Fixture::new();
+    fixture.supply();
+    assert_eq!(fixture.holder.holders(TYPE, &fixture.record.id), []);
+
+    let owner = "uy".to_owned();
+    let request =
+        CopiesRequest { owner: owner.clone(), records: vec![fixture.record], chunk: None };
+    let supply = |store| rules(&owner, &fixture.ledger, store).supply_copies(3, &request).unwrap();
+    assert_eq!(supply(&fixture.late), [CopyReply::Absent]);
+    assert_eq!(fixture.late.holders(TYPE, &fixture.record.id), []);
+    let replies = vec![(fixture.record, supply(&fixture.owner).remove(0))];
+    let holders = fixture.owner.holders(TYPE, &fixture.record.id);
+    assert!(holders.iter().any(|it| it.member == owner && it.node == 3), "{holders:?}");
+    rules(&owner, &fixture.ledger, &fixture.late)
+        .receive_copies(&owner, replies, to_entry)
+        .unwrap();
+    assert!(fixture.late_copy().is_some());
+    assert_eq!(fixture.late.pending_acks(&owner, 9).unwrap(), []);
+}
+
+#[test]
+fn a_copy_that_the_sibling_lacks_is_denied() {
+    let fixture = Fixture::new();
+    assert_eq!(fixture.receive(CopyReply::Absent).denied, [fixture.record]);
+}

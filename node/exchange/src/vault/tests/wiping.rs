@@ -140,3 +140,24 @@ fn indexing_resumes_after_a_restart_and_erasure_wipes_the_added_tokens() {
     vault.wipe().unwrap();
     assert_eq!(visible(&directory, &traces), [false; 2]);
 }
+
+#[test]
+fn an_erasure_counts_the_stored_records_and_leaves_the_others_damage_and_files() {
+    let (_directory, vault) = new_vault();
+    let digests = [b"abc", b"def"].map(|content| {
+        let digest = sha256(&[content]);
+        vault.add_chunk(&digest, 3, 0, content).unwrap();
+        digest
+    });
+    let entries =
+        [1, 2].map(|it| Entry { files: vec![digests[usize::from(it) - 1]], ..record(it) });
+    vault.put(&[&entries[..], &[record(3)]].concat()).unwrap();
+    for entry in &entries {
+        vault.db.put_cf(vault.table(RECORDS), entry.commitment.as_bytes(), b"damaged").unwrap();
+        assert!(vault.get(&entry.commitment).is_err());
+    }
+    assert_eq!(vault.erase_all(&[1, 3, 4].map(|it| record(it).commitment)).unwrap(), 2);
+    assert_eq!(digests.map(|it| vault.file_state(&it).unwrap().is_some()), [false, true]);
+    assert_eq!(vault.damaged_count(), 1);
+    assert_eq!([1, 2].map(|it| vault.erase(&record(it).commitment).unwrap()), [false, true]);
+}
