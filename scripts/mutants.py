@@ -13,6 +13,7 @@ import re
 import subprocess
 import sys
 import time
+import tomllib
 from collections import Counter
 from dataclasses import dataclass
 from pathlib import Path
@@ -22,8 +23,18 @@ CLONE = Path(__file__).resolve().parent.parent
 OUTCOMES = ("caught", "timeout", "missed", "unviable")
 # The exit codes of cargo-mutants after a complete run: all caught, some missed, and some timed out.
 COMPLETED = (0, 2, 3)
-# The contracts' tests in a module named `wasm` run the built contract, which has no mutant.
-TEST_FILTER = ("--", "--skip=::wasm::")
+# The settings of the project's own packages, which are compiled again for one small change after another.
+QUICK_PROFILE = "{ opt-level = 0, codegen-units = 256, incremental = true }"
+
+
+@dataclass(frozen=True)
+class Tests:
+    """Tests that run together."""
+
+    # The options for `cargo test` that select the test binaries.
+    targets: tuple[str, ...]
+    # The options for those binaries, which select the tests.
+    filters: tuple[str, ...] = ()
 
 
 @dataclass(frozen=True)
@@ -31,8 +42,9 @@ class Area:
     """Source files, and the tests that must notice their mutants."""
 
     directory: str
-    # The groups of tests, from the quickest to the slowest. Each is a list of options for `cargo test`.
-    rounds: tuple[tuple[str, ...], ...]
+    package: str
+    # The groups of tests, from the quickest to the slowest.
+    rounds: tuple[Tests, ...]
     # The files in `directory`, without their extension.
     files: tuple[str, ...] = ("**/*",)
 
@@ -44,52 +56,79 @@ class Area:
     def filters(self) -> list[str]:
         """Returns the options that select the area's files."""
         directory = os.path.relpath(self.directory, self.workspace)
-        return [f"--file={directory}/{name}.rs" for name in self.files]
+        files = [f"--file={directory}/{name}.rs" for name in self.files]
+        return [f"--package=precinto-{self.package}", *files]
 
 
-def targets(*names: str) -> tuple[str, ...]:
-    """Returns Cargo's options for these test targets of the main workspace."""
-    return ("--workspace", *(f"--test={name}" for name in names))
+def unit_tests(package: str, *filters: str) -> Tests:
+    """Selects unit tests of a package."""
+    return Tests((f"--package=precinto-{package}", "--lib"), filters)
 
 
-def unit_tests(package: str) -> tuple[str, ...]:
-    """Returns Cargo's options for the unit tests of a package."""
-    return (f"--package=precinto-{package}", "--lib")
+def contract_tests(*filters: str) -> Tests:
+    """Selects native tests of the contracts. The other tests run a built contract, which has no mutant."""
+    skipped = ("--skip=::wasm::", "--skip=fuel", "--skip=::the_module_")
+    return Tests(("--workspace", "--test=contracts"), (*filters, *skipped))
 
 
-PROTOCOL = ((*unit_tests("protocol"), "--test=core", "--test=proof"), targets("contracts", "register"))
-# The contracts' tests are in the main workspace.
-CONTRACT = ((*targets("contracts"), "--manifest-path=../Cargo.toml"),)
+REGISTER = Tests(("--workspace", "--test=register"), ("--skip=firms::the_search",))
+SLOW_REGISTER = Tests(("--workspace", "--test=register"), ("firms::the_search",))
+CORE = Tests(("--workspace", "--test=core"), ("aeo::", "operators::", "reading::", "agreements::"))
+PROOFS = Tests(("--workspace", "--test=proof"), ("--skip=forgeries::",))
+NOTARIZED = ("control_results::", "details::", "models::", "reference_data::")
 AREAS = (
-    Area("sdk/protocol/src/aeo", PROTOCOL),
-    Area("sdk/protocol/src/agreements", PROTOCOL),
+    Area("contracts/aeo/src", "aeo", (contract_tests("aeo::"),)),
+    Area("contracts/agreements/src", "agreements", (contract_tests("agreements::"),)),
+    Area("contracts/notary/src", "notary", (contract_tests(*NOTARIZED),)),
+    Area(
+        "sdk/protocol/src/aeo",
+        "protocol",
+        (CORE, unit_tests("protocol", "aeo::"), contract_tests("aeo::"), PROOFS, REGISTER),
+    ),
+    Area(
+        "sdk/protocol/src/agreements",
+        "protocol",
+        (unit_tests("protocol", "agreements::"), CORE, contract_tests("agreements::")),
+    ),
     Area(
         "node/register/src",
-        (targets("register"), targets("api")),
+        "register",
+        (REGISTER, SLOW_REGISTER),
         ("check", "check/*", "checked", "eligibility", "extensions", "extensions/*", "firm", "links"),
     ),
-    Area("node/exchange/src", (unit_tests("exchange"),), ("rules/*", "vault/erasure")),
+    Area(
+        "node/exchange/src",
+        "exchange",
+        (unit_tests("exchange", "rules::"), unit_tests("exchange", "::wiping::", "eras")),
+        ("rules/*", "vault/erasure"),
+    ),
     Area(
         "node/server/src/node/services/exchange",
-        (unit_tests("server"),),
-        ("agreement_view", "erasure", "receiver", "replaced", "state"),
+        "server",
+        (unit_tests("server", "exchange::custody::"),),
+        ("agreement_view", "custody/*", "state"),
     ),
-    Area("contracts/aeo/src", CONTRACT),
-    Area("contracts/agreements/src", CONTRACT),
-    Area("contracts/notary/src", CONTRACT),
 )
 
 
+def quick_profile() -> str:
+    """Returns Cargo's settings that give the project's own packages the quick profile."""
+    packages = tomllib.loads((CLONE / "Cargo.lock").read_text())["package"]
+    lines = [f"{package['name']} = {QUICK_PROFILE}" for package in packages if "source" not in package]
+    return "\n".join(["", "[profile.dev.package]", *lines, ""])
+
+
 def copy_clone(tree: Path) -> None:
-    """Makes `tree` equal to the clone. An unchanged file keeps its time, which spares a build."""
+    """Copies the clone to `tree`, with the quick profile. An unchanged file keeps its time, which spares a build."""
     listing = ["git", "ls-files", "-z", "--cached", "--others", "--exclude-standard"]
     names = subprocess.run(listing, cwd=CLONE, check=True, capture_output=True, text=True).stdout
     wanted = {tree / name: CLONE / name for name in names.split("\0") if (CLONE / name).is_file()}
+    contents = {copy: original.read_bytes() for copy, original in wanted.items()}
+    contents[tree / ".cargo/config.toml"] += quick_profile().encode()
     for path in tree.rglob("*"):
         if path.is_file() and path not in wanted:
             path.unlink()
-    for copy, original in wanted.items():
-        content = original.read_bytes()
+    for copy, content in contents.items():
         if not copy.exists() or copy.read_bytes() != content:
             copy.parent.mkdir(parents=True, exist_ok=True)
             copy.write_bytes(content)
@@ -98,7 +137,7 @@ def copy_clone(tree: Path) -> None:
 def cargo_mutants(tree: Path, area: Area) -> list[str]:
     """Returns the command that selects all mutants of an area."""
     config = tree / ".cargo/mutants.toml"
-    location = [f"--dir={tree / area.workspace}", f"--config={config}", "--workspace"]
+    location = [f"--dir={tree / area.workspace}", f"--config={config}"]
     return ["cargo", "mutants", *location, *area.filters()]
 
 
@@ -119,20 +158,22 @@ def diff_since(revision: str, area: Area) -> bytes:
     return subprocess.run(command, cwd=CLONE / area.workspace, check=True, stdout=subprocess.PIPE).stdout
 
 
-def check_tests(tree: Path, area: Area, tests: tuple[str, ...]) -> list[str]:
+def check_tests(tree: Path, area: Area, tests: Tests) -> list[str]:
     """Checks that the tests pass without a mutant, and returns the options that run them in cargo-mutants.
 
     The tool's own check would run only the tests of the mutated package.
     """
-    command = ["cargo", "test", "--quiet", "--profile=mutants", *tests]
-    subprocess.run([*command, "--no-run"], cwd=tree / area.workspace, check=True)
+    # The tests are in the main workspace, even if the area is not.
+    targets = (*tests.targets, f"--manifest-path={tree / 'Cargo.toml'}")
+    command = ["cargo", "test", "--quiet", *targets]
+    subprocess.run([*command, "--no-run"], cwd=tree, check=True)
     start = time.monotonic()
-    subprocess.run([*command, *TEST_FILTER], cwd=tree / area.workspace, check=True)
-    timeout = 60 + 5 * (time.monotonic() - start)
+    subprocess.run([*command, "--", *tests.filters], cwd=tree, check=True)
+    timeout = 30 + 5 * (time.monotonic() - start)
     # The tool passes either --workspace or the mutated package itself.
-    options = [f"--cargo-arg={it}" for it in tests if not it.startswith(("--workspace", "--package"))]
-    scope = f"--test-workspace={str('--workspace' in tests).lower()}"
-    return ["--baseline=skip", f"--timeout={timeout:.0f}", scope, *options, "--", *TEST_FILTER]
+    options = [f"--cargo-arg={it}" for it in targets if not it.startswith(("--workspace", "--package"))]
+    scope = f"--test-workspace={str('--workspace' in targets).lower()}"
+    return ["--baseline=skip", f"--timeout={timeout:.0f}", scope, *options, "--", "--", *tests.filters]
 
 
 def try_mutants(tree: Path, area: Area, names: list[str], output: Path) -> dict[str, str]:

@@ -6,4 +6,14 @@ scripts/setup.sh python mutants
 # shellcheck source=scripts/env.sh
 . scripts/env.sh
 scripts/build-contracts.sh >/dev/null
-exec python3 -B scripts/mutants.py "$CARGO_TARGET_DIR/mutant-runs" "$@"
+runs="$CARGO_TARGET_DIR/mutant-runs"
+# The mutants get their own build directory. It starts with the dependencies that `make test` has compiled.
+mkdir -p "$runs/target"
+ln -sfn "$PRECINTO_CONTRACTS" "$runs/target/contracts"
+if [ ! -d "$runs/target/debug" ] && [ -d "$CARGO_TARGET_DIR/debug/deps" ]; then
+  (cd "$CARGO_TARGET_DIR" && tar -c --format=posix --exclude='*precinto*' debug/{.fingerprint,build} debug/deps/*.{d,rlib,rmeta,so}) |
+    tar -x -C "$runs/target"
+fi
+# A failing property need not find its smallest case.
+export PROPTEST_MAX_SHRINK_ITERS=0
+CARGO_TARGET_DIR="$runs/target" exec python3 -B scripts/mutants.py "$runs" "$@"
