@@ -88,7 +88,7 @@ AREAS = (
     Area(
         "sdk/protocol/src/agreements",
         "protocol",
-        (unit_tests("protocol", "agreements::"), CORE, contract_tests("agreements::")),
+        (CORE, unit_tests("protocol", "agreements::"), contract_tests("agreements::")),
     ),
     Area(
         "node/register/src",

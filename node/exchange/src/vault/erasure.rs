@@ -172,7 +172,7 @@ impl Vault {
         obsolete_files
             .extend(self.files_named(|it| it.ends_with(".sst") || it.starts_with("MANIFEST"))?);
         self.flush()?;
-        self.wait_until_deleted(obsolete_files)?;
+        self.wait_until_deleted(obsolete_files, DELETE_TIMEOUT)?;
         let _ring = self.ring.write();
         // An erasure during this wipe needs another wipe, so the marker then stays absent.
         if self.erasure_count.load(Ordering::SeqCst) == erasures_at_start {
@@ -233,9 +233,13 @@ impl Vault {
 
     /// Waits until each of these files is deleted, is empty, or is a table file that the database
     /// uses.
-    fn wait_until_deleted(&self, mut files: BTreeSet<String>) -> Result<(), VaultError> {
+    pub(super) fn wait_until_deleted(
+        &self,
+        mut files: BTreeSet<String>,
+        timeout: Duration,
+    ) -> Result<(), VaultError> {
         let tables = [&TABLES[..], &[DEFAULT_COLUMN_FAMILY_NAME]].concat();
-        let deadline = Instant::now() + DELETE_TIMEOUT;
+        let deadline = Instant::now() + timeout;
         loop {
             let live = self.live_files(&tables)?;
             // Ignore empty files: RocksDB can keep the empty write-ahead log of an earlier run for

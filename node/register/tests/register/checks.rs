@@ -245,3 +245,12 @@ fn an_identifier_from_a_record_is_looked_up_in_its_scheme_without_candidates() {
         assert_eq!(brief(&checked), expected, "{text}");
     }
 }
+
+#[test]
+fn a_number_of_two_issuers_is_ambiguous_even_for_one_operator() {
+    let mut world = World::new();
+    for issuer in [UY, CL] {
+        world.grant(issuer, "A-1", (Duns, "150000012"), "");
+    }
+    expect(&world, &[("A-1", "ambiguous ambiguous - A-1,A-1")]);
+}

@@ -50,3 +50,12 @@ fn lists_root_and_proofs_are_those_of_the_vectors() {
         assert_eq!(expected.open(owner, &root).as_ref(), lists.get(owner));
     }
 }
+
+#[test]
+fn a_training_read_has_no_role_and_only_that_purpose() {
+    let training = Reads::training(RecordId([1; 16]));
+    let by_person = Reads { roles: vec![Role::Analyst], ..training.clone() };
+    let purposes = vec![Purpose::RiskModels, Purpose::JointOperation];
+    let for_more = Reads { purposes, ..training.clone() };
+    assert_eq!([training, by_person, for_more].map(|it| it.is_training()), [true, false, false]);
+}

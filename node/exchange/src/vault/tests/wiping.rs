@@ -1,5 +1,7 @@
 //! Erasure, as seen by somebody who holds the disk and the vault key.
 
+use std::time::{Duration, Instant};
+
 use super::{versions::raw, *};
 
 /// Returns byte strings that reveal a record on disk: its wrapped key, and the suffix that all its
@@ -105,7 +107,7 @@ fn a_wipe_waits_for_a_search_that_still_reads_the_old_files() {
     vault.erase(&record(1).commitment).unwrap();
     std::thread::scope(|scope| {
         let wiping = scope.spawn(|| vault.wipe().map(|()| visible(&directory, &traces)));
-        std::thread::sleep(std::time::Duration::from_millis(300));
+        std::thread::sleep(Duration::from_millis(300));
         drop(search);
         assert_eq!(wiping.join().unwrap().unwrap(), [false; 2]);
     });
@@ -160,4 +162,18 @@ fn an_erasure_counts_the_stored_records_and_leaves_the_others_damage_and_files()
     assert_eq!(digests.map(|it| vault.file_state(&it).unwrap().is_some()), [false, true]);
     assert_eq!(vault.damaged_count(), 1);
     assert_eq!([1, 2].map(|it| vault.erase(&record(it).commitment).unwrap()), [false, true]);
+}
+
+#[test]
+fn an_obsolete_file_with_data_fails_the_wipe_after_the_timeout() {
+    let (_directory, vault) = new_vault();
+    let timeout = Duration::from_millis(30);
+    let wait = |content: &[u8]| {
+        fs::write(vault.db.path().join("old.log"), content).unwrap();
+        vault.wait_until_deleted(["old.log".into(), "gone.log".into()].into(), timeout)
+    };
+    wait(b"").unwrap();
+    let start = Instant::now();
+    assert!(matches!(wait(b"k"), Err(VaultError::NotWiped(cause)) if cause.contains("old.log")));
+    assert!(start.elapsed() >= timeout);
 }

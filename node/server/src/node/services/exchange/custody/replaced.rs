@@ -182,3 +182,21 @@ impl Custody<'_> {
         Ok(orders)
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_new_correction_forgets_those_that_can_no_longer_reach_the_ledger() {
+        let versions = ReplacedVersions::default();
+        for (replaces_version, age_s) in [(1, 900), (2, 400), (3, 300)] {
+            let drafted_ms = wall_clock_ms() - age_s * 1000;
+            let correction = Correction { commitment: Hash::ZERO, replaces_version, drafted_ms };
+            versions.corrections.lock().push_back(correction);
+        }
+        versions.protect_correction(Hash::ZERO, 4);
+        let kept = Vec::from_iter(versions.corrections.lock().iter().map(|it| it.replaces_version));
+        assert_eq!(kept, [3, 4]);
+    }
+}

@@ -120,7 +120,7 @@ impl Custody<'_> {
             && let Some(page) = self.events.read(view, next, &watched_details.details)?
         {
             next = Position { height: page.last.height, index: page.last.index + 1 };
-            is_full_scan |= page.agreements_changed;
+            is_full_scan = page.agreements_changed;
             event_count += page.count;
             changed.extend(page.versions);
             watched_details

@@ -29,6 +29,14 @@ fn a_record_of_a_contract_that_is_not_installed_has_no_version() {
 }
 
 #[test]
+fn a_version_that_cannot_be_read_is_an_error_and_not_absent() {
+    let mut world = World::new(&[]);
+    let version = world.file(PARTNER, RESULT, 1);
+    world.damage(&version);
+    assert!(world.view().newest_version(&record_of(&version)).is_err());
+}
+
+#[test]
 fn photos_are_delivered_if_any_covering_agreement_shares_them() {
     let mut world = World::new(&[withholding("a", &[])]);
     let version = world.file(OWN, RESULT, 1);

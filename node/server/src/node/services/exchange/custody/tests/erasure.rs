@@ -118,3 +118,14 @@ fn a_declaration_follows_the_wipe_and_waits_for_a_running_backup() {
     fs::remove_dir(backup).unwrap();
     assert_eq!(world.erase_and_declare(), [Declared::Record(record_of(&version))]);
 }
+
+#[test]
+fn a_failed_wipe_raises_an_alarm_and_nothing_is_declared() {
+    let mut world = World::new(&[]);
+    let version = world.file(PARTNER, RESULT, 1);
+    store_expired(&world, &version);
+    fs::remove_dir_all(world.vault.directory()).unwrap();
+    let result = world.custody().erase_and_declare(|method, _| panic!("called {method}"));
+    assert!(result.is_err());
+    assert_eq!(world.metrics.alarms.with_label_values(&["vault"]).get(), 1);
+}

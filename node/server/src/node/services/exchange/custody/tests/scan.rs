@@ -12,6 +12,8 @@ use crate::node::services::exchange::custody::TICK;
 #[test]
 fn a_scan_finds_each_new_record_that_an_agreement_covers_once() {
     let mut world = World::new(&[agreement("a", RESULT)]);
+    // More events than one page of the event reader holds.
+    world.add_unrelated_events(1001);
     let missing = world.file(PARTNER, RESULT, 1);
     world.held_result(PARTNER, 1);
     world.file(PARTNER, DETAILS, 1);

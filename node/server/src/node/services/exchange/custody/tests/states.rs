@@ -42,6 +42,8 @@ fn the_owners_order_bars_only_the_versions_before_it() {
         .map(|it| state(&world, &fourth, Some(&copy_of(it))));
     let replaced = CopyState::Replaced;
     assert_eq!(states, [CopyState::Erased, replaced, replaced, CopyState::Current, replaced]);
+    world.order_copies(Some(&first), 1);
+    assert_eq!(state(&world, &fourth, Some(&copy_of(&first))), CopyState::Erased, "barred twice");
 }
 
 #[test]

@@ -152,7 +152,7 @@ pub(super) struct World {
     storage: Ledger,
     ledger: LedgerCell,
     events: EventReader,
-    metrics: Arc<Metrics>,
+    pub metrics: Arc<Metrics>,
     /// The history of each record, by its key.
     logs: BTreeMap<Vec<u8>, Frontier>,
     /// The height of the next block.
@@ -265,10 +265,10 @@ impl World {
         &mut self,
         writes: Vec<(Vec<u8>, Vec<u8>)>,
         append: Option<RecordLogAppend>,
-        event: Option<Event>,
+        events: impl IntoIterator<Item = Event>,
     ) {
         let frontier = Frontier::new();
-        let events = Vec::from_iter(event.map(|event| {
+        let events = Vec::from_iter(events.into_iter().map(|event| {
             let transaction = TransactionId(Hash::ZERO);
             cbor::encode(&EventRecord { transaction, index: 0, member: OWN.into(), event })
         }));
@@ -305,6 +305,17 @@ impl World {
     fn announce(&mut self, key: Vec<u8>, topic: &str, value: Vec<u8>) {
         let event = event(agreements::CONTRACT, topic, value.clone());
         self.commit(vec![(key, value)], None, Some(event));
+    }
+
+    /// Records a block with events that concern no record.
+    pub(super) fn add_unrelated_events(&mut self, count: usize) {
+        self.commit(Vec::new(), None, vec![event("other", "other.noted", Vec::new()); count]);
+    }
+
+    /// Overwrites the newest version of a record with bytes that cannot be decoded.
+    pub(super) fn damage(&mut self, version: &Version<Facts>) {
+        let components = [records::RECORD, version.member.as_bytes(), &version.id.0];
+        self.commit(vec![(key(contract_of(type_of(version)), &components), vec![0])], None, None);
     }
 
     pub(super) fn agree(&mut self, agreement: &Agreement) {
