@@ -1,7 +1,10 @@
 //! Detects an amount's unit or currency from its column heading or its cell's display format.
 
+mod unbracketed;
+
 use precinto_tabular::{Cell, Misread, Remedy, fold};
 
+use self::unbracketed::{Amount, doubtful_words, is_plural};
 use super::declarations;
 use crate::{binding::BoundField, currency, draft::labels::Labels, problem::misread};
 
@@ -61,11 +64,6 @@ fn is_preposition(word: &str) -> bool {
     PREPOSITIONS.iter().any(|it| it.eq_ignore_ascii_case(word))
 }
 
-/// Whether a word looks like a plural. A shorter word is usually an article, such as `las`.
-fn is_plural(word: &str) -> bool {
-    word.len() > 3 && word.ends_with(['s', 'S'])
-}
-
 /// Whether `rest` stands where headings put a unit, if it follows `name` without brackets.
 fn is_place_of_unit(name: &str, rest: &str) -> bool {
     let mut words = rest.split(is_separator).filter(|it| !it.is_empty());
@@ -75,8 +73,8 @@ fn is_place_of_unit(name: &str, rest: &str) -> bool {
         && words.next().is_none();
     // A plural after a known heading is a unit or a multiplier, as in `Net weight pounds`. After a
     // heading for taxes, it is usually an adjective, as in `Tributos pagados`.
-    let is_plural_unit = first.ends_with(['s', 'S'])
-        && declarations::field(name).is_some_and(|it| !it.contains("taxes"));
+    let is_plural_unit =
+        is_plural(first) && declarations::field(name).is_some_and(|it| !it.contains("taxes"));
     rest.starts_with(',') || is_preposition(first) || is_abbreviation || is_plural_unit
 }
 
@@ -128,27 +126,6 @@ impl<'a> Heading<'a> {
         let after_brackets = heading.rsplit_once(CLOSING_BRACKETS).map(|it| it.1);
         parts.bracketed.extend(after_brackets.and_then(split_trailing_unit).map(|it| it.1));
         parts
-    }
-
-    /// Returns the plurals in the name that may be a unit or a multiplier. If `is_unit_assumed`,
-    /// nothing but the heading could contradict the unit, so every unknown plural counts.
-    fn doubtful_plurals(&self, is_unit_assumed: bool) -> Vec<&'a str> {
-        let words: Vec<&str> = words(self.name).collect();
-        let ends_with_symbol = self.last_word.is_some_and(|word| {
-            code_for_symbol(word).or_else(|| declarations::currency_of(word)).is_some()
-        });
-        let is_doubtful = |(index, word): &(usize, &&str)| {
-            let has_place_of_unit = match index.checked_sub(1).map(|it| words[it]) {
-                // The first word names the goods in `Cigarettes seized`, but not in `Miles de USD`.
-                None => ends_with_symbol,
-                // The word is an adjective in `Multas pagadas`, and the goods in `Number of boxes`.
-                Some(previous) => previous.len() > 3 && !is_plural(previous),
-            };
-            let is_symbol = word.ends_with(['s', 'S']) && code_for_symbol(word).is_some();
-            let is_unknown = is_plural(word) && !declarations::is_part_of_heading(word);
-            is_symbol || is_unknown && (is_unit_assumed || has_place_of_unit)
-        };
-        words.iter().enumerate().filter(is_doubtful).map(|(_, word)| *word).collect()
     }
 
     /// Whether a word in brackets is a known heading, such as `FOB`, or completes one, as in
@@ -249,15 +226,20 @@ impl RecordUnit {
         let states_unit =
             |text: &&str| self.is_spelt(text) || words(text).any(|it| self.of_symbol(it).is_some());
         let written = Heading::new(column);
-        // Before a unit of measure in brackets, a plural names the goods: `Seized drugs (kg)`.
-        let names_goods = !self.is_money && written.bracketed.iter().any(states_unit);
-        let mut plurals = written.doubtful_plurals(self.is_fixed && unit.is_none());
-        plurals.retain(|it| !names_goods && !field.contains(&fold(it)));
+        let is_stated = written.bracketed.iter().any(states_unit);
+        let amount = match (self.is_money, is_stated) {
+            (true, _) => Amount::Money,
+            (false, true) => Amount::InBracketedUnit,
+            (false, false) if self.is_fixed && unit.is_none() => Amount::InAssumedUnit,
+            (false, false) => Amount::InStatedUnit,
+        };
+        let mut doubtful = doubtful_words(&Vec::from_iter(words(written.name)), amount);
+        doubtful.retain(|it| !field.split('/').any(|step| step == fold(it)));
         let mut unknown = None;
-        for (heading, plurals) in headings.iter().zip([&plurals[..], &[], &[]]) {
+        for (heading, doubtful) in headings.iter().zip([&doubtful[..], &[], &[]]) {
             let is_harmless = |text: &str| self.is_spelt(text) || heading.is_qualifier(text);
             let sign = heading.last_word.filter(|it| matches!(*it, "£" | "¥"));
-            for text in heading.bracketed.iter().chain(&sign).chain(plurals) {
+            for text in heading.bracketed.iter().chain(&sign).chain(doubtful) {
                 for word in words(text) {
                     let is_known = match self.of_symbol(word) {
                         // A second unit, as in `USD/kg`, changes the meaning of the first.

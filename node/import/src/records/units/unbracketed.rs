@@ -1,0 +1,80 @@
+//! Finds the words outside a heading's brackets that may be a unit or a multiplier.
+//!
+//! Most unknown words there are harmless, as in `Quantity seized`. Only a word's form and place can
+//! single it out, because the import has no dictionary.
+
+use super::code_for_symbol;
+use crate::records::declarations::{currency_of, is_part_of_heading};
+
+/// The kind of amount in a column, and the source of its unit.
+#[derive(Clone, Copy, PartialEq)]
+pub(super) enum Amount {
+    Money,
+    /// The heading's brackets state the unit, so a plural names the goods: `Seized drugs (kg)`.
+    InBracketedUnit,
+    /// The mapping, the row or the heading's last word states the unit.
+    InStatedUnit,
+    /// Nothing states the unit, and the field has a fixed one.
+    InAssumedUnit,
+}
+
+/// Whether a word looks like a plural. A shorter word is usually an article, such as `las`.
+pub(super) fn is_plural(word: &str) -> bool {
+    word.len() > 3 && word.ends_with(['s', 'S']) && word.chars().all(char::is_alphabetic)
+}
+
+fn is_symbol(word: &str) -> bool {
+    let is_currency = word.len() == 3 && !word.contains(char::is_lowercase);
+    code_for_symbol(word).is_some() || is_currency && currency_of(word).is_some()
+}
+
+/// Whether a word is the name of a known unit, as in `Tonnes seized` and `Peso tonelada`.
+fn is_unit_name(word: &str) -> bool {
+    let plural = format!("{}s", word.trim_end_matches(['s', 'S']));
+    word.len() > 2 && code_for_symbol(&plural).is_some()
+}
+
+/// Whether a word is a currency with one more character, such as `MUSD` and `$m`.
+fn is_scaled_currency(word: &str) -> bool {
+    let rests = [word.strip_prefix(|_| true), word.strip_suffix(|_| true)];
+    let is_currency = |it: &str| matches!(&*it.to_uppercase(), "$" | "£" | "€" | "USD" | "EUR");
+    !is_symbol(word) && rests.into_iter().flatten().any(is_currency)
+}
+
+/// Whether the word at `index` stands beside a symbol, as in `Value USD million` or `Peso mil kg`.
+fn is_beside_symbol(words: &[&str], index: usize, amount: Amount) -> bool {
+    let follows_symbol = index > 1 && is_symbol(words[index - 1]);
+    let precedes_symbol = index > 0 && words.get(index + 1).is_some_and(|it| is_symbol(it));
+    // Before a unit of measure, a longer word is usually a participle: `Quantity seized kg`.
+    follows_symbol || precedes_symbol && (amount == Amount::Money || words[index].len() <= 3)
+}
+
+/// Whether the word at `index` is a plural that does not seem to name the goods.
+fn is_plural_unit(words: &[&str], index: usize, amount: Amount) -> bool {
+    // The goods follow a short preposition, as in `Weight of seized drugs`.
+    let follows_preposition = words[..index].iter().any(|it| it.len() <= 2);
+    let has_place = match index.checked_sub(1).map(|it| words[it]) {
+        // The first word names the goods in `Cigarettes seized`, but not in `Miles de USD`.
+        None => words.last().is_some_and(|it| is_symbol(it)),
+        // The word is an adjective in `Multas pagadas`.
+        Some(previous) => previous.len() > 3 && !is_plural(previous),
+    };
+    is_plural(words[index])
+        && !follows_preposition
+        && amount != Amount::InBracketedUnit
+        && (amount == Amount::InAssumedUnit || has_place)
+}
+
+/// Returns those of a heading's words that may be a unit or a multiplier.
+pub(super) fn doubtful_words<'a>(words: &[&'a str], amount: Amount) -> Vec<&'a str> {
+    let is_doubtful = |index: &usize| {
+        let word = words[*index];
+        let has_place =
+            is_beside_symbol(words, *index, amount) || is_plural_unit(words, *index, amount);
+        word.contains("000")
+            || is_unit_name(word)
+            || is_scaled_currency(word)
+            || has_place && word.contains(char::is_alphabetic) && !is_part_of_heading(word)
+    };
+    (0..words.len()).filter(is_doubtful).map(|index| words[index]).collect()
+}
