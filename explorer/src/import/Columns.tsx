@@ -4,6 +4,7 @@
  */
 import { type ReactElement, type ReactNode, useState } from "react";
 import { useText } from "../text";
+import { useIsEnglish } from "../text/errors";
 import { Button } from "../ui/fields";
 import { Section, Stack } from "../ui/layout";
 import { Table } from "../ui/tables";
@@ -41,7 +42,12 @@ export function Columns({ kind, outdatedField, onChange, children, ...state }: P
   // The names of the columns that need review, or that needed it earlier.
   const [reviewNames, setReviewNames] = useState<string[]>([]);
   const { mapping, previewMapping, preview } = state;
-  const columns = fileColumns(state);
+  // A template has the fields' English names as headings. Other languages show the fields' titles instead.
+  const isEnglish = useIsEnglish();
+  const isFieldName = (heading: string): boolean => preview.fields.some((it) => it.name === heading);
+  const columns = fileColumns(state).map((it) =>
+    !isEnglish && isFieldName(it.label) ? { ...it, label: words.title(it.label) } : it,
+  );
   // There is one `Source` for each field. It names the field, and the columns that supply the field's value.
   const sources = sourcesOf(state, columns);
   const titles = new Map(sources.map((it) => [it.field, words.title(it.field)]));

@@ -62,7 +62,7 @@ function Values({ source, words, mapping, onChange }: Props & { source: Source }
   );
   const userCodes = ruleOf(mapping, field)?.codes ?? {};
   const choices = words.choices(field, drafted?.allowed);
-  const title = `${columns[0]?.label} → ${words.title(field)}`;
+  const title = [...new Set([columns[0]?.label, words.title(field)])].join(" → ");
 
   function translation(code: Code): ReactElement {
     const label = t("translationOf", { value: code.value });

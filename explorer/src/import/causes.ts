@@ -50,8 +50,8 @@ export function useCause(): (error: RowError) => string {
     const sentences = [
       t.first(`${code}.${cause}`, code, `error.${code}`) ?? t(field ? "invalidCell" : "invalidRow"),
       recorded && importText("recordedValue", { value: recorded }),
-      // A contradiction may also be one between the rows of a record, which the advice for a form does not cover.
-      pointer && code !== "contradiction" && adviceOn({ code, pointer }),
+      // The advice for a form does not cover a difference between the rows of a record.
+      pointer && !reason.startsWith("differs from ") && adviceOn({ code, pointer }),
       remedy &&
         !COLUMN_STEP_OPTIONS.includes(remedy.option) &&
         importText("setOption", { option: labelOf(remedy.option) }),

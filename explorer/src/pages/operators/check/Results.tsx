@@ -75,6 +75,7 @@ export function Results({ columnsRead, onEdit, children }: Props): ReactElement 
     ];
     const count = rows.filter((it) => it.findings).length;
     const refused = rows.filter((it) => it.outcome === "not-eligible").length;
+    const unidentified = rows.length - eligible - refused;
     const eligibleText = t("verdict", { eligible, count: rows.length });
     return (
       <div>
@@ -84,6 +85,7 @@ export function Results({ columnsRead, onEdit, children }: Props): ReactElement 
           detail={
             <>
               {refused > 0 && <b>{eligibleText}</b>}{" "}
+              {refused > 0 && unidentified > 0 && t("unidentified", { count: unidentified })}{" "}
               {count > 0 && <b className={css.alarm}>{t("withFindings", { count })}</b>}
             </>
           }
