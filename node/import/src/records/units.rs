@@ -68,13 +68,13 @@ fn is_preposition(word: &str) -> bool {
 fn is_place_of_unit(name: &str, rest: &str) -> bool {
     let mut words = rest.split(is_separator).filter(|it| !it.is_empty());
     let Some(first) = words.next() else { return false };
-    let is_abbreviation = first.len() <= 2
+    let known_field = declarations::field(name);
+    let is_abbreviation = first.len() <= if known_field.is_some() { 3 } else { 2 }
         && first.bytes().all(|it| it.is_ascii_alphabetic())
         && words.next().is_none();
     // A plural after a known heading is a unit or a multiplier, as in `Net weight pounds`. After a
     // heading for taxes, it is usually an adjective, as in `Tributos pagados`.
-    let is_plural_unit =
-        is_plural(first) && declarations::field(name).is_some_and(|it| !it.contains("taxes"));
+    let is_plural_unit = is_plural(first) && known_field.is_some_and(|it| !it.contains("taxes"));
     rest.starts_with(',') || is_preposition(first) || is_abbreviation || is_plural_unit
 }
 

@@ -4,7 +4,10 @@
 //! single it out, because the import has no dictionary.
 
 use super::code_for_symbol;
-use crate::records::declarations::{currency_of, is_part_of_heading};
+use crate::{
+    draft::labels::Labels,
+    records::declarations::{currency_of, is_part_of_heading},
+};
 
 /// The kind of amount in a column, and the source of its unit.
 #[derive(Clone, Copy, PartialEq)]
@@ -28,10 +31,21 @@ fn is_symbol(word: &str) -> bool {
     code_for_symbol(word).is_some() || is_currency && currency_of(word).is_some()
 }
 
-/// Whether a word is the name of a known unit, as in `Tonnes seized` and `Peso tonelada`.
+fn singular(word: &str) -> &str {
+    word.trim_end_matches(['s', 'S'])
+}
+
+/// Whether a word is the name of a known unit, as in `Peso tonelada` and `Number of pairs`.
 fn is_unit_name(word: &str) -> bool {
-    let plural = format!("{}s", word.trim_end_matches(['s', 'S']));
-    word.len() > 2 && code_for_symbol(&plural).is_some()
+    let labelled = || Labels::named("units")?.code(word);
+    let code = code_for_symbol(&format!("{}s", singular(word))).or_else(labelled);
+    // The word `items` usually means the goods, as in `Weight of items`.
+    word.len() > 2 && code.is_some_and(|it| it != "NAR")
+}
+
+/// Whether a word belongs to a known heading. An adjective may be a plural, as in `Kilos netos`.
+fn is_known(word: &str) -> bool {
+    is_part_of_heading(word) || is_plural(word) && is_part_of_heading(singular(word))
 }
 
 /// Whether a word is a currency with one more character, such as `MUSD` and `$m`.
@@ -54,8 +68,11 @@ fn is_plural_unit(words: &[&str], index: usize, amount: Amount) -> bool {
     // The goods follow a short preposition, as in `Weight of seized drugs`.
     let follows_preposition = words[..index].iter().any(|it| it.len() <= 2);
     let has_place = match index.checked_sub(1).map(|it| words[it]) {
-        // The first word names the goods in `Cigarettes seized`, but not in `Miles de USD`.
-        None => words.last().is_some_and(|it| is_symbol(it)),
+        // The first word names the goods in `Cigarettes seized`, but not in `Thousands of dollars`.
+        None => {
+            words.get(1).is_some_and(|it| it.len() <= 2)
+                || words.last().is_some_and(|it| is_symbol(it))
+        }
         // The word is an adjective in `Multas pagadas`.
         Some(previous) => previous.len() > 3 && !is_plural(previous),
     };
@@ -74,7 +91,7 @@ pub(super) fn doubtful_words<'a>(words: &[&'a str], amount: Amount) -> Vec<&'a s
         word.contains("000")
             || is_unit_name(word)
             || is_scaled_currency(word)
-            || has_place && word.contains(char::is_alphabetic) && !is_part_of_heading(word)
+            || has_place && word.contains(char::is_alphabetic) && !is_known(word)
     };
     (0..words.len()).filter(is_doubtful).map(|index| words[index]).collect()
 }
