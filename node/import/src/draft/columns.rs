@@ -84,7 +84,7 @@ impl Column {
     }
 
     /// Returns the share of rows whose value passes `test`, among the rows counted in `values`.
-    pub(crate) fn fraction_matching(&self, test: impl Fn(&Cell) -> bool) -> f64 {
+    fn fraction_matching(&self, test: impl Fn(&Cell) -> bool) -> f64 {
         let total: u64 = self.values.iter().map(|(_, count)| count).sum();
         let passed: u64 =
             self.values.iter().filter(|(cell, _)| test(cell)).map(|(_, count)| count).sum();

@@ -144,9 +144,7 @@ impl RecordTarget {
                 column.is_mostly(|it| it.replace(' ', "").len() == 5)
             }
             Some(_) if field == "reference" => {
-                !column.has_empty_cells
-                    && !column.is_row_counter()
-                    && column.fraction_matching(|it| is_reference(it.text())) > 0.9
+                !column.is_row_counter() && column.is_mostly(is_reference)
             }
             Some(Kind::Choice(_) | Kind::UpperCaseCode(_)) => !column.has_more_values,
             Some(_) => true,
@@ -229,16 +227,25 @@ impl RecordTarget {
 
     /// Returns the possible sources of a reference: the unique columns, the columns that may
     /// identify the declarations of a table of items, and then a digest of the imported columns.
+    ///
+    /// A column whose heading names the reference is a source even if its values are invalid.
+    /// Otherwise a draft would propose the digest, and the file's own references would be lost.
     fn reference_rules(&self, sources: &Sources<'_>) -> Vec<Rule> {
+        let is_named = |column: &&Column| {
+            !column.is_row_counter()
+                && !self.candidate_fields(&column.heading, &["reference".into()]).is_empty()
+        };
         let is_key = |column: &&Column| {
             column.identifies_groups()
+                && !column.has_empty_cells
                 && self.fits("reference", column)
                 && !column.has_dates()
                 && !column.has_hours()
                 && !identifies_firms(column)
                 && column.is_mostly(|it| it.contains(char::is_numeric))
         };
-        let mut keys: Vec<&Column> = sources.free_columns.iter().copied().filter(is_key).collect();
+        let columns = sources.free_columns.iter().copied();
+        let mut keys: Vec<&Column> = columns.filter(|it| is_named(it) || is_key(it)).collect();
         keys.sort_by_key(|it| !it.is_unique());
         let public = sources.fields.iter().filter(|(name, _)| !derived::is_private(name));
         let imported_indexes: Vec<usize> =

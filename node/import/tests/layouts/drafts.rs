@@ -284,6 +284,24 @@ fn a_unique_column_is_offered_as_the_reference_before_a_digest_of_the_imported_c
 }
 
 #[test]
+fn bad_cells_do_not_replace_the_references_of_a_file_with_digests() {
+    for (heading, cells, is_proposed) in [
+        ("Referência", ["TC-1", "TC 2", "TC-3"], true),
+        ("Referência", ["TC-1", "", "TC-3"], true),
+        ("Referência", ["TC 1", "TC 2", "TC 3"], false),
+        ("Acta", ["TC-1", "TC 2", "TC-3"], false),
+    ] {
+        let rows = cells.map(|it| format!("{it};14/03/2026")).join("\n");
+        let draft = draft_of(RESULTS, &format!("{heading};Fecha\n{rows}"));
+        let reference = draft.fields.iter().find(|it| it.name == "reference").unwrap();
+        let rule = draft.mapping.fields.get("reference").map(|it| &it.0);
+        assert_eq!(rule.is_some(), is_proposed, "{cells:?}");
+        let first_source = rule.or(reference.suggested_sources.first()).unwrap();
+        assert_eq!(first_source.column.as_deref(), Some(heading), "{cells:?}");
+    }
+}
+
+#[test]
 fn a_draft_completes_a_digest_and_asks_for_the_zone_of_an_open_date() {
     let mapping = toml::from_str("fields = { reference.digest = ['Droga'], office = 'Puesto' }");
     let file = "Droga;Puesto;Cuando\ncocaína;Rivera;14/03/2026";
