@@ -82,12 +82,21 @@ fn is_plural_unit(words: &[&str], index: usize, amount: Amount) -> bool {
         && (amount == Amount::InAssumedUnit || has_place)
 }
 
+/// Whether the word at `index` is two capitals among words in lower case, as in `TM netas`.
+fn is_abbreviated_unit(words: &[&str], index: usize, amount: Amount) -> bool {
+    words[index].len() == 2
+        && words[index].bytes().all(|it| it.is_ascii_uppercase())
+        && words.iter().any(|it| it.contains(char::is_lowercase))
+        && matches!(amount, Amount::InStatedUnit | Amount::InAssumedUnit)
+}
+
 /// Returns those of a heading's words that may be a unit or a multiplier.
 pub(super) fn doubtful_words<'a>(words: &[&'a str], amount: Amount) -> Vec<&'a str> {
     let is_doubtful = |index: &usize| {
         let word = words[*index];
-        let has_place =
-            is_beside_symbol(words, *index, amount) || is_plural_unit(words, *index, amount);
+        let has_place = is_beside_symbol(words, *index, amount)
+            || is_plural_unit(words, *index, amount)
+            || is_abbreviated_unit(words, *index, amount);
         word.contains("000")
             || is_unit_name(word)
             || is_scaled_currency(word)
