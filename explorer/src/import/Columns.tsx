@@ -8,7 +8,7 @@ import { useIsEnglish } from "../text/errors";
 import { Button } from "../ui/fields";
 import { Section, Stack } from "../ui/layout";
 import { Table } from "../ui/tables";
-import { errorsOf, useCause } from "./causes";
+import { errorsOf, useExplainedError } from "./causes";
 import { ProposedBadge } from "./Choice";
 import { Conversion } from "./Conversion";
 import { useFieldWords } from "./fields";
@@ -37,7 +37,7 @@ const MAX_KNOWN_VALUES = 50;
 export function Columns({ kind, outdatedField, onChange, children, ...state }: Props): ReactElement {
   const t = useText("import", "common");
   const words = useFieldWords(kind);
-  const cause = useCause();
+  const explain = useExplainedError();
   const [editedField, setEditedField] = useState<string>();
   // The names of the columns that need review, or that needed it earlier.
   const [reviewNames, setReviewNames] = useState<string[]>([]);
@@ -111,11 +111,11 @@ export function Columns({ kind, outdatedField, onChange, children, ...state }: P
     // `mapping` is the user's own mapping. `state.shown` is that mapping with the node's suggestions added.
     const isUnchanged = [mapping, state.shown ?? mapping].some((it) => optionsKey(it) === optionsKey(previewMapping));
     const columnErrors = isUnchanged && sourcesUsing(column).some(isCurrent) ? errorsAt(column) : [];
-    const [first] = columnErrors;
+    const first = columnErrors[0] && explain(columnErrors[0]);
     return (
       first && (
         <p className={css.refusal}>
-          {t("line")} {first.line}: {first.value && <q>{first.value}</q>} {cause(first)}{" "}
+          {t("line")} {first.line}: {first.value && <q>{first.value}</q>} {first.explanation}{" "}
           {columnErrors.length > 1 && `(${t("moreErrors", { count: columnErrors.length - 1 })})`}
         </p>
       )

@@ -1,7 +1,10 @@
 /** Translated explanations of row errors, and the labels of the import options that fix those errors. */
 import { useAdvice } from "../records/advice";
+import { choicesAt } from "../records/schema";
+import { useWords } from "../records/words";
 import { SCHEMES } from "../shared/operators";
 import { useFormat, useText } from "../text";
+import { useIsEnglish } from "../text/errors";
 import type { FilePreview, RowError } from "./reading";
 
 /**
@@ -37,7 +40,7 @@ function useRecordedValue(): (reason: string) => string | undefined {
 }
 
 /** Returns a function that describes an error's cause and remedy. */
-export function useCause(): (error: RowError) => string {
+function useCause(): (error: RowError) => string {
   const t = useText("rowErrors", "errors");
   const importText = useText("import");
   const labelOf = useOptionLabel();
@@ -58,4 +61,27 @@ export function useCause(): (error: RowError) => string {
     ];
     return sentences.filter(Boolean).join(" ");
   };
+}
+
+/** A row error with its column, its value and its explanation in the page's language. */
+type ExplainedError = RowError & { explanation: string };
+
+/** Returns a function that explains a row error, and translates the node's names of fields and its codes. */
+export function useExplainedError(): (error: RowError) => ExplainedError {
+  const t = useText("import");
+  const causeOf = useCause();
+  const words = useWords();
+  const isEnglish = useIsEnglish();
+  /** Returns the file's heading, or the field's title if the error has only the field's English name. */
+  function placeOf({ code, field, pointer, lacksColumn }: RowError): string {
+    // An error that compares rows names the field, not the file's heading.
+    if (code === "repeated-number") return t("field.number");
+    if (pointer) return lacksColumn || (!isEnglish && pointer === `/${field}`) ? words.path(pointer) : field;
+    return !isEnglish && t.has(`field.${field}`) ? t.code("field", field) : field;
+  }
+  /** Returns the cell's text, or the title of the code to which the mapping has translated that text. */
+  function valueOf({ pointer, value }: RowError): string {
+    return !isEnglish && pointer && choicesAt(pointer)?.values.includes(value) ? words.value(pointer, value) : value;
+  }
+  return (error) => ({ ...error, field: placeOf(error), value: valueOf(error), explanation: causeOf(error) });
 }

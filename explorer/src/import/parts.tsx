@@ -1,6 +1,5 @@
 /** The parts that all imports show: the steps, the file, and the rows with their errors. */
 import { type ReactElement, type ReactNode, useEffect, useRef, useState } from "react";
-import { useWords } from "../records/words";
 import { type Key, useFormat, useText } from "../text";
 import { useIsEnglish } from "../text/errors";
 import { Export } from "../ui/Export";
@@ -10,7 +9,7 @@ import { FileDrop } from "../ui/FileDrop";
 import type { Cell } from "../ui/files";
 import { Actions, Facts } from "../ui/layout";
 import { type Column, type Span, Table } from "../ui/tables";
-import { useCause, useOptionLabel } from "./causes";
+import { useExplainedError, useOptionLabel } from "./causes";
 import css from "./import.module.css";
 import { MAX_FILE_MIB, type FilePreview, type PreviewRow, type RowError, type Upload } from "./reading";
 
@@ -154,24 +153,14 @@ const MAX_ERRORS_SHOWN = 5;
  */
 export function Errors({ lines, errors }: { lines: number[]; errors: RowError[] }): ReactElement {
   const t = useText("import");
-  const causeOf = useCause();
-  const words = useWords();
-  const isEnglish = useIsEnglish();
-  /** Returns the file's heading, or the field's title if the error has only the field's English name. */
-  function placeOf({ code, field, pointer, lacksColumn }: RowError): string {
-    // An error that compares rows names the field, not the file's heading.
-    if (code === "repeated-number") return t("field.number");
-    if (pointer) return lacksColumn || (!isEnglish && pointer === `/${field}`) ? words.path(pointer) : field;
-    return !isEnglish && t.has(`field.${field}`) ? t.code("field", field) : field;
-  }
-  const shown = errors.slice(0, MAX_ERRORS_SHOWN).map((it) => ({ ...it, cause: causeOf(it), field: placeOf(it) }));
+  const shown = errors.slice(0, MAX_ERRORS_SHOWN).map(useExplainedError());
   return (
     <ul className={css.errors}>
-      {shown.map(({ line, position, field, value, reason, hint, cause }, index) => (
+      {shown.map(({ line, position, field, value, reason, hint, explanation }, index) => (
         <li key={index}>
           {lines.length > 1 && `${t(position ? "position" : "line")} ${position ?? line}: `}
           {field && <strong>{field} </strong>}
-          {value && <q>{value}</q>} {cause}
+          {value && <q>{value}</q>} {explanation}
           <NodeDetail text={[reason, hint].filter(Boolean).join("; ")} />
         </li>
       ))}
@@ -182,11 +171,12 @@ export function Errors({ lines, errors }: { lines: number[]; errors: RowError[] 
 
 export function DownloadErrors({ rows }: { rows: readonly Pick<PreviewRow, "errors" | "reference">[] }): ReactElement {
   const t = useText("import", "common");
-  const cause = useCause();
+  const explain = useExplainedError();
   const isEnglish = useIsEnglish();
   function cells(): Cell[][] {
+    // The English download keeps the names of the fields, by which a program may select errors.
     const errors = rows.flatMap(({ errors, reference }) =>
-      errors.map((it) => ({ ...it, reference, explanation: cause(it) })),
+      errors.map((it) => ({ ...explain(it), ...(isEnglish && { field: it.field }), reference })),
     );
     const names: (Exclude<keyof PreviewRow["errors"][number], "remedy"> | "reference" | "explanation")[] = [
       "line",
