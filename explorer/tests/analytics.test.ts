@@ -399,6 +399,10 @@ story("a risk model is trained, compared, activated, used and retired", async ({
         .join("\n"),
     );
     await see(analyst, "CSV (semicolons)");
+    // The values for all rows of the earlier file apply only on request.
+    await see(analyst, "No column supplies these fields");
+    await press(analyst, "Use the choices made for “day.xlsx”");
+    await analyst.getByText("No column supplies these fields").waitFor({ state: "detached" });
     await press(analyst, "Score");
     await see(analyst, "Declaration D1 scores");
   });

@@ -19,6 +19,11 @@ const fieldOf = (page: Page, column: string): Locator =>
 const constant = (page: Page, field: string): Locator => page.getByLabel(`Constant for ${field}`, { exact: true });
 const translation = (page: Page, value: string): Locator => page.getByLabel(`Read “${value}” as`);
 
+async function takeEarlierChoices(page: Page, name: string): Promise<void> {
+  await press(page, `Use the choices made for “${name}”`);
+  await page.locator("[aria-busy=true]").waitFor({ state: "detached" });
+}
+
 async function saved(page: Page, button: string): Promise<string> {
   const [download] = await Promise.all([page.waitForEvent("download"), press(page, button)]);
   return readFileSync(await download.path(), "utf8");
@@ -66,6 +71,7 @@ story("files are mapped, previewed and imported", async ({ open, step }) => {
     await officer.getByLabel("Order in dates").first().selectOption("day-first");
     await officer.reload();
     await choose(officer, "lista.csv", list);
+    await takeEarlierChoices(officer, "lista.csv");
     await see(officer, "windows-1252");
     await inspect(officer, "import-columns");
     assert.match(await saved(officer, "Download this mapping"), /^draft = true$/m);
@@ -126,7 +132,7 @@ story("files are mapped, previewed and imported", async ({ open, step }) => {
 
     await press(officer, "Import another file");
     await choose(officer, "lista.csv", list);
-    await see(officer, "windows-1252");
+    await takeEarlierChoices(officer, "lista.csv");
     await press(officer, "Show the preview");
     await see(officer, "Rows that are not imported: 1 with errors, 52 unchanged.");
     await officer.goto(`/operators/pe-sunat/PE-${id}-0`);
@@ -225,7 +231,6 @@ story("files are mapped, previewed and imported", async ({ open, step }) => {
     ];
     await follow(inspector, "Import results");
     await choose(inspector, "incautaciones.csv", Buffer.from(table.join("\n")));
-    await press(inspector, "Reset the mapping");
     await see(inspector, "In which time zone");
     await inspector.getByLabel("Time zone", { exact: true }).first().selectOption("America/Lima");
     await see(inspector, "Derive the reference from these columns");
@@ -263,6 +268,22 @@ story("files are mapped, previewed and imported", async ({ open, step }) => {
       "2026-05-04T00:00:00-05:00 ES mdma 350 NAR",
       ...Array(2).fill("2026-05-04T00:00:00-05:00 PY cannabis-herb 12.4 KGM"),
     ]);
+  });
+
+  await step("the constants for one file do not replace the columns of the next", async () => {
+    const table = [
+      "reference,kind,controlled,direction,transport_mode,selection/reason,controls/0,result,author/method",
+      `${id}-3,control,2026-06-02T10:30:00-03:00,export,4,officer,10,A2,documents`,
+    ];
+    await press(inspector, "Import another file");
+    await choose(inspector, "incautaciones.csv", Buffer.from(table.join("\n")));
+    await see(inspector, "Use the choices made for “incautaciones.csv”");
+    await press(inspector, /how the preview$/);
+    await press(inspector, "Import 1 row");
+    await see(inspector, "1 row was imported.");
+    const { records } = await (await inspector.request.get(`/v1/records/control-result?reference=${id}-3`)).json();
+    const { direction, transport_mode, controls, result } = records[0].record;
+    assert.deepEqual([direction, transport_mode, controls, result], ["export", "4", ["10"], "A2"]);
   });
 
   await step(

@@ -9,13 +9,13 @@ import { useFormat, useText } from "../text";
 import { ErrorNote, Loading, Note } from "../ui/feedback";
 import { Button } from "../ui/fields";
 import { Actions, Page, Section, Stack } from "../ui/layout";
-import { useDraft } from "../ui/state";
 import { Attention } from "./Attention";
 import { errorsOf } from "./causes";
+import { EarlierChoices, useFileChoices } from "./choices";
 import { Columns } from "./Columns";
 import { useDrafting } from "./drafting";
 import { useFieldWords } from "./fields";
-import { browserZone, withoutFileOptions, type Mapping } from "./mapping";
+import { browserZone, type Mapping } from "./mapping";
 import { OptionField } from "./OptionField";
 import { MappingFile, Options } from "./Options";
 import { FileField, FileFormatSummary, Problem, type Step, Steps } from "./parts";
@@ -97,9 +97,8 @@ function ColumnProblem({ kind, reading }: { kind: RowKind; reading: FilePreview 
 export default function RowImport({ kind, listPath }: { kind: RowKind; listPath: string }): ReactElement {
   const t = useText("import", "common");
   const statusText = useText("importStatuses");
-  // `useDraft` stores the user's input in the tab. It is unrelated to `draft` below, the node's proposed mapping.
-  const stored = useDraft(`import:${kind}`, INITIAL);
-  const { mapping } = stored.value;
+  const choices = useFileChoices(`import:${kind}`, INITIAL);
+  const { mapping } = choices.value;
   // `statuses` is the reason class for status changes, or undefined if the rows must not change any status. It is not
   // stored with the mapping, because the user must allow status changes for each file.
   const [statuses, setStatuses] = useState<string>();
@@ -130,7 +129,7 @@ export default function RowImport({ kind, listPath }: { kind: RowKind; listPath:
 
   function changeMapping(mapping: Mapping): void {
     previewRequest.reset();
-    stored.set({ mapping });
+    choices.set({ mapping });
   }
   function applyAnswers(answers: Answers): void {
     const changes = splitAnswers(answers);
@@ -146,8 +145,12 @@ export default function RowImport({ kind, listPath }: { kind: RowKind; listPath:
     setLacksReason(false);
     setTyping(false);
     setStep(chosen ? "columns" : "file");
-    // Reset the sheet. Otherwise the node would not ask which sheet of the new workbook to read.
-    changeMapping({ ...withoutFileOptions(mapping), sheet: undefined });
+    previewRequest.reset();
+    choices.begin(chosen?.name ?? "");
+  }
+  function takeEarlierChoices(): void {
+    previewRequest.reset();
+    choices.earlier?.take();
   }
   function requestPreview(request: Omit<PreviewState, "reading">): void {
     function onSuccess(reading: FilePreview): void {
@@ -246,6 +249,7 @@ export default function RowImport({ kind, listPath }: { kind: RowKind; listPath:
               onBlur={() => setTyping(false)}
             >
               <Stack>
+                {choices.earlier && <EarlierChoices fileName={choices.earlier.fileName} onTake={takeEarlierChoices} />}
                 <Questions
                   questions={questions}
                   answers={{ ...shown, ...switches }}

@@ -5,7 +5,8 @@
 import { useMutation } from "@tanstack/react-query";
 import { type ReactElement, useRef, useState } from "react";
 import { ApiError } from "../../api/client";
-import { withoutFileOptions, withBrowserZone } from "../../import/mapping";
+import { EarlierChoices, useFileChoices } from "../../import/choices";
+import { withBrowserZone } from "../../import/mapping";
 import { MAX_FILE_MIB, read, type FilePreview, type Upload } from "../../import/reading";
 import { Template } from "../../import/Saved";
 import type { Json } from "../../records/json";
@@ -31,6 +32,9 @@ const LIMITS = { count: 50_000, size: MAX_FILE_MIB };
  * file.
  */
 const MAX_DRAFT_LENGTH = 200_000;
+const NO_CHOICES: Settings = { mapping: {}, defaults: {} };
+
+const withZone = ({ mapping, defaults }: Settings): Settings => ({ mapping: withBrowserZone(mapping), defaults });
 
 /**
  * Whether a file starts like JSON: with `{`, `[{` or `[]`. A `[` alone is not enough, because a CSV heading may start
@@ -58,9 +62,11 @@ function parse(text: string, t: Text<"analytics" | "common">): Json[] {
 export function DeclarationFile({ onSubmit, onChange }: SourceProps): ReactElement {
   const t = useText("analytics", "common");
   const importText = useText("import", "common");
-  const draft = useDraft<Settings & { text: string }>("declarations", { text: "", mapping: {}, defaults: {} });
-  const { text, defaults } = draft.value;
-  const settings = { mapping: withBrowserZone(draft.value.mapping), defaults };
+  const draft = useDraft("declarations", { text: "" });
+  const { text } = draft.value;
+  const choices = useFileChoices("import:declarations", NO_CHOICES, t("pasted"));
+  const { earlier } = choices;
+  const settings = withZone(choices.value);
   const [file, setFile] = useState<Upload>();
   const [lastPreview, setLastPreview] = useState<PreviewState>();
   const [problem, setProblem] = useState<string>();
@@ -87,9 +93,8 @@ export function DeclarationFile({ onSubmit, onChange }: SourceProps): ReactEleme
     setFile(chosenFile);
     setLastPreview(undefined);
     setProblem(undefined);
-    const mapping = withoutFileOptions(settings.mapping);
-    draft.set({ mapping });
-    if (chosenFile && !isJson(chosenFile)) previewRequest.mutate({ file: chosenFile, mapping, defaults });
+    choices.begin(chosenFile?.name ?? t("pasted"));
+    if (chosenFile && !isJson(chosenFile)) previewRequest.mutate({ file: chosenFile, ...withZone(NO_CHOICES) });
   }
   async function loadFile(chosenFile: File | undefined): Promise<void> {
     if (!chosenFile) return;
@@ -127,7 +132,11 @@ export function DeclarationFile({ onSubmit, onChange }: SourceProps): ReactEleme
   }
   function changeSettings(changes: Partial<Settings>): void {
     onChange();
-    draft.set(changes);
+    choices.set(changes);
+  }
+  function readWith(loaded: Settings): void {
+    changeSettings(loaded);
+    previewRequest.mutate({ file: file ?? textAsUpload(text), ...withZone(loaded) });
   }
   function paste(text: string): void {
     if (text.length > MAX_DRAFT_LENGTH) return selectFile(textAsUpload(text));
@@ -167,6 +176,9 @@ export function DeclarationFile({ onSubmit, onChange }: SourceProps): ReactEleme
       </div>
       {previewRequest.error && <ErrorNote error={previewRequest.error} />}
       {previewRequest.isPending && !lastPreview && <Loading />}
+      {earlier && (lastPreview ?? previewRequest.error) && (
+        <EarlierChoices fileName={earlier.fileName} onTake={() => readWith(earlier.take())} />
+      )}
       {(lastPreview ?? previewRequest.error) && (
         <fieldset key={`fields ${inputSerial}`} disabled={previewRequest.isPending}>
           <DeclarationMapping
@@ -174,10 +186,7 @@ export function DeclarationFile({ onSubmit, onChange }: SourceProps): ReactEleme
             error={previewRequest.error}
             settings={settings}
             onChange={changeSettings}
-            onLoad={(mapping) => {
-              changeSettings({ mapping });
-              previewRequest.mutate({ file: file ?? textAsUpload(text), mapping: withBrowserZone(mapping), defaults });
-            }}
+            onLoad={(mapping) => readWith({ ...settings, mapping })}
           />
         </fieldset>
       )}
