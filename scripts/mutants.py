@@ -119,7 +119,10 @@ def quick_profile() -> str:
 
 
 def copy_clone(tree: Path) -> None:
-    """Copies the clone to `tree`, with the quick profile. An unchanged file keeps its time, which spares a build."""
+    """Copies the clone to `tree`, with the quick profile.
+
+    An unchanged file keeps its time, which spares a build.
+    """
     listing = ["git", "ls-files", "-z", "--cached", "--others", "--exclude-standard"]
     names = subprocess.run(listing, cwd=CLONE, check=True, capture_output=True, text=True).stdout
     wanted = {tree / name: CLONE / name for name in names.split("\0") if (CLONE / name).is_file()}

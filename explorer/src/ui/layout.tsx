@@ -4,6 +4,7 @@ import { Link, useLocation } from "wouter";
 import { useText } from "../text";
 import filterCss from "./filters.module.css";
 import { isReturning } from "./history";
+import tabCss from "./tabs.module.css";
 import css from "./ui.module.css";
 
 interface WithChildren {
@@ -140,7 +141,7 @@ export function Tabs({ tabs }: { tabs: [href: string, label: string][] }): React
     if (current) nav.current?.scrollBy({ left: (current.left + current.right - innerWidth) / 2 });
   }, [location, nav]);
   return (
-    <nav ref={nav} className={css.tabs} aria-label={useText("common")("sections")}>
+    <nav ref={nav} className={tabCss.tabs} aria-label={useText("common")("sections")}>
       {tabs.map(([href, label]) => (
         <Link key={href} href={href} aria-current={href === location ? "page" : undefined}>
           {label}

@@ -1,4 +1,4 @@
-//! What a proof must list before it can decide on an operator's benefits.
+//! The listings that a proof needs before it can decide on an operator's benefits.
 
 use precinto_protocol::{
     aeo::{

@@ -1,4 +1,4 @@
-//! What `br` accepts from the owner `uy`.
+//! The records that `br` accepts from the owner `uy`.
 
 use precinto_protocol::{aeo::DAY_MS, records::WithdrawalReason};
 

@@ -1,4 +1,4 @@
-//! What the owner `uy` sends to node 2 of `br`, and what it records about that.
+//! The records that the owner `uy` sends to node 2 of `br`, and its notes of those deliveries.
 
 use std::time::Duration;
 

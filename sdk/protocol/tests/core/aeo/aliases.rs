@@ -1,4 +1,4 @@
-//! Whom an alias leads to which authorizations, and when.
+//! The authorizations to which an alias leads, for each member and time.
 
 use precinto_protocol::aeo::{Alias, AliasMode, Period};
 

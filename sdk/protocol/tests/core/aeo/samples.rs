@@ -104,7 +104,7 @@ pub(super) fn lifted(operator: Hash, time_ms: u64) -> RecordedWithholding {
     entry
 }
 
-/// What a transition changes.
+/// The change that a transition makes.
 #[derive(Clone, Copy, Debug)]
 pub(super) enum Change {
     Status(AeoStatus),

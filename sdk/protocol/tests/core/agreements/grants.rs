@@ -1,4 +1,4 @@
-//! Which agreement shares a record, with which fields, and for how long.
+//! The agreement that shares a record, with its fields and its period.
 
 use precinto_protocol::{
     aeo::{AeoType, Date, SupplyChainRole},
