@@ -46,17 +46,17 @@ story("the national list is imported with its statuses", async ({ open, step }) 
   await step("the templates have Portuguese headings, and fit", async () => {
     const other = await open("pe-sunat", "officer", "/favicon.svg", { locale: "pt-BR" });
     let template = "";
-    for (const [path, heading] of [
-      ["/operators/import", "Tipo de identificador"],
-      ["/controls/import", "Referência"],
+    for (const [path, heading, verdict] of [
+      ["/operators/import", "Tipo de identificador", "Confira 13 propostas e confirme."],
+      ["/controls/import", "Referência", "Não há perguntas pendentes."],
     ] as const) {
       await other.goto(path);
       const [saved] = await Promise.all([other.waitForEvent("download"), press(other, "Baixar um modelo (CSV)")]);
       template = readFileSync(await saved.path(), "utf8");
       assert.equal(template.split('"')[1], heading);
       await other.getByLabel("Arquivo", { exact: true }).setInputFiles(file("modelo.csv", template));
-      await see(other, "Não há perguntas pendentes.");
-      await press(other, "Mostrar a prévia");
+      await see(other, verdict);
+      await press(other, /ostrar a prévia$/);
       await see(other, "É possível importar 1 de 1 linha");
     }
     await press(other, "Voltar");
