@@ -42,6 +42,17 @@ fn a_new_agreement_makes_the_scan_cover_earlier_records() {
 }
 
 #[test]
+fn a_scan_finds_the_records_whose_events_a_snapshot_has_skipped() {
+    for is_full_scan in [false, true] {
+        let mut world = World::new(&[agreement("a", RESULT)]);
+        let result = world.file(PARTNER, RESULT, 1);
+        world.install_snapshot();
+        assert_eq!(world.scan_with(is_full_scan, &[]).missing[PARTNER], [reference_of(&result)]);
+        assert_eq!(world.scan(), []);
+    }
+}
+
+#[test]
 fn records_are_fetched_only_from_active_nodes_and_own_records_only_from_a_sibling() {
     let mut world = World::new(&[agreement("a", RESULT)]);
     let [own, partners] = [OWN, PARTNER].map(|it| world.file(it, RESULT, 1));

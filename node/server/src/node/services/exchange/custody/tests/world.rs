@@ -26,6 +26,7 @@ use precinto_records::{Facts, RecordType, Schema, encode_version};
 use precinto_storage::{
     BlockBatch, BlockSummary, Ledger, Position, RecordLogAppend, StorageIdentity,
     memory::MemoryDisk,
+    snapshot::{self, SnapshotLoader},
 };
 use tempfile::TempDir;
 use tokio::sync::{broadcast, watch};
@@ -162,6 +163,10 @@ pub(super) struct World {
     _directory: TempDir,
 }
 
+fn identity() -> StorageIdentity {
+    StorageIdentity { storage_id: [1; 16], node: NODE, genesis: Hash::ZERO }
+}
+
 fn contracts() -> [&'static str; 4] {
     [agreements::CONTRACT, aeo::CONTRACT, contract_of(RESULT), contract_of(DETAILS)]
 }
@@ -187,8 +192,7 @@ fn event(contract: &str, topic: &str, payload: Vec<u8>) -> Event {
 impl World {
     /// Creates a network in which each member has one node.
     pub(super) fn new(agreements: &[Agreement]) -> World {
-        let identity = StorageIdentity { storage_id: [1; 16], node: NODE, genesis: Hash::ZERO };
-        let storage = Ledger::create_in_memory(&MemoryDisk::new(), identity).unwrap();
+        let storage = Ledger::create_in_memory(&MemoryDisk::new(), identity()).unwrap();
         let directory = tempfile::tempdir().unwrap();
         let mut world = World {
             vault: Vault::open(directory.path(), &[7; 32]).unwrap(),
@@ -310,6 +314,22 @@ impl World {
     /// Records a block with events that concern no record.
     pub(super) fn add_unrelated_events(&mut self, count: usize) {
         self.commit(Vec::new(), None, vec![event("other", "other.noted", Vec::new()); count]);
+    }
+
+    /// Replaces the ledger with a snapshot of itself, which has the state but no events.
+    pub(super) fn install_snapshot(&mut self) {
+        let mut chunks = Vec::new();
+        let manifest = snapshot::build(&self.storage.view(), |chunk| {
+            chunks.push(chunk.to_vec());
+            Ok(())
+        });
+        let disk = MemoryDisk::new();
+        let mut loader = SnapshotLoader::in_memory(&disk, identity(), manifest.unwrap()).unwrap();
+        chunks.iter().for_each(|it| loader.put_chunk(it).unwrap());
+        loader.verify(|_| Ok(())).unwrap().copy_local_data_from(&self.storage).unwrap();
+        disk.crash(0);
+        self.storage = Ledger::open_in_memory(&disk, &identity()).unwrap();
+        self.ledger.replace(self.storage.clone());
     }
 
     /// Overwrites the newest version of a record with bytes that cannot be decoded.
