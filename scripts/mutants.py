@@ -161,7 +161,7 @@ def diff_since(revision: str, area: Area) -> bytes:
     return subprocess.run(command, cwd=CLONE / area.workspace, check=True, stdout=subprocess.PIPE).stdout
 
 
-def check_tests(tree: Path, area: Area, tests: Tests) -> list[str]:
+def check_tests(tree: Path, tests: Tests) -> list[str]:
     """Checks that the tests pass without a mutant, and returns the options that run them in cargo-mutants.
 
     The tool's own check would run only the tests of the mutated package.
@@ -190,7 +190,7 @@ def try_mutants(tree: Path, area: Area, names: list[str], output: Path) -> dict[
         directory.mkdir(parents=True, exist_ok=True)
         patterns = [f"--re=^{re.escape(name)}$" for name in survivors]
         command = [*cargo_mutants(tree, area), "--in-place", f"--output={directory}", *patterns]
-        command += check_tests(tree, area, tests)
+        command += check_tests(tree, tests)
         status = subprocess.run(command, check=False).returncode
         if status not in COMPLETED:
             sys.exit(f"mutants: cargo-mutants failed with exit code {status}; its logs are in {directory}")
