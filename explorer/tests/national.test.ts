@@ -62,9 +62,10 @@ story("the national list is imported with its statuses", async ({ open, step }) 
     await press(other, "Voltar");
     const uninspected = template.replace('"A2"', '"A1"').replace('"documents"', '"goods"');
     await other.getByLabel("Arquivo", { exact: true }).setInputFiles(file("a1.csv", uninspected));
+    await see(other, "Algumas linhas têm erros nestes campos: Avaliação › Com base em.");
+    await press(other, "Mostrar a prévia");
     await see(other, "O resultado A1");
     assert.doesNotMatch(await other.locator("main").innerText(), /controls\/0|goods/);
-    await press(other, "Mostrar a prévia");
     const [errors] = await Promise.all([other.waitForEvent("download"), press(other, "Baixar os erros (CSV)")]);
     assert.match(readFileSync(await errors.path(), "utf8"), /"Avaliação › Com base em","Mercadorias"/);
     await other.close();
