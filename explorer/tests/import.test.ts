@@ -270,21 +270,25 @@ story("files are mapped, previewed and imported", async ({ open, step }) => {
     ]);
   });
 
-  await step("the constants for one file do not replace the columns of the next", async () => {
-    const table = [
-      "reference,kind,controlled,direction,transport_mode,selection/reason,controls/0,result,author/method",
-      `${id}-3,control,2026-06-02T10:30:00-03:00,export,4,officer,10,A2,documents`,
-    ];
-    await press(inspector, "Import another file");
-    await choose(inspector, "incautaciones.csv", Buffer.from(table.join("\n")));
-    await see(inspector, "Use the choices made for “incautaciones.csv”");
-    await press(inspector, /how the preview$/);
-    await press(inspector, "Import 1 row");
-    await see(inspector, "1 row was imported.");
-    const { records } = await (await inspector.request.get(`/v1/records/control-result?reference=${id}-3`)).json();
-    const { direction, transport_mode, controls, result } = records[0].record;
-    assert.deepEqual([direction, transport_mode, controls, result], ["export", "4", ["10"], "A2"]);
-  });
+  await step(
+    "the constants for one file apply to the next only on request, and replace none of its columns",
+    async () => {
+      const headings = "reference,kind,controlled,transport_mode,selection/reason,controls/0,result,author/method";
+      const row = `${id}-3,control,2026-06-02T10:30:00-03:00,4,officer,10,A2,documents`;
+      await press(inspector, "Import another file");
+      await choose(inspector, "actas.csv", Buffer.from(`${headings}\n${row}`));
+      assert.equal(await constant(inspector, "Direction").inputValue(), "");
+      await constant(inspector, "Direction").selectOption("=import");
+      await choose(inspector, "exportaciones.csv", Buffer.from(`${headings},direction\n${row},export`));
+      await takeEarlierChoices(inspector, "actas.csv");
+      await press(inspector, /how the preview$/);
+      await press(inspector, "Import 1 row");
+      await see(inspector, "1 row was imported.");
+      const { records } = await (await inspector.request.get(`/v1/records/control-result?reference=${id}-3`)).json();
+      const { direction, transport_mode, controls, result } = records[0].record;
+      assert.deepEqual([direction, transport_mode, controls, result], ["export", "4", ["10"], "A2"]);
+    },
+  );
 
   await step(
     "a reference table with a bad code needs the publisher's consent, and a good table is published",

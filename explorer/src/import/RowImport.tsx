@@ -25,6 +25,7 @@ import { type Answers, isQuestion, Questions, questionsOf } from "./Questions";
 import { fetchPreview, type FilePreview, type RowKind, type Upload } from "./reading";
 import { Run } from "./Run";
 import { SavedMappings, Template } from "./Saved";
+import { withoutCoveringConstants } from "./sources";
 import { StatusOption } from "./Statuses";
 
 /**
@@ -98,6 +99,7 @@ export default function RowImport({ kind, listPath }: { kind: RowKind; listPath:
   const t = useText("import", "common");
   const statusText = useText("importStatuses");
   const choices = useFileChoices(`import:${kind}`, INITIAL);
+  const { earlier } = choices;
   const { mapping } = choices.value;
   // `statuses` is the reason class for status changes, or undefined if the rows must not change any status. It is not
   // stored with the mapping, because the user must allow status changes for each file.
@@ -148,9 +150,10 @@ export default function RowImport({ kind, listPath }: { kind: RowKind; listPath:
     previewRequest.reset();
     choices.begin(chosen?.name ?? "");
   }
-  function takeEarlierChoices(): void {
-    previewRequest.reset();
-    choices.earlier?.take();
+  /** Applies another file's mapping. The columns that `latest` shows take precedence over its constants. */
+  function adoptMapping(other: Mapping, latest: PreviewState | undefined): void {
+    const state = latest && { preview: latest.reading, previewMapping: latest.mapping, draft, mapping, shown };
+    changeMapping(state ? withoutCoveringConstants(other, state) : other);
   }
   function requestPreview(request: Omit<PreviewState, "reading">): void {
     function onSuccess(reading: FilePreview): void {
@@ -249,7 +252,12 @@ export default function RowImport({ kind, listPath }: { kind: RowKind; listPath:
               onBlur={() => setTyping(false)}
             >
               <Stack>
-                {choices.earlier && <EarlierChoices fileName={choices.earlier.fileName} onTake={takeEarlierChoices} />}
+                {earlier && (
+                  <EarlierChoices
+                    fileName={earlier.fileName}
+                    onTake={() => adoptMapping(earlier.take().mapping, latestPreview)}
+                  />
+                )}
                 <Questions
                   questions={questions}
                   answers={{ ...shown, ...switches }}

@@ -1,5 +1,5 @@
 /** The source of each field's value, as shown in the import step that maps columns to fields. */
-import { columnNames, columnsOf, fieldKey, type Mapping, type Rule, ruleOf, sameColumn } from "./mapping";
+import { columnNames, columnsOf, fieldKey, type Mapping, type Rule, ruleOf, sameColumn, withRule } from "./mapping";
 import { draftField, isProposed } from "./proposals";
 import type { Draft, DraftField, FilePreview } from "./reading";
 
@@ -91,6 +91,19 @@ export function sourcesOf(state: MappingState, columns: FileColumn[]): Source[] 
   return sources.map((it) =>
     it.drafted?.condition ? { ...it, isRequired: mayMeetCondition(it.drafted, sources) } : it,
   );
+}
+
+/**
+ * Adapts another file's mapping to this file. If this file has a column for a field, the field loses its constant,
+ * unless the mapping ignores that column or reads it into another field.
+ */
+export function withoutCoveringConstants(mapping: Mapping, state: MappingState): Mapping {
+  const readColumns = Object.keys(mapping.fields ?? {}).flatMap((it) => columnsOf(ruleOf(mapping, it)));
+  const decidedColumns = [...readColumns, ...(mapping.ignore ?? [])];
+  const isFree = (column: FileColumn): boolean => !decidedColumns.some((it) => isNamed(column, it));
+  return sourcesOf(state, fileColumns(state))
+    .filter(({ field, columns }) => ruleOf(mapping, field)?.value !== undefined && columns.some(isFree))
+    .reduce((adapted, { field }) => withRule(adapted, field, undefined), mapping);
 }
 
 /** Returns a value's translation from the field's rule, or from the draft if the rule has none. */
