@@ -78,9 +78,10 @@ fn a_reply_is_full_at_512_kib_and_a_record_over_1400_kib_is_sent_in_chunks() {
 
 #[test]
 fn a_partner_gets_no_withheld_or_reserved_field() {
+    type Pointers = &'static [&'static str];
     let link = |member| format!(r#"{{"a":1,"prompted_by":{{"id":"x","member":"{member}"}}}}"#);
     let answered = r#"{"a":1,"answers":[{"author":"x","review":"y"}]}"#;
-    let cases: [(&[&str], &str, Option<&[&str]>); 9] = [
+    let cases: [(Pointers, &str, Option<Pointers>); 9] = [
         (&[], r#"{"a":"\u00e9"}"#, None),
         (&[], &link("br"), None),
         (&[], &link("pe"), Some(&["/a"])),
