@@ -9,7 +9,7 @@ use super::{
     exported::{self, MARKER},
     shape::{Shape, Step, field_name},
     tree::{Origin, Source, Tree},
-    units,
+    units::UnitCheck,
     value::Kind,
 };
 use crate::{
@@ -31,6 +31,7 @@ pub(super) struct Layout {
     export: Option<ExportLayout>,
     /// Whether the rows are declarations for scoring, as opposed to records that will be stored.
     pub has_declarations: bool,
+    units: UnitCheck,
 }
 
 /// The additional information that is needed to read an exported table.
@@ -114,6 +115,7 @@ impl Layout {
             key_index,
             export: None,
             has_declarations: true,
+            units: UnitCheck::default(),
         }
     }
 
@@ -157,7 +159,8 @@ impl Layout {
             Some(key_index) if problems.is_empty() => {
                 let export =
                     marker.map(|marker_index| ExportLayout { marker_index, field_names: names });
-                Ok(Layout { binding, fields, key_index, export, has_declarations: false })
+                let units = UnitCheck::default();
+                Ok(Layout { binding, fields, key_index, export, has_declarations: false, units })
             }
             _ if exported::is_for_analysis(head) => {
                 let problem =
@@ -210,9 +213,7 @@ impl Layout {
             {
                 continue;
             }
-            let unit_check = bound.columns().iter().try_for_each(|&index| {
-                units::check(bound, self.binding.captions(index), &row.cells[index], text_of)
-            });
+            let unit_check = self.units.check(&self.binding, field, row, text_of);
             match unit_check.and_then(|()| self.value(kind, cell)) {
                 Ok(value) => tree.insert(
                     path,

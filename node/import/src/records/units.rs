@@ -1,12 +1,18 @@
 //! Detects an amount's unit or currency from its column heading or its cell's display format.
 
+mod joined;
 mod unbracketed;
 
-use precinto_tabular::{Cell, Misread, Remedy, fold};
+use std::{cell::RefCell, collections::BTreeMap};
 
-use self::unbracketed::{Amount, doubtful_words, is_plural};
+use precinto_tabular::{Cell, Misread, Remedy, Row, fold};
+
+use self::{
+    joined::{separate_words, unit_at_end},
+    unbracketed::{Amount, doubtful_words, is_plural},
+};
 use super::declarations;
-use crate::{binding::BoundField, currency, draft::labels::Labels, problem::misread};
+use crate::{Binding, binding::BoundField, currency, draft::labels::Labels, problem::misread};
 
 /// Codes of units and currencies, with their unambiguous symbols in lower case.
 const SYMBOLS: [(&str, &str); 13] = [
@@ -30,6 +36,9 @@ const PREPOSITIONS: [&str; 3] = ["in", "en", "em"];
 
 const OPENING_BRACKETS: [char; 6] = ['(', '[', '{', '（', '［', '【'];
 const CLOSING_BRACKETS: [char; 6] = [')', ']', '}', '）', '］', '】'];
+
+/// Maximum number of readings that [`UnitCheck`] remembers. A file's cells can state any unit.
+const MAX_READINGS: usize = 4096;
 
 /// Returns the code of a unit or a currency that has this symbol, in any letter case.
 pub(super) fn code_for_symbol(symbol: &str) -> Option<&'static str> {
@@ -115,8 +124,8 @@ impl<'a> Heading<'a> {
         }
     }
 
-    /// Divides a column's own heading, in which a unit may also stand outside brackets.
-    fn of_column(heading: &'a str) -> Heading<'a> {
+    /// Divides a heading, and also separates the units that stand outside brackets.
+    fn with_unbracketed_units(heading: &'a str) -> Heading<'a> {
         let mut parts = Heading::new(heading);
         if let Some((name, unit)) = split_trailing_unit(parts.name) {
             parts.last_word = parts.last_word.filter(|_| !parts.bracketed.is_empty());
@@ -141,7 +150,7 @@ impl<'a> Heading<'a> {
 /// Splits the heading of a mass into its name and the power of ten that converts its unit to
 /// kilograms. The power is `None` unless a metric symbol alone states the unit.
 pub(super) fn split_mass_unit(heading: &str) -> (&str, Option<i8>) {
-    let Heading { name, bracketed, last_word } = Heading::of_column(heading);
+    let Heading { name, bracketed, last_word } = Heading::with_unbracketed_units(heading);
     let to_kilograms = |symbol| scale(code_for_symbol(symbol)?, "KGM");
     let words: Vec<&str> = bracketed.into_iter().flat_map(words).collect();
     match (&words[..], last_word) {
@@ -151,6 +160,14 @@ pub(super) fn split_mass_unit(heading: &str) -> (&str, Option<i8>) {
         }
         _ => (name, None),
     }
+}
+
+/// The meaning of a column's headings for an amount in a given unit.
+struct Reading {
+    /// The unit or the currency that the headings state.
+    unit: Option<String>,
+    /// The first unknown word that has the place of a unit.
+    unknown_word: Option<String>,
 }
 
 /// The unit or the currency in which a record states an amount.
@@ -182,7 +199,8 @@ impl RecordUnit {
     /// Returns the unit or the currency that a symbol or a code stands for.
     fn of_symbol(&self, symbol: &str) -> Option<&str> {
         let own = self.code.as_deref().filter(|it| it.eq_ignore_ascii_case(symbol));
-        let currency = || currency::find_code(symbol).filter(|it| *it != "ALL" || symbol == "ALL");
+        let code = symbol.trim_matches('$');
+        let currency = || currency::find_code(code).filter(|it| *it != "ALL" || code == "ALL");
         own.or_else(|| code_for_symbol(symbol)).or_else(|| currency().filter(|_| self.is_money))
     }
 
@@ -209,15 +227,20 @@ impl RecordUnit {
         code.is_some_and(|code| self.code.as_deref().is_none_or(|it| it == code))
     }
 
-    /// Returns the unit that a column's headings state, and the first unknown word that has the
-    /// place of a unit. A word of the `field`'s own name, such as `lines`, is not unknown.
-    fn read_headings<'h>(
-        &self,
-        field: &str,
-        headings: [&'h str; 3],
-    ) -> (Option<&str>, Option<&'h str>) {
-        let [column, group, remark] = headings;
-        let headings = [Heading::of_column(column), Heading::new(group), Heading::new(remark)];
+    /// Returns the words outside a heading's brackets that may be a unit or a multiplier. A word of
+    /// the `field`'s own name, such as `lines`, is neither.
+    fn doubtful_words<'h>(&self, field: &str, name: &'h str, amount: Amount) -> Vec<&'h str> {
+        let is_other_unit = |code| self.code.as_deref() != Some(code);
+        let mut doubtful = doubtful_words(&Vec::from_iter(words(name)), amount);
+        doubtful.extend(words(name).filter(|it| unit_at_end(it).is_some_and(is_other_unit)));
+        doubtful.retain(|it| !field.split('/').any(|step| step == fold(it)));
+        doubtful
+    }
+
+    /// Reads a column's heading, the heading of its group, and the remark beside them.
+    fn read_headings(&self, field: &str, column: &str, [group, remark]: [&str; 2]) -> Reading {
+        let texts = [column, group, remark].map(separate_words);
+        let headings = texts.each_ref().map(|it| Heading::with_unbracketed_units(it));
         let mut unit = headings.iter().filter_map(|it| it.last_word).find_map(|word| {
             // Outside brackets, `all` is an English word and not the Albanian lek.
             let symbol = self.of_symbol(word).filter(|it| *it != "ALL");
@@ -225,21 +248,22 @@ impl RecordUnit {
         });
         let states_unit =
             |text: &&str| self.is_spelt(text) || words(text).any(|it| self.of_symbol(it).is_some());
-        let written = Heading::new(column);
-        let is_stated = written.bracketed.iter().any(states_unit);
+        let written = texts.each_ref().map(|it| Heading::new(it));
+        let is_stated = written.iter().flat_map(|it| &it.bracketed).any(states_unit);
         let amount = match (self.is_money, is_stated) {
             (true, _) => Amount::Money,
             (false, true) => Amount::InBracketedUnit,
-            (false, false) if self.is_fixed && unit.is_none() => Amount::InAssumedUnit,
             (false, false) => Amount::InStatedUnit,
         };
-        let mut doubtful = doubtful_words(&Vec::from_iter(words(written.name)), amount);
-        doubtful.retain(|it| !field.split('/').any(|step| step == fold(it)));
+        // A plural is a likely unit in a mass's own heading, but names the goods in a group's.
+        let is_assumed = amount == Amount::InStatedUnit && self.is_fixed && unit.is_none();
+        let amounts = [if is_assumed { Amount::InAssumedUnit } else { amount }, amount, amount];
         let mut unknown = None;
-        for (heading, doubtful) in headings.iter().zip([&doubtful[..], &[], &[]]) {
+        for ((heading, written), amount) in headings.iter().zip(&written).zip(amounts) {
+            let doubtful = self.doubtful_words(field, written.name, amount);
             let is_harmless = |text: &str| self.is_spelt(text) || heading.is_qualifier(text);
             let sign = heading.last_word.filter(|it| matches!(*it, "£" | "¥"));
-            for text in heading.bracketed.iter().chain(&sign).chain(doubtful) {
+            for text in heading.bracketed.iter().chain(&sign).chain(&doubtful) {
                 for word in words(text) {
                     let is_known = match self.of_symbol(word) {
                         // A second unit, as in `USD/kg`, changes the meaning of the first.
@@ -250,7 +274,7 @@ impl RecordUnit {
                 }
             }
         }
-        (unit, unknown)
+        Reading { unit: unit.map(Into::into), unknown_word: unknown.map(Into::into) }
     }
 }
 
@@ -261,19 +285,51 @@ fn shown_symbol(cell: &Cell) -> Option<&str> {
     Some(shown.text.trim_matches(is_number))
 }
 
-/// Checks that the unit in an amount's display format or heading matches the unit that the record
-/// would have. A group heading and a remark beside the headings count as the column's heading.
-/// `field_text` returns the value of another field in the same row.
-pub(super) fn check(
+/// The positions of a field and of its column, and the unit of the record.
+type ReadingKey = (usize, usize, Option<String>);
+
+/// Checks the units of one table. It reads each heading once for each unit, because a reading takes
+/// longer than the rest of a row's import.
+#[derive(Default)]
+pub(super) struct UnitCheck {
+    readings: RefCell<BTreeMap<ReadingKey, Reading>>,
+}
+
+impl UnitCheck {
+    /// Checks that the unit in an amount's display format or heading matches the unit that the
+    /// record would have. A group heading and a remark beside the headings count as the column's
+    /// heading. `field_text` returns the value of another field in the same row.
+    pub(super) fn check(
+        &self,
+        binding: &Binding,
+        field_index: usize,
+        row: &Row,
+        field_text: impl Fn(&str) -> Option<String>,
+    ) -> Result<(), Misread> {
+        let field = &binding.fields[field_index];
+        let Some(record) = RecordUnit::of(&field.name, field_text) else { return Ok(()) };
+        let mut readings = self.readings.borrow_mut();
+        if readings.len() >= MAX_READINGS {
+            readings.clear();
+        }
+        field.columns().iter().try_for_each(|&column| {
+            let key = (field_index, column, record.code.clone());
+            let read =
+                || record.read_headings(&field.name, &field.column, binding.captions(column));
+            check_cell(field, &record, readings.entry(key).or_insert_with(read), &row.cells[column])
+        })
+    }
+}
+
+fn check_cell(
     field: &BoundField,
-    [group, remark]: [&str; 2],
+    record: &RecordUnit,
+    reading: &Reading,
     cell: &Cell,
-    field_text: impl Fn(&str) -> Option<String>,
 ) -> Result<(), Misread> {
-    let Some(record) = RecordUnit::of(&field.name, field_text) else { return Ok(()) };
     let remedy = || Remedy::new("fields", &[&field.name]);
-    let (heading_unit, unknown_word) =
-        record.read_headings(&field.name, [&field.column, group, remark]);
+    let heading_unit = reading.unit.as_deref();
+    let unknown_word = reading.unknown_word.as_deref();
     // The format of a sum of money usually shows a national sign, which is no multiplier.
     let unknown_format = shown_symbol(cell).filter(|it| {
         !record.is_money

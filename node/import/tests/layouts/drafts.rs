@@ -20,7 +20,7 @@ use crate::{
 
 const RESULTS: Kind = Kind::Records(RecordType::ControlResult);
 
-const SEIZURES: [&str; 5] = [
+pub(super) const SEIZURES: [&str; 5] = [
     "Aduana|Fecha|Procedencia|Droga|Cantidad|Unidad|Sumario",
     "Río Branco|18/03/2026|Brasil|cocaína|1.027,5|gramos|a",
     "Carrasco|04/05/2026|España|éxtasis|350|comprimidos|b",
@@ -64,7 +64,7 @@ fn proposals(kind: Kind, rows: &[&str]) -> Vec<String> {
     named(&draft, State::Proposed).into_iter().map(source).collect()
 }
 
-fn seizures() -> Mapping {
+pub(super) fn seizures() -> Mapping {
     let draft = Draft::new(Cursor::new(SEIZURES.join("\n")), RESULTS, &Mapping::default()).unwrap();
     assert_eq!(
         import_results(SEIZURES.join("\n").as_bytes(), &draft.mapping).unwrap_err().code,
@@ -310,157 +310,6 @@ fn a_draft_completes_a_digest_and_asks_for_the_zone_of_an_open_date() {
     assert_eq!(asked(&draft), ["zone"]);
 }
 
-#[test]
-fn an_amount_is_read_in_the_unit_of_its_heading_or_refused() {
-    let read = |field: &str, heading: &str, scale: Option<i8>| {
-        let mut mapping = json!(seizures());
-        mapping["fields"]["reference"] = "Sumario".into();
-        mapping["fields"]["hs_edition"] = json!({ "value": "2022" });
-        mapping["fields"]["lines/0/hs"] = json!({ "value": "100590" });
-        mapping["fields"][field] = json!({ "column": heading, "scale": scale });
-        if field.contains("/checked/") {
-            mapping["fields"][field.replace("found", "verdict")] = json!({ "value": "wrong" });
-        }
-        if field.ends_with("value/amount") {
-            mapping["fields"]["lines/0/value/currency"] = json!({ "value": "USD" });
-        }
-        let file = format!("{}|{heading}\n{}|24,5", SEIZURES[0], SEIZURES[1]);
-        let (documents, errors, _) =
-            import_results(file.as_bytes(), &serde_json::from_value(mapping).unwrap()).unwrap();
-        let value = documents.first().and_then(|it| it.pointer(&format!("/{field}"))?.as_str());
-        value.map_or_else(|| errors[0].hint.clone(), str::to_owned)
-    };
-    let mass = "lines/0/net_mass";
-    let value = "lines/0/value/amount";
-    let quantity = "irregularities/0/quantity/amount";
-    let question = "set `scale` in";
-    for (field, heading, scale, expected) in [
-        (mass, "Peso neto (TM)", None, question),
-        (mass, "Peso (tonelada)", None, question),
-        (mass, "Weight [pounds]", None, question),
-        (mass, "Peso (qq) neto", None, question),
-        (mass, "Peso (TM)*", None, question),
-        (mass, "Peso (miles) (kg)", None, question),
-        (mass, "净重（万吨）", None, question),
-        (mass, "Peso (1000 kg)", None, question),
-        (mass, "Peso neto (TM)", Some(3), "24500"),
-        (mass, "Peso neto TM", None, question),
-        (mass, "Peso neto TM", Some(3), "24500"),
-        (mass, "Peso (neto) TM", None, question),
-        (mass, "net_weight_mt", None, question),
-        (mass, "Net weight in pounds", None, question),
-        (mass, "Net weight, pounds", None, question),
-        (value, "Valor en miles de USD", None, question),
-        (mass, "Net weight pounds", None, question),
-        (mass, "Peso neto quintales", None, question),
-        (mass, "Weight pounds", None, question),
-        (mass, "Peso libras", None, question),
-        (mass, "Poids livres", None, question),
-        (mass, "Pounds", None, question),
-        (mass, "Total net pounds", None, question),
-        (mass, "Weight pounds (net)", None, question),
-        (mass, "Miles de kg", None, question),
-        (mass, "Tonnes seized", None, "set `scale = 3`"),
-        (mass, "Lbs seized", None, "convert the amount"),
-        (mass, "Lines: net mass", None, "24.5"),
-        (mass, "Peso neto tonelada", None, question),
-        (mass, "Net weight '000 kg", None, question),
-        (mass, "Peso neto mil kg", None, question),
-        (mass, "Peso neto kg x 1000", None, question),
-        (quantity, "Quantity x1000", None, question),
-        (value, "Value USD million", None, question),
-        (value, "Value million USD", None, question),
-        (value, "Valor CIF MUSD", None, question),
-        (value, "Valor US$ mil", None, question),
-        (value, "Valor FOB MM USD", None, question),
-        (value, "Value $m", None, question),
-        (value, "Thousands of dollars", None, question),
-        (value, "Miles de dólares FOB", None, question),
-        (value, "Valor FOB mil", None, question),
-        (mass, "Net weight cwt", None, question),
-        (quantity, "Number of pairs", None, question),
-        (quantity, "Quantity dozen", None, question),
-        (mass, "TM netas", None, question),
-        (mass, "Peso TM neto", None, question),
-        (mass, "PESO DA CARGA", None, "24.5"),
-        (mass, "Kilos netos", None, "24.5"),
-        (mass, "Weight of items", None, "24.5"),
-        (value, "Valor FOB USD", None, "24.5"),
-        (value, "Valor das mercadorias", None, "24.5"),
-        (mass, "Peso de las mercancías", None, "24.5"),
-        (mass, "Weight of seized drugs", None, "24.5"),
-        (mass, "quantity_seized_kg", None, "24.5"),
-        (mass, "Weight net kg", None, "24.5"),
-        (quantity, "Nombre d’articles", None, "24.5"),
-        (mass, "Poids saisi", None, "24.5"),
-        (mass, "Weight of goods", None, "24.5"),
-        (mass, "Total gross mass", None, "24.5"),
-        (mass, "Kilograms seized", None, "24.5"),
-        (mass, "Seized drugs (kg)", None, "24.5"),
-        (quantity, "Cantidad libras", None, question),
-        (quantity, "Drogas incautadas", None, "24.5"),
-        (quantity, "Cantidad de drogas", None, "24.5"),
-        (value, "Monto millones", None, question),
-        (value, "Miles de USD", None, question),
-        (value, "Multas pagadas", None, "24.5"),
-        (value, "Total duties", None, "24.5"),
-        (value, "Value thousands", None, question),
-        (value, "Valor miles USD", None, question),
-        (value, "Valor en aduana declarado", None, "24.5"),
-        (value, "Tributos pagados", None, "24.5"),
-        (mass, "Net weight kilograms", None, "24.5"),
-        (mass, "Weight, net", None, "24.5"),
-        (mass, "Peso en kilogramos", None, "24.5"),
-        (mass, "Peso neto declarado", None, "24.5"),
-        (mass, "Peso 2", None, "24.5"),
-        (value, "Valor en aduana", None, "24.5"),
-        (value, "Value (US dollars)", None, "24.5"),
-        (mass, "Peso (aprox.)", Some(0), "24.5"),
-        (mass, "Peso (t) neto", None, "set `scale = 3`"),
-        ("lines/0/checked/net_mass/found", "Hallado (t)", None, "set `scale = 3`"),
-        ("lines/0/checked/value/found", "Hallado (miles)", None, question),
-        (mass, "Peso (en kilogramos)", None, "24.5"),
-        (mass, "Weight (kilogram)", None, "24.5"),
-        (mass, "Peso (Kilo)", None, "24.5"),
-        (mass, "Peso (KGM)", None, "24.5"),
-        (mass, "Weight (net, kg)", None, "24.5"),
-        (quantity, "Total (gramas)", None, "24.5"),
-        (quantity, "Total (litros)", None, question),
-        (value, "Value (thousands)", None, question),
-        (value, "Value ('000)", None, question),
-        (value, "Value (000'USD)", None, question),
-        (value, "Valor (USD/kg)", None, question),
-        (value, "Value £", None, question),
-        (value, "Value (£)", None, question),
-        (value, "Valor (C.I.F.)", None, "24.5"),
-        (value, "Valor (CIF)", None, "24.5"),
-        (value, "Valor ($)", None, "24.5"),
-        (value, "Valor (US $)", None, "24.5"),
-        (mass, "Peso neto (kg)", None, "24.5"),
-        (mass, "Peso neto (t)", None, "set `scale = 3`"),
-        (mass, "Peso neto (t)", Some(2), "set `scale = 3`"),
-        (mass, "Peso neto (t)", Some(3), "24500"),
-        (mass, "peso_g", None, "set `scale = -3`"),
-        (mass, "Peso en gramos", Some(-3), "0.0245"),
-        (mass, "Peso [lb]", None, "convert the amount"),
-        (mass, "Peso G", Some(0), "24.5"),
-        (value, "Valor (FOB US$)", None, "24.5"),
-        (value, "Valor en EUR", None, "convert the amount"),
-        (value, "Valor (miles USD)", None, "set `scale` in"),
-        (value, "Valor (miles USD)", Some(3), "24500"),
-        (value, "Valor (miles EUR)", Some(3), "convert the amount"),
-    ] {
-        let result = read(field, heading, scale);
-        assert!(
-            result == expected || result.starts_with(expected) && expected.contains(' '),
-            "{heading}: {result}"
-        );
-    }
-    let draft =
-        Draft::new(Cursor::new("NCM,Peso neto (t)\n100590,24.5"), RESULTS, &Mapping::default());
-    assert_eq!(draft.unwrap().mapping.fields[mass].0.scale, Some(3));
-}
-
 fn draft_of(kind: Kind, file: &str) -> Draft {
     Draft::new(Cursor::new(file), kind, &Mapping::default()).unwrap()
 }
@@ -474,6 +323,9 @@ fn a_draft_asks_for_an_unknown_unit_and_never_answers() {
         let fields = draft.questions.iter().filter_map(|it| it.scaled_field());
         assert_eq!(Vec::from_iter(fields), [mass], "{unit}");
     }
+    let draft =
+        Draft::new(Cursor::new("NCM,Peso neto (t)\n100590,24.5"), RESULTS, &Mapping::default());
+    assert_eq!(draft.unwrap().mapping.fields[mass].0.scale, Some(3));
 }
 
 #[test]

@@ -43,9 +43,12 @@ fn is_unit_name(word: &str) -> bool {
     word.len() > 2 && code.is_some_and(|it| it != "NAR")
 }
 
-/// Whether a word belongs to a known heading. An adjective may be a plural, as in `Kilos netos`.
+/// Whether a word belongs to a known heading, or marks a sum. An adjective may be a plural, as in
+/// `Kilos netos`.
 fn is_known(word: &str) -> bool {
-    is_part_of_heading(word) || is_plural(word) && is_part_of_heading(singular(word))
+    is_part_of_heading(word)
+        || is_plural(word) && is_part_of_heading(singular(word))
+        || word.eq_ignore_ascii_case("total")
 }
 
 /// Whether a word is a currency with one more character, such as `MUSD` and `$m`.
@@ -82,11 +85,23 @@ fn is_plural_unit(words: &[&str], index: usize, amount: Amount) -> bool {
         && (amount == Amount::InAssumedUnit || has_place)
 }
 
-/// Whether the word at `index` is two capitals among words in lower case, as in `TM netas`.
+/// Whether the word at `index` is a known symbol that states the unit, as in `LB_NET`. It does not
+/// if the heading has the unit in its usual place, as `Gr. weight kg` has.
+fn is_stating_symbol(words: &[&str], index: usize, amount: Amount) -> bool {
+    let word = words[index];
+    // A single letter is too often a part of a column's code.
+    word.len() > 1
+        && amount != Amount::InBracketedUnit
+        && !words.last().is_some_and(|it| is_symbol(it))
+        && if amount == Amount::Money { is_symbol(word) } else { code_for_symbol(word).is_some() }
+}
+
+/// Whether the word at `index` is two capitals that stand alone or among words in lower case, as in
+/// `TM (Peso neto)` and `TM netas`.
 fn is_abbreviated_unit(words: &[&str], index: usize, amount: Amount) -> bool {
     words[index].len() == 2
         && words[index].bytes().all(|it| it.is_ascii_uppercase())
-        && words.iter().any(|it| it.contains(char::is_lowercase))
+        && (words.len() == 1 || words.iter().any(|it| it.contains(char::is_lowercase)))
         && matches!(amount, Amount::InStatedUnit | Amount::InAssumedUnit)
 }
 
@@ -98,6 +113,8 @@ pub(super) fn doubtful_words<'a>(words: &[&'a str], amount: Amount) -> Vec<&'a s
             || is_plural_unit(words, *index, amount)
             || is_abbreviated_unit(words, *index, amount);
         word.contains("000")
+            || word.contains("100")
+            || is_stating_symbol(words, *index, amount)
             || is_unit_name(word)
             || is_scaled_currency(word)
             || has_place && word.contains(char::is_alphabetic) && !is_known(word)
