@@ -253,6 +253,7 @@ impl RecordUnit {
         let amount = match (self.is_money, is_stated) {
             (true, _) => Amount::Money,
             (false, true) => Amount::InBracketedUnit,
+            (false, false) if unit.is_some() && unit != self.code.as_deref() => Amount::InOtherUnit,
             (false, false) => Amount::InStatedUnit,
         };
         // A plural is a likely unit in a mass's own heading, but names the goods in a group's.
@@ -340,11 +341,13 @@ fn check_cell(
     if let Some(word) = unknown_word.or(unknown_format).filter(|_| field.scale().is_none()) {
         let unit = record.code.as_deref().unwrap_or("the record's unit");
         let place = if unknown_word.is_some() { "heading" } else { "display format" };
-        let reason = format!("has a {place} in which {word:?} may be a unit or a multiplier");
+        // Unlike `{:?}`, `escape_debug` keeps the vowel signs of scripts such as Thai.
+        let word = word.escape_debug();
+        let reason = format!("has a {place} in which \"{word}\" may be a unit or a multiplier");
         let hint = format!(
             "set `scale` in the mapping to the power of ten that converts the numbers to {unit}: \
              3 multiplies them by 1,000, and 0 keeps them. For pounds or another currency, \
-             convert the column first"
+             convert the column first, and correct its {place}"
         );
         return Err(misread(reason, hint).with_code("unknown-unit").with_remedy(remedy()));
     }
@@ -356,9 +359,10 @@ fn check_cell(
     ) {
         Some(scale) if scale == field.scale().unwrap_or(0) => Ok(()),
         scale => {
-            let remedy = scale.map_or("convert the amount".into(), |exponent| {
-                format!("set `scale = {exponent}` in the mapping")
-            });
+            let remedy = scale
+                .map_or("convert the amount and correct its unit".into(), |exponent| {
+                    format!("set `scale = {exponent}` in the mapping")
+                });
             Err(misread(
                 format!("is {unit_description}, but would be read in {record_unit}"),
                 format!("{remedy}, or {alternative_remedy}"),
@@ -386,6 +390,15 @@ fn check_cell(
     // The `scale` includes any multiplier, as in the Spanish `(miles USD)`, "thousands of USD".
     if (unknown_word.is_some() || is_money) && scale(unit, record_unit).is_some() {
         return Ok(());
+    }
+    if let (Some(needed), Some(given)) = (scale(unit, record_unit), field.scale())
+        && needed != given
+    {
+        let reason = format!("is in {unit} by its heading, but the mapping has `scale = {given}`");
+        let hint = format!(
+            "set `scale = {needed}` in the mapping, or add the multiplier to the heading in brackets"
+        );
+        return Err(misread(reason, hint).with_remedy(remedy()));
     }
     check_unit(
         &format!("in {unit} by its heading"),

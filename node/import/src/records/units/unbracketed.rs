@@ -15,8 +15,10 @@ pub(super) enum Amount {
     Money,
     /// The heading's brackets state the unit, so a plural names the goods: `Seized drugs (kg)`.
     InBracketedUnit,
-    /// The mapping, the row or the heading's last word states the unit.
+    /// The mapping, the row or the heading's last word states the record's unit.
     InStatedUnit,
+    /// The heading's last word states a unit that the record does not have.
+    InOtherUnit,
     /// Nothing states the unit, and the field has a fixed one.
     InAssumedUnit,
 }
@@ -60,10 +62,22 @@ fn is_scaled_currency(word: &str) -> bool {
 
 /// Whether the word at `index` stands beside a symbol, as in `Value USD million` or `Peso mil kg`.
 fn is_beside_symbol(words: &[&str], index: usize, amount: Amount) -> bool {
+    // A currency at the end may be in lower case, as in `value_million_sar`.
+    let is_last_currency = |at: usize| {
+        amount == Amount::Money && at + 1 == words.len() && currency_of(words[at]).is_some()
+    };
     let follows_symbol = index > 1 && is_symbol(words[index - 1]);
-    let precedes_symbol = index > 0 && words.get(index + 1).is_some_and(|it| is_symbol(it));
-    // Before a unit of measure, a longer word is usually a participle: `Quantity seized kg`.
-    follows_symbol || precedes_symbol && (amount == Amount::Money || words[index].len() <= 3)
+    let precedes_symbol =
+        words.get(index + 1).is_some_and(|it| is_symbol(it) || is_last_currency(index + 1));
+    let may_be_multiplier = match amount {
+        // The column needs a `scale` anyway, which must allow for the word: `Thousand tonnes`.
+        Amount::InOtherUnit => true,
+        // The first word usually names the column, as in `Wert EUR`.
+        Amount::Money => index > 0,
+        // A longer word is usually a participle, as in `Quantity seized kg`.
+        _ => index > 0 && words[index].len() <= 3,
+    };
+    follows_symbol || precedes_symbol && may_be_multiplier
 }
 
 /// Whether the word at `index` is a plural that does not seem to name the goods.
@@ -102,7 +116,7 @@ fn is_abbreviated_unit(words: &[&str], index: usize, amount: Amount) -> bool {
     words[index].len() == 2
         && words[index].bytes().all(|it| it.is_ascii_uppercase())
         && (words.len() == 1 || words.iter().any(|it| it.contains(char::is_lowercase)))
-        && matches!(amount, Amount::InStatedUnit | Amount::InAssumedUnit)
+        && !matches!(amount, Amount::Money | Amount::InBracketedUnit)
 }
 
 /// Returns those of a heading's words that may be a unit or a multiplier.
