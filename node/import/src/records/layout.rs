@@ -213,8 +213,13 @@ impl Layout {
             {
                 continue;
             }
-            let unit_check = self.units.check(&self.binding, field, row, text_of);
-            match unit_check.and_then(|()| self.value(kind, cell)) {
+            if let Err(misread) = self.units.check(&self.binding, field, row, text_of) {
+                // Quote the number as the file has it, before any `scale`.
+                let written = bound.columns().first().map_or(cell, |it| &row.cells[*it]);
+                errors.push(RowError::for_cell(place, &bound.column, written.text(), misread));
+                continue;
+            }
+            match self.value(kind, cell) {
                 Ok(value) => tree.insert(
                     path,
                     value,

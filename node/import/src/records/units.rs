@@ -346,8 +346,8 @@ fn check_cell(
         let reason = format!("has a {place} in which \"{word}\" may be a unit or a multiplier");
         let hint = format!(
             "set `scale` in the mapping to the power of ten that converts the numbers to {unit}: \
-             3 multiplies them by 1,000, and 0 keeps them. For pounds or another currency, \
-             convert the column first, and correct its {place}"
+             0 keeps them, 3 multiplies them by 1,000, and 6 by a million. If no power of ten fits, \
+             as for pounds or another currency, convert the column and correct its {place}"
         );
         return Err(misread(reason, hint).with_code("unknown-unit").with_remedy(remedy()));
     }
@@ -359,10 +359,10 @@ fn check_cell(
     ) {
         Some(scale) if scale == field.scale().unwrap_or(0) => Ok(()),
         scale => {
-            let remedy = scale
-                .map_or("convert the amount and correct its unit".into(), |exponent| {
-                    format!("set `scale = {exponent}` in the mapping")
-                });
+            let remedy = scale.map_or(
+                "convert the amount and correct its heading or format".into(),
+                |exponent| format!("set `scale = {exponent}` in the mapping"),
+            );
             Err(misread(
                 format!("is {unit_description}, but would be read in {record_unit}"),
                 format!("{remedy}, or {alternative_remedy}"),

@@ -173,6 +173,9 @@ fn an_amount_is_read_in_the_unit_of_its_heading_or_refused() {
         (VALUE, "Valor (miles USD)", Some(3), "24500"),
         (VALUE, "Valor (miles EUR)", Some(3), "convert the amount"),
         (MASS, "quantity_seized_kg", None, "24.5"),
+        (MASS, "Weight k tons", None, QUESTION),
+        (MASS, "Weight M tons", Some(9), "24500000000"),
+        (VALUE, "Value K USD", None, QUESTION),
         (MASS, "Weight short tons", None, QUESTION),
         (MASS, "volume_ribu_ton", None, QUESTION),
         (MASS, "volume_ribu_ton", Some(6), "24500000"),
@@ -253,4 +256,12 @@ fn each_row_is_checked_against_its_own_currency() {
         import_results(file.as_bytes(), &serde_json::from_value(mapping).unwrap()).unwrap();
     assert_eq!(Vec::from_iter(documents.iter().map(|it| &it["reference"])), ["a0", "a2"]);
     assert_eq!(errors[0].reason, "is in USD by its heading, but would be read in EUR");
+}
+
+#[test]
+fn a_refused_scale_quotes_the_number_in_the_file() {
+    let file = format!("{}|Peso (kg)\n{}|24,5", SEIZURES[0], SEIZURES[1]);
+    let mapping = serde_json::from_value(mapping_of(MASS, Some(3))).unwrap();
+    let (_, errors, _) = import_results(file.as_bytes(), &mapping).unwrap();
+    assert_eq!(errors[0].value, "24,5");
 }

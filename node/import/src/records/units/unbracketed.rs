@@ -46,9 +46,9 @@ fn is_unit_name(word: &str) -> bool {
 }
 
 /// Whether a word belongs to a known heading, or marks a sum. An adjective may be a plural, as in
-/// `Kilos netos`.
+/// `Kilos netos`. A single letter begins many headings, but is a multiplier in `Weight k tons`.
 fn is_known(word: &str) -> bool {
-    is_part_of_heading(word)
+    word.len() > 1 && is_part_of_heading(word)
         || is_plural(word) && is_part_of_heading(singular(word))
         || word.eq_ignore_ascii_case("total")
 }
