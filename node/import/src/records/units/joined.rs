@@ -3,8 +3,8 @@
 use super::{OPENING_BRACKETS, code_for_symbol};
 use crate::{currency, records::declarations};
 
-/// Whether a capital at `index` begins a word. A single letter is no word, so `mL`, `kEUR` and `KGs`
-/// stay whole.
+/// Whether a capital at `index` begins a word. A single letter is no word, so `mL`, `kEUR` and
+/// `KGs` stay whole.
 fn begins_word(characters: &[char], index: usize) -> bool {
     let [.., second_last, last] = characters[..index] else { return false };
     let starts_lower_case = matches!(characters[index + 1..], [one, two, ..] if one.is_lowercase() && two.is_lowercase());
