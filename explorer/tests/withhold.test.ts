@@ -159,6 +159,8 @@ story("a party withholds benefits after its finding, and the issuer suspends", a
   await step("the issuer is told, and a third party is affected only by the suspension", async () => {
     await see(third.getByRole("region", { name: "History" }), "grounds not published");
     await see(third, /Eligible for MRA benefits\./);
+    // Until the page refreshes, the row of the released operator also names this one, as its source.
+    await notice.nth(1).waitFor({ state: "detached" });
     await see(notice, "Benefits withheld by Peru");
     assert.doesNotMatch(await notice.innerText(), /Security|Examination|RES-7|Control result/);
     await notice.getByRole("link", { name: "Suspend…" }).click();
