@@ -12,7 +12,13 @@ use self::{
     unbracketed::{Amount, doubtful_words, is_plural},
 };
 use super::declarations;
-use crate::{Binding, binding::BoundField, currency, draft::labels::Labels, problem::misread};
+use crate::{
+    Binding,
+    binding::BoundField,
+    currency,
+    draft::labels::Labels,
+    problem::{misread, shortened},
+};
 
 /// Codes of units and currencies, with their unambiguous symbols in lower case.
 const SYMBOLS: [(&str, &str); 13] = [
@@ -36,6 +42,10 @@ const PREPOSITIONS: [&str; 3] = ["in", "en", "em"];
 
 const OPENING_BRACKETS: [char; 6] = ['(', '[', '{', '（', '［', '【'];
 const CLOSING_BRACKETS: [char; 6] = [')', ']', '}', '）', '］', '】'];
+
+/// Maximum length, in bytes, of a heading that is searched for a unit. The search takes a time that
+/// grows with the square of the length.
+const MAX_HEADING_BYTES: usize = 512;
 
 /// Maximum number of readings that [`UnitCheck`] remembers. A file's cells can state any unit.
 const MAX_READINGS: usize = 4096;
@@ -150,6 +160,9 @@ impl<'a> Heading<'a> {
 /// Splits the heading of a mass into its name and the power of ten that converts its unit to
 /// kilograms. The power is `None` unless a metric symbol alone states the unit.
 pub(super) fn split_mass_unit(heading: &str) -> (&str, Option<i8>) {
+    if heading.len() > MAX_HEADING_BYTES {
+        return (heading, None);
+    }
     let Heading { name, bracketed, last_word } = Heading::with_unbracketed_units(heading);
     let to_kilograms = |symbol| scale(code_for_symbol(symbol)?, "KGM");
     let words: Vec<&str> = bracketed.into_iter().flat_map(words).collect();
@@ -239,7 +252,12 @@ impl RecordUnit {
 
     /// Reads a column's heading, the heading of its group, and the remark beside them.
     fn read_headings(&self, field: &str, column: &str, [group, remark]: [&str; 2]) -> Reading {
-        let texts = [column, group, remark].map(separate_words);
+        let texts = [column, group, remark];
+        // A text that is too long to search counts as one unknown word.
+        if let Some(text) = texts.iter().find(|it| it.len() > MAX_HEADING_BYTES) {
+            return Reading { unit: None, unknown_word: Some(shortened(text)) };
+        }
+        let texts = texts.map(separate_words);
         let headings = texts.each_ref().map(|it| Heading::with_unbracketed_units(it));
         let mut unit = headings.iter().filter_map(|it| it.last_word).find_map(|word| {
             // Outside brackets, `all` is an English word and not the Albanian lek.
@@ -262,7 +280,9 @@ impl RecordUnit {
         let mut unknown = None;
         for ((heading, written), amount) in headings.iter().zip(&written).zip(amounts) {
             let doubtful = self.doubtful_words(field, written.name, amount);
-            let is_harmless = |text: &str| self.is_spelt(text) || heading.is_qualifier(text);
+            // Before another unit, the name of the record's unit is a multiplier: `Kilo tonnes`.
+            let is_own_unit = |text: &str| amount != Amount::InOtherUnit && self.is_spelt(text);
+            let is_harmless = |text: &str| is_own_unit(text) || heading.is_qualifier(text);
             let sign = heading.last_word.filter(|it| matches!(*it, "£" | "¥"));
             for text in heading.bracketed.iter().chain(&sign).chain(&doubtful) {
                 for word in words(text) {
@@ -341,8 +361,8 @@ fn check_cell(
     if let Some(word) = unknown_word.or(unknown_format).filter(|_| field.scale().is_none()) {
         let unit = record.code.as_deref().unwrap_or("the record's unit");
         let place = if unknown_word.is_some() { "heading" } else { "display format" };
-        // Unlike `{:?}`, `escape_debug` keeps the vowel signs of scripts such as Thai.
-        let word = word.escape_debug();
+        // The format `{:?}` would escape the vowel signs of scripts such as Thai.
+        let word = word.replace(char::is_control, " ");
         let reason = format!("has a {place} in which \"{word}\" may be a unit or a multiplier");
         let hint = format!(
             "set `scale` in the mapping to the power of ten that converts the numbers to {unit}: \
@@ -396,7 +416,8 @@ fn check_cell(
     {
         let reason = format!("is in {unit} by its heading, but the mapping has `scale = {given}`");
         let hint = format!(
-            "set `scale = {needed}` in the mapping, or add the multiplier to the heading in brackets"
+            "set `scale = {needed}` in the mapping. If the numbers are thousands or millions, say so \
+             in the heading, for example with `(x 1000)`"
         );
         return Err(misread(reason, hint).with_remedy(remedy()));
     }

@@ -181,7 +181,7 @@ fn an_amount_is_read_in_the_unit_of_its_heading_or_refused() {
         (MASS, "volume_ribu_ton", Some(6), "24500000"),
         (MASS, "Thousand tonnes", None, QUESTION),
         (MASS, "Thousand tonnes", Some(6), "24500000"),
-        (MASS, "Peso (kg)", Some(3), "set `scale = 0` in the mapping, or add the multiplier"),
+        (MASS, "Peso (kg)", Some(3), "set `scale = 0` in the mapping. If the numbers"),
         (MASS, "Peso (kg) (x 1000)", Some(3), "24500"),
         (VALUE, "value_million_sar", None, QUESTION),
         (MASS, "TM (Peso Neto)", None, QUESTION),
@@ -211,6 +211,8 @@ fn a_heading_without_spaces_states_its_unit_too() {
         (MASS, "NetWeightTonnes", Some(3), "24500"),
         (MASS, "PesoNetoTM", None, QUESTION),
         (MASS, "weightInPounds", None, QUESTION),
+        (MASS, "WeightKiloGrams", None, QUESTION),
+        (MASS, "WeightKiloTonnes", Some(6), "24500000"),
         (MASS, "PESONETOTN", None, QUESTION),
         (MASS, "pesotn", Some(3), "24500"),
         (MASS, "pesotn", None, QUESTION),
@@ -251,11 +253,11 @@ fn each_row_is_checked_against_its_own_currency() {
     mapping["fields"]["lines/0/value/currency"] = "#9".into();
     let rows = ["USD", "EUR", "USD"].iter().enumerate();
     let rows = rows.map(|(at, currency)| format!("{}{at}|24,5|{currency}\n", SEIZURES[1]));
-    let file = format!("{}|Valor (USD)|Moneda\n{}", SEIZURES[0], String::from_iter(rows));
+    let file = format!("{}|Valor ($)|Moneda\n{}", SEIZURES[0], String::from_iter(rows));
     let (documents, errors, _) =
         import_results(file.as_bytes(), &serde_json::from_value(mapping).unwrap()).unwrap();
     assert_eq!(Vec::from_iter(documents.iter().map(|it| &it["reference"])), ["a0", "a2"]);
-    assert_eq!(errors[0].reason, "is in USD by its heading, but would be read in EUR");
+    assert_eq!(errors[0].code, "unknown-unit");
 }
 
 #[test]
@@ -264,4 +266,21 @@ fn a_refused_scale_quotes_the_number_in_the_file() {
     let mapping = serde_json::from_value(mapping_of(MASS, Some(3))).unwrap();
     let (_, errors, _) = import_results(file.as_bytes(), &mapping).unwrap();
     assert_eq!(errors[0].value, "24,5");
+}
+
+#[test]
+fn a_question_quotes_the_word_as_the_heading_has_it() {
+    for word in ["'000", "ล้านบาท"] {
+        let file = format!("{}|Peso ({word})\n{}|24,5", SEIZURES[0], SEIZURES[1]);
+        let mapping = serde_json::from_value(mapping_of(MASS, None)).unwrap();
+        let (_, errors, _) = import_results(file.as_bytes(), &mapping).unwrap();
+        assert!(errors[0].reason.contains(&format!("\"{word}\"")), "{}", errors[0].reason);
+    }
+}
+
+#[test]
+fn a_heading_of_more_than_512_bytes_needs_a_scale() {
+    assert_read_under(MASS, &"x".repeat(512), None, "24.5");
+    assert_read_under(MASS, &"x".repeat(513), None, QUESTION);
+    assert_read_under(MASS, &"x".repeat(513), Some(0), "24.5");
 }

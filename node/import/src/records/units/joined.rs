@@ -7,10 +7,11 @@ use crate::{currency, records::declarations};
 /// `KGs` stay whole.
 fn begins_word(characters: &[char], index: usize) -> bool {
     let [.., second_last, last] = characters[..index] else { return false };
-    let starts_lower_case = matches!(characters[index + 1..], [one, two, ..] if one.is_lowercase() && two.is_lowercase());
+    let next_two = characters.get(index + 1..index + 3);
+    let precedes_lower_case = next_two.is_some_and(|it| it.iter().all(|it| it.is_lowercase()));
     characters[index].is_uppercase()
         && second_last.is_alphabetic()
-        && (last.is_lowercase() || last.is_uppercase() && starts_lower_case)
+        && (last.is_lowercase() || last.is_uppercase() && precedes_lower_case)
 }
 
 /// Puts a space before each capital that begins a word. The text in brackets stays as it is.
