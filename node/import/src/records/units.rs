@@ -364,10 +364,16 @@ fn check_cell(
         // The format `{:?}` would escape the vowel signs of scripts such as Thai.
         let word = word.replace(char::is_control, " ");
         let reason = format!("has a {place} in which \"{word}\" may be a unit or a multiplier");
+        // The examples include the conversion of a known unit, as in `Weight k tons`.
+        let plain = heading_unit.and_then(|it| scale(it, unit)).unwrap_or(0);
+        let counted = heading_unit.filter(|_| plain != 0).unwrap_or(unit);
+        let thousands = plain + 3;
+        let millions = plain + 6;
         let hint = format!(
             "set `scale` in the mapping to the power of ten that converts the numbers to {unit}: \
-             0 keeps them, 3 multiplies them by 1,000, and 6 by a million. If no power of ten fits, \
-             as for pounds or another currency, convert the column and correct its {place}"
+             {plain} if they are in {counted}, {thousands} for thousands of {counted}, or {millions} for \
+             millions. If no power of ten fits, as for pounds or another currency, convert the column \
+             and correct its {place}"
         );
         return Err(misread(reason, hint).with_code("unknown-unit").with_remedy(remedy()));
     }

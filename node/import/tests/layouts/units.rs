@@ -284,3 +284,15 @@ fn a_heading_of_more_than_512_bytes_needs_a_scale() {
     assert_read_under(MASS, &"x".repeat(513), None, QUESTION);
     assert_read_under(MASS, &"x".repeat(513), Some(0), "24.5");
 }
+
+#[test]
+fn the_examples_of_a_scale_include_the_unit_of_the_heading() {
+    let start = "set `scale` in the mapping to the power of ten that converts the numbers to KGM";
+    for (heading, examples) in [
+        ("Weight k tons", "3 if they are in TNE, 6 for thousands of TNE, or 9 for millions"),
+        ("Weight k g", "-3 if they are in GRM, 0 for thousands of GRM, or 3 for millions"),
+        ("Peso (TM)", "0 if they are in KGM, 3 for thousands of KGM, or 6 for millions"),
+    ] {
+        assert_read_under(MASS, heading, None, &format!("{start}: {examples}"));
+    }
+}
