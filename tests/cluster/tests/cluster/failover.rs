@@ -117,9 +117,13 @@ pub(crate) async fn decisions_reach_the_sibling(network: &mut Network) {
         eventually(path, PATIENCE, async || (get(&second, path).await == at_first).then_some(()))
             .await;
     }
-    let pending = get(&first, &format!("records/{TYPE}/pending")).await;
-    assert_eq!(pending["other_nodes"][0]["node"], 6, "{pending}");
-    assert_eq!(pending["other_nodes"][0]["unreachable"], false, "{pending}");
+    // Node 6 reports its number of proposals once a second.
+    let expected = json!([{ "node": 6, "count": 1, "unreachable": false }]);
+    let is_reported = async || {
+        let pending = get(&first, &format!("records/{TYPE}/pending")).await;
+        (pending["other_nodes"] == expected).then_some(())
+    };
+    eventually("the sibling's proposal", PATIENCE, is_reported).await;
     assert!(
         get(&first, "problems").await.to_string().contains("other values for records.approval")
     );
