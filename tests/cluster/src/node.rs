@@ -90,9 +90,13 @@ impl Node {
         root.join(data.strip_prefix("/").expect("temporary directories have absolute paths"))
     }
 
-    /// Shifts the node's clock by `ms`. This also affects a running node.
+    /// Shifts the node's clock by `ms`. A running node follows about 100 ms later. If a test shifts
+    /// all clocks, a node can therefore find its own clock wrong, and is not ready for 2 s.
     pub fn shift_clock(&self, ms: i64) {
-        std::fs::write(self.clock_shift_file(), ms.to_string()).expect("the directory is ours");
+        // The node would read a file that is still empty as no shift.
+        let unfinished = self.clock_shift_file().with_extension("new");
+        std::fs::write(&unfinished, ms.to_string()).expect("the directory is ours");
+        std::fs::rename(unfinished, self.clock_shift_file()).expect("the directory is ours");
     }
 
     fn clock_shift_file(&self) -> PathBuf {

@@ -138,6 +138,8 @@ impl Story {
                 .then_some(())
         };
         eventually(&format!("equal responses after {step}"), PATIENCE, are_equal).await;
+        // A node that compared the clocks while they were being shifted refuses the next write.
+        self.network.ready(&self.network.ids()).await;
     }
 
     async fn apply(&mut self, event: Event) {
@@ -199,13 +201,13 @@ impl Story {
 
 #[tokio::test]
 async fn after_each_event_a_running_node_responds_like_one_that_has_just_started() {
-    let mut network = make_network().await;
-    network.boot_all().await;
+    let network = make_network().await;
     // The story starts on the day after the real date, so that no real midnight can interrupt it.
     let today = Date::of_ms(now_ms() + DAY_MS);
     let mut story =
         Story { network, partners_results: Vec::new(), declarations: Vec::new(), today };
     story.pass_midnight();
+    story.network.boot_all().await;
     let [own_results, declarations] = story.sample(RUNNING);
     story.declarations = declarations.into_iter().step_by(17).collect();
     [story.partners_results, _] = story.sample(BRAZIL);
