@@ -6,6 +6,7 @@ use std::{
     time::Duration,
 };
 
+use parking_lot::Mutex;
 use precinto_protocol::identity::NodeId;
 use tokio::{
     sync::watch,
@@ -37,6 +38,9 @@ pub struct Siblings {
     pub(super) accounts: Option<Accounts>,
     pub(super) trail: Trail,
     pub(super) state: Arc<watch::Sender<State>>,
+    /// Held from auditing received entries until they are stored. Two updates can carry the same
+    /// entry at the same time, and only the first may record it as a change.
+    pub(super) receive_lock: Arc<Mutex<()>>,
 }
 
 #[derive(Default)]
@@ -79,7 +83,15 @@ impl Siblings {
         trail: Trail,
     ) -> Siblings {
         let run = u64::from_le_bytes(random_bytes());
-        Siblings { node, store, run, accounts, trail, state: Arc::default() }
+        Siblings {
+            node,
+            store,
+            run,
+            accounts,
+            trail,
+            state: Arc::default(),
+            receive_lock: Arc::default(),
+        }
     }
 
     /// Returns the store that is replicated.

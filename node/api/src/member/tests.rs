@@ -2,6 +2,8 @@ use std::{
     collections::{BTreeMap, BTreeSet},
     fs,
     path::PathBuf,
+    sync::Barrier,
+    thread,
     time::Duration,
 };
 
@@ -24,8 +26,8 @@ struct Node {
     directory: TempDir,
     siblings: Siblings,
     accounts: Accounts,
-    /// Keeps the queue of the audit trail open.
-    _trail_writer: TrailWriter,
+    /// Holds the queue of the audit trail, and writes nothing until a test runs it.
+    trail_writer: TrailWriter,
 }
 
 impl Node {
@@ -40,10 +42,10 @@ impl Node {
         let store = MemberStore::open(path, None).unwrap();
         let accounts =
             Accounts::open(&path.join("users.json"), store.clone(), Default::default()).unwrap();
-        let (trail, _trail_writer) = Trail::open(&path.join("audit"), false).unwrap();
+        let (trail, trail_writer) = Trail::open(&path.join("audit"), false).unwrap();
         let siblings = Siblings::new(id, store, Some(accounts.clone()), trail);
         siblings.set_nodes(&(0..3).filter(|other| *other != id).collect(), BTreeSet::new(), true);
-        Node { directory, siblings, accounts, _trail_writer }
+        Node { directory, siblings, accounts, trail_writer }
     }
 
     fn backup(&self) -> Backup {
@@ -224,6 +226,32 @@ fn a_large_store_arrives_in_pages_and_a_deletion_leaves_no_text() {
     edit(&other.siblings.store, Values::clear);
     other.synchronize(&one);
     assert!(!one.backup().values().any(|text| text.contains("Pérez") || text.contains("xxx")));
+}
+
+#[test]
+fn a_change_that_arrives_twice_at_once_has_one_line_in_the_audit_trail() {
+    const CHANGES: u64 = 10;
+    let [one, other] = [0, 1].map(|id| Node::new(id, &[]));
+    for number in 0..CHANGES {
+        edit(&one.siblings.store, |values| values.extend([("key".into(), json!(number))]));
+        let update = one.siblings.update_for(1).unwrap();
+        // The sibling's request and its reply to this node's request carry the same change.
+        let start = Barrier::new(2);
+        let siblings = &other.siblings;
+        let receive = || {
+            start.wait();
+            siblings.receive(0, &update).unwrap();
+        };
+        thread::scope(|scope| {
+            scope.spawn(receive);
+            receive();
+        });
+    }
+    let Node { directory, siblings, trail_writer, .. } = other;
+    drop(siblings);
+    trail_writer.run();
+    let (trail, _) = Trail::open(&directory.path().join("audit"), true).unwrap();
+    assert_eq!(trail.head().seq, CHANGES);
 }
 
 #[test]

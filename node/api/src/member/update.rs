@@ -74,6 +74,7 @@ impl Siblings {
         let update: Update = serde_json::from_slice(update)?;
         let Page { after, until, is_last, sections } = update.page;
         for (name, mut entries) in sections {
+            let _guard = self.receive_lock.lock();
             let section = self.store.section(&name);
             entries.retain(|entry| is_acceptable(&section, entry));
             // If the audit trail cannot be written, apply only the revocations, which are safe
