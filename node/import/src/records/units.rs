@@ -12,13 +12,7 @@ use self::{
     unbracketed::{Amount, doubtful_words, is_plural},
 };
 use super::declarations;
-use crate::{
-    Binding,
-    binding::BoundField,
-    currency,
-    draft::labels::Labels,
-    problem::{misread, shortened},
-};
+use crate::{Binding, binding::BoundField, currency, draft::labels::Labels, problem::misread};
 
 /// Codes of units and currencies, with their unambiguous symbols in lower case.
 const SYMBOLS: [(&str, &str); 13] = [
@@ -179,8 +173,15 @@ pub(super) fn split_mass_unit(heading: &str) -> (&str, Option<i8>) {
 struct Reading {
     /// The unit or the currency that the headings state.
     unit: Option<String>,
-    /// The first unknown word that has the place of a unit.
-    unknown_word: Option<String>,
+    /// The reason why the headings might state something else, such as an unknown word.
+    doubt: Option<String>,
+}
+
+/// Describes an unknown word that has the place of a unit.
+fn doubt_about(word: &str) -> String {
+    // The format `{:?}` would escape the vowel signs of scripts such as Thai.
+    let word = word.replace(char::is_control, " ");
+    format!("in which \"{word}\" may be a unit or a multiplier")
 }
 
 /// The unit or the currency in which a record states an amount.
@@ -253,9 +254,10 @@ impl RecordUnit {
     /// Reads a column's heading, the heading of its group, and the remark beside them.
     fn read_headings(&self, field: &str, column: &str, [group, remark]: [&str; 2]) -> Reading {
         let texts = [column, group, remark];
-        // A text that is too long to search counts as one unknown word.
-        if let Some(text) = texts.iter().find(|it| it.len() > MAX_HEADING_BYTES) {
-            return Reading { unit: None, unknown_word: Some(shortened(text)) };
+        if texts.iter().any(|it| it.len() > MAX_HEADING_BYTES) {
+            let doubt =
+                format!("of more than {MAX_HEADING_BYTES} bytes, too long to search for a unit");
+            return Reading { unit: None, doubt: Some(doubt) };
         }
         let texts = texts.map(separate_words);
         let headings = texts.each_ref().map(|it| Heading::with_unbracketed_units(it));
@@ -295,7 +297,7 @@ impl RecordUnit {
                 }
             }
         }
-        Reading { unit: unit.map(Into::into), unknown_word: unknown.map(Into::into) }
+        Reading { unit: unit.map(Into::into), doubt: unknown.map(doubt_about) }
     }
 }
 
@@ -350,7 +352,6 @@ fn check_cell(
 ) -> Result<(), Misread> {
     let remedy = || Remedy::new("fields", &[&field.name]);
     let heading_unit = reading.unit.as_deref();
-    let unknown_word = reading.unknown_word.as_deref();
     // The format of a sum of money usually shows a national sign, which is no multiplier.
     let unknown_format = shown_symbol(cell).filter(|it| {
         !record.is_money
@@ -358,12 +359,12 @@ fn check_cell(
             && record.of_symbol(it).is_none()
             && !record.is_spelt(it)
     });
-    if let Some(word) = unknown_word.or(unknown_format).filter(|_| field.scale().is_none()) {
+    if field.scale().is_none()
+        && let Some(doubt) = reading.doubt.clone().or(unknown_format.map(doubt_about))
+    {
         let unit = record.code.as_deref().unwrap_or("the record's unit");
-        let place = if unknown_word.is_some() { "heading" } else { "display format" };
-        // The format `{:?}` would escape the vowel signs of scripts such as Thai.
-        let word = word.replace(char::is_control, " ");
-        let reason = format!("has a {place} in which \"{word}\" may be a unit or a multiplier");
+        let place = if reading.doubt.is_some() { "heading" } else { "display format" };
+        let reason = format!("has a {place} {doubt}");
         // The examples include the conversion of a known unit, as in `Weight k tons`.
         let plain = heading_unit.and_then(|it| scale(it, unit)).unwrap_or(0);
         let counted = heading_unit.filter(|_| plain != 0).unwrap_or(unit);
@@ -414,7 +415,7 @@ fn check_cell(
     // With `scale = 0`, the mapping states that the heading's unit must be ignored.
     let Some(unit) = heading_unit.filter(|_| field.scale() != Some(0)) else { return Ok(()) };
     // The `scale` includes any multiplier, as in the Spanish `(miles USD)`, "thousands of USD".
-    if (unknown_word.is_some() || is_money) && scale(unit, record_unit).is_some() {
+    if (reading.doubt.is_some() || is_money) && scale(unit, record_unit).is_some() {
         return Ok(());
     }
     if let (Some(needed), Some(given)) = (scale(unit, record_unit), field.scale())

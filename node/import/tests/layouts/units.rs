@@ -268,13 +268,19 @@ fn a_refused_scale_quotes_the_number_in_the_file() {
     assert_eq!(errors[0].value, "24,5");
 }
 
+/// Returns the reason why a mass under this heading is refused, if the mapping has no scale.
+fn reason_for_mass_under(heading: &str) -> String {
+    let file = format!("{}|{heading}\n{}|24,5", SEIZURES[0], SEIZURES[1]);
+    let mapping = serde_json::from_value(mapping_of(MASS, None)).unwrap();
+    let (_, mut errors, _) = import_results(file.as_bytes(), &mapping).unwrap();
+    errors.remove(0).reason
+}
+
 #[test]
 fn a_question_quotes_the_word_as_the_heading_has_it() {
     for word in ["'000", "ล้านบาท"] {
-        let file = format!("{}|Peso ({word})\n{}|24,5", SEIZURES[0], SEIZURES[1]);
-        let mapping = serde_json::from_value(mapping_of(MASS, None)).unwrap();
-        let (_, errors, _) = import_results(file.as_bytes(), &mapping).unwrap();
-        assert!(errors[0].reason.contains(&format!("\"{word}\"")), "{}", errors[0].reason);
+        let reason = reason_for_mass_under(&format!("Peso ({word})"));
+        assert!(reason.contains(&format!("\"{word}\"")), "{reason}");
     }
 }
 
@@ -283,6 +289,10 @@ fn a_heading_of_more_than_512_bytes_needs_a_scale() {
     assert_read_under(MASS, &"x".repeat(512), None, "24.5");
     assert_read_under(MASS, &"x".repeat(513), None, QUESTION);
     assert_read_under(MASS, &"x".repeat(513), Some(0), "24.5");
+    assert_eq!(
+        reason_for_mass_under(&"x".repeat(513)),
+        "has a heading of more than 512 bytes, too long to search for a unit"
+    );
 }
 
 #[test]
