@@ -92,9 +92,16 @@ run_stages() {
   done
   # Repeat the failures, so that they are visible at the end of a long log.
   for stage in "$@"; do
-    [ -e "$logs/$stage.passed" ] || tail -n 16 "$logs/$stage" | sed "/^\s*$/d; s/^/test: $stage: /"
+    [ -e "$logs/$stage.passed" ] || summarize_failure "$logs/$stage" | sed "/^\s*$/d; s/^/test: $stage: /"
   done
   return $status
+}
+
+# summarize_failure LOG
+# Prints the end of a log, and then the first failed assertions of Rust tests, which the nodes' logs would hide.
+summarize_failure() {
+  tail -n 16 "$1"
+  sed -n '/^thread .* panicked at /{N;p}' "$1" | sed -n 1,8p | cut -c-300
 }
 
 # run_stage STAGE FILES
