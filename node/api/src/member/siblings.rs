@@ -38,8 +38,8 @@ pub struct Siblings {
     pub(super) accounts: Option<Accounts>,
     pub(super) trail: Trail,
     pub(super) state: Arc<watch::Sender<State>>,
-    /// Held from auditing received entries until they are stored. Two updates can carry the same
-    /// entry at the same time, and only the first may record it as a change.
+    /// A receiver holds this lock from auditing entries until it has stored them. Two concurrent
+    /// updates can carry the same entry, and the audit trail must list that change once.
     pub(super) receive_lock: Arc<Mutex<()>>,
 }
 

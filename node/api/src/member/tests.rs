@@ -229,7 +229,7 @@ fn a_large_store_arrives_in_pages_and_a_deletion_leaves_no_text() {
 }
 
 #[test]
-fn a_change_that_arrives_twice_at_once_has_one_line_in_the_audit_trail() {
+fn a_change_in_two_concurrent_updates_has_one_line_in_the_audit_trail() {
     const CHANGES: u64 = 10;
     let [one, other] = [0, 1].map(|id| Node::new(id, &[]));
     for number in 0..CHANGES {
