@@ -11,7 +11,7 @@ use zeroize::Zeroizing;
 
 use crate::{
     access::{
-        accounts::{Account, AccountError, ApiToken},
+        accounts::{Account, ApiToken},
         audit::{Act, Kind},
         auth::Caller,
         read_audit::new_action,
@@ -122,16 +122,16 @@ fn read_roles(names: &[String]) -> Result<BTreeSet<Role>, ApiError> {
 
 /// Runs `work` and records it in the audit trail. One entry records the attempt, and a second entry
 /// records a failure. If the first entry cannot be written, `work` does not run.
-pub(super) async fn run_audited<T>(
+pub(super) async fn run_audited<T, E: Into<ApiError>>(
     state: &AppState,
     parts: &Parts,
     caller: &Caller,
     audit_params: Value,
-    work: impl Future<Output = Result<T, AccountError>>,
+    work: impl Future<Output = Result<T, E>>,
 ) -> Result<T, ApiError> {
     let attempt = Act { asked: audit_params, ..new_action(parts, caller, Kind::Account) };
     state.trail.record(attempt.clone())?;
-    let result = work.await.map_err(ApiError::from);
+    let result = work.await.map_err(E::into);
     if let Err(error) = &result {
         let mut audit_params = attempt.asked.clone();
         audit_params["refused"] = error.problem().code.into();

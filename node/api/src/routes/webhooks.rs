@@ -1,11 +1,17 @@
-//! Routes that manage this node's webhooks. `crate::webhooks` makes the deliveries.
+//! Routes that manage this node's webhooks. Every change leaves a line in the audit trail.
+//! `crate::webhooks` makes the deliveries.
 
-use axum::{Json, extract::State, http::StatusCode};
+use axum::{
+    Json,
+    extract::State,
+    http::{StatusCode, request::Parts},
+};
 use precinto_protocol::{agreements::Purpose, identity::Role};
 use serde::{Deserialize, Serialize};
+use serde_json::json;
 use utoipa::ToSchema;
 
-use super::topics::Topics;
+use super::{topics::Topics, users::run_audited};
 use crate::{
     access::auth::Caller,
     clock::now_ms,
@@ -15,7 +21,7 @@ use crate::{
     http::extract::{ApiJson, ApiPath},
     ports::port::Cursor,
     state::AppState,
-    webhooks::{FeedOptions, Webhook, WebhookView},
+    webhooks::{FeedOptions, Webhook, WebhookView, Webhooks},
 };
 
 /// Maximum length of a webhook's URL, in bytes.
@@ -125,6 +131,7 @@ pub(crate) struct WebhookAnswer {
 pub(crate) async fn add(
     State(state): State<AppState>,
     caller: Caller,
+    parts: Parts,
     ApiJson(form): ApiJson<WebhookForm>,
 ) -> Result<(StatusCode, Json<NewWebhookAnswer>), ApiError> {
     caller.require(Role::Admin)?;
@@ -143,9 +150,14 @@ pub(crate) async fn add(
     let feed = form.feed.then_some(FeedOptions { purpose: form.purpose });
     let from = form.from.as_deref().map(str::parse::<Cursor>).transpose();
     let from = from.map_err(|error| ApiError::field("from", error))?;
-    let webhook =
-        run_blocking(move || state.webhooks.add(url, (form.topics, form.received, feed), from))
-            .await?;
+    let id = Webhooks::new_id();
+    // The URL's path and query can contain a secret, so the audit trail gets only its origin.
+    let audit_params = json!({ "webhook": id, "receiver": url.origin().ascii_serialization() });
+    let shared = state.clone();
+    let work = run_blocking(move || {
+        shared.webhooks.add(id, url, (form.topics, form.received, feed), from)
+    });
+    let webhook = run_audited(&state, &parts, &caller, audit_params, work).await?;
     let answer =
         NewWebhookAnswer { cursor: cursor_text(&webhook), id: webhook.id, secret: webhook.secret };
     Ok((StatusCode::CREATED, Json(answer)))
@@ -178,10 +190,14 @@ pub(crate) async fn list(
 pub(crate) async fn remove(
     State(state): State<AppState>,
     caller: Caller,
+    parts: Parts,
     ApiPath(id): ApiPath<String>,
 ) -> Result<StatusCode, ApiError> {
     caller.require(Role::Admin)?;
-    run_blocking(move || state.webhooks.remove(&id)).await?;
+    let audit_params = json!({ "webhook": id });
+    let shared = state.clone();
+    let work = run_blocking(move || shared.webhooks.remove(&id));
+    run_audited(&state, &parts, &caller, audit_params, work).await?;
     Ok(StatusCode::NO_CONTENT)
 }
 
@@ -215,6 +231,7 @@ pub(crate) struct WebhookSecretAnswer {
 pub(crate) async fn rotate(
     State(state): State<AppState>,
     caller: Caller,
+    parts: Parts,
     ApiPath(id): ApiPath<String>,
     ApiJson(form): ApiJson<WebhookSecretForm>,
 ) -> Result<Json<WebhookSecretAnswer>, ApiError> {
@@ -229,7 +246,10 @@ pub(crate) async fn rotate(
     // A copy of the id, for the field `webhook` of the log line.
     let webhook = id.clone();
     let previous_until_ms = now_ms() + u64::from(hours) * 3_600_000;
-    let secret = run_blocking(move || state.webhooks.rotate_secret(&id, previous_until_ms)).await?;
+    let audit_params = json!({ "webhook": id, "overlap_hours": hours });
+    let shared = state.clone();
+    let work = run_blocking(move || shared.webhooks.rotate_secret(&id, previous_until_ms));
+    let secret = run_audited(&state, &parts, &caller, audit_params, work).await?;
     tracing::info!(account = caller.name(), webhook, hours, "rotated the secret of a webhook");
     Ok(Json(WebhookSecretAnswer { secret, previous_until_ms }))
 }

@@ -92,16 +92,22 @@ impl Webhooks {
         self.0.supervise(feed, trail);
     }
 
+    /// Returns a random id for a new webhook.
+    pub(crate) fn new_id() -> String {
+        hex::encode(signature::random::<8>())
+    }
+
     /// Adds a webhook. Its deliveries start at `from`, or by default at the next block.
     /// `received` selects the arrivals of private records as its source.
     pub(crate) fn add(
         &self,
+        id: String,
         url: reqwest::Url,
         (topics, received, feed): (Vec<String>, bool, Option<FeedOptions>),
         from: Option<Cursor>,
     ) -> Result<Webhook, ApiError> {
         let webhook = Webhook {
-            id: hex::encode(signature::random::<8>()),
+            id,
             url: url.into(),
             topics,
             received,

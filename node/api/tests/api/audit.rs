@@ -254,3 +254,22 @@ async fn no_record_is_read_while_the_trail_takes_no_lines() {
         }
     }
 }
+
+#[tokio::test]
+async fn changes_of_a_webhook_are_audited_without_its_secrets() {
+    let api = api();
+    let form = json!({ "url": "http://127.0.0.1:9/hidden?key=hidden" });
+    let id = api.post_as(ADMIN, "/v1/webhooks", form).await.json()["id"].take();
+    let path = format!("/v1/webhooks/{}", id.as_str().unwrap());
+    api.post_as(ADMIN, &format!("{path}/secret"), json!({ "overlap_hours": 1 })).await;
+    api.call(Method::DELETE, ADMIN, &path, None).await;
+    let lines = trail(&api, "accounts", "account=adam", 3).await;
+    assert_eq!(
+        Value::from_iter(lines.iter().map(|it| json!([it["route"], it["asked"]]))),
+        json!([
+            ["POST /v1/webhooks", { "webhook": id, "receiver": "http://127.0.0.1:9" }],
+            ["POST /v1/webhooks/{id}/secret", { "webhook": id, "overlap_hours": 1 }],
+            ["DELETE /v1/webhooks/{id}", { "webhook": id }],
+        ])
+    );
+}
