@@ -1,4 +1,4 @@
-# Checks every change. For a tag such as v0.6.0, also publishes the packages as a release.
+# Checks every change. For a tag such as v0.7.0, also publishes the packages as a release.
 name: CI
 
 on:
@@ -23,7 +23,7 @@ jobs:
       # The chaos tests create namespaces, and the tests end many processes.
       options: --privileged --init
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
         with:
           persist-credentials: false
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
@@ -38,12 +38,12 @@ jobs:
     # RELEASE_COMPILER in scripts/versions.sh names this image's compiler.
     container: rust:1.95.0-bookworm
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
         with:
           persist-credentials: false
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - run: make package
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v7
         with:
           name: dist
           path: dist
@@ -56,7 +56,7 @@ jobs:
     permissions:
       contents: write
     steps:
-      - uses: actions/download-artifact@v4
+      - uses: actions/download-artifact@v8
         with:
           name: dist
           path: dist
