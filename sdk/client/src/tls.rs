@@ -18,6 +18,10 @@ pub(crate) fn build_http_client(
     ca: Option<&[u8]>,
 ) -> reqwest::Result<reqwest::Client> {
     // An error only means that this process already has a default cryptography provider.
+    #[allow(
+        deprecated,
+        reason = "ring lacks post-quantum key exchange, but libp2p needs it anyway"
+    )]
     let _ = rustls::crypto::ring::default_provider().install_default();
     let Some(ca) = ca else {
         // On a system without CA certificates, reqwest refuses to build a client. Retry with an

@@ -84,7 +84,7 @@ impl Outbound {
     ) -> reqwest::Result<Outbound> {
         // Ignore the error. It means only that a crypto provider is already installed, and all
         // callers install the same one.
-        let _ = rustls::crypto::ring::default_provider().install_default();
+        let _ = super::tls::crypto_provider().install_default();
         let builder = || {
             configure_trust(Client::builder())
                 .redirect(redirect::Policy::none())

@@ -103,6 +103,41 @@ fn typed_values_are_read_as_the_spreadsheet_shows_them() {
 }
 
 #[test]
+fn a_value_in_a_cdata_section_is_read_whole() {
+    for (cell, expected) in [
+        ("<c><v><![CDATA[640]]></v></c>", Cell::Number("640".into())),
+        ("<c><v>6<![CDATA[40]]></v></c>", Cell::Number("640".into())),
+        (r#"<c t="s"><v><![CDATA[0]]></v></c>"#, Cell::Text("Peña".into())),
+        (r#"<c t="str"><v><![CDATA[A & B]]></v></c>"#, Cell::Text("A & B".into())),
+        (r#"<c t="inlineStr"><is><t>A <![CDATA[& B]]></t></is></c>"#, Cell::Text("A & B".into())),
+        ("<c><f><![CDATA[1+1]]></f><v><![CDATA[2]]></v></c>", Cell::Number("2".into())),
+    ] {
+        assert_eq!(value(false, cell), expected, "{cell}");
+    }
+    let headings = ["code", "name"].map(|it| ods_text(it, 1)).concat();
+    let cells = ods_text("A <![CDATA[& B]]>", 1) + &ods_text("<![CDATA[C]]>", 1);
+    assert_eq!(read(ods(&[(1, &headings), (1, &cells)])).shown(), ["2: A & B|C"]);
+}
+
+#[test]
+fn a_workbook_opens_although_its_zip_timestamps_disagree() {
+    /// Position of the modification time in a ZIP archive's local header.
+    const TIME: usize = 10;
+    let rows = row(1, &["code", "name"]) + &row(2, &["A", "B"]);
+    let [headings, cells] =
+        [["code", "name"], ["A", "B"]].map(|row| row.map(|it| ods_text(it, 1)).concat());
+    for mut book in [xlsx(false, &[(r#"name="A""#, &rows)]), ods(&[(1, &headings), (1, &cells)])] {
+        let headers = book.windows(4).enumerate().filter(|(_, it)| it == b"PK\x03\x04");
+        let headers = Vec::from_iter(headers.map(|(at, _)| at));
+        assert!(headers.len() > 1);
+        for header in headers {
+            book[header + TIME] ^= 1;
+        }
+        assert_eq!(read(book).shown(), ["2: A|B"]);
+    }
+}
+
+#[test]
 fn the_sheet_with_the_table_is_chosen() {
     let list =
         [row(2, &["Title"]), row(4, &["Code", "Name"]), row(5, &["A"]), row(9, &["B", "y", "z"])]

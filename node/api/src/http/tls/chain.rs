@@ -9,7 +9,6 @@ use der::{
 use rustls::{
     CertificateError, RootCertStore,
     client::{verify_server_cert_signed_by_trust_anchor, verify_server_name},
-    crypto::ring,
     pki_types::{CertificateDer, ServerName, UnixTime},
     server::ParsedCertificate,
 };
@@ -77,7 +76,7 @@ pub(super) fn defects(
     host: Option<&str>,
     now: Duration,
 ) -> BTreeMap<Defect, String> {
-    let algorithms = ring::default_provider().signature_verification_algorithms.all;
+    let algorithms = super::crypto_provider().signature_verification_algorithms.all;
     let mut defects = BTreeMap::new();
     let mut report = |defect, index: usize, cause: &str| {
         defects.entry(defect).or_insert_with(|| match index {

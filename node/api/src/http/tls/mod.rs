@@ -22,7 +22,7 @@ use prometheus::{IntGauge, Registry};
 use reqwest::Url;
 use rustls::{
     ServerConfig,
-    crypto::ring,
+    crypto::{CryptoProvider, ring},
     pki_types::{
         CertificateDer, PrivateKeyDer,
         pem::{self, PemObject},
@@ -37,6 +37,12 @@ pub(crate) use chain::UNSUPPORTED_SIGNATURE;
 use chain::{Defect, Fields};
 
 use crate::{FileKey, clock::now_ms};
+
+/// Returns the cryptography of all TLS connections.
+#[allow(deprecated, reason = "ring lacks post-quantum key exchange, but libp2p needs it anyway")]
+pub(super) fn crypto_provider() -> CryptoProvider {
+    ring::default_provider()
+}
 
 /// Time between two reads of the certificate and key files.
 const RELOAD_EVERY: Duration = Duration::from_secs(2);
@@ -284,7 +290,7 @@ impl Contents {
             _ => bad_key(damaged),
         })?;
 
-        let mut config = ServerConfig::builder_with_provider(Arc::new(ring::default_provider()))
+        let mut config = ServerConfig::builder_with_provider(Arc::new(crypto_provider()))
             .with_safe_default_protocol_versions()
             .expect("ring supports TLS 1.2 and 1.3")
             .with_no_client_auth()

@@ -86,7 +86,8 @@ def _histogram_features(histograms: Floats) -> Floats:
     The logarithm makes even a few pixels significant.
     """
     shares = np.hstack([histograms, histograms.cumsum(axis=1), histograms[:, ::-1].cumsum(axis=1)])
-    return np.log1p(shares * 1e6).astype(np.float32)
+    features: Floats = np.log1p(shares * 1e6).astype(np.float32)
+    return features
 
 
 def _linear(training_features: Floats, truth: Flags, test_features: Floats) -> Floats:
