@@ -16,20 +16,31 @@ export PYTHONDONTWRITEBYTECODE=1 COMPAT_MODULES="$CARGO_TARGET_DIR/test-modules"
 # The first check of a kit compiles its contracts, which can take minutes on slow cores beside other stages.
 export COMPAT_PATIENCE_S="${COMPAT_PATIENCE_S:-300}"
 
+# check TITLE SCRIPT ARGUMENT...
+# Prints the output in one piece, because checks run concurrently.
+check() {
+  local output status=0
+  output="$("$venv/bin/python" "tests/compat/$2" "${@:3}" 2>&1)" || status=1
+  printf 'compat: %s\n%s\n' "$1" "$output"
+  return $status
+}
+
+# check_kit DIRECTORY
+# The genesis fixes a kit's ports, so the checks of one kit run in turn.
+check_kit() {
+  local status=0 contracts="$CARGO_TARGET_DIR/contracts"
+  check "$1: stored data" check.py "$1" "$binary" || status=1
+  case "$1" in
+  */8103445) check "$1: enabling governance" govern.py "$1" "$binary" "$contracts" || status=1 ;;
+  */f60a54c1) check "$1: upgrading the contracts" upgrade.py "$1" "$binary" "$contracts" || status=1 ;;
+  esac
+  return $status
+}
+
 status=0
-# Without any kit, the unexpanded pattern fails the check.
-for plan in tests/compat/*/expected.json; do
-  kit="${plan%/*}"
-  echo "compat: $kit: stored data"
-  "$venv/bin/python" tests/compat/check.py "$kit" "$binary" || status=1
-done
-echo "compat: commands, routes and Python names of all releases"
-"$venv/bin/python" tests/compat/check.py --surface tests/compat/surface "$binary" . || status=1
-# The two scenarios mostly wait, and their kits have different ports, so they run concurrently.
-echo "compat: enabling governance on the first release's network"
-"$venv/bin/python" tests/compat/govern.py tests/compat/8103445 "$binary" "$CARGO_TARGET_DIR/contracts" &
-governing=$!
-echo "compat: upgrading the contracts of the second release's network"
-"$venv/bin/python" tests/compat/upgrade.py tests/compat/f60a54c1 "$binary" "$CARGO_TARGET_DIR/contracts" || status=1
-wait "$governing" || status=1
+check "commands, routes and Python names of all releases" check.py --surface tests/compat/surface "$binary" . || status=1
+export -f check check_kit
+export venv binary
+# The checks mostly wait, so two kits run at a time. Without any kit, the unexpanded pattern fails its check.
+dirname tests/compat/*/expected.json | xargs -P 2 -n 1 bash -c 'check_kit "$1"' check_kit || status=1
 exit $status

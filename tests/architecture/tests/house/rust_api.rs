@@ -9,16 +9,7 @@ use crate::cargo::root;
 
 /// The public items that the next release will freeze, by the start of their lines. A comment names
 /// the users of each.
-const NEEDED: &[&str] = &[
-    // Applications that amend or import authorizations must show the days that a changed last day
-    // does not reach.
-    "precinto_client::types::AuthorizationVersions.kept ",
-    "precinto_client::types::KeptStatus",
-    "precinto_client::types::PlannedRow.kept ",
-    // Applications that show a finding must not give the first of a month as the day of a control
-    // whose time is withheld.
-    "precinto_client::types::PartnerFinding.month_only ",
-];
+const NEEDED: &[&str] = &[];
 
 type Api = BTreeSet<String>;
 
