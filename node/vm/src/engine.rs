@@ -8,21 +8,16 @@ use precinto_protocol::{
     hash::{Hash, tagged},
     limits::{MAX_CALL_OUTPUT_BYTES, MAX_QUERY_OUTPUT_BYTES, PROTOCOL_VERSION},
 };
-use wasmtime::{
-    Config, Enabled, Extern, Instance, InstanceAllocationStrategy, InstancePre, Linker,
-    ModuleExport, OptLevel, PoolingAllocationConfig, Store, Trap, WasmBacktraceDetails,
-    WasmFeatures,
-};
+use wasmtime::{Extern, Instance, InstancePre, Linker, ModuleExport, Store, Trap};
 
 use crate::{
     Admitted, Failure, Host, TrapCode,
-    admission::{FEATURES, export},
+    admission::export,
     fuel,
     imports::{CallState, Stop, build_rejection, charge_fuel, link},
-    limits::{
-        MAX_INSTANCES, MAX_MEMORY_BYTES, MAX_TABLE_ELEMENTS, NATIVE_STACK_BYTES, STACK_BYTES,
-    },
+    limits::{MAX_INSTANCES, MAX_MEMORY_BYTES, NATIVE_STACK_BYTES, STACK_BYTES},
     semaphore::Semaphore,
+    settings::config,
     stack::STACK_EXPORT,
     trap::{TrapClass, classify},
 };
@@ -334,39 +329,6 @@ fn fatal(error: wasmtime::Error) -> Fatal {
 
 fn compile_error(error: wasmtime::Error) -> CompileError {
     CompileError(format!("{error:?}"))
-}
-
-/// When an instance is freed, this many bytes of its memory are zeroed and stay resident, instead
-/// of being returned to the operating system. An ordinary call touches less than this.
-const KEEP_RESIDENT_BYTES: usize = 1024 * 1024;
-
-fn config(native_stack_bytes: usize) -> Config {
-    let mut pool = PoolingAllocationConfig::new();
-    pool.total_core_instances(MAX_INSTANCES)
-        .total_memories(MAX_INSTANCES)
-        .total_tables(MAX_INSTANCES)
-        .max_memory_size(MAX_MEMORY_BYTES)
-        .table_elements(MAX_TABLE_ELEMENTS as usize)
-        .linear_memory_keep_resident(KEEP_RESIDENT_BYTES)
-        .pagemap_scan(Enabled::Auto)
-        .table_keep_resident(MAX_TABLE_ELEMENTS as usize * size_of::<usize>())
-        .max_unused_warm_slots(MAX_INSTANCES);
-    let mut config = Config::new();
-    config
-        .wasm_features(WasmFeatures::all(), false)
-        .wasm_features(FEATURES, true)
-        .consume_fuel(true)
-        .operator_cost(fuel::operator_costs())
-        // Disable copy-on-write: it makes data segments cost fuel on some platforms and none on
-        // others.
-        .memory_init_cow(false)
-        .max_wasm_stack(native_stack_bytes)
-        .cranelift_opt_level(OptLevel::Speed)
-        // Backtraces are never read, and collecting one costs more than most calls.
-        .wasm_backtrace_max_frames(None)
-        .wasm_backtrace_details(WasmBacktraceDetails::Disable)
-        .allocation_strategy(InstanceAllocationStrategy::Pooling(pool));
-    config
 }
 
 /// Version of the code that this crate adds to a module (stack metering).

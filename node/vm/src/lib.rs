@@ -38,6 +38,7 @@ mod host;
 mod imports;
 pub mod limits;
 mod semaphore;
+mod settings;
 mod stack;
 mod trap;
 

@@ -348,3 +348,47 @@ fn a_contract_without_a_migration_says_so() {
     let result = run(&succeeding("", "", ""), EntryPoint::Migrate, FUEL, &mut TestHost::default());
     assert_eq!(result.expect("not fatal").output, Err(Failure::NoMigration));
 }
+
+#[test]
+fn a_call_finds_its_memory_and_globals_fresh_after_another_call_filled_them() {
+    // The module traps unless its global, the first data segment and all memory that neither the
+    // output nor the input uses have their initial values. It then overwrites all of them.
+    let definitions = r#"
+        (global $mark (mut i64) (i64.const 7))
+        (data (i32.const 64) "\2a\00\00\00\00\00\00\00")
+        (func $swap (param $at i32) (param $end i32)
+            (loop $next
+                (if (i64.ne (i64.load (local.get $at)) (i64.const 0)) (then unreachable))
+                (i64.store (local.get $at) (i64.const -1))
+                (local.set $at (i32.add (local.get $at) (i32.const 8)))
+                (br_if $next (i32.lt_u (local.get $at) (local.get $end)))))"#;
+    let filling = |pages: usize| {
+        let body = format!(
+            "(if (i64.ne (global.get $mark) (i64.const 7)) (then unreachable))
+            (global.set $mark (i64.const -1))
+            (if (i64.ne (i64.load (i32.const 64)) (i64.const 42)) (then unreachable))
+            (i64.store (i32.const 64) (i64.const -1))
+            (if (i32.ne (memory.grow (i32.const {})) (i32.const 1)) (then unreachable))
+            (call $swap (i32.const 72) (i32.const 32768))
+            (call $swap (i32.const 33024) (i32.const {}))",
+            pages - 1,
+            pages * limits::PAGE_BYTES,
+        );
+        succeeding("", definitions, &body)
+    };
+    // The engine clears the start of a memory in another way than the rest.
+    let sizes = [3, limits::MAX_MEMORY_BYTES / limits::PAGE_BYTES];
+    let engine = Engine::new().unwrap();
+    for module in sizes.map(|pages| compile(&engine, &filling(pages))) {
+        let call = |fuel| {
+            let host = &mut TestHost::default();
+            engine.call(&module, EntryPoint::Call, &input(), fuel, host).unwrap()
+        };
+        let first = call(u64::from(u32::MAX));
+        assert_eq!(first.output, Ok(Vec::new()));
+        assert_eq!(call(first.fuel_used), first);
+        // A call that fails halfway leaves nothing behind either.
+        assert_eq!(call(first.fuel_used / 2).output, Err(Failure::OutOfFuel));
+        assert_eq!(call(first.fuel_used), first);
+    }
+}
