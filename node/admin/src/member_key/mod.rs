@@ -4,6 +4,7 @@
 //! key file is either plaintext, or encrypted with a passphrase in the `age` format. If the secret
 //! key is on another machine, the file contains only the public key.
 
+mod key_pair;
 mod raw_sign;
 mod token;
 
@@ -19,6 +20,7 @@ use precinto_protocol::{
 use precinto_server::{files, keyfile};
 use zeroize::Zeroizing;
 
+pub use self::token::MessageTooLong;
 use self::token::{TokenKey, Uri};
 use crate::{root::check_absent, setup::backup::create_private};
 

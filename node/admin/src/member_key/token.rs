@@ -13,7 +13,7 @@ use cryptoki::{
         Mechanism,
         eddsa::{EddsaParams, EddsaSignatureScheme},
     },
-    object::{Attribute, AttributeType, KeyType, ObjectClass, ObjectHandle},
+    object::{Attribute, AttributeType, ObjectClass, ObjectHandle},
     session::{Session, SessionState, UserType},
     slot::{Slot, TokenInfo},
     types::AuthPin,
@@ -24,7 +24,10 @@ use precinto_protocol::keys::{PublicKey, Signature};
 use precinto_server::{files, keyfile};
 use zeroize::Zeroizing;
 
-use super::raw_sign::finish_signature;
+use super::{
+    key_pair::{find_keys, find_public_key},
+    raw_sign::finish_signature,
+};
 
 /// Environment variable that supplies the path of the PKCS#11 module, if the URI has no
 /// `module-path`.
@@ -52,6 +55,14 @@ const CURVE_REFUSALS: [RvError; 4] = [
     RvError::TemplateInconsistent,
 ];
 
+/// The longest message that a YubiHSM 2 signs with firmware before 2.4.
+const SHORTEST_KNOWN_LIMIT: usize = 2019;
+
+/// A token's refusal to sign a message of this many bytes.
+#[derive(Debug, thiserror::Error)]
+#[error("the message has {0} bytes, which is too long for the token")]
+pub struct MessageTooLong(usize);
+
 /// The loaded PKCS#11 modules (the tokens' driver libraries), by path. A process may initialize a
 /// module only once.
 static MODULES: Mutex<BTreeMap<String, Pkcs11>> = Mutex::new(BTreeMap::new());
@@ -73,10 +84,11 @@ impl TokenKey {
             let pin = self.uri.pin(&token)?;
             self.session.sign_init(&mechanism, self.private)?;
             authenticate(&self.session, UserType::ContextSpecific, pin.as_ref())?;
-            finish_signature(&self.uri.module_path()?, &self.session, message)?
+            finish_signature(&self.uri.module_path()?, &self.session, message)
         } else {
-            self.session.sign(&mechanism, self.private, message)?
+            self.session.sign(&mechanism, self.private, message).map_err(anyhow::Error::from)
         };
+        let signature = signature.map_err(|error| explain_length(error, message.len()))?;
         signature.try_into().map_err(|_| anyhow!("the result is not an Ed25519 signature"))
     }
 
@@ -87,6 +99,19 @@ impl TokenKey {
     }
 }
 
+/// Adds [`MessageTooLong`] to a signing error that the message's `length` caused.
+fn explain_length(error: anyhow::Error, length: usize) -> anyhow::Error {
+    let is_too_long = match error.downcast_ref() {
+        Some(Error::Pkcs11(RvError::DataLenRange, _)) => true,
+        // Yubico's library also returns these codes, depending on which buffer is too small.
+        Some(Error::Pkcs11(RvError::BufferTooSmall | RvError::ArgumentsBad, _)) => {
+            length > SHORTEST_KNOWN_LIMIT
+        }
+        _ => false,
+    };
+    if is_too_long { error.context(MessageTooLong(length)) } else { error }
+}
+
 fn authenticate(session: &Session, user: UserType, pin: Option<&AuthPin>) -> anyhow::Result<()> {
     match session.login(user, pin) {
         Err(Error::Pkcs11(RvError::PinIncorrect | RvError::PinLenRange, _)) => {
@@ -94,12 +119,6 @@ fn authenticate(session: &Session, user: UserType, pin: Option<&AuthPin>) -> any
         }
         result => result.context("the token refused the login"),
     }
-}
-
-/// Whether the token reports that `object` is not a key on an Edwards curve.
-fn has_other_key_type(session: &Session, object: ObjectHandle) -> bool {
-    let reported = session.get_attributes(object, &[AttributeType::KeyType]).unwrap_or_default();
-    reported.iter().any(|it| *it != Attribute::KeyType(KeyType::EC_EDWARDS))
 }
 
 /// The attributes of a URI, decoded.
@@ -198,23 +217,14 @@ impl Uri {
     }
 
     fn find_key(&self, session: Session) -> anyhow::Result<TokenKey> {
-        let find = |class, class_name: &str| {
-            // A YubiHSM 2 refuses a search by key type, so the type is checked afterwards.
-            let mut template = self.key_selectors();
-            template.push(Attribute::Class(class));
-            let mut objects = session.find_objects(&template)?;
-            objects.retain(|it| !has_other_key_type(&session, *it));
-            match objects[..] {
-                [object] => Ok(object),
-                [] => bail!("the token has no {class_name} Ed25519 key of this name"),
-                _ => bail!(
-                    "the token has several {class_name} keys of this name: add `id` to the URI"
-                ),
-            }
+        let private = match find_keys(&session, ObjectClass::PRIVATE_KEY, &self.key_selectors())?[..]
+        {
+            [key] => key,
+            [] => bail!("the token has no private Ed25519 key of this name"),
+            _ => bail!("the token has several private keys of this name: add `id` to the URI"),
         };
-        let private = find(ObjectClass::PRIVATE_KEY, "private")?;
-        let point = session
-            .get_attributes(find(ObjectClass::PUBLIC_KEY, "public")?, &[AttributeType::EcPoint])?;
+        let public = find_public_key(&session, private)?;
+        let point = session.get_attributes(public, &[AttributeType::EcPoint])?;
         let [Attribute::EcPoint(point)] = &point[..] else {
             bail!("the token does not show the public key")
         };
@@ -358,6 +368,19 @@ mod tests {
             let error = Uri::parse(text).err().unwrap().to_string();
             assert!(error.contains(cause), "{error}");
         }
+    }
+
+    #[test]
+    fn a_refusal_is_blamed_on_the_length_only_if_the_length_can_be_the_cause() {
+        let is_too_long = |code, length| {
+            let error = Error::Pkcs11(code, cryptoki::context::Function::Sign);
+            explain_length(error.into(), length).is::<MessageTooLong>()
+        };
+        assert!(is_too_long(RvError::DataLenRange, 300));
+        for code in [RvError::BufferTooSmall, RvError::ArgumentsBad] {
+            assert!(is_too_long(code, 2020) && !is_too_long(code, 2019), "{code:?}");
+        }
+        assert!(!is_too_long(RvError::DeviceRemoved, 5000));
     }
 
     #[test]

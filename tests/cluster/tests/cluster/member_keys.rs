@@ -90,6 +90,14 @@ pub(crate) fn a_strict_token_signs_and_keeps_its_final_attempt(network: &Network
     let signed = shell.json("offline", &format!("root sign strict.root --root-key {STRICT_KEY}"));
     assert_eq!(signed["signed"][0], UY);
 
+    let policy = "(owner.officer␣and␣owner.supervisor)␣or␣(owner.admin␣and␣owner.supervisor)";
+    let methods =
+        "certify amend suspend reinstate withdraw revoke annul approve decline withhold lift";
+    let policies =
+        Vec::from_iter(methods.split(' ').map(|method| format!("--policy aeo.{method}={policy}")));
+    let long = format!("proposal new --reason {} {}", "x".repeat(1000), policies.join(" "));
+    shell.refused(UY, &format!("{long} --force --admin-key {STRICT_KEY}"), "changes in parts");
+
     let show = format!("key show {STRICT_KEY}");
     shell.refused(UY, &format!("{show}&pin-value=999999"), "the PIN is wrong");
     // Each source has the right PIN, so a login would end the refusals.

@@ -4,9 +4,12 @@ use std::path::PathBuf;
 
 use anyhow::Context;
 use clap::{ArgGroup, Args};
-use precinto_admin::setup::{
-    installation::{self, BuiltContract},
-    request::Request,
+use precinto_admin::{
+    member_key::MessageTooLong,
+    setup::{
+        installation::{self, BuiltContract},
+        request::Request,
+    },
 };
 use precinto_api::read_time;
 use precinto_client::{Client, types::ProposalWarning};
@@ -40,6 +43,10 @@ pub struct NewArgs {
     /// Existing methods keep their policies
     #[arg(long, group = "changes", conflicts_with = "protocol")]
     upgrade: bool,
+    /// Limit the upgrade to this contract and the protocol version, because a hardware token cannot
+    /// sign a longer proposal; may be repeated
+    #[arg(long, value_name = "CONTRACT", requires = "upgrade")]
+    only: Vec<String>,
     /// Add the member or node described in a file created by `precinto network request`; may be
     /// repeated
     #[arg(long, value_name = "REQUEST", group = "changes")]
@@ -164,7 +171,10 @@ pub(super) async fn run(
         let message = format!("node {node} is named by both --voter and --learner");
         return Err(Failure::usage("invalid-change", message, "choose one role").into());
     }
-    let upgrade = if args.upgrade { Upgrade::fetch(client).await? } else { Upgrade::default() };
+    let mut upgrade = if args.upgrade { Upgrade::fetch(client).await? } else { Upgrade::default() };
+    if !args.only.is_empty() {
+        upgrade.limit_to(&args.only)?;
+    }
     let installed = match args.install.is_empty() {
         true => Vec::new(),
         false => client.configuration().await?.0.contracts,
@@ -221,7 +231,8 @@ pub(super) async fn run(
     let proposal = match &args.author.admin_key {
         None => client.propose(&terms, args.force).keep_json().await?,
         Some(key) => {
-            let transaction = submit(client, key, "propose", cbor::encode(&terms)).await?;
+            let transaction = submit(client, key, "propose", cbor::encode(&terms)).await;
+            let transaction = transaction.map_err(|error| explain_length(error, &upgrade))?;
             let result = transaction.result.and_then(|result| hex::decode(result).ok());
             let id = result.and_then(|result| cbor::decode::<u64>(&result).ok());
             client
@@ -232,6 +243,26 @@ pub(super) async fn run(
     };
     print(&proposal, &cautions, channel, json);
     Ok(())
+}
+
+/// Adds the way to split a proposal to the error of a token that cannot sign so long a proposal.
+fn explain_length(error: anyhow::Error, upgrade: &Upgrade) -> anyhow::Error {
+    if !error.is::<MessageTooLong>() {
+        return error;
+    }
+    let hint = match &upgrade.contracts()[..] {
+        contracts @ [first, _, ..] => format!(
+            "nothing was proposed. Propose the contracts in parts: repeat this command once for each \
+             contract, and name only that contract, as in `--only {first}`. The contracts are: {}",
+            contracts.join(", ")
+        ),
+        _ => {
+            "nothing was proposed. Propose the changes in parts, for example with one --install or \
+              --add in each proposal, or shorten the reason"
+                .to_owned()
+        }
+    };
+    Failure::failed("failed", format!("{error:#}"), hint).into()
 }
 
 #[cfg(test)]

@@ -44,6 +44,32 @@ impl Upgrade {
         Ok(Upgrade { reason, actions, notes })
     }
 
+    /// Returns the names of the contracts that the upgrade replaces.
+    pub(super) fn contracts(&self) -> Vec<&str> {
+        self.actions.iter().filter_map(installed_contract).collect()
+    }
+
+    /// Removes the contracts that `names` omits, and notes that they remain to be proposed.
+    pub(super) fn limit_to(&mut self, names: &[String]) -> anyhow::Result<()> {
+        let is_named = |contract: &str| names.iter().any(|it| it == contract);
+        let mut contracts = self.contracts();
+        if let Some(unknown) = names.iter().find(|it| !contracts.contains(&it.as_str())) {
+            let message = format!("the upgrade does not replace a contract named {unknown:?}");
+            let hint = match contracts.is_empty() {
+                true => "no contract is left to propose".to_owned(),
+                false => format!("these contracts are left to propose: {}", contracts.join(", ")),
+            };
+            return Err(Failure::failed(code::INVALID_CHANGE, message, hint).into());
+        }
+        contracts.retain(|it| !is_named(it));
+        if !contracts.is_empty() {
+            let note = format!("these contracts are left to propose: {}", contracts.join(", "));
+            self.notes.push(note);
+        }
+        self.actions.retain(|it| installed_contract(it).is_none_or(is_named));
+        Ok(())
+    }
+
     /// Returns the node's notes, for display with the proposal.
     pub(super) fn cautions(&self) -> impl Iterator<Item = ProposalWarning> {
         self.notes.iter().map(|it| ProposalWarning { code: "upgrade".into(), message: it.clone() })
@@ -59,5 +85,42 @@ impl Upgrade {
         let hint =
             "`precinto status` lists unfinished upgrades, and the proposals that await your vote";
         Failure::failed(code::INVALID_CHANGE, message, hint).into()
+    }
+}
+
+fn installed_contract(action: &Action) -> Option<&str> {
+    match action {
+        Action::InstallContract(installation) => Some(&installation.name),
+        _ => None,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use precinto_protocol::{governance::Installation, hash::Hash};
+
+    use super::*;
+
+    fn install(name: &str) -> Action {
+        let name = name.into();
+        Action::InstallContract(Installation {
+            name,
+            id: 9,
+            code_hash: Hash::ZERO,
+            policies: vec![],
+        })
+    }
+
+    #[test]
+    fn a_part_keeps_the_protocol_version_and_names_the_other_contracts() {
+        let actions = vec![Action::ActivateProtocol(3), install("aeo"), install("models")];
+        let mut upgrade = Upgrade { actions: actions.clone(), ..Upgrade::default() };
+        let error = upgrade.limit_to(&["aeo".into(), "model".into()]).unwrap_err();
+        assert!(error.to_string().ends_with("named \"model\""), "{error}");
+        assert_eq!(upgrade.actions, actions);
+
+        upgrade.limit_to(&["models".into()]).unwrap();
+        assert_eq!(upgrade.actions, [Action::ActivateProtocol(3), install("models")]);
+        assert_eq!(upgrade.notes, ["these contracts are left to propose: aeo"]);
     }
 }
