@@ -21,12 +21,14 @@ use precinto_server::{
         boot::{self, CodeDirectory},
         verify,
     },
-    node_config::{NODE_FILE, NodeConfig},
+    node_config::{LEAVING_FILE, NODE_FILE, NodeConfig, is_channel_name, parent_node_dir},
 };
 use precinto_storage::{
     ChannelDirectory, Rebuild, StorageError,
     verify::{Check, Examination, Finding, Severity, differences},
 };
+
+use crate::root::list_names;
 
 /// Name of the check that executes the blocks again.
 const REPLAY: &str = "replay";
@@ -60,6 +62,15 @@ impl CheckResult {
         let findings = Vec::new();
         CheckResult { name, rows: 0, duration, finding_count: 0, findings, skip_reason: None }
     }
+
+    /// Returns the action that resolves one of this check's findings.
+    pub fn hint(&self, finding: &Finding) -> &'static str {
+        match self.name {
+            // Without a replay, the next run would find nothing to repair.
+            REPLAY => "run `precinto fsck --replay --repair` to rebuild the ledger from its blocks",
+            _ => finding.hint(),
+        }
+    }
 }
 
 /// The results of all checks of a node.
@@ -85,6 +96,18 @@ impl Report {
         let findings = self.checks.iter().flat_map(|check| &check.findings);
         findings.map(|finding| finding.severity).filter(|it| *it != Severity::Notice).max()
     }
+
+    /// Returns the reason why a requested replay was not compared with the ledger.
+    pub fn replay_skip_reason(&self) -> Option<&str> {
+        self.checks.iter().find(|it| it.name == REPLAY)?.skip_reason.as_deref()
+    }
+
+    /// Whether the ledger and the vault were checked as requested, and have no damage.
+    pub fn is_clean(&self) -> bool {
+        self.highest_severity().is_none()
+            && self.vault_skip_reason.is_none()
+            && self.replay_skip_reason().is_none()
+    }
 }
 
 impl StoppedNode {
@@ -93,10 +116,23 @@ impl StoppedNode {
     /// # Errors
     /// If either file cannot be read.
     pub fn new(dir: &Path) -> anyhow::Result<StoppedNode> {
-        let config = NodeConfig::read(&dir.join(NODE_FILE))?;
+        let mut config = NodeConfig::read(&dir.join(NODE_FILE))?;
+        if let Some(node_dir) = parent_node_dir(dir) {
+            config = config.with_process_settings(&NodeConfig::read(&node_dir.join(NODE_FILE))?);
+        }
         let genesis = read_genesis(&config.genesis)?;
         let directory = ChannelDirectory::new(&config.data);
         Ok(StoppedNode { config, genesis, directory })
+    }
+
+    /// Returns the name and the directory of each additional channel that the node runs.
+    ///
+    /// # Errors
+    /// If the directory of the channels cannot be read.
+    pub fn additional_channels(&self) -> anyhow::Result<Vec<(String, PathBuf)>> {
+        let names = list_names(&self.config.channels)?.into_iter().filter(|it| is_channel_name(it));
+        let channels = names.map(|name| (name.clone(), self.config.channels.join(name)));
+        Ok(channels.filter(|(_, dir)| dir.is_dir() && !dir.join(LEAVING_FILE).exists()).collect())
     }
 
     /// Checks everything; with `replay`, executes every block again. Changes nothing.

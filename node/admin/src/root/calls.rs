@@ -74,7 +74,7 @@ impl<'a> NextKey<'a> {
 }
 
 /// Returns the sorted names in a directory, which need not exist.
-fn list_names(dir: &Path) -> anyhow::Result<Vec<String>> {
+pub(crate) fn list_names(dir: &Path) -> anyhow::Result<Vec<String>> {
     let entries = match fs::read_dir(dir) {
         Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(Vec::new()),
         other => other.with_context(|| format!("cannot list {}", dir.display()))?,

@@ -15,6 +15,7 @@ mod storage;
 
 pub use apply::{Outcome, RecoveryReport, apply};
 pub use archive::newer_backup_warning;
+pub(crate) use calls::list_names;
 pub use calls::{
     NextKey, additional_channel_geneses, call_files, find_sibling_calls, is_signed_by_new_key,
     sign_calls, write_calls,

@@ -178,6 +178,7 @@ async fn what_two_members_share_in_a_channel_of_their_own_leaves_no_trace_elsewh
     };
     eventually("the channel has no leader", PATIENCE, stuck).await;
     json(&network, &certify("UY-1"));
+    crate::fsck::other_fuel_is_found_and_repaired(&network, 2, NAME);
     network.boot(2);
     network.ready(&NODES).await;
     ready(&network, &PAIR).await;

@@ -3,6 +3,8 @@
 use std::{fs, path::Path, process::Output};
 
 use precinto_cluster_tests::{Author, LEARNER, Load, NODES, Network, VOTERS, audit};
+use precinto_protocol::hash::sha256;
+use rocksdb::{DB, IteratorMode, Options};
 use serde_json::Value;
 
 use crate::setbacks::copy;
@@ -39,6 +41,45 @@ pub(crate) fn damage(ledger: &Path, table: &str) -> usize {
         }
     }
     damaged
+}
+
+/// Changes the fuel of a ledger's last outcome by one, and keeps the value's checksum valid. A call
+/// that starts with stale memory leaves such an outcome.
+fn change_fuel(ledger: &Path) {
+    /// The number of the table `outcomes`, which its checksums cover.
+    const TABLE: u8 = 10;
+    let tables = DB::list_cf(&Options::default(), ledger).unwrap();
+    let db = DB::open_cf(&Options::default(), ledger, tables).unwrap();
+    let outcomes = db.cf_handle("outcomes").unwrap();
+    let (key, mut value) = db.iterator_cf(outcomes, IteratorMode::End).next().unwrap().unwrap();
+    // A value has a version, a checksum and a page of outcomes. An outcome ends with its fuel.
+    let (checksum, page) = value[1..].split_at_mut(8);
+    *page.last_mut().unwrap() ^= 1;
+    let digest = sha256(&[&[TABLE], &(key.len() as u32).to_be_bytes(), &key, page]);
+    checksum.copy_from_slice(&digest.0[..8]);
+    db.put_cf(outcomes, key, value).unwrap();
+    db.flush_cf(outcomes).unwrap();
+}
+
+/// Gives an outcome other fuel in an additional channel of a stopped node. A replay of the node
+/// finds the outcome, and the command in the finding's hint repairs the ledger.
+pub(crate) fn other_fuel_is_found_and_repaired(network: &Network, id: u64, channel: &str) {
+    change_fuel(&network.node(id).directory().join("channels").join(channel).join("data/ledger-0"));
+    let found = fsck(network, id, &["--json", "--replay"]);
+    let checked = report(&found);
+    assert_eq!((found.status.code(), &checked["clean"]), (Some(1), &Value::Bool(false)));
+    assert_eq!(checked["channels"][0]["channel"], channel);
+    let [finding] = &checked["channels"][0]["findings"].as_array().unwrap()[..] else {
+        panic!("expected one finding: {checked}")
+    };
+    assert_eq!(finding["code"], "differs-from-replay");
+
+    let command = finding["hint"].as_str().unwrap().split('`').nth(1).unwrap();
+    let options = Vec::from_iter(command.split(' ').skip(2).chain(["--json", "--yes"]));
+    let repaired = report(&fsck(network, id, &options));
+    assert!(repaired["channels"][0]["set_aside"].is_string(), "{repaired}");
+    assert_eq!(repaired["set_aside"], Value::Null, "the ledger of `main` was intact");
+    assert_eq!(report(&fsck(network, id, &["--json", "--replay"]))["clean"], true);
 }
 
 #[tokio::test]
