@@ -114,9 +114,22 @@ fn a_value_in_a_cdata_section_is_read_whole() {
     ] {
         assert_eq!(value(false, cell), expected, "{cell}");
     }
+}
+
+#[test]
+fn an_ods_cell_is_refused_if_its_value_is_in_a_cdata_section() {
     let headings = ["code", "name"].map(|it| ods_text(it, 1)).concat();
-    let cells = ods_text("A <![CDATA[& B]]>", 1) + &ods_text("<![CDATA[C]]>", 1);
-    assert_eq!(read(ods(&[(1, &headings), (1, &cells)])).shown(), ["2: A & B|C"]);
+    let book = |cell: &str| ods(&[(1, &headings), (1, &(ods_text("A", 1) + cell))]);
+    let error = refusal(book(&ods_text("B <![CDATA[& C]]>", 1)));
+    assert!(error.message.contains("row 2 has text in a CDATA section"), "{error}");
+
+    // Neither a comment nor the displayed form of a number is the cell's value.
+    let number =
+        r#"<table:table-cell office:value="7"><text:p><![CDATA[7]]></text:p></table:table-cell>"#;
+    let commented = r#"<table:table-cell office:value-type="string"><office:annotation><text:p><![CDATA[x]]></text:p></office:annotation><text:p>7</text:p></table:table-cell>"#;
+    for cell in [number, commented] {
+        assert_eq!(read(book(cell)).shown(), ["2: A|7"], "{cell}");
+    }
 }
 
 #[test]

@@ -1,5 +1,6 @@
 //! Checks the size limits of an ODS workbook before calamine reads it. Calamine expands repeated
-//! rows and cells in memory, and silently drops those beyond the maximum size of a sheet.
+//! rows and cells in memory, and silently drops those beyond the maximum size of a sheet. It also
+//! drops text in a CDATA section, so this check refuses such a cell.
 
 use std::io::BufRead;
 
@@ -50,6 +51,9 @@ pub(in crate::workbook) fn check(content: impl BufRead) -> Result<(), Error> {
     // Track the nesting depth, because a drawing inside a cell can contain another table.
     let mut table_depth = 0_u64;
     let mut cell_depth = 0_u64;
+    // Whether calamine takes the current cell's value from its text, instead of from an attribute.
+    let mut is_text_the_value = false;
+    let mut in_comment = false;
     loop {
         buffer.clear();
         let mut added_text_bytes = 0;
@@ -71,15 +75,20 @@ pub(in crate::workbook) fn check(content: impl BufRead) -> Result<(), Error> {
                         stored_cells += sheet.cell_repeats;
                         sheet.cell_repeats = repeat_count(&tag, "table:number-columns-repeated")?;
                         sheet.columns += sheet.cell_repeats;
+                        is_text_the_value = true;
                     }
                     for attribute in tag.attributes().with_checks(false) {
                         let attribute = attribute.map_err(damaged)?;
                         let key: &str = attribute.key.as_ref();
+                        is_text_the_value &= cell_depth > 1
+                            || !(key.starts_with("office:") && key.ends_with("value"))
+                            || attribute.value.is_empty();
                         if VALUE_ATTRIBUTES.contains(&key) || key.ends_with(":value-type") {
                             added_text_bytes += attribute.value.len().max(1) as u64;
                         }
                     }
                 }
+                "office:annotation" => in_comment = true,
                 "text:s" => added_text_bytes = repeat_count(&tag, "text:c")?,
                 "text:p" | "text:tab" | "text:line-break" => added_text_bytes = 1,
                 _ => {}
@@ -88,6 +97,7 @@ pub(in crate::workbook) fn check(content: impl BufRead) -> Result<(), Error> {
                 "table:table-cell" | "table:covered-table-cell" => {
                     cell_depth = cell_depth.saturating_sub(1)
                 }
+                "office:annotation" => in_comment = false,
                 "table:table" => {
                     table_depth = table_depth.saturating_sub(1);
                     if table_depth == 0 {
@@ -98,6 +108,16 @@ pub(in crate::workbook) fn check(content: impl BufRead) -> Result<(), Error> {
                 _ => {}
             },
             Event::Text(content) => added_text_bytes = content.len() as u64,
+            Event::CData(content)
+                if cell_depth > 0 && is_text_the_value && !in_comment && !content.is_empty() =>
+            {
+                let message = format!(
+                    "a cell in row {} has text in a CDATA section, which cannot be read in an ODS workbook",
+                    sheet.rows - sheet.row_repeats + 1
+                );
+                let hint = "open the file in a spreadsheet, and save it again";
+                return Err(Error::new("bad-workbook", message, hint));
+            }
             // A reference such as `&amp;` stands for one character, of at most four bytes.
             Event::GeneralRef(_) => added_text_bytes = 4,
             _ => {}
