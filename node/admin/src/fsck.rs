@@ -7,11 +7,12 @@
 mod vault;
 
 use std::{
+    fs::{File, TryLockError},
     path::{Path, PathBuf},
     time::{Duration, Instant},
 };
 
-use anyhow::{Context, bail};
+use anyhow::{Context, bail, ensure};
 use precinto_core::replay::Replay;
 use precinto_execution::Runtime;
 use precinto_protocol::{genesis::Genesis, identity::NodeId};
@@ -33,8 +34,12 @@ use crate::root::list_names;
 /// Name of the check that executes the blocks again.
 const REPLAY: &str = "replay";
 
+/// Maximum wait for another run that checks the same channel.
+const TURN_TIMEOUT: Duration = Duration::from_secs(3600);
+
 /// A stopped node.
 pub struct StoppedNode {
+    config_file: PathBuf,
     config: NodeConfig,
     genesis: Genesis,
     directory: ChannelDirectory,
@@ -116,13 +121,14 @@ impl StoppedNode {
     /// # Errors
     /// If either file cannot be read.
     pub fn new(dir: &Path) -> anyhow::Result<StoppedNode> {
-        let mut config = NodeConfig::read(&dir.join(NODE_FILE))?;
+        let config_file = dir.join(NODE_FILE);
+        let mut config = NodeConfig::read(&config_file)?;
         if let Some(node_dir) = parent_node_dir(dir) {
             config = config.with_process_settings(&NodeConfig::read(&node_dir.join(NODE_FILE))?);
         }
         let genesis = read_genesis(&config.genesis)?;
         let directory = ChannelDirectory::new(&config.data);
-        Ok(StoppedNode { config, genesis, directory })
+        Ok(StoppedNode { config_file, config, genesis, directory })
     }
 
     /// Returns the name and the directory of each additional channel that the node runs.
@@ -133,6 +139,25 @@ impl StoppedNode {
         let names = list_names(&self.config.channels)?.into_iter().filter(|it| is_channel_name(it));
         let channels = names.map(|name| (name.clone(), self.config.channels.join(name)));
         Ok(channels.filter(|(_, dir)| dir.is_dir() && !dir.join(LEAVING_FILE).exists()).collect())
+    }
+
+    /// Waits until no other `fsck` works on this channel, and keeps the others waiting until the
+    /// returned file is closed. A node and one of its channels can thus be checked concurrently.
+    ///
+    /// # Errors
+    /// If the other run does not end within an hour.
+    pub fn wait_for_turn(&self) -> anyhow::Result<File> {
+        let file = File::open(&self.config_file)?;
+        let deadline = Instant::now() + TURN_TIMEOUT;
+        // A file system without locks returns another error. The stores then refuse a second run.
+        while let Err(TryLockError::WouldBlock) = file.try_lock() {
+            ensure!(
+                Instant::now() < deadline,
+                "another fsck has been checking the data for an hour"
+            );
+            std::thread::sleep(Duration::from_millis(100));
+        }
+        Ok(file)
     }
 
     /// Checks everything; with `replay`, executes every block again. Changes nothing.

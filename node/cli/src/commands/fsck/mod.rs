@@ -72,6 +72,7 @@ fn check_channel(
     checked: &mut Vec<Checked>,
 ) -> anyhow::Result<()> {
     let node = StoppedNode::new(dir).map_err(not_checked_error)?;
+    let _turn = node.wait_for_turn().map_err(not_checked_error)?;
     let examine = |replay, damaged_ledger| {
         let report = node.examine(replay).map_err(not_checked_error)?;
         let result = Checked { channel: channel.map(str::to_owned), report, damaged_ledger };
