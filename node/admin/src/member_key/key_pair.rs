@@ -63,11 +63,16 @@ impl KeyName {
     }
 }
 
+/// The public key that a token stores for a private key.
+pub(super) struct Partner {
+    pub(super) key: ObjectHandle,
+    /// Whether only this public key has the private key's id. A label is weaker evidence, because an
+    /// unrelated key can have the same label.
+    pub(super) has_own_id: bool,
+}
+
 /// Returns the public key that belongs to `private`.
-pub(super) fn find_public_key(
-    session: &Session,
-    private: ObjectHandle,
-) -> anyhow::Result<ObjectHandle> {
+pub(super) fn find_public_key(session: &Session, private: ObjectHandle) -> anyhow::Result<Partner> {
     let name = KeyName::read(session, private)?;
     let mut candidates = Vec::new();
     for selector in [Attribute::Id(name.id.clone()), Attribute::Label(name.label.clone())] {
@@ -83,7 +88,10 @@ pub(super) fn find_public_key(
     }
     let link = if name.id.is_empty() { "label" } else { "id" };
     match name.partners(&candidates)[..] {
-        [key] => Ok(key),
+        [key] => {
+            let with_id = candidates.iter().filter(|(_, it)| it.id == name.id).count();
+            Ok(Partner { key, has_own_id: !name.id.is_empty() && with_id == 1 })
+        }
         [] => bail!("the token has no public Ed25519 key with the {link} of the private key"),
         _ => bail!(
             "the token has several public keys with the {link} of the private key: give each key pair its own id"

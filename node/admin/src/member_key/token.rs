@@ -20,7 +20,7 @@ use cryptoki::{
 };
 use parking_lot::Mutex;
 use percent_encoding::percent_decode_str;
-use precinto_protocol::keys::{PublicKey, Signature};
+use precinto_protocol::keys::{PublicKey, Signature, verify_signature};
 use precinto_server::{files, keyfile};
 use zeroize::Zeroizing;
 
@@ -54,6 +54,9 @@ const CURVE_REFUSALS: [RvError; 4] = [
     RvError::AttributeValueInvalid,
     RvError::TemplateInconsistent,
 ];
+
+/// The text that a private key signs to show that a public key belongs to it.
+const PAIR_TEST: &[u8] = b"precinto/key-pair-test";
 
 /// The longest message that a YubiHSM 2 signs with firmware before 2.4.
 const SHORTEST_KNOWN_LIMIT: usize = 2019;
@@ -99,7 +102,7 @@ impl TokenKey {
     }
 }
 
-/// Adds [`MessageTooLong`] to a signing error that the message's `length` caused.
+/// Replaces a signing error with [`MessageTooLong`] if the message's `length` caused it.
 fn explain_length(error: anyhow::Error, length: usize) -> anyhow::Error {
     let is_too_long = match error.downcast_ref() {
         Some(Error::Pkcs11(RvError::DataLenRange, _)) => true,
@@ -109,7 +112,7 @@ fn explain_length(error: anyhow::Error, length: usize) -> anyhow::Error {
         }
         _ => false,
     };
-    if is_too_long { error.context(MessageTooLong(length)) } else { error }
+    if is_too_long { MessageTooLong(length).into() } else { error }
 }
 
 fn authenticate(session: &Session, user: UserType, pin: Option<&AuthPin>) -> anyhow::Result<()> {
@@ -221,10 +224,12 @@ impl Uri {
         {
             [key] => key,
             [] => bail!("the token has no private Ed25519 key of this name"),
-            _ => bail!("the token has several private keys of this name: add `id` to the URI"),
+            _ => bail!(
+                "the token has several private keys of this name: give each key pair its own id and label, and name both in the URI"
+            ),
         };
-        let public = find_public_key(&session, private)?;
-        let point = session.get_attributes(public, &[AttributeType::EcPoint])?;
+        let partner = find_public_key(&session, private)?;
+        let point = session.get_attributes(partner.key, &[AttributeType::EcPoint])?;
         let [Attribute::EcPoint(point)] = &point[..] else {
             bail!("the token does not show the public key")
         };
@@ -232,12 +237,17 @@ impl Uri {
         let raw_key =
             point.strip_prefix(&[0x04, 0x20]).filter(|_| point.len() == 34).unwrap_or(point);
         let public = raw_key.try_into().ok().filter(|it| PublicKey::from_bytes(it).is_ok());
-        Ok(TokenKey {
+        let key = TokenKey {
             public: public.context("the key is not an Ed25519 key")?,
             session,
             private,
             uri: self.clone(),
-        })
+        };
+        ensure!(
+            partner.has_own_id || verify_signature(&key.public, PAIR_TEST, &key.sign(PAIR_TEST)?),
+            "the public key with this label belongs to another private key"
+        );
+        Ok(key)
     }
 
     fn log_in(&self, read_write: bool) -> anyhow::Result<Session> {
