@@ -104,11 +104,17 @@ impl<'a> Upgrade<'a> {
     pub(super) fn draft(&self, channel: &Shared) -> Result<UpgradeDraft, ApiError> {
         require_enabled(&self.state.configuration)?;
         let mut notes = self.contracts.notes.clone();
-        notes.extend(
-            self.pending
-                .iter()
-                .map(|id| format!("the pending proposal {id} already has changes of this upgrade")),
-        );
+        let pending = Vec::from_iter(self.pending.iter().map(ProposalId::to_string));
+        match &pending[..] {
+            [] => {}
+            [id] => {
+                notes.push(format!("the pending proposal {id} already has changes of this upgrade"))
+            }
+            ids => notes.push(format!(
+                "the pending proposals {} already have changes of this upgrade",
+                ids.join(", ")
+            )),
+        }
         let total = self.unproposed.len();
         // Find the largest number of actions that fit in one proposal. If even the first action
         // alone is invalid, keep all actions: the error for that proposal then tells the user the

@@ -251,14 +251,15 @@ fn explain_length(error: anyhow::Error, upgrade: &Upgrade) -> anyhow::Error {
         return error;
     }
     let hint = match &upgrade.contracts()[..] {
-        contracts @ [first, _, ..] => format!(
-            "nothing was proposed. Propose the contracts in parts: repeat this command once for each \
-             contract, and name only that contract, as in `--only {first}`. The contracts are: {}",
-            contracts.join(", ")
+        contracts @ [_, _, ..] => format!(
+            "nothing was proposed. Propose the contracts in parts. Repeat this command with \
+             `--only {}`, and then without --only for the rest. If a part is still too long, name \
+             fewer contracts",
+            contracts[..contracts.len() / 2].join(" --only ")
         ),
         _ => {
             "nothing was proposed. Propose the changes in parts, for example with one --install or \
-              --add in each proposal, or shorten the reason"
+             --add in each proposal, or shorten the reason"
                 .to_owned()
         }
     };

@@ -54,11 +54,12 @@ impl Upgrade {
         let is_named = |contract: &str| names.iter().any(|it| it == contract);
         let mut contracts = self.contracts();
         if let Some(unknown) = names.iter().find(|it| !contracts.contains(&it.as_str())) {
-            let message = format!("the upgrade does not replace a contract named {unknown:?}");
-            let hint = match contracts.is_empty() {
+            let message = format!("no upgrade of a contract named {unknown:?} is left to propose");
+            let left = match contracts.is_empty() {
                 true => "no contract is left to propose".to_owned(),
                 false => format!("these contracts are left to propose: {}", contracts.join(", ")),
             };
+            let hint = output::plain(&[&[left], &self.notes[..]].concat().join("; "));
             return Err(Failure::failed(code::INVALID_CHANGE, message, hint).into());
         }
         contracts.retain(|it| !is_named(it));
@@ -67,6 +68,7 @@ impl Upgrade {
             self.notes.push(note);
         }
         self.actions.retain(|it| installed_contract(it).is_none_or(is_named));
+        self.reason = format!("{}: {}", self.reason, self.contracts().join(", "));
         Ok(())
     }
 
@@ -116,11 +118,12 @@ mod tests {
         let actions = vec![Action::ActivateProtocol(3), install("aeo"), install("models")];
         let mut upgrade = Upgrade { actions: actions.clone(), ..Upgrade::default() };
         let error = upgrade.limit_to(&["aeo".into(), "model".into()]).unwrap_err();
-        assert!(error.to_string().ends_with("named \"model\""), "{error}");
+        assert!(error.to_string().contains("named \"model\""), "{error}");
         assert_eq!(upgrade.actions, actions);
 
         upgrade.limit_to(&["models".into()]).unwrap();
         assert_eq!(upgrade.actions, [Action::ActivateProtocol(3), install("models")]);
+        assert!(upgrade.reason.ends_with(": models"), "{}", upgrade.reason);
         assert_eq!(upgrade.notes, ["these contracts are left to propose: aeo"]);
     }
 }
