@@ -79,7 +79,8 @@ pub(crate) fn other_fuel_is_found_and_repaired(network: &Network, id: u64, chann
     let repaired = report(&fsck(network, id, &options));
     assert!(repaired["channels"][0]["set_aside"].is_string(), "{repaired}");
     assert_eq!(repaired["set_aside"], Value::Null, "the ledger of `main` was intact");
-    assert_eq!(report(&fsck(network, id, &["--json", "--replay"]))["clean"], true);
+    let last_check = repaired["channels"][0]["checks"].as_array().unwrap().last().unwrap();
+    assert_eq!((&repaired["clean"], &last_check["name"]), (&Value::Bool(true), &"replay".into()));
 }
 
 #[tokio::test]

@@ -73,18 +73,16 @@ fn check_channel(
 ) -> anyhow::Result<()> {
     let node = StoppedNode::new(dir).map_err(not_checked_error)?;
     let _turn = node.wait_for_turn().map_err(not_checked_error)?;
-    let examine = |replay, damaged_ledger| {
-        let report = node.examine(replay).map_err(not_checked_error)?;
+    let examine = |damaged_ledger| {
+        let report = node.examine(args.replay).map_err(not_checked_error)?;
         let result = Checked { channel: channel.map(str::to_owned), report, damaged_ledger };
         if !json {
             report::print_tables(&result);
         }
         anyhow::Ok(result)
     };
-    let before = examine(args.replay, None)?;
+    let before = examine(None)?;
     let worst_severity = before.report.highest_severity();
-    // A ledger that the repair does not rebuild must pass the requested replay afterwards.
-    let needs_replay = args.replay && worst_severity != Some(Severity::Ledger);
     let position = checked.len();
     checked.push(before);
     let Some(worst_severity) = worst_severity.filter(|_| args.repair) else { return Ok(()) };
@@ -92,7 +90,7 @@ fn check_channel(
     if !json {
         output::line(format_args!("The repair is complete. The result of a second check follows."));
     }
-    checked[position] = examine(needs_replay, damaged_ledger)?;
+    checked[position] = examine(damaged_ledger)?;
     Ok(())
 }
 
