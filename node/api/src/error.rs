@@ -8,7 +8,7 @@ use axum::{
 };
 use precinto_import::Remedy;
 use precinto_protocol::{
-    governance::{Objection, code::RECOVERY_PENDING},
+    governance::Objection,
     identity::Role,
     outcome::{Outcome, Status},
 };
@@ -18,6 +18,7 @@ use utoipa::ToSchema;
 use crate::{
     access::{accounts::AccountError, audit::Unavailable},
     codes,
+    member::StoreError,
     ports::{
         loading::LoadProgress,
         port::{NodeError, TransactionView},
@@ -93,21 +94,7 @@ pub(crate) enum Cause {
 impl ApiError {
     /// An error with the status, title and hint of `code`.
     pub(crate) fn new(code: impl Into<String>, detail: impl Into<String>) -> ApiError {
-        let code: String = code.into();
-        ApiError {
-            // Execution reports a pending recovery as an ordinary rejection, which is not
-            // retryable. The condition is temporary, so mark the error as retryable here.
-            retryable: code == RECOVERY_PENDING,
-            code,
-            detail: detail.into(),
-            hint: None,
-            remedy: None,
-            retry_after_s: 1,
-            transaction: None,
-            field: None,
-            loading: None,
-            cause: None,
-        }
+        NodeError::new(code, detail).into()
     }
 
     /// Creates the error for an invalid field of the request body.
@@ -154,14 +141,9 @@ impl ApiError {
         ApiError { retryable: true, retry_after_s, ..self }
     }
 
-    /// Logs that a contract's result could not be decoded, and returns an internal error. `what`
-    /// describes the expected content. Such a failure is always a bug.
+    /// Like [`NodeError::undecodable`].
     pub(crate) fn undecodable(what: &str, error: impl std::fmt::Display) -> ApiError {
-        tracing::error!(%error, "failed to decode {what} from the contract's response");
-        ApiError::new(
-            codes::INTERNAL,
-            format!("failed to decode {what} from the contract's response"),
-        )
+        NodeError::undecodable(what, error).into()
     }
 
     /// Returns the error of a rejected or expired transaction; `None` if it has committed or might
@@ -228,14 +210,24 @@ impl ApiError {
 
 impl From<NodeError> for ApiError {
     fn from(error: NodeError) -> ApiError {
-        let base_error = ApiError::new(error.code, error.message);
-        let retryable = error.retryable || base_error.retryable;
         ApiError {
+            retryable: error.is_temporary(),
+            code: error.code,
+            detail: error.message,
             hint: error.hint.map(Into::into),
-            retryable,
+            remedy: None,
+            retry_after_s: 1,
+            transaction: None,
+            field: None,
             loading: error.loading,
-            ..base_error
+            cause: None,
         }
+    }
+}
+
+impl From<StoreError> for ApiError {
+    fn from(error: StoreError) -> ApiError {
+        NodeError::from(error).into()
     }
 }
 
@@ -362,6 +354,8 @@ pub(crate) struct Problem {
 
 #[cfg(test)]
 mod tests {
+    use precinto_protocol::governance::code::RECOVERY_PENDING;
+
     use super::*;
 
     #[test]

@@ -34,17 +34,16 @@ use tokio::{
 };
 
 use crate::{
+    aeo_contract::contract_revision,
     codes,
-    error::ApiError,
     grounds::Grounds,
-    http::limits::{INDEX_WAIT, NAMES_WAIT},
     learned_links::{self, LearnedLinks},
     member::MemberStore,
     ports::{
-        port::{NodePort, OfficerCall, Wait},
+        limits::INDEX_WAIT,
+        port::{NodeError, NodePort, OfficerCall, Wait},
         search::{IndexGuard, SearchPort},
     },
-    routes::aeo::guarding::contract_revision,
 };
 
 /// Interval at which the task looks for missing extensions.
@@ -55,6 +54,9 @@ const RECORDING_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// Pause before an `extend` call is repeated, so that rejected calls cannot fill the ledger.
 const RETRY_PAUSE: Duration = Duration::from_secs(5);
+
+/// Time that a request for a listing waits for the name index, before it responds without names.
+const NAMES_WAIT: Duration = Duration::from_secs(5);
 
 /// Maximum number of calls that one attempt submits.
 const MAX_CALLS: usize = 100;
@@ -140,9 +142,9 @@ impl Extender {
                     return;
                 };
                 if let Err(error) = extender.record_missing().await
-                    && !error.problem().retryable
+                    && !error.is_temporary()
                 {
-                    let detail = error.problem().detail;
+                    let detail = error.message;
                     tracing::warn!(detail, "failed to extend the withholdings");
                     sleep(RETRY_PAUSE).await;
                 }
@@ -157,7 +159,7 @@ impl Extender {
     /// Read the authorizations first and call this method afterwards, so that the removals are at
     /// least as recent as the authorizations. The caller must not hold a lock on the register or
     /// the name index.
-    pub(crate) async fn removals(&self) -> Result<Removals, ApiError> {
+    pub(crate) async fn removals(&self) -> Result<Removals, NodeError> {
         let recorded = self.recorded_removals().await?;
         match self.has_withheld.load(Ordering::Relaxed) {
             true => Ok(self.snapshot(NameRequirement::Unneeded).await?.removals),
@@ -167,7 +169,7 @@ impl Extender {
 
     /// Returns the removed members and the withholdings on the ledger, without unrecorded
     /// extensions. Unlike [`Extender::removals`], this method never waits for an index.
-    pub(crate) async fn recorded_removals(&self) -> Result<Removals, ApiError> {
+    pub(crate) async fn recorded_removals(&self) -> Result<Removals, NodeError> {
         let member = self.node.member();
         let former_members = self.node.former_members().await?;
         let withholdings = self.grounds.fill_placeholders(self.node.withholdings().await?, &member);
@@ -184,7 +186,7 @@ impl Extender {
     pub(crate) async fn snapshot(
         &self,
         name_requirement: NameRequirement,
-    ) -> Result<Snapshot, ApiError> {
+    ) -> Result<Snapshot, NodeError> {
         let snapshot = self.read_snapshot(name_requirement).await?;
         if !self.can_record(&snapshot.extended).await? {
             return Ok(snapshot);
@@ -202,7 +204,7 @@ impl Extender {
 
     /// Stores links that a query has revealed, and that the query's snapshot lacked. Returns
     /// whether they might change the query's result.
-    pub(crate) async fn learn_links(&self, links: Vec<LinkedTags>) -> Result<bool, ApiError> {
+    pub(crate) async fn learn_links(&self, links: Vec<LinkedTags>) -> Result<bool, NodeError> {
         if links.is_empty() {
             return Ok(false);
         }
@@ -210,7 +212,10 @@ impl Extender {
         Ok(self.has_withheld.load(Ordering::Relaxed))
     }
 
-    async fn read_snapshot(&self, name_requirement: NameRequirement) -> Result<Snapshot, ApiError> {
+    async fn read_snapshot(
+        &self,
+        name_requirement: NameRequirement,
+    ) -> Result<Snapshot, NodeError> {
         loop {
             let has_withheld = self.has_withheld.load(Ordering::Relaxed);
             let names = self
@@ -236,7 +241,7 @@ impl Extender {
     async fn names(
         &self,
         name_requirement: NameRequirement,
-    ) -> Result<Option<IndexGuard<NameIndex>>, ApiError> {
+    ) -> Result<Option<IndexGuard<NameIndex>>, NodeError> {
         match name_requirement {
             NameRequirement::Required => match self.search.names(INDEX_WAIT).await {
                 // The name index is unavailable after a restart without a quorum. Continue without
@@ -254,7 +259,7 @@ impl Extender {
     }
 
     /// Extends the snapshot's recorded withholdings to the linked operators.
-    async fn extend(&self, snapshot: Snapshot) -> Result<Snapshot, ApiError> {
+    async fn extend(&self, snapshot: Snapshot) -> Result<Snapshot, NodeError> {
         let mut cache = self.cache.clone().lock_owned().await;
         let links = LearnedLinks::read(&self.store);
         for link in links.since(&cache.links) {
@@ -284,10 +289,10 @@ impl Extender {
             snapshot.with_extensions(extended)
         };
         let result = tokio::task::spawn_blocking(update_extensions).await;
-        result.map_err(|error| ApiError::new(codes::INTERNAL, error.to_string()))
+        result.map_err(|error| NodeError::new(codes::INTERNAL, error.to_string()))
     }
 
-    async fn can_record(&self, extended: &ExtendedWithholdings) -> Result<bool, ApiError> {
+    async fn can_record(&self, extended: &ExtendedWithholdings) -> Result<bool, NodeError> {
         Ok(!extended.missing.is_empty()
             && self.node.cut_off().is_none()
             && contract_revision(&*self.node).await? >= EXTENDING_REVISION)
@@ -295,7 +300,7 @@ impl Extender {
 
     /// Submits the missing extensions, and waits for their outcomes. The contract refuses an
     /// extension that another node has recorded first.
-    async fn record_missing(&self) -> Result<(), ApiError> {
+    async fn record_missing(&self) -> Result<(), NodeError> {
         let mut recent_calls = self.recent_calls.lock().await;
         // The result is not needed, but the call updates `has_withheld`.
         self.recorded_removals().await?;

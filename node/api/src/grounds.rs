@@ -27,8 +27,8 @@ use serde::{Deserialize, Serialize};
 use crate::{
     access::accounts::random_bytes,
     codes,
-    error::ApiError,
     member::{MemberStore, Values, decode},
+    ports::port::NodeError,
 };
 
 /// The section of the member store. Its keys are the placeholders.
@@ -135,7 +135,7 @@ impl Grounds {
         class: ReasonClass,
         reference: String,
         result: Option<RecordId>,
-    ) -> Result<String, ApiError> {
+    ) -> Result<String, NodeError> {
         let placeholder = format!("{PLACEHOLDER_PREFIX}/{}", hex::encode(random_bytes::<8>()));
         let stored = StoredGrounds {
             operator: operator.to_hex(),
@@ -146,7 +146,7 @@ impl Grounds {
         self.store.change(SECTION, |by_placeholder| {
             if by_placeholder.len() >= MAX_DECISIONS {
                 let detail = format!("a node keeps the grounds of up to {MAX_DECISIONS} decisions");
-                return Err(ApiError::new(codes::TOO_MANY_ITEMS, detail)
+                return Err(NodeError::new(codes::TOO_MANY_ITEMS, detail)
                     .with_hint("Erase the grounds of old withholdings first."));
             }
             by_placeholder.insert(placeholder.clone(), serde_json::json!(stored));
@@ -156,7 +156,7 @@ impl Grounds {
     }
 
     /// Erases the grounds of a decision that was refused.
-    pub(crate) fn discard(&self, placeholder: &str) -> Result<(), ApiError> {
+    pub(crate) fn discard(&self, placeholder: &str) -> Result<(), NodeError> {
         self.store.change(SECTION, |by_placeholder| {
             by_placeholder.remove(placeholder);
             Ok(())
@@ -166,7 +166,7 @@ impl Grounds {
     /// Erases the grounds of all decisions on an operator. `unavailable` lists the placeholders of
     /// the decisions whose grounds this node lacks. A sibling might hold those grounds, so they are
     /// marked as deleted too.
-    pub(crate) fn erase(&self, operator: Hash, unavailable: &[&str]) -> Result<(), ApiError> {
+    pub(crate) fn erase(&self, operator: Hash, unavailable: &[&str]) -> Result<(), NodeError> {
         self.store.delete_permanently(SECTION, unavailable)?;
         let operator = operator.to_hex();
         self.store.change(SECTION, |by_placeholder| {

@@ -12,8 +12,8 @@ use serde::{Deserialize, Serialize};
 
 use crate::{
     codes,
-    error::ApiError,
     member::{MemberStore, StoreError, Values, decode},
+    ports::port::NodeError,
 };
 
 /// The section of the member store. Its keys are the queried tags in hexadecimal. A value follows
@@ -61,7 +61,7 @@ impl LearnedLinks {
 }
 
 /// Adds links to the store, and returns once they are on disk.
-pub(crate) async fn store(store: &MemberStore, links: Vec<LinkedTags>) -> Result<(), ApiError> {
+pub(crate) async fn store(store: &MemberStore, links: Vec<LinkedTags>) -> Result<(), NodeError> {
     let store = store.clone();
     let insert = move |values: &mut Values| {
         let to_hex = |tags: &[Hash]| tags.iter().map(Hash::to_hex).collect();
@@ -75,5 +75,5 @@ pub(crate) async fn store(store: &MemberStore, links: Vec<LinkedTags>) -> Result
         Ok::<_, StoreError>(())
     };
     let written = tokio::task::spawn_blocking(move || store.change(SECTION, insert)).await;
-    Ok(written.map_err(|error| ApiError::new(codes::INTERNAL, error.to_string()))??)
+    Ok(written.map_err(|error| NodeError::new(codes::INTERNAL, error.to_string()))??)
 }

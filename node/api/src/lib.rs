@@ -36,8 +36,12 @@
 #![allow(unused_qualifications, reason = "utoipa's macros qualify the types they are given")]
 
 mod access;
+mod aeo_contract;
+mod as_of;
+mod check;
 mod clock;
 pub mod codes;
+mod context;
 mod error;
 mod event_source;
 mod extender;
@@ -49,11 +53,14 @@ mod idempotency;
 mod json_file;
 mod keyed_lock;
 mod learned_links;
+mod lookup;
 mod mappings;
 pub mod member;
 mod model;
+mod names;
 mod ports;
 pub mod problems;
+mod proofs;
 mod routes;
 mod spellings;
 mod state;
@@ -61,6 +68,7 @@ mod training;
 pub mod trust;
 mod watching;
 mod webhooks;
+mod withholding_logs;
 
 /// The router type that [`router`] builds and [`serve`] serves.
 pub use axum::Router;
@@ -95,6 +103,7 @@ pub use ports::{
     exchange::{
         AccessReport, Deliveries, ExchangeStatus, Holder, LostRecord, LostRecords,
         OutstandingErasures, Partner, Recovery, ReplacedErasure, ReportedReads, UnerasedRecord,
+        Upload,
     },
     feed::{AwaitedQuery, ChangesQuery, RecordChanges, ShownRecord},
     governance::{
@@ -103,6 +112,7 @@ pub use ports::{
     },
     keyed,
     library::LibraryPort,
+    limits as port_limits,
     loading::LoadProgress,
     port::{
         Backlog, BlockDetail, BlockItem, BlockSummary, BoxFuture, CheckpointView, Consistency,
@@ -128,7 +138,7 @@ pub use ports::{
 };
 pub use routes::{
     fault_tolerance_warning, imports::ImportJob, openapi, read_time,
-    register::withholdings::answer as withholding_answer, router, uploads::Upload,
+    register::withholdings::answer as withholding_answer, router,
 };
 pub use state::ApiConfig;
 pub use training::JOB_VARIABLE;

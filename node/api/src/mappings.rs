@@ -13,8 +13,8 @@ use utoipa::ToSchema;
 use crate::{
     clock::now_ms,
     codes,
-    error::ApiError,
-    member::{Siblings, Values, decode, with_prefix},
+    member::{Siblings, StoreError, Values, decode, with_prefix},
+    ports::port::NodeError,
 };
 
 const SECTION_PREFIX: &str = "mappings-";
@@ -139,14 +139,14 @@ impl Mappings {
     /// Replaces the mapping `name`, whose current version must equal `expected_version`. `new` is
     /// the new mapping and its author, or `None` to delete the mapping. The change is stored only
     /// after `write_audit_entry` succeeds.
-    pub(crate) fn replace(
+    pub(crate) fn replace<E: From<NodeError> + From<StoreError>>(
         &self,
         kind: &str,
         name: String,
         expected_version: Option<u64>,
         new: Option<(Box<RawValue>, String)>,
-        write_audit_entry: impl FnOnce(Value) -> Result<(), ApiError>,
-    ) -> Result<Vec<SavedMapping>, ApiError> {
+        write_audit_entry: impl FnOnce(Value) -> Result<(), E>,
+    ) -> Result<Vec<SavedMapping>, E> {
         self.siblings.store.change(&section_name(kind), |values| {
             let listed = list(values);
             let current = listed.get(&name).map(|it| &it.saved);
@@ -158,7 +158,7 @@ impl Mappings {
                 None => "no mapping has this name any more".to_owned(),
             };
             let hint = "List the mappings again, and name the present version in `follows`, or choose another name.";
-            return Err(ApiError::new("not-newest", detail).with_hint(hint));
+            return Err(NodeError::new("not-newest", detail).with_hint(hint).into());
         }
         let mut audit_details = json!({ "kind": kind });
         if let Some(saved) = current {
@@ -175,7 +175,7 @@ impl Mappings {
                 if current.is_none() && listed.len() >= MAX_MAPPINGS {
                     let detail = format!("this kind of import already has {MAX_MAPPINGS} mappings");
                     let hint = "Delete a mapping that is no longer used.";
-                    return Err(ApiError::new(codes::TOO_MANY_ITEMS, detail).with_hint(hint));
+                    return Err(NodeError::new(codes::TOO_MANY_ITEMS, detail).with_hint(hint).into());
                 }
                 let used_versions = listed.values().map(|it| it.saved.version).chain(decode(values, LAST_VERSION_KEY));
                 let version = self.next_version(used_versions.max().unwrap_or(0));

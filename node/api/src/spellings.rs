@@ -7,15 +7,17 @@
 
 use std::collections::BTreeMap;
 
-use precinto_register::Checker;
+use precinto_protocol::aeo::verdict::Inquiry;
+use precinto_register::{CheckedEntry, Checker, Entry};
 use precinto_wire::spellings::ConfirmedSpelling;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 
 use crate::{
+    check::RegisterReader,
     codes,
-    error::ApiError,
-    member::{Siblings, Values, with_prefix},
+    member::{Siblings, StoreError, Values, with_prefix},
+    ports::port::NodeError,
 };
 
 /// The section of the member store. It has two kinds of keys, in which `<id>` is
@@ -55,6 +57,17 @@ pub(crate) fn to_values(decisions: &Decisions) -> Values {
     decisions.values().map(to_entry).collect()
 }
 
+/// Checks a name and its country without any confirmed spelling, to find the operators among which
+/// an officer chooses.
+pub(crate) fn candidates(
+    checker: &Checker<'_>,
+    name: &str,
+    country: &str,
+    inquiry: &Inquiry,
+) -> CheckedEntry {
+    checker.check(Entry { name, country, ..Entry::default() }, None, inquiry)
+}
+
 /// The confirmed spellings of one channel.
 pub(crate) struct Spellings {
     siblings: Siblings,
@@ -66,7 +79,7 @@ impl Spellings {
     }
 
     /// Returns the decisions that are not outdated.
-    pub(crate) fn read(&self, checker: &Checker<'_>) -> Result<Decisions, ApiError> {
+    pub(crate) fn read(&self, checker: &Checker<'_>) -> Result<Decisions, NodeError> {
         let mut current = None;
         let write_result = self.change(checker, |decisions| {
             current = Some(decisions.clone());
@@ -79,15 +92,15 @@ impl Spellings {
 
     /// Applies `change` to the decisions that are not outdated, writes them to disk, and returns
     /// the result of `change`.
-    pub(crate) fn change<T>(
+    pub(crate) fn change<T, E: From<NodeError> + From<StoreError>>(
         &self,
         checker: &Checker<'_>,
-        change: impl FnOnce(&mut Decisions) -> Result<T, ApiError>,
-    ) -> Result<T, ApiError> {
+        change: impl FnOnce(&mut Decisions) -> Result<T, E>,
+    ) -> Result<T, E> {
         // Fail if the name index is unavailable. Otherwise every decision would look outdated.
         if checker.names.is_none() {
             let detail = "the node has no operators' names until it has caught up";
-            return Err(ApiError::new(codes::NOT_CAUGHT_UP, detail).retryable());
+            return Err(NodeError::new(codes::NOT_CAUGHT_UP, detail).retryable().into());
         }
         self.siblings.store.change(SECTION, |values| {
             let before = undisputed(self.remove_outdated(values, checker));
@@ -107,6 +120,32 @@ impl Spellings {
             }
             Ok(result)
         })
+    }
+
+    /// Applies the confirmed spellings to `results`. If an officer has confirmed which operator a name
+    /// means, the result for that name becomes a match with that operator. Returns the decision, if
+    /// any, that applied to each result. The stored decisions are read only if some name is similar or
+    /// ambiguous.
+    pub(crate) async fn apply(
+        &self,
+        reader: RegisterReader,
+        results: &mut [CheckedEntry],
+        inquiry: &Inquiry,
+    ) -> Result<(RegisterReader, Vec<Option<ConfirmedSpelling>>), NodeError> {
+        if reader.names.is_none() || results.iter().all(|it| it.confirmable_name.is_none()) {
+            return Ok((reader, vec![None; results.len()]));
+        }
+        let decisions = reader.with_checker(|checker| self.read(checker))?;
+        let apply = |checker: &Checker<'_>, result: &mut CheckedEntry| {
+            let stored = decisions.get(&result.confirmable_name?.spelling.to_hex())?;
+            // Validate the decision again here, because the operator's legal name can change whenever
+            // `check_all` releases the indexes.
+            let decision = stored.is_current(checker).then_some(&stored.decision)?;
+            *result =
+                checker.apply_confirmation(result, &decision.member, &decision.number, inquiry)?;
+            Some(decision.clone())
+        };
+        reader.for_each(results.iter_mut(), apply).await
     }
 
     /// Returns the current decisions, sorted by spelling, and deletes the outdated ones.

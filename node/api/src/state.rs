@@ -9,9 +9,8 @@ use tokio::sync::{Semaphore, watch};
 
 use crate::{
     access::{accounts::Accounts, audit::Trail, read_audit::ActiveFileReads, sso::Sso},
-    extender::Extender,
+    context::Member,
     feed::StateFeed,
-    grounds::Grounds,
     http::{
         channels::{ChannelRegistry, ChannelStates},
         limits::{
@@ -21,15 +20,13 @@ use crate::{
         shedding::Shedder,
     },
     idempotency::IdempotencyKeys,
-    mappings::Mappings,
     member::Siblings,
     ports::{
-        analytics::AnalyticsPort, governance::GovernancePort, library::LibraryPort, port::NodePort,
-        records::RecordsPort, search::SearchPort, tlog::TlogPort,
+        analytics::AnalyticsPort, governance::GovernancePort, library::LibraryPort,
+        loading::LoadProgress, port::NodePort, records::RecordsPort, search::SearchPort,
+        tlog::TlogPort,
     },
-    spellings::Spellings,
     training::Trainer,
-    watching::WatchLists,
     webhooks::Webhooks,
 };
 
@@ -97,14 +94,7 @@ pub(crate) struct Shared {
     pub(crate) siblings: Siblings,
     pub(crate) webhooks: Webhooks,
     pub(crate) feed: Arc<StateFeed>,
-    /// The private reasons for this member's decisions to withhold benefits.
-    pub(crate) grounds: Arc<Grounds>,
-    /// Extends each withholding of benefits to the other operators of the same firm.
-    pub(crate) extender: Arc<Extender>,
-    pub(crate) watch_lists: WatchLists,
-    /// Officers' decisions on which operator a similar or ambiguous company name means.
-    pub(crate) spellings: Spellings,
-    pub(crate) mappings: Mappings,
+    pub(crate) member: Arc<Member>,
     /// The idempotency keys of recent requests.
     pub(crate) idempotency_keys: Arc<IdempotencyKeys>,
     pub(crate) trail: Trail,
@@ -128,28 +118,27 @@ pub(crate) struct Shared {
     pub(crate) check_slots: Semaphore,
 }
 
+impl Shared {
+    /// Returns the `loading` field of a response: the progress of the indexes if `indexing` is true,
+    /// and an empty list otherwise.
+    pub(crate) fn loading_progress(&self, indexing: bool) -> Vec<LoadProgress> {
+        if indexing { self.search.loading() } else { Vec::new() }
+    }
+}
+
 impl AppState {
     pub(crate) fn new(config: ApiConfig) -> AppState {
-        let store = config.siblings.store.clone();
-        let grounds = Arc::new(Grounds::new(store.clone()));
-        let extender = Extender::start(
-            config.node.clone(),
-            config.search.clone(),
-            grounds.clone(),
-            store.clone(),
-        );
-        let feed = StateFeed::new(
+        let member = Arc::new(Member::start(
             config.node.clone(),
             config.search.clone(),
             config.records.clone(),
-            extender.clone(),
-        );
-        let feed = Arc::new(feed);
+            &config.siblings,
+        ));
+        let feed = Arc::new(StateFeed::new(member.clone()));
         config.webhooks.start(feed.clone(), config.trail.clone());
         let shared = Arc::new(Shared {
             feed,
-            grounds,
-            extender,
+            member,
             node: config.node,
             tlog: config.tlog,
             records: config.records,
@@ -161,9 +150,6 @@ impl AppState {
             accounts: config.accounts,
             sso: config.sso,
             webhooks: config.webhooks,
-            watch_lists: WatchLists::new(store.clone()),
-            spellings: Spellings::new(config.siblings.clone()),
-            mappings: Mappings::new(config.siblings.clone()),
             siblings: config.siblings,
             idempotency_keys: IdempotencyKeys::new(config.saved_data_directory.join("idempotency")),
             trail: config.trail,

@@ -8,17 +8,18 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use precinto_protocol::hash::Hash;
 use serde::Deserialize;
 use serde_json::json;
 
-use crate::{
-    error::ApiError,
-    member::{MemberStore, Values, apply_difference, decode, with_prefix},
-};
+use crate::member::{MemberStore, StoreError, Values, apply_difference, decode, with_prefix};
 
 /// The name of an account's section is this prefix and the account's name in hexadecimal. A
 /// section's name is also used as a file name, where dots and letter case could cause conflicts.
 pub(crate) const SECTION_PREFIX: &str = "watch-";
+
+/// Maximum operators on an account's watch list: twice as many as one list check accepts.
+pub(crate) const MAX_WATCHED_OPERATORS: usize = 20_000;
 
 /// An account's watched operators, and the notices that it has seen or dismissed.
 #[derive(Clone, PartialEq, Eq, Debug, Default, Deserialize)]
@@ -56,6 +57,11 @@ pub(crate) struct Watch {
 }
 
 impl Watch {
+    /// Returns the lookup tags of the watched operators.
+    pub(crate) fn tags(&self) -> BTreeSet<Hash> {
+        self.operators.iter().filter_map(|it| it.parse().ok()).collect()
+    }
+
     fn from_values(values: &Values) -> Watch {
         let operators = with_prefix::<Option<String>>(values, "operator/");
         Watch {
@@ -108,11 +114,11 @@ impl WatchLists {
     }
 
     /// Applies `change` to an account's watch list, and returns the list once it is on disk.
-    pub(crate) fn change(
+    pub(crate) fn change<E: From<StoreError>>(
         &self,
         account: &str,
-        change: impl FnOnce(&mut Watch) -> Result<(), ApiError>,
-    ) -> Result<Watch, ApiError> {
+        change: impl FnOnce(&mut Watch) -> Result<(), E>,
+    ) -> Result<Watch, E> {
         self.store.change(&section_name(account), |values| {
             let before = Watch::from_values(values);
             let mut watch = before.clone();

@@ -16,9 +16,8 @@ use precinto_protocol::{hash::Hash, identity::Role, statement::OnBehalf};
 
 use crate::{
     access::{
-        accounts::{Credential, Login},
-        cookie,
-        scope::{self, Scope},
+        accounts::{Credential, Login, Scope},
+        cookie, scope,
     },
     codes,
     error::ApiError,
@@ -101,8 +100,13 @@ impl Caller {
         let Credential::Token(digest) = &self.0.credential else { return None };
         self.0.account.token_scope(digest)
     }
+}
 
-    pub(crate) fn login(&self) -> &Login {
+/// Lets a handler pass its caller to the code below the API.
+impl std::ops::Deref for Caller {
+    type Target = Login;
+
+    fn deref(&self) -> &Login {
         &self.0
     }
 }
@@ -131,7 +135,7 @@ pub(crate) fn require_account(state: &AppState, request: &mut Request) -> Result
     // A sibling might have revoked this credential while this node was offline. So refuse the
     // credential until this node has received the siblings' changes after its start. The accounts
     // that were created with the node are exempt.
-    if !caller.login().account.is_initial() && state.account_siblings().is_starting() {
+    if !caller.account.is_initial() && state.account_siblings().is_starting() {
         let detail = "this node has not received the accounts from its member's other nodes yet";
         return Err(ApiError::new(codes::NOT_CAUGHT_UP, detail).retryable());
     }

@@ -4,17 +4,12 @@
 use axum::extract::{MatchedPath, Request};
 use precinto_protocol::{governance::CONTRACT, transaction::Transaction};
 
-use crate::{access::auth::Caller, codes, error::ApiError, ports::port::QueryCall};
-
-/// The task to which a token without roles is limited.
-#[derive(Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Scope {
-    /// Lets a partner replace a lost node. The partner may read the list of nodes, and submit
-    /// `replace-node` and `promote-node` transactions signed with its own admin key.
-    Restore,
-    /// Lets a monitoring system read the node's metrics, status and problems.
-    Monitoring,
-}
+use crate::{
+    access::{accounts::Scope, auth::Caller},
+    codes,
+    error::ApiError,
+    ports::port::QueryCall,
+};
 
 /// The routes that `precinto status` uses. Access to `/metrics` is checked separately.
 const MONITORING_ROUTES: [(&str, &str); 5] = [

@@ -13,45 +13,24 @@ use precinto_protocol::{
 };
 use precinto_records::RecordType;
 use precinto_register::{
-    CheckedEntry, Checker, Finding, FindingLinks, Findings, Holder, LinkedFinding,
-    NamedAuthorization, RegisterState, View,
+    CheckedEntry, Checker, Finding, FindingLinks, Findings, LinkedFinding, NamedAuthorization,
+    RegisterState, View,
 };
-use precinto_wire::findings::{FindingAnswer, FindingGaps, Measures};
+use precinto_wire::findings::FindingGaps;
 
 use crate::{
-    access::auth::Caller,
-    error::ApiError,
+    access::accounts::Login,
+    as_of::AsOfExt,
     extender::Extender,
-    http::limits::INDEX_WAIT,
-    model::{AsOf, AsOfExt},
-    ports::{port::NodePort, read_context::ReadContext, records::RecordsPort, search::SearchPort},
-    routes::records::check_reader,
+    model::AsOf,
+    ports::{
+        limits::INDEX_WAIT,
+        port::{NodeError, NodePort},
+        read_context::ReadContext,
+        records::RecordsPort,
+        search::SearchPort,
+    },
 };
-
-pub(crate) fn finding_answer(finding: &Finding) -> FindingAnswer {
-    let (owner, record_id) = &finding.key;
-    FindingAnswer {
-        member: owner.clone(),
-        id: record_id.to_string(),
-        version: finding.version,
-        recorded_ms: finding.recorded_ms,
-        controlled_ms: finding.controlled_ms,
-        controlled_on: finding.controlled_on.to_string(),
-        month_only: finding.is_month_only,
-        serious: finding.is_serious,
-        categories: finding.categories.iter().map(|it| it.name().to_owned()).collect(),
-    }
-}
-
-/// Returns the actions that this member has taken against an authorization's holder, such as a
-/// suspension, as the API shows them.
-pub(crate) fn measures_against(holder: &Holder) -> Measures {
-    Measures {
-        former: holder.is_former,
-        suspended_ms: holder.suspended_ms,
-        withheld_ms: holder.withheld_ms,
-    }
-}
 
 /// Maintains the links between one channel's findings and its operators. All requests share these
 /// links.
@@ -116,7 +95,7 @@ impl FindingLinker {
         &self,
         max_wait: Duration,
         read: impl FnOnce(&LinkSnapshot<'_>) -> T,
-    ) -> Result<T, ApiError> {
+    ) -> Result<T, NodeError> {
         let party = self.node.member();
         let removals = self.extender.removals().await?;
         let findings = self.search.findings(max_wait).await?;
@@ -146,13 +125,12 @@ impl FindingLinker {
 
     /// Counts the recent serious findings about the firm in each entry of a list check. Each
     /// counted finding is reported to its owner as read. Also returns the owners of the findings
-    /// that the node lacks.
+    /// that the node lacks. The caller must have a role that may read control results.
     pub(crate) async fn count_serious_findings(
         &self,
-        caller: &Caller,
+        caller: &Login,
         entries: &[CheckedEntry],
-    ) -> Result<(Vec<Option<usize>>, Vec<MemberId>), ApiError> {
-        check_reader(caller, RecordType::ControlResult)?;
+    ) -> Result<(Vec<Option<usize>>, Vec<MemberId>), NodeError> {
         let mut counted_findings = Vec::new();
         let counts = self.with_links(INDEX_WAIT, |snapshot| {
             let count = |entry: &CheckedEntry| {
@@ -173,7 +151,7 @@ impl FindingLinker {
             (entries.iter().map(count).collect(), snapshot.findings.incomplete_owners())
         });
         let counts = counts.await?;
-        self.report_reads(caller.roles().iter().copied().collect(), counted_findings).await?;
+        self.report_reads(caller.roles.iter().copied().collect(), counted_findings).await?;
         Ok(counts)
     }
 
@@ -184,7 +162,7 @@ impl FindingLinker {
         &self,
         includes_findings: bool,
         findings_incomplete: Vec<MemberId>,
-    ) -> Result<FindingGaps, ApiError> {
+    ) -> Result<FindingGaps, NodeError> {
         if !includes_findings {
             return Ok(FindingGaps::default());
         }
@@ -198,11 +176,11 @@ impl FindingLinker {
         &self,
         roles: Vec<Role>,
         findings: Vec<Arc<Finding>>,
-    ) -> Result<(), ApiError> {
+    ) -> Result<(), NodeError> {
         let keys: BTreeSet<_> = findings.iter().map(|it| it.key.clone()).collect();
         let record = |(owner, id)| RecordRef { owner, record_type: RecordType::ControlResult, id };
         let records = keys.into_iter().map(record).collect();
         let reader = ReadContext { roles, purpose: None, is_training: false, is_alert: true };
-        Ok(self.records.report_reads(reader, Content::Document, records).await?)
+        self.records.report_reads(reader, Content::Document, records).await
     }
 }

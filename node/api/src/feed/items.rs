@@ -9,15 +9,18 @@ use precinto_wire::{
 use serde::Serialize;
 use utoipa::ToSchema;
 
-use super::{
-    AUTHORIZATION, FINDING,
-    findings::{finding_answer, measures_against},
-};
+use super::{AUTHORIZATION, FINDING};
 use crate::{
     error::ApiError,
     model::AsOf,
     ports::feed::ShownRecord,
-    routes::{records::answers::RecordAnswer, register::rows::RowBuilder},
+    routes::{
+        records::answers::RecordAnswer,
+        register::{
+            result_answers::{finding_answer, measures_against},
+            rows::RowBuilder,
+        },
+    },
 };
 
 /// A page of the feed.

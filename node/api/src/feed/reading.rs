@@ -15,22 +15,19 @@ use tokio::time::{Instant, sleep};
 
 use super::{
     FINDING, FeedPage, Selection,
-    findings::FindingLinker,
     items::FeedItem,
     waiting::{Waits, describe_wait},
 };
 use crate::{
+    as_of::AsOfExt,
     codes,
+    context::Member,
     error::ApiError,
-    extender::{Extender, NameRequirement, Snapshot},
-    model::{AsOf, AsOfExt},
-    ports::{
-        feed::{AwaitedQuery, ChangesQuery},
-        port::NodePort,
-        records::RecordsPort,
-        search::SearchPort,
-    },
-    routes::{aeo::names::Names, register::rows::RowBuilder},
+    extender::{NameRequirement, Snapshot},
+    model::AsOf,
+    names::Names,
+    ports::feed::{AwaitedQuery, ChangesQuery},
+    routes::register::rows::RowBuilder,
 };
 
 /// Interval at which a waiting request checks for changes. It is also the longest wait for an
@@ -49,11 +46,7 @@ const SIBLING_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// The feed of one channel.
 pub(crate) struct StateFeed {
-    node: Arc<dyn NodePort>,
-    search: Arc<dyn SearchPort>,
-    records: Arc<dyn RecordsPort>,
-    extender: Arc<Extender>,
-    pub(crate) findings: FindingLinker,
+    member: Arc<Member>,
     authorizations: Mutex<precinto_register::Rows>,
     /// Computes [`FeedCursor::feed_id`]. Its key is random, so a cursor from another node or from
     /// before a restart does not match. The consumer then gets a `reset` marker and all items.
@@ -136,22 +129,11 @@ fn not_caught_up(state: String) -> ApiError {
 }
 
 impl StateFeed {
-    pub(crate) fn new(
-        node: Arc<dyn NodePort>,
-        search: Arc<dyn SearchPort>,
-        records: Arc<dyn RecordsPort>,
-        extender: Arc<Extender>,
-    ) -> StateFeed {
-        let findings =
-            FindingLinker::new(node.clone(), search.clone(), records.clone(), extender.clone());
+    pub(crate) fn new(member: Arc<Member>) -> StateFeed {
         let authorizations = Mutex::default();
         let cursor_hasher = RandomState::new();
         StateFeed {
-            node,
-            search,
-            records,
-            extender,
-            findings,
+            member,
             authorizations,
             cursor_hasher,
             started: Instant::now(),
@@ -180,7 +162,7 @@ impl StateFeed {
             after.map(|text| decode_cursor(text).ok_or_else(invalid_cursor)).transpose()?;
         // Refuse until the node has caught up. A restored node would otherwise replace a consumer's
         // state with an older one.
-        if !self.search.is_ready().await {
+        if !self.member.search.is_ready().await {
             let detail = "the node has not caught up with the ledger since its start";
             return Err(ApiError::new(codes::NOT_CAUGHT_UP, detail).retryable());
         }
@@ -205,10 +187,10 @@ impl StateFeed {
         let reset_at =
             self.started + Duration::from_millis(cursor.feed_id.wrapping_sub(selection_hash));
         let deadline = Instant::now() + wait;
-        let heights = self.node.watch_height();
+        let heights = self.member.node.watch_height();
         loop {
             // Read `as_of` before the items, so that no item is older than `as_of`.
-            let as_of = AsOf::newest(&*self.node).await?;
+            let as_of = AsOf::newest(&*self.member.node).await?;
             // Determine the awaited records before reading the journals. In the opposite order, a
             // record that arrives between the two steps would be neither listed nor awaited.
             let listing_began = (!page.cursor.is_synced).then_some(reset_at);
@@ -242,10 +224,10 @@ impl StateFeed {
             }
             let time_left = deadline.saturating_duration_since(Instant::now());
             if !page.items.is_empty() || time_left.is_zero() || heights.has_changed().is_err() {
-                newest_seen.height = self.node.status().await?.height;
+                newest_seen.height = self.member.node.status().await?.height;
                 page.cursor.newest_seen = Some(newest_seen);
                 let next = hex::encode(cbor::encode(&page.cursor));
-                let channel = self.node.channel().to_hex();
+                let channel = self.member.node.channel().to_hex();
                 return Ok(FeedPage {
                     items: page.items,
                     next,
@@ -275,7 +257,7 @@ impl StateFeed {
             listing_began: listing_began.map(Instant::into_std),
             timeout: POLL_INTERVAL,
         };
-        Ok(self.search.awaited_owners(query).await?)
+        Ok(self.member.search.awaited_owners(query).await?)
     }
 
     /// Waits until the node has reached the position `newest_seen`, and returns that position.
@@ -291,7 +273,7 @@ impl StateFeed {
     ) -> Result<LedgerPosition, ApiError> {
         let deadline = Instant::now() + CATCH_UP_TIMEOUT;
         loop {
-            let status = self.node.status().await?;
+            let status = self.member.node.status().await?;
             let channel = u32::from_be_bytes(std::array::from_fn(|at| status.channel.0[at]));
             let node_position = LedgerPosition {
                 channel,
@@ -327,11 +309,11 @@ impl StateFeed {
         if !page.selection.includes_authorizations {
             return Ok(());
         }
-        let party = self.node.member();
+        let party = self.member.node.member();
         let Snapshot { register, removals, .. } =
-            self.extender.snapshot(NameRequirement::Unneeded).await?;
+            self.member.extender.snapshot(NameRequirement::Unneeded).await?;
         let RegisterState { height, time_ms } = register.state();
-        let now = AsOf::new(&*self.node, height, time_ms).current_times();
+        let now = AsOf::new(&*self.member.node, height, time_ms).current_times();
         let rows = RowBuilder { names: Names::default(), removals, as_of: now };
         let view = View { register: &register, removals: &rows.removals, party: &party, now };
         if now.effective_ms < *scheduled_change_ms {
@@ -357,7 +339,7 @@ impl StateFeed {
         if !page.selection.includes_findings || page.has_more {
             return Ok(());
         }
-        let fill_page = self.findings.with_links(POLL_INTERVAL, |linking| {
+        let fill_page = self.member.findings.with_links(POLL_INTERVAL, |linking| {
             let newest_at_first_read =
                 *page.cursor.findings_at_first_read.get_or_insert(linking.links.last_sequence());
             let view = linking.view();
@@ -425,14 +407,17 @@ impl StateFeed {
         });
         match fill_page.await {
             Ok(sent_findings) if sent_findings.is_empty() => Ok(()),
-            Ok(sent_findings) => {
-                self.findings.report_reads(page.selection.roles.clone(), sent_findings).await
-            }
-            Err(error) if error.problem().code == codes::INDEX_INCOMPLETE => {
+            Ok(sent_findings) => self
+                .member
+                .findings
+                .report_reads(page.selection.roles.clone(), sent_findings)
+                .await
+                .map_err(Into::into),
+            Err(error) if error.code == codes::INDEX_INCOMPLETE => {
                 page.has_more = true;
                 Ok(())
             }
-            Err(error) => Err(error),
+            Err(error) => Err(error.into()),
         }
     }
 
@@ -448,7 +433,7 @@ impl StateFeed {
             limit: page.free_slots,
             timeout: POLL_INTERVAL,
         };
-        let batch = self.records.changes(query).await?;
+        let batch = self.member.records.changes(query).await?;
         page.cursor.records = batch.next_after;
         page.has_more = page.has_more || !batch.is_current;
         for (record, shown) in batch.changes {

@@ -49,10 +49,6 @@ pub const MAX_BATCH: usize = 1_000;
 /// Maximum length of an `Idempotency-Key`, in bytes.
 pub const MAX_KEY_BYTES: usize = 255;
 
-/// Minimum time for which an `Idempotency-Key` is remembered. A key can be forgotten sooner if the
-/// journal grows by [`KEY_JOURNAL_BYTES`] within that time.
-pub const KEY_RETENTION: Duration = Duration::from_secs(24 * 3600);
-
 /// Idempotency keys are stored in two journal files of at most this many bytes each. One file holds
 /// the keys of 250,000 commands, or of 750,000 submitted records.
 pub const KEY_JOURNAL_BYTES: u64 = 64 * 1024 * 1024;
@@ -72,23 +68,9 @@ pub const MAX_LIST_CALLS: usize = 10;
 /// of megabytes.
 pub const MAX_CHECKS: usize = 2;
 
-/// A list check releases the register and its thread after this time, so that other requests can
-/// run.
-pub const CHECK_TIME_SLICE: Duration = Duration::from_millis(20);
-
-/// Maximum operators on an account's watch list: twice as many as one list check accepts.
-pub const MAX_WATCHED_OPERATORS: usize = 20_000;
-
 /// Maximum number of confirmed name spellings in a channel. At this limit their file is about 2
 /// MiB. A list check reads that file when it finds a similar name.
 pub const MAX_SPELLINGS: usize = 5_000;
-
-/// Time that a request waits for the register or the name index after a start, before it fails with
-/// `index-incomplete`.
-pub const INDEX_WAIT: Duration = Duration::from_secs(20);
-
-/// Time that a request for a listing waits for the name index, before it responds without names.
-pub const NAMES_WAIT: Duration = Duration::from_secs(5);
 
 /// Maximum total size of the blocks in one response, in bytes. It fits thousands of transactions,
 /// so a distant client needs few round trips.

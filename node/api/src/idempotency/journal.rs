@@ -20,8 +20,8 @@ use precinto_protocol::{cbor, hash::Hash, transaction::TransactionId};
 
 use super::nonces::COMMAND_POSITION;
 use crate::{
-    http::limits::{KEY_JOURNAL_BYTES, KEY_RETENTION},
-    ports::records::AcceptedChange,
+    http::limits::KEY_JOURNAL_BYTES,
+    ports::{limits::KEY_RETENTION, records::AcceptedChange},
 };
 
 /// Everything that was submitted under one idempotency key. An entry holds only hashes and ids,

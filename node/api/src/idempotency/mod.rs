@@ -194,7 +194,7 @@ async fn serve_with_key(
         return Err(key_reused_error());
     }
     let caller = parts.extensions.get::<Caller>().expect("the request is authenticated");
-    let nonces = Nonces::new(&caller.login().account, &state.node.channel(), &key, &request_hash);
+    let nonces = Nonces::new(&caller.account, &state.node.channel(), &key, &request_hash);
     update_from_ledger(&*state.node, &nonces, &mut entry).await?;
     if entry.is_submitting {
         let detail =

@@ -15,7 +15,7 @@ use tokio::sync::watch;
 use zeroize::Zeroizing;
 
 use super::section::{Entry, Section, Values};
-use crate::{FileKey, clock::now_ms, codes, error::ApiError, json_file};
+use crate::{FileKey, clock::now_ms, codes, json_file, ports::port::NodeError};
 
 /// The store's directory, inside a channel's directory `saved`.
 const DIRECTORY: &str = "member";
@@ -52,10 +52,10 @@ impl StoreError {
     }
 }
 
-impl From<StoreError> for ApiError {
-    fn from(error: StoreError) -> ApiError {
+impl From<StoreError> for NodeError {
+    fn from(error: StoreError) -> NodeError {
         tracing::error!(%error, "failed to write to the member store");
-        ApiError::new(codes::INTERNAL, format!("failed to store the change: {}", error.problem))
+        NodeError::new(codes::INTERNAL, format!("failed to store the change: {}", error.problem))
     }
 }
 

@@ -373,7 +373,7 @@ fn the_files_of_two_old_nodes_add_up_and_undo_no_later_deletion() {
     let watch_lists = WatchLists::new(one.siblings.store.clone());
     let unwatched = watch_lists.change("ana", |watch| {
         watch.operators.remove("common");
-        Ok(())
+        Ok::<_, crate::NodeError>(())
     });
     assert!(unwatched.is_ok());
     one.synchronize(&migrated(1));
@@ -386,7 +386,8 @@ fn the_files_of_two_old_nodes_add_up_and_undo_no_later_deletion() {
     let mappings = Vec::from_iter(mappings.iter().map(|it| format!("{} {}", it.name, it.mapping)));
     assert_eq!(mappings, [r#"daily {"sheet":1}"#, r#"daily (2) {"sheet":0}"#]);
     let remaining =
-        Mappings::new(one.siblings).replace("entries", "daily".into(), Some(3), None, |_| Ok(()));
+        Mappings::new(one.siblings)
+            .replace("entries", "daily".into(), Some(3), None, |_| Ok::<_, crate::NodeError>(()));
     assert!(remaining.is_ok_and(|mappings| mappings[0].name == "daily (2)"));
 }
 
@@ -397,7 +398,7 @@ fn a_first_visit_at_one_node_hides_no_notice_of_the_other() {
     let set_seen = |node, seen_ms| {
         let change = |watch: &mut crate::watching::Watch| {
             watch.seen_ms = Some(seen_ms);
-            Ok(())
+            Ok::<_, crate::NodeError>(())
         };
         assert!(lists_of(node).change("ana", change).is_ok());
     };

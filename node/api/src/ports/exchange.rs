@@ -4,11 +4,13 @@ use std::collections::BTreeMap;
 
 use precinto_protocol::{
     agreements::{Reading, Reads, ToldList as ProvenAccessReport},
+    hash::Hash,
     identity::{MemberId, NodeId},
     transaction::TransactionId,
 };
 pub use precinto_wire::holders::ReplacedErasure;
 use serde::Serialize;
+use serde::Serializer;
 use utoipa::ToSchema;
 
 /// Counts of the records exchanged between this node's member and a partner. Each `_since_ms` field
@@ -183,4 +185,27 @@ pub struct AccessReport {
     pub list: ProvenAccessReport,
     /// The decoded entries of `list`.
     pub reads: Vec<Reads>,
+}
+
+/// An unfiled upload: a file that is not referenced by any record, proposed record or published
+/// table.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, ToSchema)]
+#[schema(as = UnfiledUpload)]
+pub struct Upload {
+    /// SHA-256 of the file.
+    #[serde(serialize_with = "as_hex")]
+    #[schema(value_type = String)]
+    pub sha256: Hash,
+    /// Size of the whole file in bytes.
+    pub bytes: u64,
+    /// Whether all chunks were uploaded.
+    pub complete: bool,
+    /// Time of the last upload or status request, Unix time in milliseconds.
+    pub uploaded_ms: u64,
+    /// Time after which the node erases the file, Unix time in milliseconds.
+    pub expires_ms: u64,
+}
+
+fn as_hex<S: Serializer>(digest: &Hash, serializer: S) -> Result<S::Ok, S::Error> {
+    serializer.serialize_str(&digest.to_hex())
 }

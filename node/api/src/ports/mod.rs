@@ -7,6 +7,7 @@ pub(crate) mod feed;
 pub(crate) mod governance;
 pub mod keyed;
 pub(crate) mod library;
+pub mod limits;
 pub(crate) mod loading;
 pub(crate) mod port;
 pub(crate) mod proof;

@@ -2,8 +2,6 @@
 
 use precinto_protocol::{agreements::Purpose, identity::Role};
 
-use crate::access::auth::Caller;
-
 /// The reader's roles and stated purpose. The node decides which of these facts go into the access
 /// report.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -16,19 +14,4 @@ pub struct ReadContext {
     pub is_training: bool,
     /// Whether the node shows the record as an alert, or counts it against a firm.
     pub is_alert: bool,
-}
-
-impl ReadContext {
-    pub(crate) fn for_caller(caller: &Caller) -> ReadContext {
-        let roles = caller.roles().iter().copied().collect();
-        ReadContext { roles, purpose: None, is_training: false, is_alert: false }
-    }
-
-    pub(crate) fn for_training(caller: &Caller) -> ReadContext {
-        ReadContext {
-            purpose: Some(Purpose::RiskModels),
-            is_training: true,
-            ..ReadContext::for_caller(caller)
-        }
-    }
 }

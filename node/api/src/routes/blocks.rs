@@ -9,10 +9,11 @@ use utoipa::{IntoParams, ToSchema};
 
 use super::common::fields::read_limit;
 use crate::{
+    as_of::AsOfExt,
     codes,
     error::ApiError,
     http::extract::{ApiPath, ApiQuery},
-    model::{AsOf, AsOfExt},
+    model::AsOf,
     ports::port::{BlockDetail, BlockItem, BlockSummary, NodePort},
 };
 

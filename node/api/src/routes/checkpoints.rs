@@ -11,12 +11,7 @@ use axum::{
 use serde::Serialize;
 use utoipa::ToSchema;
 
-use crate::{
-    codes,
-    error::ApiError,
-    model::{AsOf, AsOfExt},
-    ports::port::NodePort,
-};
+use crate::{as_of::AsOfExt, codes, error::ApiError, model::AsOf, ports::port::NodePort};
 
 /// The newest checkpoint of each node.
 #[derive(Serialize, ToSchema)]

@@ -25,7 +25,6 @@ use crate::{
     codes,
     error::ApiError,
     http::extract::{ApiPath, ApiQuery},
-    ports::read_context::ReadContext,
     state::AppState,
 };
 
@@ -105,10 +104,7 @@ pub(crate) async fn download(
         }
     };
     audit.record(audit_params, None, 1)?;
-    state
-        .records
-        .report_reads(ReadContext::for_caller(&caller), Content::Attachment, vec![record])
-        .await?;
+    state.records.report_reads(caller.read_context(), Content::Attachment, vec![record]).await?;
     // Sandbox the response: the file can come from a partner, so a browser must never execute it.
     Ok(([(CONTENT_SECURITY_POLICY, "sandbox; default-src 'none'")], response).into_response())
 }

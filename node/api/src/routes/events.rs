@@ -209,7 +209,7 @@ pub(crate) async fn follow(
     let (events, buffer) = mpsc::channel(EVENT_BUFFER);
     let sender = EventSender { filter: params, events, send_timeout: SLOW_CLIENT_TIMEOUT };
     let accounts = state.accounts.clone();
-    let credential = caller.login().credential.clone();
+    let credential = caller.credential.clone();
     let grace = if state.node.cut_off().is_some() { KEEP_ALIVE } else { Duration::ZERO };
     let node = state.node.clone();
     let outage_grace_end = Instant::now() + grace;

@@ -9,14 +9,13 @@ use utoipa::ToSchema;
 
 use crate::{
     access::read_audit::ReadAudit,
+    as_of::AsOfExt,
     codes,
     error::ApiError,
     http::extract::ApiPath,
-    model::{AsOf, AsOfExt},
-    ports::{
-        port::{EvidenceView, NodePort},
-        proof::file_response,
-    },
+    model::AsOf,
+    ports::port::{EvidenceView, NodePort},
+    proofs::file_response,
 };
 
 /// The evidence of node misconduct that this node holds.

@@ -8,10 +8,7 @@ use serde::Deserialize;
 use serde_json::json;
 use utoipa::IntoParams;
 
-use super::{
-    records::{check_reader, search::parse_parameter},
-    register::watch,
-};
+use super::records::{check_reader, search::parse_parameter};
 use crate::{
     access::{auth::Caller, read_audit::ReadAudit},
     error::ApiError,
@@ -88,7 +85,7 @@ pub(crate) async fn page(
         .chain(findings_type)
         .try_for_each(|it| check_reader(&caller, *it))?;
     if selection.includes_findings {
-        selection.watched_operators = watch::watched_tags(&state.watch_lists.read(caller.name()));
+        selection.watched_operators = state.member.watch_lists.read(caller.name()).tags();
     }
     let page = state.feed.page(&selection, params.after.as_deref(), limit, wait).await?;
     // Check the age of the state again, because an outage may have begun during the wait.

@@ -25,10 +25,7 @@ use crate::{
     codes,
     error::ApiError,
     http::extract::{ApiBytes, ApiPath, ApiQuery},
-    ports::{
-        read_context::ReadContext,
-        records::{FileState, RecordsPort},
-    },
+    ports::records::{FileState, RecordsPort},
     state::AppState,
 };
 
@@ -189,11 +186,8 @@ pub(crate) async fn read(
     // middle, so any other chunk starts a download too, unless this account is already downloading
     // the file.
     if chunk == 0 || !state.files_read.is_in_progress(&file_read) {
-        let read_context = if params.training {
-            ReadContext::for_training(&caller)
-        } else {
-            ReadContext::for_caller(&caller)
-        };
+        let read_context =
+            if params.training { caller.training_context() } else { caller.read_context() };
         state.records.report_reads(read_context, Content::Attachment, vec![record]).await?;
     }
     state.files_read.record_chunk_read(file_read);

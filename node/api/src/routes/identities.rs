@@ -89,7 +89,7 @@ pub(crate) async fn pseudonyms(
     let channel = state.node.channel();
     let accounts = match OVERSIGHT_ROLES.iter().any(|role| caller.roles().contains(role)) {
         true => state.accounts.list(),
-        false => vec![caller.login().account.clone()],
+        false => vec![caller.account.clone()],
     };
     let accounts = accounts.iter().flat_map(|account| {
         account.all_pseudonyms(&channel).into_iter().map(|pseudonym| PseudonymAnswer {

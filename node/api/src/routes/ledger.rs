@@ -10,10 +10,11 @@ use utoipa::ToSchema;
 
 use crate::{
     access::{auth::Caller, read_audit::ReadAudit, scope},
+    as_of::AsOfExt,
     codes,
     error::ApiError,
     http::{extract::ApiJson, limits::MAX_PAGE},
-    model::{AsOf, AsOfExt, ConsistencyParam},
+    model::{AsOf, ConsistencyParam},
     ports::port::{NodePort, QueryCall},
     routes::own_contracts::{find_own_contract, prove_state},
 };

@@ -83,7 +83,7 @@ pub(crate) async fn list(
     ApiPath(KindParam { kind }): ApiPath<KindParam>,
 ) -> Result<Json<MappingsAnswer>, ApiError> {
     check_importer(&kind, &caller)?;
-    run_and_list_mappings(move || Ok(state.mappings.read(&kind))).await
+    run_and_list_mappings(move || Ok(state.member.mappings.read(&kind))).await
 }
 
 /// Saves a mapping under a name.
@@ -114,7 +114,7 @@ pub(crate) async fn save(
     let expected_version = form.follows;
     let write_audit_entry = audit_writer(&state, &parts, &caller);
     run_and_list_mappings(move || {
-        state.mappings.replace(
+        state.member.mappings.replace(
             &kind,
             name,
             expected_version,
@@ -146,7 +146,7 @@ pub(crate) async fn delete(
     let expected_version = form.follows;
     let write_audit_entry = audit_writer(&state, &parts, &caller);
     run_and_list_mappings(move || {
-        state.mappings.replace(&kind, name, Some(expected_version), None, write_audit_entry)
+        state.member.mappings.replace(&kind, name, Some(expected_version), None, write_audit_entry)
     })
     .await
 }
@@ -158,8 +158,8 @@ pub(super) async fn find_mentions(
 ) -> Result<Vec<MentioningMapping>, ApiError> {
     let search = move || {
         let mut matches = Vec::new();
-        for kind in &state.mappings.kinds() {
-            for SavedMapping { name, mapping, .. } in state.mappings.read(kind) {
+        for kind in &state.member.mappings.kinds() {
+            for SavedMapping { name, mapping, .. } in state.member.mappings.read(kind) {
                 if !query
                     .matching_pointers(&json!([name, objects_to_lists(json!(mapping))]))
                     .is_empty()

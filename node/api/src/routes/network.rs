@@ -8,15 +8,16 @@ use serde::Serialize;
 use utoipa::ToSchema;
 
 use crate::{
+    as_of::AsOfExt,
     clock::now_ms,
     error::ApiError,
-    model::{AsOf, AsOfExt},
+    model::AsOf,
     ports::{
         governance::PendingSeal,
         loading::LoadProgress,
         port::{NodePort, ProofOf, RaftRole},
-        proof::{self, ProofParam},
     },
+    proofs::{self, ProofParam},
     state::AppState,
 };
 
@@ -73,7 +74,7 @@ pub(crate) async fn prove_members(
         components: vec![kind.into()],
     };
     let claims = vec![claim_for("member"), claim_for("former-member")];
-    proof::bundle_response(&*node, ProofParam::Bundle, "members", claims).await
+    proofs::bundle_response(&*node, ProofParam::Bundle, "members", claims).await
 }
 
 /// The channel's nodes.

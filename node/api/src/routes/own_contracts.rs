@@ -28,10 +28,8 @@ use crate::{
     error::ApiError,
     http::extract::{ApiJson, ApiQuery},
     model::WaitParams,
-    ports::{
-        port::{NodePort, OfficerCall, ProofOf},
-        proof::{ProofParam, build_bundle},
-    },
+    ports::port::{NodePort, OfficerCall, ProofOf},
+    proofs::{ProofParam, build_bundle},
     routes::common::calls::{CommandResult, Submitted, submit_and_wait},
 };
 

@@ -9,7 +9,7 @@ use utoipa_axum::router::{OpenApiRouter, UtoipaMethodRouter};
 
 use super::description::{inline, operations};
 use crate::{
-    ports::proof::{MEDIA_TYPE, Recipient},
+    proofs::{MEDIA_TYPE, Recipient},
     state::AppState,
 };
 

@@ -23,12 +23,7 @@ use serde_json::{Value, json};
 use utoipa::{IntoParams, ToSchema};
 
 use super::{
-    aeo::{
-        answers::identifier_answer,
-        expiry::correct_status_times,
-        list::next_change_ms,
-        names::{Names, issuer_and_number, may_read},
-    },
+    aeo::{answers::identifier_answer, expiry::correct_status_times, list::next_change_ms},
     common::calls::{query_aeo, query_contract},
     filters,
     records::report_reads,
@@ -36,13 +31,14 @@ use super::{
 };
 use crate::{
     access::{auth::Caller, read_audit::ReadAudit},
+    as_of::AsOfExt,
     codes,
     error::ApiError,
     http::extract::ApiQuery,
-    model::{AsOf, AsOfExt, ConsistencyParam::Local},
+    model::{AsOf, ConsistencyParam::Local},
+    names::{Names, issuer_and_number},
     ports::{
-        loading::{LoadProgress, progress},
-        read_context::ReadContext,
+        loading::LoadProgress,
         records::{RecordSearch, Sharing, StoredRecord},
     },
     routes::register::{firms, withholdings},
@@ -221,22 +217,21 @@ pub(crate) async fn search(
         "records": records.iter().map(|(_, record)| record.version.id.to_string()).collect::<Vec<_>>(),
         "transactions": transactions, "documents": documents,
     });
-    let names = Names::read(&state, &caller, true, keys).await;
+    let names = Names::read(&state.member, &caller, true, keys).await;
     let result_count = shown.len() + records.len() + transactions.len() + documents.len();
     audit.record(names.extend_audit_params(audit_params), None, result_count + blocks.len())?;
-    let names = names.report_reads_or_clear(&state, &caller).await;
+    let names = names.report_reads_or_clear(&state.member, &caller).await;
     for same_type_records in records.chunk_by(|a, b| a.0 == b.0) {
         let (record_type, _) = same_type_records[0];
         let read_records: Vec<_> =
             same_type_records.iter().map(|(_, record)| record.clone()).collect();
-        report_reads(&*state.records, ReadContext::for_caller(&caller), record_type, &read_records)
-            .await?;
+        report_reads(&*state.records, caller.read_context(), record_type, &read_records).await?;
     }
     // Extending withholdings to linked operators needs the indexes. A search does not wait for
     // them, and uses only the recorded withholdings while they load.
     let removals = match search.indexing {
-        true => state.extender.recorded_removals().await?,
-        false => state.extender.removals().await?,
+        true => state.member.extender.recorded_removals().await?,
+        false => state.member.extender.removals().await?,
     };
     let hit = |it| OperatorHit::new(it, &names, &removals, &state.node.member());
     Ok(Json(SearchAnswer {
@@ -250,7 +245,7 @@ pub(crate) async fn search(
         more,
         indexing: search.indexing,
         unknown_identifiers: search.unknown_identifiers,
-        loading: progress(&state, search.indexing),
+        loading: state.loading_progress(search.indexing),
         changes_ms,
     }))
 }
@@ -337,7 +332,7 @@ impl Search<'_> {
         let identifiers = self.identifiers.iter().cloned().chain(head_office_cnpj).collect();
         let (mut keys, is_name_index_ready) =
             firms::find_authorization_keys(self.state, self.caller, identifiers).await?;
-        if may_read(self.state, self.caller, RecordType::Aeo).await {
+        if self.state.member.can_serve(self.caller, RecordType::Aeo).await {
             let name_matches = self.state.search.find_names(self.text.into(), self.limit).await?;
             self.more |= name_matches.has_more;
             self.indexing |= name_matches.indexing || !is_name_index_ready;
@@ -373,7 +368,7 @@ impl Search<'_> {
         let mut records = Vec::new();
         if let Ok(id) = self.text.to_ascii_lowercase().parse::<RecordId>() {
             for record_type in NOTARIZED_TYPES {
-                if !may_read(self.state, self.caller, record_type).await {
+                if !self.state.member.can_serve(self.caller, record_type).await {
                     continue;
                 }
                 for owner in self.members.clone() {
@@ -386,7 +381,7 @@ impl Search<'_> {
             }
         }
         for searched_type in [RecordType::ControlResult, RecordType::ReferenceData] {
-            if may_read(self.state, self.caller, searched_type).await {
+            if self.state.member.can_serve(self.caller, searched_type).await {
                 let operators = self.operator_identifiers_for(searched_type).await?;
                 for terms in record_terms(self.text, &operators) {
                     records.extend(

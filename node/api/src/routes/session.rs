@@ -181,7 +181,7 @@ async fn start_session(
     responses((status = 200, description = "The account in use", body = WhoAnswer)),
 )]
 pub(crate) async fn show(State(state): State<AppState>, caller: Caller) -> Json<WhoAnswer> {
-    Json(WhoAnswer::new(&state, caller.login()))
+    Json(WhoAnswer::new(&state, &caller))
 }
 
 /// Logs out, and removes the session cookie if the request used one.
@@ -194,7 +194,7 @@ pub(crate) async fn log_out(
     caller: Caller,
     parts: Parts,
 ) -> Result<Response, ApiError> {
-    let Credential::Session { digest, .. } = &caller.login().credential else {
+    let Credential::Session { digest, .. } = &caller.credential else {
         let detail = "these credentials are a token, not a session";
         return Err(ApiError::new(codes::NO_SESSION, detail));
     };
@@ -236,7 +236,7 @@ pub(crate) async fn change_password(
     let source = client_address(&state, &parts.extensions, &parts.headers);
     let current = Zeroizing::new(form.current);
     let new = Zeroizing::new(form.new);
-    let change = state.accounts.change_password(caller.login(), source, current, new);
+    let change = state.accounts.change_password(&caller, source, current, new);
     run_audited(&state, &parts, &caller, json!({}), change).await?;
     Ok(StatusCode::NO_CONTENT)
 }

@@ -16,12 +16,12 @@ use super::{
 };
 use crate::{
     access::{
-        accounts::{AccountError, NewSession},
+        accounts::{AccountError, NewSession, Person},
         audit::{Act, Kind},
         auth::client_address,
         cookie,
         read_audit::new_anonymous_action,
-        sso::{Failure, Person, Sso},
+        sso::{Failure, Sso},
     },
     codes,
     error::ApiError,

@@ -22,7 +22,7 @@ use crate::{
     error::ApiError,
     http::extract::{ApiJson, ApiPath, ApiQuery},
     model::{AsOf, ConsistencyParam},
-    ports::{port::NodePort, read_context::ReadContext, records::RecordsPort},
+    ports::{port::NodePort, records::RecordsPort},
 };
 
 /// Maximum number of rows on a page, and of codes in a request.
@@ -124,9 +124,8 @@ pub(crate) async fn rows(
     if !(1..=MAX_ITEMS).contains(&limit) {
         return Err(ApiError::parameter("limit", format!("must be from 1 to {MAX_ITEMS}")));
     }
-    let contents = records_port
-        .table_contents(ReadContext::for_caller(&caller), path.find(&*node).await?)
-        .await?;
+    let contents =
+        records_port.table_contents(caller.read_context(), path.find(&*node).await?).await?;
     if first_row > contents.row_count() {
         return Err(bad_cursor());
     }
@@ -217,9 +216,8 @@ pub(crate) async fn correlate(
         ));
     }
     let version = path.find(&*node).await?;
-    let table = records_port
-        .correlation(ReadContext::for_caller(&caller), version, [form.from, form.to])
-        .await?;
+    let table =
+        records_port.correlation(caller.read_context(), version, [form.from, form.to]).await?;
     // Write the audit entry before converting, because even an error about a code discloses a part
     // of the table.
     path.record_read(audit, form.codes.len())?;

@@ -28,16 +28,16 @@ use super::common::{
 };
 use crate::{
     access::{auth::Caller, read_audit::ReadAudit},
+    as_of::AsOfExt,
     codes,
     error::ApiError,
     http::extract::{ApiJson, ApiPath, ApiQuery},
-    model::{AsOf, AsOfExt, ConsistencyParam, WaitParams},
+    model::{AsOf, ConsistencyParam, WaitParams},
     ports::{
         port::{NodePort, OfficerCall, ProofOf},
-        proof::{self, ProofParam, Recipient},
-        read_context::ReadContext,
         records::RecordsPort,
     },
+    proofs::{self, ProofParam, Recipient},
     routes::read_time,
 };
 
@@ -263,11 +263,11 @@ pub(crate) async fn in_force(
         });
         let file_name = format!("table-{owner}-{name}");
         let subject = precinto_protocol::proof::question::Subject::Table { owner, name };
-        return proof::query_proof_response(
+        return proofs::query_proof_response(
             &*node,
             (format, recipient),
             &file_name,
-            proof::ProofRequest { subject, as_of, claims, details: Vec::new() },
+            proofs::ProofRequest { subject, as_of, claims, details: Vec::new() },
         )
         .await;
     }
@@ -309,9 +309,8 @@ pub(crate) async fn read(
 ) -> Result<impl IntoResponse, ApiError> {
     let digest = hash("sha256", &sha256).map_err(FieldError::into_parameter_error)?;
     let published_ms = first_published_ms(&*node, (&owner, &name), digest).await?;
-    let content = records_port
-        .published_chunk(ReadContext::for_caller(&caller), digest, published_ms, chunk)
-        .await?;
+    let content =
+        records_port.published_chunk(caller.read_context(), digest, published_ms, chunk).await?;
     let audit_params =
         json!({ "owner": owner, "table": name, "file": digest.to_hex(), "chunk": chunk });
     audit.record(audit_params, None, 1)?;

@@ -19,7 +19,6 @@ use serde_json::json;
 use utoipa::{IntoParams, ToSchema};
 
 use super::{
-    aeo::names::Names,
     common::fields::read_limit,
     filters::{check_contract, check_member, check_range},
 };
@@ -27,6 +26,7 @@ use crate::{
     access::{auth::Caller, read_audit::ReadAudit},
     error::ApiError,
     http::extract::ApiQuery,
+    names::Names,
     ports::search::{TransactionFilter, TransactionOutline},
     state::AppState,
 };
@@ -273,10 +273,11 @@ pub(crate) async fn list(
     let authorization_keys: BTreeSet<_> =
         transactions.iter().filter_map(|it| it.subject.as_ref()?.authorization()).collect();
     let names =
-        Names::read(&state, &caller, params.names, authorization_keys.into_iter().collect()).await;
+        Names::read(&state.member, &caller, params.names, authorization_keys.into_iter().collect())
+            .await;
     audit.record(names.extend_audit_params(audit_params), None, transactions.len())?;
     // Report the reads to the records' owners. If that fails, respond without the names.
-    let names = names.report_reads_or_clear(&state, &caller).await;
+    let names = names.report_reads_or_clear(&state.member, &caller).await;
     for subject in transactions.iter_mut().filter_map(|it| it.subject.as_mut()) {
         let details =
             subject.authorization().and_then(|(member, number)| names.get(&member, &number));

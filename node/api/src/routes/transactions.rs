@@ -29,10 +29,8 @@ use crate::{
     },
     idempotency::{NO_WAIT, is_repetition, remaining_wait},
     model::{TransactionAnswer, WaitFor, WaitParams},
-    ports::{
-        port::{Cursor, NodePort, ProofOf, TransactionView, Wait},
-        proof::{self, ProofParam},
-    },
+    ports::port::{Cursor, NodePort, ProofOf, TransactionView, Wait},
+    proofs::{self, ProofParam},
     routes::EventData,
 };
 
@@ -411,7 +409,7 @@ pub(crate) async fn show(
         }
         Some(format) => {
             let claims = vec![ProofOf::Transaction(id)];
-            proof::bundle_response(&*node, format, &id.to_string(), claims).await
+            proofs::bundle_response(&*node, format, &id.to_string(), claims).await
         }
     }
 }

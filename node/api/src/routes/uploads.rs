@@ -3,8 +3,8 @@
 use std::sync::Arc;
 
 use axum::{Json, extract::State, http::StatusCode};
-use precinto_protocol::{hash::Hash, identity::Role};
-use serde::{Deserialize, Serialize, Serializer};
+use precinto_protocol::identity::Role;
+use serde::{Deserialize, Serialize};
 use utoipa::{IntoParams, ToSchema};
 
 use super::{
@@ -15,33 +15,10 @@ use crate::{
     access::auth::Caller,
     error::ApiError,
     http::extract::{ApiPath, ApiQuery},
-    ports::records::RecordsPort,
+    ports::{exchange::Upload, records::RecordsPort},
 };
 
 const PAGE_SIZE: usize = 1000;
-
-/// An unfiled upload: a file that is not referenced by any record, proposed record or published
-/// table.
-#[derive(Clone, PartialEq, Eq, Debug, Serialize, ToSchema)]
-#[schema(as = UnfiledUpload)]
-pub struct Upload {
-    /// SHA-256 of the file.
-    #[serde(serialize_with = "as_hex")]
-    #[schema(value_type = String)]
-    pub sha256: Hash,
-    /// Size of the whole file in bytes.
-    pub bytes: u64,
-    /// Whether all chunks were uploaded.
-    pub complete: bool,
-    /// Time of the last upload or status request, Unix time in milliseconds.
-    pub uploaded_ms: u64,
-    /// Time after which the node erases the file, Unix time in milliseconds.
-    pub expires_ms: u64,
-}
-
-fn as_hex<S: Serializer>(digest: &Hash, serializer: S) -> Result<S::Ok, S::Error> {
-    serializer.serialize_str(&digest.to_hex())
-}
 
 #[derive(Deserialize, IntoParams)]
 #[serde(deny_unknown_fields)]

@@ -9,14 +9,23 @@ use precinto_protocol::{
 };
 use serde::{Deserialize, Serialize};
 
-use super::{AccountError, SsoIdentity, shared::Claim};
-use crate::access::{scope::Scope, sso::Person};
+use super::{AccountError, Person, SsoIdentity, shared::Claim};
 
 /// Longest name of an account or token, in bytes.
 pub(crate) const MAX_NAME_BYTES: usize = 64;
 
 /// Maximum number of tokens of one account. Each application needs only one token.
 const MAX_TOKENS: usize = 16;
+
+/// The task to which a token without roles is limited.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Scope {
+    /// Lets a partner replace a lost node. The partner may read the list of nodes, and submit
+    /// `replace-node` and `promote-node` transactions signed with its own admin key.
+    Restore,
+    /// Lets a monitoring system read the node's metrics, status and problems.
+    Monitoring,
+}
 
 /// Returns the SHA-256 of a bearer token, which the node stores instead of the token. A token has
 /// 256 random bits, so no slow hash is needed.

@@ -5,7 +5,7 @@
 //! The nodes would also not recognize each other's idempotency keys.
 
 use super::{Account, AccountError, Accounts};
-use crate::access::scope::Scope;
+use crate::access::accounts::Scope;
 
 impl Accounts {
     /// Returns an account without its password and its restore tokens.

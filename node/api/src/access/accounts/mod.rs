@@ -16,6 +16,7 @@ mod account_set;
 mod copy;
 mod last_use;
 mod password;
+mod reading;
 pub(crate) mod restore;
 mod sessions;
 mod shared;
@@ -38,14 +39,15 @@ use precinto_protocol::{hash::Hash, identity::Role};
 use zeroize::Zeroizing;
 
 pub use account::{Account, ApiToken, token_digest};
-pub(crate) use account::{MAX_NAME_BYTES, random_bytes, role_names};
+pub(crate) use account::{MAX_NAME_BYTES, Scope, random_bytes, role_names};
 use account_set::AccountSet;
 use last_use::LastUse;
 use password::Hasher;
+pub(crate) use reading::author_roles;
 pub use sessions::SessionLimits;
 use sessions::Sessions;
 pub(crate) use shared::{REVOCATION_PREFIX, SECTION, describe_changes};
-pub(crate) use sso::SsoIdentity;
+pub(crate) use sso::{Person, SsoIdentity};
 use storage::Storage;
 use throttle::Throttle;
 

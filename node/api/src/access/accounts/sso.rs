@@ -1,11 +1,11 @@
 //! Accounts of people who log in through the identity provider.
 
-use std::{net::IpAddr, sync::Arc, time::Instant};
+use std::{collections::BTreeSet, net::IpAddr, sync::Arc, time::Instant};
 
+use precinto_protocol::{hash::Hash, identity::Role};
 use serde::{Deserialize, Serialize};
 
 use super::{Account, AccountError, Accounts, NewSession};
-use crate::access::sso::Person;
 
 /// Identifies a person at an identity provider. It stays the same if the person's name changes.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -13,6 +13,21 @@ use crate::access::sso::Person;
 pub(crate) struct SsoIdentity {
     pub(crate) issuer: String,
     pub(crate) subject: String,
+}
+
+/// A person whom the provider has authenticated.
+pub(crate) struct Person {
+    pub(crate) identity: SsoIdentity,
+    /// Name for a new account.
+    pub(crate) name: String,
+    /// Name for a new account if `name` is taken.
+    pub(crate) fallback_name: String,
+    pub(crate) pseudonym_seed: Hash,
+    /// `None` if the provider did not send the groups claim.
+    pub(crate) groups: Option<Vec<String>>,
+    /// Whether the provider reports more groups than fit in a token.
+    pub(crate) has_group_overage: bool,
+    pub(crate) roles: BTreeSet<Role>,
 }
 
 impl Accounts {

@@ -18,21 +18,19 @@ use std::{
     sync::Arc,
 };
 
+use attempt::Attempt;
 use hmac::{Hmac, KeyInit, Mac};
 use openidconnect::{ClientId, ClientSecret, IssuerUrl, RedirectUrl};
 use parking_lot::Mutex;
 use precinto_protocol::identity::Role;
+use provider::Provider;
 use sha2::Sha256;
 use tokio::sync::{Semaphore, SemaphorePermit};
 use zeroize::Zeroizing;
 
-use attempt::Attempt;
-pub(crate) use person::Person;
-use provider::Provider;
-
 use crate::{
     FileKey,
-    access::accounts::random_bytes,
+    access::accounts::{Person, random_bytes},
     clock::now_ms,
     http::{limits::MAX_SSO_LOGINS, outbound::Outbound},
 };
@@ -259,7 +257,7 @@ impl Sso {
                 other => other?,
             }
         }
-        Person::new(settings, &self.0.pseudonym_key, grant.subject, &grant.claims)
+        person::from_claims(settings, &self.0.pseudonym_key, grant.subject, &grant.claims)
     }
 }
 

@@ -7,61 +7,37 @@ use precinto_protocol::{hash::Hash, identity::Role};
 use serde_json::{Map, Value};
 
 use super::{Failure, SsoSettings, keyed_hash};
-use crate::access::accounts::{MAX_NAME_BYTES, SsoIdentity};
+use crate::access::accounts::{MAX_NAME_BYTES, Person, SsoIdentity};
 
 /// Length of the hexadecimal suffix that makes an account name unique.
 const SUFFIX_CHARS: usize = 8;
 
-/// A person whom the provider has authenticated.
-pub(crate) struct Person {
-    pub(crate) identity: SsoIdentity,
-    /// Name for a new account.
-    pub(crate) name: String,
-    /// Name for a new account if `name` is taken.
-    pub(crate) fallback_name: String,
-    pub(crate) pseudonym_seed: Hash,
-    /// `None` if the provider did not send the groups claim.
-    pub(crate) groups: Option<Vec<String>>,
-    /// Whether the provider reports more groups than fit in a token.
-    pub(crate) has_group_overage: bool,
-    pub(crate) roles: BTreeSet<Role>,
-}
-
-impl Person {
-    pub(super) fn new(
-        settings: &SsoSettings,
-        key: &[u8; 32],
-        subject: String,
-        claims: &[Map<String, Value>],
-    ) -> Result<Person, Failure> {
-        let groups = claim(claims, &settings.groups_claim).map(|value| {
-            strings(value).ok_or_else(|| {
-                let name = &settings.groups_claim;
-                Failure::Unavailable(format!("claim {name:?} is not a string or a list of strings"))
-            })
-        });
-        let groups = groups.transpose()?;
-        let roles_per_group = groups.iter().flatten().filter_map(|group| settings.roles.get(group));
-        let roles: BTreeSet<Role> = roles_per_group.flatten().copied().collect();
-        let derive = |tag: &str| keyed_hash(key, &[tag, &settings.issuer, &subject]);
-        let pseudonym_seed = Hash(derive("precinto/sso-pseudonym"));
-        let suffix = hex::encode(&derive("precinto/sso-name")[..SUFFIX_CHARS / 2]);
-        let name_claim = claim(claims, &settings.name_claim).and_then(Value::as_str);
-        let name = account_name(name_claim.unwrap_or_default());
-        let name = if name.is_empty() { format!("user-{suffix}") } else { name };
-        let fallback_name = format!("{name}-{suffix}");
-        let identity = SsoIdentity { issuer: settings.issuer.clone(), subject };
-        let has_group_overage = has_group_overage(claims, &settings.groups_claim);
-        Ok(Person {
-            identity,
-            name,
-            fallback_name,
-            pseudonym_seed,
-            groups,
-            has_group_overage,
-            roles,
+/// Describes the person with this `subject` and these claims.
+pub(super) fn from_claims(
+    settings: &SsoSettings,
+    key: &[u8; 32],
+    subject: String,
+    claims: &[Map<String, Value>],
+) -> Result<Person, Failure> {
+    let groups = claim(claims, &settings.groups_claim).map(|value| {
+        strings(value).ok_or_else(|| {
+            let name = &settings.groups_claim;
+            Failure::Unavailable(format!("claim {name:?} is not a string or a list of strings"))
         })
-    }
+    });
+    let groups = groups.transpose()?;
+    let roles_per_group = groups.iter().flatten().filter_map(|group| settings.roles.get(group));
+    let roles: BTreeSet<Role> = roles_per_group.flatten().copied().collect();
+    let derive = |tag: &str| keyed_hash(key, &[tag, &settings.issuer, &subject]);
+    let pseudonym_seed = Hash(derive("precinto/sso-pseudonym"));
+    let suffix = hex::encode(&derive("precinto/sso-name")[..SUFFIX_CHARS / 2]);
+    let name_claim = claim(claims, &settings.name_claim).and_then(Value::as_str);
+    let name = account_name(name_claim.unwrap_or_default());
+    let name = if name.is_empty() { format!("user-{suffix}") } else { name };
+    let fallback_name = format!("{name}-{suffix}");
+    let identity = SsoIdentity { issuer: settings.issuer.clone(), subject };
+    let has_group_overage = has_group_overage(claims, &settings.groups_claim);
+    Ok(Person { identity, name, fallback_name, pseudonym_seed, groups, has_group_overage, roles })
 }
 
 /// Returns a claim from the first source that contains it. If no claim has exactly this name, a

@@ -236,6 +236,25 @@ impl NodeError {
     pub fn retryable(self) -> NodeError {
         NodeError { retryable: true, ..self }
     }
+
+    /// Replaces the default hint of the code.
+    pub fn with_hint(self, hint: impl Into<String>) -> NodeError {
+        NodeError { hint: Some(hint.into()), ..self }
+    }
+
+    /// Logs that a contract's result could not be decoded, and returns an internal error. `what`
+    /// describes the expected content. Such a failure is always a bug.
+    pub fn undecodable(what: &str, error: impl std::fmt::Display) -> NodeError {
+        tracing::error!(%error, "failed to decode {what} from the contract's response");
+        let message = format!("failed to decode {what} from the contract's response");
+        NodeError::new(crate::codes::INTERNAL, message)
+    }
+
+    /// Whether the same request may succeed later. Execution reports a pending recovery as an
+    /// ordinary rejection, although the condition is temporary.
+    pub fn is_temporary(&self) -> bool {
+        self.retryable || self.code == precinto_protocol::governance::code::RECOVERY_PENDING
+    }
 }
 
 /// The condition and the timeout of [`NodePort::wait`].

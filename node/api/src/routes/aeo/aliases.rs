@@ -9,12 +9,14 @@ use serde_json::json;
 use utoipa::{IntoParams, ToSchema};
 
 use super::{
-    answers::AliasAnswer, commands::ROLE, fields::Operator, forms::aeo_call, queries::read_operator,
+    answers::AliasAnswer, commands::ROLE, fields::parse_operator, forms::aeo_call,
+    queries::read_operator,
 };
 use crate::{
     access::{auth::Caller, read_audit::ReadAudit},
     error::ApiError,
     http::extract::{ApiJson, ApiPath, ApiQuery},
+    lookup::Operator,
     model::{AsOf, ConsistencyParam, WaitParams},
     ports::port::NodePort,
     routes::common::{
@@ -38,7 +40,7 @@ pub(crate) struct IdentifierForm {
 
 impl IdentifierForm {
     pub(in crate::routes) fn read(&self, node: &dyn NodePort) -> Result<Operator, FieldError> {
-        Operator::parse(node, &self.scheme, &self.identifier)
+        parse_operator(node, &self.scheme, &self.identifier)
     }
 }
 

@@ -17,8 +17,8 @@ use precinto_wire::{
 use serde::Serialize;
 use utoipa::ToSchema;
 
-use super::names::OperatorDetailsAnswer;
-use crate::{model::AsKnownExt, routes::register::withholdings};
+use super::details::{OperatorDetailsAnswer, details_answer};
+use crate::{as_of::AsKnownExt, names::Names, routes::register::withholdings};
 
 /// The public part of an authorization as recorded.
 #[derive(Debug, Serialize, ToSchema)]
@@ -136,6 +136,18 @@ pub(crate) struct StandingAnswer {
 }
 
 impl StandingAnswer {
+    /// Like [`StandingAnswer::new`], and adds the holder's details from `names`.
+    pub(crate) fn with_names(
+        names: &Names,
+        standing: aeo::StandingAuthorization,
+        removals: &Removals,
+        as_of: AsKnown,
+    ) -> StandingAnswer {
+        let Authorization { member, number, .. } = &standing.authorization;
+        let details = details_answer(names, member, number);
+        StandingAnswer { details, ..StandingAnswer::new(standing, removals, as_of) }
+    }
+
     pub(super) fn new(
         standing: aeo::StandingAuthorization,
         removals: &Removals,

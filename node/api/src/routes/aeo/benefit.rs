@@ -15,32 +15,27 @@ use serde::{Deserialize, Serialize};
 use serde_json::json;
 use utoipa::{IntoParams, ToSchema};
 
-use super::{
-    answers::StandingAnswer,
-    fields::Operator,
-    names::{Names, issuer_and_number},
-    proving::to_proof_operator,
-    queries::read_operator,
-};
+use super::{answers::StandingAnswer, proving::to_proof_operator, queries::read_operator};
 use crate::{
     access::{auth::Caller, read_audit::ReadAudit},
+    as_of::AsKnownExt,
     error::ApiError,
     http::extract::ApiQuery,
-    model::{AsKnownExt, ConsistencyParam},
-    ports::proof::{self, ProofParam, ProofRequest, Recipient},
+    lookup::{IdentifierLookup, Operator},
+    model::ConsistencyParam,
+    names::{Names, issuer_and_number},
+    proofs::{self, ProofParam, ProofRequest, Recipient},
     routes::{
+        aeo::proving::not_on_ledger_error,
         common::{
             calls::query_aeo,
             fields::{self, FieldError},
             times,
         },
         filters,
-        register::{
-            lookup::{IdentifierLookup, not_on_ledger_error},
-            withholdings::{
-                self,
-                release::{provable_removals, unrecorded_extension_error},
-            },
+        register::withholdings::{
+            self,
+            release::{provable_removals, unrecorded_extension_error},
         },
     },
     state::AppState,
@@ -163,9 +158,14 @@ pub(crate) async fn benefit(
     // The node computes the decision itself, so that it agrees with the verifiers whichever
     // contract module the network runs.
     let requested_identifier = (&*params.identifier, &operator);
-    let lookup =
-        IdentifierLookup::read(&state, &caller, requested_identifier, &query.member, query.as_of)
-            .await?;
+    let lookup = IdentifierLookup::read(
+        &state.member,
+        &caller,
+        requested_identifier,
+        &query.member,
+        query.as_of,
+    )
+    .await?;
     let IdentifierLookup { found: tag_matches, removals, as_of, .. } = &lookup;
     let as_of = *as_of;
     let is_withheld = |tag: &_| {
@@ -192,10 +192,10 @@ pub(crate) async fn benefit(
         issuer_authorizations.clone().map(|it| issuer_and_number(&it.authorization)).collect();
     let discloses_names = params.names && params.proof.is_some_and(|it| it != ProofParam::Bare);
     let needs_names = discloses_names || lookup.is_private();
-    let names = Names::read(&state, &caller, needs_names, keys.clone()).await;
+    let names = Names::read(&state.member, &caller, needs_names, keys.clone()).await;
     let result_count = usize::from(answer.authorization.is_some());
     audit.record(names.extend_audit_params(audit_params), lookup.height, result_count)?;
-    let names = lookup.report_name_reads(&state, &caller, names, discloses_names).await?;
+    let names = lookup.report_name_reads(&state.member, &caller, names, discloses_names).await?;
     if let Some(format) = params.proof {
         let proof_operator = if tag_matches.is_empty() {
             &operator
@@ -203,9 +203,10 @@ pub(crate) async fn benefit(
             choose_proof_identifier(&lookup, &query, mra, &answer)?
         };
         let parties = mra.map_or(&[][..], |it| &it.terms.parties);
-        let claims = proof::benefit_claims(&*node, proof_operator.tag, &query.mra, parties)?;
-        let details =
-            names.disclose(&state, keys.iter().map(|it| (it, &*proof_operator.identifier))).await?;
+        let claims = proofs::benefit_claims(&*node, proof_operator.tag, &query.mra, parties)?;
+        let details = names
+            .disclose(&state.member, keys.iter().map(|it| (it, &*proof_operator.identifier)))
+            .await?;
         let BenefitQuery { mra, member: party, partner: issuer, role, aeo_type, as_of, .. } = query;
         let name = format!("benefit-{mra}");
         let subject = Subject::Benefit {
@@ -216,7 +217,7 @@ pub(crate) async fn benefit(
             aeo_type,
             role,
         };
-        return proof::query_proof_response(
+        return proofs::query_proof_response(
             &*node,
             (format, recipient),
             &name,
@@ -287,7 +288,7 @@ fn choose_proof_identifier<'a>(
     match (best_match, &answer.authorization) {
         (Some((operator, _)), _) => Ok(operator),
         (None, Some(withheld)) if !decisions.is_empty() => {
-            Err(unrecorded_extension_error(withheld))
+            Err(unrecorded_extension_error(withheld).into())
         }
         (None, _) => Err(not_on_ledger_error()),
     }

@@ -14,10 +14,11 @@ use utoipa::{IntoParams, ToSchema};
 use super::queries::find_by_number;
 use crate::{
     access::read_audit::ReadAudit,
+    as_of::{AsKnownExt, AsOfExt},
     error::ApiError,
     extender::{NameRequirement, Snapshot},
     http::extract::{ApiPath, ApiQuery},
-    model::{AsKnownExt, AsOfExt, ConsistencyParam},
+    model::ConsistencyParam,
     routes::{common::times, register::withholdings},
     state::AppState,
 };
@@ -81,7 +82,7 @@ pub(crate) async fn eligibility(
     let party = node.member();
     let issuer = &with_status.authorization.member;
     let Snapshot { register, removals, .. } =
-        state.extender.snapshot(NameRequirement::Unneeded).await?;
+        state.member.extender.snapshot(NameRequirement::Unneeded).await?;
     let inquiry = Inquiry::new(party.clone(), as_of);
     let verdict = inquiry.verdict(std::slice::from_ref(&with_status), register.mras(), &removals);
     let mut arrangements = verdict.map(|it| it.arrangements).unwrap_or_default();

@@ -1,66 +1,46 @@
 //! Parsers from user input to the protocol's identifiers, numbers, types and roles.
 
-use precinto_protocol::{
-    aeo::{
-        AeoType, MAX_NUMBER_BYTES, PublicIdentifier, Scheme, SupplyChainRole, normalize_number,
-        parse_types,
-    },
-    hash::Hash,
+use precinto_protocol::aeo::{
+    AeoType, MAX_NUMBER_BYTES, Scheme, SupplyChainRole, normalize_number, parse_types,
 };
 
 use crate::{
     error::Cause,
+    lookup::Operator,
     ports::port::NodePort,
     routes::common::fields::{FieldError, check_text_length, parse_enum, parse_enum_set},
 };
 
-/// An operator's validated identifier, with its lookup tag.
-#[derive(Debug)]
-pub(in crate::routes) struct Operator {
-    pub(in crate::routes) scheme: Scheme,
-    /// The normalized identifier.
-    pub(in crate::routes) identifier: String,
-    pub(in crate::routes) tag: Hash,
+/// Validates and normalizes an identifier, and computes its lookup tag.
+pub(super) fn parse_operator(
+    node: &dyn NodePort,
+    scheme: &str,
+    identifier: &str,
+) -> Result<Operator, FieldError> {
+    let scheme: Scheme =
+        parse_enum("scheme", &check_text_length("scheme", scheme)?.to_ascii_lowercase())?;
+    let identifier = scheme
+        .normalize_lenient(check_text_length("identifier", identifier)?)
+        .map_err(FieldError::identifier)?;
+    if scheme == Scheme::Tin && identifier.len() > node.tin_max_length() {
+        let longest = node.tin_max_length();
+        let rule = format!(
+            "{identifier:?} is too long: a TIN has at most {longest} characters in this channel"
+        );
+        return Err(FieldError::new("identifier", rule).because(Cause::TooLong));
+    }
+    let tag = node.lookup_tag(scheme, &identifier);
+    Ok(Operator { scheme, identifier, tag })
 }
 
-impl Operator {
-    /// Validates and normalizes an identifier, and computes its lookup tag.
-    pub(super) fn parse(
-        node: &dyn NodePort,
-        scheme: &str,
-        identifier: &str,
-    ) -> Result<Operator, FieldError> {
-        let scheme: Scheme =
-            parse_enum("scheme", &check_text_length("scheme", scheme)?.to_ascii_lowercase())?;
-        let identifier = scheme
-            .normalize_lenient(check_text_length("identifier", identifier)?)
-            .map_err(FieldError::identifier)?;
-        if scheme == Scheme::Tin && identifier.len() > node.tin_max_length() {
-            let longest = node.tin_max_length();
-            let rule = format!(
-                "{identifier:?} is too long: a TIN has at most {longest} characters in this channel"
-            );
-            return Err(FieldError::new("identifier", rule).because(Cause::TooLong));
-        }
-        let tag = node.lookup_tag(scheme, &identifier);
-        Ok(Operator { scheme, identifier, tag })
-    }
-
-    /// Refuses a Mexican tax number (RFC) with a wrong check digit: most such numbers are typing
-    /// errors.
-    pub(super) fn verify_check_digit(&self) -> Result<(), FieldError> {
-        self.scheme.normalize(&self.identifier).map(drop).map_err(|error| {
-            let option = "`accept_irregular_rfc` (in the CLI: --accept-irregular-rfc)";
-            let rule = format!("{error}; if the RFC was issued like this, specify {option}");
-            FieldError::new("identifier", rule).because(Cause::IrregularRfc)
-        })
-    }
-
-    /// Returns the identifier in plaintext, if it is to be published.
-    pub(super) fn into_public_identifier(self, publish: bool) -> Option<PublicIdentifier> {
-        let public = PublicIdentifier { scheme: self.scheme.name().into(), value: self.identifier };
-        publish.then_some(public)
-    }
+/// Refuses a Mexican tax number (RFC) with a wrong check digit: most such numbers are typing
+/// errors.
+pub(super) fn verify_check_digit(operator: &Operator) -> Result<(), FieldError> {
+    operator.scheme.normalize(&operator.identifier).map(drop).map_err(|error| {
+        let option = "`accept_irregular_rfc` (in the CLI: --accept-irregular-rfc)";
+        let rule = format!("{error}; if the RFC was issued like this, specify {option}");
+        FieldError::new("identifier", rule).because(Cause::IrregularRfc)
+    })
 }
 
 /// Parses one or more AEO types, and sorts them. `AEOF` means both `AEOC` and `AEOS`.

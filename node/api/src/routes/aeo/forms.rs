@@ -14,7 +14,7 @@ use utoipa::ToSchema;
 
 use super::{
     consent::fill_in_stored_consent,
-    fields::{self, Operator},
+    fields::{self, parse_operator, verify_check_digit},
     guarding,
     queries::find_by_number,
 };
@@ -22,6 +22,7 @@ use crate::{
     codes,
     error::{ApiError, Cause},
     idempotency::PreparedCall,
+    lookup::Operator,
     model::ConsistencyParam,
     ports::port::{NodePort, OfficerCall},
     routes::common::{
@@ -77,9 +78,9 @@ pub(crate) struct CertifyForm {
 impl CertifyForm {
     /// Validates the request body, and builds the contract call `certify`.
     pub(super) fn into_call(self, node: &dyn NodePort) -> Result<OfficerCall, ApiError> {
-        let operator = Operator::parse(node, &self.scheme, &self.identifier)?;
+        let operator = parse_operator(node, &self.scheme, &self.identifier)?;
         if !self.accept_irregular_rfc {
-            operator.verify_check_digit()?;
+            verify_check_digit(&operator)?;
         }
         let valid_from = date("valid_from", &self.valid_from)?;
         let raw_terms = RawTerms {
@@ -238,7 +239,7 @@ fn specified_operator(
     identifier: Option<String>,
 ) -> Result<Option<Operator>, FieldError> {
     match (scheme, identifier) {
-        (Some(scheme), Some(identifier)) => Operator::parse(node, &scheme, &identifier).map(Some),
+        (Some(scheme), Some(identifier)) => parse_operator(node, &scheme, &identifier).map(Some),
         (None, None) => Ok(None),
         (Some(_), None) => Err(FieldError::new("identifier", "is required together with `scheme`")
             .because(Cause::Required)),

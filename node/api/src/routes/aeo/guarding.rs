@@ -20,12 +20,11 @@ use precinto_protocol::{
 
 use super::{forms::aeo_call, versions::History};
 use crate::{
+    aeo_contract::contract_revision,
     codes,
     error::ApiError,
     idempotency::request_has_key,
-    model::ConsistencyParam,
     ports::port::{NodePort, OfficerCall},
-    routes::common::calls::query_aeo,
 };
 
 /// Returns a guard that requires `version` to be the authorization's newest version.
@@ -125,14 +124,6 @@ fn guarded_call<T: Encode<()>>(action: Action, args: T, guard: Guard) -> Officer
         aeo_call(action.name(), &args)
     } else {
         aeo_call(action.name(), &(args, guard))
-    }
-}
-
-/// Returns the revision of the channel's contract.
-pub(crate) async fn contract_revision(node: &dyn NodePort) -> Result<u32, ApiError> {
-    match query_aeo(node, "revision", &(), ConsistencyParam::Local).await {
-        Err(error) if error.problem().code == "unknown-method" => Ok(1),
-        answer => Ok(answer?.0),
     }
 }
 

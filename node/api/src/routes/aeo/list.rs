@@ -25,18 +25,15 @@ use serde_json::json;
 use tokio::time::timeout;
 use utoipa::{IntoParams, ToSchema};
 
-use super::{
-    answers::StandingAnswer,
-    expiry::correct_status_times,
-    names::{Names, issuer_and_number},
-    versions::History,
-};
+use super::{answers::StandingAnswer, expiry::correct_status_times, versions::History};
 use crate::{
     access::{auth::Caller, read_audit::ReadAudit},
+    as_of::{AsKnownExt, AsOfExt},
     codes,
     error::ApiError,
     http::{extract::ApiQuery, limits::MAX_LIST_CALLS},
-    model::{AsKnownExt, AsOf, AsOfExt, ConsistencyParam},
+    model::{AsOf, ConsistencyParam},
+    names::{Names, issuer_and_number},
     ports::port::NodePort,
     routes::{
         common::{
@@ -147,7 +144,7 @@ pub(crate) async fn list(
         let page;
         (page, read_at) = cursor.next_page(&*node, remaining, params.consistency).await?;
         as_of = AsKnown::new(read_at, cursor.as_of.unwrap_or(read_at.current_times()));
-        removals = state.extender.removals().await?;
+        removals = state.member.extender.removals().await?;
         items.extend(page.into_iter().filter(|it| cursor.matches_filter(it, &removals, as_of)));
         query_count += 1;
         if items.len() >= limit || cursor.after.is_empty() || query_count >= MAX_LIST_CALLS {
@@ -163,10 +160,13 @@ pub(crate) async fn list(
     let changes_ms =
         if params.changes { next_change_ms(&*node, &items, changes_after_ms).await? } else { None };
     let keys = items.iter().map(|it| issuer_and_number(&it.authorization)).collect();
-    let names = Names::read(&state, &caller, params.names, keys).await;
+    let names = Names::read(&state.member, &caller, params.names, keys).await;
     audit.record(names.extend_audit_params(cursor.audit_params()), read_at.height, items.len())?;
-    let names = names.report_reads_or_clear(&state, &caller).await;
-    let items = items.into_iter().map(|it| names.standing_answer(it, &removals, as_of)).collect();
+    let names = names.report_reads_or_clear(&state.member, &caller).await;
+    let items = items
+        .into_iter()
+        .map(|it| StandingAnswer::with_names(&names, it, &removals, as_of))
+        .collect();
     let next = (!cursor.after.is_empty()).then(|| hex::encode(cbor::encode(&cursor)));
     Ok(Json(ListAnswer { authorizations: items, next, changes_ms, as_of }))
 }

@@ -31,10 +31,8 @@ use crate::{
     error::ApiError,
     http::extract::{ApiJson, ApiPath, ApiQuery},
     model::{AsOf, ConsistencyParam, WaitParams},
-    ports::{
-        port::NodePort,
-        proof::{self, ProofParam},
-    },
+    ports::port::NodePort,
+    proofs::{self, ProofParam},
     routes::{
         common::{
             calls::{CommandResult, Submitted, query_aeo, submit_and_wait},
@@ -344,8 +342,8 @@ pub(crate) async fn show(
             Ok(Json(OneMraAnswer { mra, as_of }).into_response())
         }
         Some(format) => {
-            let claims = vec![proof::mra_claim(&query.id)];
-            proof::bundle_response(&*node, format, &mra, claims).await
+            let claims = vec![proofs::mra_claim(&query.id)];
+            proofs::bundle_response(&*node, format, &mra, claims).await
         }
     }
 }

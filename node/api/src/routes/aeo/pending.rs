@@ -15,16 +15,20 @@ use serde::{Deserialize, Serialize};
 use serde_json::json;
 use utoipa::{IntoParams, ToSchema};
 
-use super::{answers::PendingAnswer, fields, forms::aeo_call, names::Names};
+use super::{answers::PendingAnswer, fields, forms::aeo_call};
 use crate::{
     access::{auth::Caller, read_audit::ReadAudit},
     error::ApiError,
     http::extract::{ApiJson, ApiQuery},
     model::{AsOf, ConsistencyParam, WaitParams},
+    names::Names,
     ports::port::{NodePort, OfficerCall},
-    routes::common::{
-        calls::{CommandResult, Submitted, query_aeo, submit_and_wait},
-        fields::{FieldError, read_limit},
+    routes::{
+        aeo::details::details_answer,
+        common::{
+            calls::{CommandResult, Submitted, query_aeo, submit_and_wait},
+            fields::{FieldError, read_limit},
+        },
     },
     state::AppState,
 };
@@ -136,12 +140,12 @@ pub(crate) async fn list(
     let (page, as_of): (PendingPage, _) =
         query_aeo(&*node, "pending", &query, params.consistency).await?;
     let keys = page.items.iter().map(|it| (it.member.clone(), it.number.clone())).collect();
-    let names = Names::read(&state, &caller, params.names, keys).await;
+    let names = Names::read(&state.member, &caller, params.names, keys).await;
     let audit_params = names.extend_audit_params(json!({ "member": query.member }));
     audit.record(audit_params, as_of.height, page.items.len())?;
-    let names = names.report_reads_or_clear(&state, &caller).await;
+    let names = names.report_reads_or_clear(&state.member, &caller).await;
     let pending = page.items.into_iter().map(|proposal: PendingAction| {
-        let details = names.details_answer(&proposal.member, &proposal.number);
+        let details = details_answer(&names, &proposal.member, &proposal.number);
         let mut answer = PendingAnswer::at(proposal, as_of.now_ms());
         answer.details = details;
         answer

@@ -22,23 +22,23 @@ use utoipa::{IntoParams, ToSchema};
 use super::{
     answers::StandingAnswer,
     expiry::correct_status_times,
-    fields::{self, Operator},
-    names::{Names, issuer_and_number},
+    fields::{self, parse_operator},
     proving::to_proof_operator,
 };
 use crate::{
     access::{auth::Caller, read_audit::ReadAudit},
+    as_of::{AsKnownExt, AsOfExt},
     codes,
     error::ApiError,
     http::extract::{ApiPath, ApiQuery},
-    model::{AsKnownExt, AsOf, AsOfExt, ConsistencyParam},
-    ports::{
-        port::{NodePort, ProofOf},
-        proof::{self, ProofParam, ProofRequest, Recipient},
-    },
+    lookup::{IdentifierLookup, Operator, TagMatch},
+    model::{AsOf, ConsistencyParam},
+    names::{Names, issuer_and_number},
+    ports::port::{NodePort, ProofOf},
+    proofs::{self, ProofParam, ProofRequest, Recipient},
     routes::{
+        aeo::proving::not_on_ledger_error,
         common::{calls::query_aeo, fields::FieldError, times},
-        register::lookup::{IdentifierLookup, TagMatch, not_on_ledger_error},
     },
     state::AppState,
 };
@@ -181,7 +181,7 @@ pub(crate) async fn find(
     let times = AsKnown::new(read_at, result.as_of);
     let requested_identifier = (&*identifier, &operator);
     let lookup = IdentifierLookup::read(
-        &state,
+        &state.member,
         &caller,
         requested_identifier,
         &node.member(),
@@ -194,25 +194,25 @@ pub(crate) async fn find(
     let authorizations = result.operators.iter().flat_map(|it| &it.authorizations);
     let keys: Vec<_> = authorizations.map(|it| issuer_and_number(&it.authorization)).collect();
     let reads_private_records = params.has_names() || lookup.is_private();
-    let names = Names::read(&state, &caller, reads_private_records, keys.clone()).await;
+    let names = Names::read(&state.member, &caller, reads_private_records, keys.clone()).await;
     let is_valid = |candidate: &&TagMatch| {
         candidate.authorizations.iter().any(|it| it.standing == Standing::Valid)
     };
     let best_match = lookup.found.iter().find(is_valid).or(lookup.found.first());
     let audit_params = json!({ "operator": best_match.map_or(operator.tag, |it| it.tag).to_hex() });
     audit.record(names.extend_audit_params(audit_params), read_at.height, keys.len())?;
-    let names = lookup.report_name_reads(&state, &caller, names, params.has_names()).await?;
+    let names = lookup.report_name_reads(&state.member, &caller, names, params.has_names()).await?;
     if let Some(format) = params.proof {
         let company = best_match.map_or(Some(&operator), |it| it.operator.as_ref());
         let company = company.ok_or_else(not_on_ledger_error)?;
         let file_stem = format!("{}-{}", company.scheme, company.identifier);
         let operators = result.operators.iter().map(|it| it.operator);
-        let claims = proof::identifier_claims(company.tag, operators);
+        let claims = proofs::identifier_claims(company.tag, operators);
         let subject =
             Subject::Operator { operator: to_proof_operator(company), party: node.member() };
         let details =
-            names.disclose(&state, keys.iter().map(|it| (it, &*company.identifier))).await?;
-        return proof::query_proof_response(
+            names.disclose(&state.member, keys.iter().map(|it| (it, &*company.identifier))).await?;
+        return proofs::query_proof_response(
             &*node,
             (format, recipient),
             &file_stem,
@@ -220,7 +220,7 @@ pub(crate) async fn find(
         )
         .await;
     }
-    let to_answer = |it| names.standing_answer(it, &lookup.removals, times);
+    let to_answer = |it| StandingAnswer::with_names(&names, it, &lookup.removals, times);
     let answer = FoundOperatorsAnswer {
         scheme: operator.scheme.to_string(),
         identifier: operator.identifier,
@@ -323,7 +323,7 @@ pub(crate) async fn number(
         && !params.has_names()
         && let Ok(number) = fields::parse_number(&query.number)
         && let Some((operator, height)) =
-            proof::operator_tag_by_number(&*node, &query.member, &number)
+            proofs::operator_tag_by_number(&*node, &query.member, &number)
     {
         audit.record(audit_params, height, 1)?;
         return prove_number(
@@ -338,18 +338,22 @@ pub(crate) async fn number(
     }
     let (authorization, read_at) = find_by_number(&*node, query, params.consistency).await?;
     let keys = vec![issuer_and_number(&authorization.authorization)];
-    let names = Names::read(&state, &caller, params.has_names(), keys).await;
+    let names = Names::read(&state.member, &caller, params.has_names(), keys).await;
     audit.record(names.extend_audit_params(audit_params), read_at.height, 1)?;
-    let names = names.report_reads_or_clear(&state, &caller).await;
+    let names = names.report_reads_or_clear(&state.member, &caller).await;
     if let Some(format) = params.proof {
         let key = issuer_and_number(&authorization.authorization);
         let operator = &authorization.authorization.operator;
-        let details = names.disclose(&state, [(&key, "")]).await?;
+        let details = names.disclose(&state.member, [(&key, "")]).await?;
         return prove_number(&*node, (format, recipient), operator, key, as_of, details).await;
     }
     let as_of = AsKnown::new(read_at, as_of.unwrap_or_else(|| read_at.current_times()));
-    let authorization =
-        names.standing_answer(authorization, &state.extender.removals().await?, as_of);
+    let authorization = StandingAnswer::with_names(
+        &names,
+        authorization,
+        &state.member.extender.removals().await?,
+        as_of,
+    );
     Ok(Json(NumberAnswer { authorization, as_of }).into_response())
 }
 
@@ -362,10 +366,10 @@ async fn prove_number(
     as_of: Option<precinto_protocol::aeo::AsOf>,
     details: Vec<(ProofOf, Disclosure)>,
 ) -> Result<Response, ApiError> {
-    let claims = vec![proof::authorization_claim(operator, &issuer, &number)];
+    let claims = vec![proofs::authorization_claim(operator, &issuer, &number)];
     let file_stem = format!("{issuer}-{number}");
     let subject = Subject::Authorization { issuer, number };
-    proof::query_proof_response(
+    proofs::query_proof_response(
         node,
         format,
         &file_stem,
@@ -404,5 +408,5 @@ pub(super) fn read_operator(
     scheme: &str,
     identifier: &str,
 ) -> Result<Operator, ApiError> {
-    Operator::parse(node, scheme, identifier).map_err(FieldError::into_parameter_error)
+    parse_operator(node, scheme, identifier).map_err(FieldError::into_parameter_error)
 }

@@ -2,18 +2,15 @@
 //! ledger.
 
 use axum::{Json, extract::State, http::HeaderMap};
-use precinto_protocol::aeo::{Scheme, establishment::head_office};
+use precinto_protocol::aeo::{Scheme, establishment::head_office, verdict::Inquiry};
 use precinto_records::equivalent_identifier;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use super::aliases::IdentifierForm;
 use crate::{
-    access::auth::Caller,
-    error::ApiError,
-    http::extract::ApiJson,
-    member::confirmation,
-    routes::{register::lookup::learn_links, transactions::check_count},
+    access::auth::Caller, as_of::AsKnownExt, error::ApiError, extender::NameRequirement,
+    http::extract::ApiJson, member::confirmation, routes::transactions::check_count,
     state::AppState,
 };
 
@@ -84,7 +81,14 @@ pub(crate) async fn tags(
     // A client caches the lookups and does not send the identifiers again. The request therefore
     // fails if the links cannot be stored, and the client is told of siblings that lack them.
     let mut headers = HeaderMap::new();
-    if learn_links(&state, &caller, identifiers).await? {
+    let party = node.member();
+    let checking =
+        state.member.check(&caller, NameRequirement::Unneeded, None, &identifiers, |firms, it| {
+            firms.identify(&it.1, it.clone(), &Inquiry::new(party.clone(), firms.as_of.times()));
+        });
+    // Release the register before the wait for the siblings.
+    let has_new_link = checking.await?.has_new_link;
+    if has_new_link {
         confirmation::await_and_mark(&state.siblings, &mut headers).await;
     }
     Ok((headers, Json(answer)))

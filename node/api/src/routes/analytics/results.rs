@@ -134,7 +134,7 @@ pub(crate) async fn list(
     let records_read = records_read.map(|it| (it.version.member.clone(), it.version.id));
     let records_read =
         records_read.map(|(owner, id)| RecordRef { owner, record_type, id }).collect();
-    let reader = ReadContext { is_training: !export, ..ReadContext::for_training(&caller) };
+    let reader = ReadContext { is_training: !export, ..caller.training_context() };
     state.records.report_reads(reader, Content::Document, records_read).await?;
     let results = results.into_iter().map(ResultAnswer::try_from).collect::<Result<_, _>>()?;
     Ok(Json(ResultsAnswer { results, next }))

@@ -10,9 +10,10 @@ use utoipa::{
 };
 
 use crate::{
+    as_of::AsOfExt,
     error::ApiError,
     idempotency::{PreparedCall, Reply, submit_one},
-    model::{AsOf, AsOfExt, ConsistencyParam, TransactionAnswer, WaitParams},
+    model::{AsOf, ConsistencyParam, TransactionAnswer, WaitParams},
     ports::port::{NodePort, QueryCall, Wait},
     routes::transactions::{missing_result_error, wait_for_each},
 };

@@ -24,12 +24,12 @@ use super::{
 };
 use crate::{
     access::{auth::Caller, read_audit::ReadAudit},
+    as_of::AsOfExt,
     error::ApiError,
     http::{extract::ApiQuery, limits::MAX_LIST_CALLS},
-    model::{AsOf, AsOfExt, ConsistencyParam},
+    model::{AsOf, ConsistencyParam},
     ports::{
         port::NodePort,
-        read_context::ReadContext,
         records::{RecordSearch, RecordsPort},
     },
     routes::{
@@ -275,13 +275,7 @@ async fn search_records(
     text_query: RecordSearch,
 ) -> Result<(Vec<Document>, String), ApiError> {
     let page = records_port.find(RecordType::Document, text_query).await?;
-    report_reads(
-        records_port,
-        ReadContext::for_caller(caller),
-        RecordType::Document,
-        &page.records,
-    )
-    .await?;
+    report_reads(records_port, caller.read_context(), RecordType::Document, &page.records).await?;
     let file_digest = |text: &String| -> Option<Hash> {
         serde_json::from_str::<Value>(text).ok()?.pointer("/file/sha256")?.as_str()?.parse().ok()
     };

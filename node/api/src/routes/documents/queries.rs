@@ -30,10 +30,8 @@ use crate::{
     error::ApiError,
     http::extract::{ApiPath, ApiQuery},
     model::{AsOf, ConsistencyParam},
-    ports::{
-        port::{NodePort, ProofOf},
-        proof::{self, ProofParam, ProofRequest, Recipient},
-    },
+    ports::port::{NodePort, ProofOf},
+    proofs::{self, ProofParam, ProofRequest, Recipient},
     routes::{common::calls::query_contract, read_time},
 };
 
@@ -159,7 +157,7 @@ pub(crate) async fn show(
         });
         let request =
             ProofRequest { subject: Subject::Document(digest), as_of, claims, details: Vec::new() };
-        return proof::query_proof_response(
+        return proofs::query_proof_response(
             &*node,
             (format, recipient),
             &format!("document-{}", digest.short()),

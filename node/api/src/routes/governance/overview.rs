@@ -13,11 +13,8 @@ use utoipa::{IntoParams, ToSchema};
 
 use super::{is_enabled, upgrade::Upgrade};
 use crate::{
-    error::ApiError,
-    http::extract::ApiQuery,
-    model::{AsOf, AsOfExt},
-    ports::governance::AppliedStatement,
-    state::AppState,
+    as_of::AsOfExt, error::ApiError, http::extract::ApiQuery, model::AsOf,
+    ports::governance::AppliedStatement, state::AppState,
 };
 
 /// The governance of the channel.

@@ -23,6 +23,7 @@ use super::{
 };
 use crate::{
     access::auth::Caller,
+    as_of::AsOfExt,
     clock::now_ms,
     codes,
     error::ApiError,
@@ -31,7 +32,7 @@ use crate::{
         limits::{DEFAULT_PAGE, MAX_PAGE},
     },
     idempotency::{earlier_transaction, is_repetition},
-    model::{AsOf, AsOfExt},
+    model::AsOf,
     ports::governance::{GovernanceState, ProposalQuery},
     state::{AppState, Shared},
 };

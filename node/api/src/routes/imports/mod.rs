@@ -35,9 +35,9 @@ use utoipa::ToSchema;
 pub(super) use self::answers::ImportProblemAnswer;
 pub use self::decoding::ImportJob;
 use self::{answers::ImportPreviewAnswer, records::Checker, table::ImportTableForm};
-use super::records::{author_roles, check_reader};
+use super::records::check_reader;
 use crate::{
-    access::{auth::Caller, read_audit::ReadAudit},
+    access::{accounts::author_roles, auth::Caller, read_audit::ReadAudit},
     codes,
     error::{ApiError, Cause},
     http::{

@@ -21,12 +21,13 @@ use super::{
 };
 use crate::{
     access::auth::Caller,
+    aeo_contract::contract_revision,
     error::ApiError,
     http::limits::MAX_PAGE,
     model::ConsistencyParam,
     ports::port::NodePort,
     routes::{
-        aeo::{self, guarding::contract_revision, read_row, versions::History},
+        aeo::{read_row, versions::History},
         common::calls::query_aeo,
         transactions::missing_result_error,
     },
@@ -324,11 +325,15 @@ impl Planner<'_> {
     /// read that record.
     async fn identifier(&self, authorization: &Authorization) -> Option<(Scheme, String)> {
         let published_identifier = &authorization.terms.identifier;
-        let keys = vec![aeo::names::issuer_and_number(authorization)];
-        let names =
-            aeo::names::Names::read(self.state, self.caller, published_identifier.is_none(), keys)
-                .await;
-        let names = names.report_reads_or_clear(self.state, self.caller).await;
+        let keys = vec![crate::names::issuer_and_number(authorization)];
+        let names = crate::names::Names::read(
+            &self.state.member,
+            self.caller,
+            published_identifier.is_none(),
+            keys,
+        )
+        .await;
+        let names = names.report_reads_or_clear(&self.state.member, self.caller).await;
         let private_identifiers = names
             .get(&authorization.member, &authorization.number)
             .into_iter()

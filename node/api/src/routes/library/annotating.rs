@@ -10,7 +10,7 @@ use utoipa::ToSchema;
 
 use super::scans::{parse_document, run_blocking};
 use crate::{
-    access::auth::Caller,
+    access::{accounts::author_roles, auth::Caller},
     clock::now_rfc3339,
     codes,
     error::ApiError,
@@ -19,7 +19,6 @@ use crate::{
     model::WaitParams,
     ports::submission::Submission,
     routes::records::{
-        author_roles,
         filing::{FilingAnswer, await_filing},
         read_id, unknown_record,
     },

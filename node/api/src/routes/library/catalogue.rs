@@ -14,7 +14,7 @@ use crate::{
     access::{auth::Caller, read_audit::ReadAudit},
     error::ApiError,
     http::extract::ApiQuery,
-    ports::loading::{LoadProgress, progress},
+    ports::loading::LoadProgress,
     routes::{
         common::fields::read_limit,
         filters::{check_known, check_member},
@@ -141,7 +141,7 @@ pub(crate) async fn list(
         audit_params["records"] = page.scans.iter().map(|it| it.id.as_str()).collect();
     }
     audit.record(audit_params, None, page.scans.len())?;
-    Ok(Json(ScansAnswer { loading: progress(&state, page.indexing), content: page }))
+    Ok(Json(ScansAnswer { loading: state.loading_progress(page.indexing), content: page }))
 }
 
 /// Refuses a label that is in no published table and on no scan. If no table is published, labels
@@ -208,7 +208,7 @@ pub(crate) async fn report(
     }
     let report = state.library.report(state.records.label_tables().await, gap_threshold).await?;
     audit.record(json!({}), None, None)?;
-    Ok(Json(ReportAnswer { loading: progress(&state, report.indexing), content: report }))
+    Ok(Json(ReportAnswer { loading: state.loading_progress(report.indexing), content: report }))
 }
 
 /// The published tables of labels.

@@ -13,10 +13,7 @@ use crate::{
     codes,
     error::ApiError,
     http::extract::{ApiPath, ApiQuery},
-    ports::{
-        read_context::ReadContext,
-        records::{RecordSearch, StoredRecord},
-    },
+    ports::records::{RecordSearch, StoredRecord},
     routes::{
         common::fields::read_limit,
         files::OwnerParams,
@@ -90,7 +87,7 @@ pub(crate) async fn show(
     let stored = stored.ok_or_else(|| unknown_record(id))?;
     report_reads(
         &*state.records,
-        ReadContext::for_caller(&caller),
+        caller.read_context(),
         ReferenceData,
         std::slice::from_ref(&stored),
     )
@@ -152,8 +149,7 @@ pub(crate) async fn training(
     };
     let page = state.records.find(ReferenceData, search).await?;
     audit.record(json!({ "type": ReferenceData.name() }), None, page.records.len())?;
-    report_reads(&*state.records, ReadContext::for_training(&caller), ReferenceData, &page.records)
-        .await?;
+    report_reads(&*state.records, caller.training_context(), ReferenceData, &page.records).await?;
     let tables = state.records.label_tables().await;
     let records = page.records.into_iter();
     let scans = run_blocking(move || records.map(|it| scan_answer(it, &tables)).collect()).await?;

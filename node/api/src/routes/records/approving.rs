@@ -10,12 +10,12 @@ use serde_json::{json, value::RawValue};
 use utoipa::{IntoParams, ToSchema};
 
 use super::{
-    author_roles, check_reader,
+    check_reader,
     filing::{FiledAnswer, await_filings},
     read_id, read_type,
 };
 use crate::{
-    access::{auth::Caller, read_audit::ReadAudit},
+    access::{accounts::author_roles, auth::Caller, read_audit::ReadAudit},
     error::ApiError,
     http::extract::{ApiJson, ApiPath, ApiQuery},
     idempotency::change_records,

@@ -16,12 +16,9 @@ use serde::{Deserialize, Serialize};
 use serde_json::{json, value::RawValue};
 use utoipa::{IntoParams, ToSchema};
 
-use super::{
-    answers::FaultAnswer, author_roles, comparison::ComparisonAnswer, named_models, read_id,
-    read_type,
-};
+use super::{answers::FaultAnswer, comparison::ComparisonAnswer, named_models, read_id, read_type};
 use crate::{
-    access::{auth::Caller, read_audit::OccasionalReadAudit},
+    access::{accounts::author_roles, auth::Caller, read_audit::OccasionalReadAudit},
     clock::now_rfc3339,
     codes,
     error::{ApiError, Problem},

@@ -21,7 +21,6 @@ use crate::{
     http::extract::{ApiPath, ApiQuery},
     ports::{
         port::NodePort,
-        read_context::ReadContext,
         records::{RecordsPort, StoredRecord},
     },
     routes::analytics::reasons::ActivationReason,
@@ -179,8 +178,7 @@ pub(crate) async fn versions(
     // holds.
     let read_version = stored_versions.iter().find(|it| it.document.is_some());
     let read_version = read_version.map(std::slice::from_ref).unwrap_or_default();
-    report_reads(&*records_port, ReadContext::for_caller(&caller), record_type, read_version)
-        .await?;
+    report_reads(&*records_port, caller.read_context(), record_type, read_version).await?;
     let mut versions = Vec::new();
     let mut previous_document = None;
     for stored in stored_versions {

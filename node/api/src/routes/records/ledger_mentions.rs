@@ -50,7 +50,7 @@ pub(super) async fn find_for_firms(
     for authorization in &authorizations {
         mentions.push(authorization_mention(state, authorization, scope).await?);
     }
-    let removals = state.extender.removals().await?;
+    let removals = state.member.extender.removals().await?;
     for log in removals.withholdings().logs() {
         let first_decision = &log[0].decision;
         let is_subject_of_log = |authorization: &&Authorization| {

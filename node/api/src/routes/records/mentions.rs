@@ -20,7 +20,7 @@ use crate::{
     codes,
     error::ApiError,
     http::extract::{ApiJson, ApiQuery},
-    ports::{read_context::ReadContext, records::MentioningDocument},
+    ports::records::MentioningDocument,
     routes::{mappings, register::firms},
     state::AppState,
 };
@@ -152,10 +152,7 @@ pub(crate) async fn find(
         audit_details["included"] = json!(included);
     }
     audit.record(audit_details, None, page.documents.len())?;
-    state
-        .records
-        .report_reads(ReadContext::for_caller(&caller), Content::Document, records)
-        .await?;
+    state.records.report_reads(caller.read_context(), Content::Document, records).await?;
     let mentions = page
         .documents
         .into_iter()

@@ -65,29 +65,12 @@ pub(super) fn read_id(text: &str) -> Result<RecordId, ApiError> {
     text.parse().map_err(|error| ApiError::parameter("id", error))
 }
 
-/// Returns the roles that may file records of a type. The first role is the usual one.
-pub(super) fn author_roles(record_type: RecordType) -> &'static [Role] {
-    match record_type {
-        RecordType::ReferenceData => &[Role::Annotator, Role::Officer],
-        RecordType::Aeo | RecordType::ReferenceTable | RecordType::Document => &[Role::Officer],
-        RecordType::Model => &[Role::Analyst],
-        RecordType::ControlResult => &[Role::Inspector, Role::Officer],
-    }
-}
-
 /// Checks that the caller has a role that may read records of this type.
 pub(crate) fn check_reader(caller: &Caller, record_type: RecordType) -> Result<(), ApiError> {
-    const GENERAL_READERS: [Role; 3] = [Role::Analyst, Role::Supervisor, Role::Auditor];
-    // Models have the same readers as control results, so that everyone who may request a score can
-    // also read the model's card.
-    let effective_type =
-        if record_type == RecordType::Model { RecordType::ControlResult } else { record_type };
-    let mut readers = author_roles(effective_type).iter().chain(&GENERAL_READERS);
-    match readers.any(|role| caller.roles().contains(role)) {
+    match caller.may_read(record_type) {
         true => Ok(()),
-        // `readers` includes the role `analyst`, so this call always fails. It only builds the
-        // usual error for a missing role.
-        false => caller.require(Role::Analyst),
+        // An analyst may read every type.
+        false => Err(ApiError::role_required(caller.name(), Role::Analyst)),
     }
 }
 

@@ -13,7 +13,8 @@ use crate::{
     access::{auth::Caller, read_audit::ReadAudit},
     error::ApiError,
     http::extract::{ApiJson, ApiPath},
-    ports::{port::NodePort, proof},
+    ports::port::NodePort,
+    proofs,
     routes::transactions::check_count,
 };
 
@@ -69,6 +70,6 @@ pub(crate) async fn prove(
     let contract =
         contract(record_type).expect("a record type parsed from the path always has a contract");
     let claims =
-        records.iter().map(|(member, id)| proof::record_claim(contract, member, id)).collect();
-    proof::bundle_response(&*node, proof::ProofParam::Bundle, record_type.name(), claims).await
+        records.iter().map(|(member, id)| proofs::record_claim(contract, member, id)).collect();
+    proofs::bundle_response(&*node, proofs::ProofParam::Bundle, record_type.name(), claims).await
 }

@@ -33,10 +33,10 @@ use crate::{
     http::extract::{ApiPath, ApiQuery},
     ports::{
         port::{NodeError, NodePort},
-        proof::{self, ProofParam},
         read_context::ReadContext,
         records::{ChangedSince, RecordSearch, RecordsPort, StoredRecord},
     },
+    proofs::{self, ProofParam},
     routes::{
         common::fields::FieldError,
         filters::{check_member, check_range},
@@ -195,7 +195,7 @@ pub(crate) async fn find(
         return Err(ApiError::parameter("changed_since", rule));
     }
     check_range(("from", search.from_ms), ("until", search.until_ms))?;
-    let reader = ReadContext { purpose: search.purpose, ..ReadContext::for_caller(&caller) };
+    let reader = ReadContext { purpose: search.purpose, ..caller.read_context() };
     // Hide external models by default. Clients of earlier releases treat every model card without
     // the field `classifier` as a built-in risk model, so they would misread an external model's
     // card.
@@ -417,7 +417,7 @@ pub(crate) async fn show(
         ),
         None => unknown_record(id),
     })?;
-    let reader = ReadContext { purpose, ..ReadContext::for_caller(&caller) };
+    let reader = ReadContext { purpose, ..caller.read_context() };
     report_reads(&*records_port, reader, record_type, std::slice::from_ref(&stored)).await?;
     let Some(format) = proof else {
         if fields.is_some() {
@@ -427,14 +427,14 @@ pub(crate) async fn show(
     };
     let contract =
         contract(record_type).expect("a record type parsed from the path always has a contract");
-    let claims = vec![proof::record_claim(contract, &stored.version.member, &id)];
+    let claims = vec![proofs::record_claim(contract, &stored.version.member, &id)];
     let name = format!("{record_type}-{id}");
     match fields {
-        None => proof::bundle_response(&*node, format, &name, claims).await,
+        None => proofs::bundle_response(&*node, format, &name, claims).await,
         Some(fields) => {
             let fields = fields.split(',').map(str::to_owned).collect();
             let disclosure = records_port.disclose(record, version, fields).await?;
-            proof::disclosure_response(&*node, format, &name, claims, disclosure).await
+            proofs::disclosure_response(&*node, format, &name, claims, disclosure).await
         }
     }
 }

@@ -13,7 +13,7 @@ use crate::{
     error::ApiError,
     http::extract::ApiQuery,
     ports::{
-        loading::{LoadProgress, progress},
+        loading::LoadProgress,
         search::{ControlSummary, SummaryScope},
     },
     routes::filters::{check_member, check_range},
@@ -92,7 +92,7 @@ pub(crate) async fn summary(
     };
     audit.record(audit_params, None, None)?;
     Ok(Json(SummaryAnswer {
-        loading: progress(&state, summary.indexing),
+        loading: state.loading_progress(summary.indexing),
         content: summary,
         incomplete,
     }))

@@ -9,8 +9,6 @@ use precinto_protocol::aeo::Standing;
 use precinto_register::{Cause, Change};
 use precinto_wire::changes::ChangeGroup;
 
-use crate::error::ApiError;
-
 /// Minimum number of changes in a group.
 const MIN_CHANGES: usize = 10;
 
@@ -28,15 +26,14 @@ pub(super) struct GroupId {
 }
 
 impl GroupId {
-    pub(super) fn parse(id: &str) -> Result<GroupId, ApiError> {
-        let parsed = id.split_once('/').and_then(|(member, period)| {
-            let (first, last) = period.split_once('-')?;
-            let period_ms = first.parse().ok()?..=last.parse().ok()?;
-            Some(GroupId { member: member.into(), period_ms })
-        });
-        parsed.ok_or_else(|| ApiError::parameter("group", "must be the id of an entry of groups"))
+    /// Parses the `id` of a [`ChangeGroup`].
+    pub(super) fn parse(id: &str) -> Option<GroupId> {
+        let (member, period) = id.split_once('/')?;
+        let (first, last) = period.split_once('-')?;
+        Some(GroupId { member: member.into(), period_ms: first.parse().ok()?..=last.parse().ok()? })
     }
 
+    /// Whether a change is the issuer's, and lies in the group's period.
     pub(super) fn covers(&self, change: &Change<'_>) -> bool {
         issuer(change) == self.member && self.period_ms.contains(&change.changed_ms)
     }

@@ -11,6 +11,7 @@ use precinto_protocol::{
     },
     identity::Role,
 };
+use precinto_records::RecordType;
 use precinto_register::{
     ArrangementChange, Cause, Change, Holder, NamedAuthorization, PastLoss, RegisterState, View,
 };
@@ -26,28 +27,28 @@ use serde_json::json;
 use utoipa::IntoParams;
 
 use super::{
-    RegisterReader,
     change_groups::{GroupId, take_groups},
     notices::{
         open_agreements, open_arrangements, open_changes, open_extensions, open_losses,
         open_withholdings,
     },
-    results::{OpenResults, named_holder, open_results, record_shown_findings},
+    result_answers::{named_holder, result_notice},
+    results::{OpenResults, open_results, record_shown_findings},
     rows::RowBuilder,
-    watch,
     withholdings::WithholdingHistory,
 };
 use crate::{
     access::{auth::Caller, read_audit::ReadAudit},
+    as_of::{AsKnownExt, AsOfExt},
+    check::RegisterReader,
     error::ApiError,
     extender::NameRequirement,
-    feed::findings::finding_answer,
     http::{
         extract::ApiQuery,
         limits::{DEFAULT_PAGE, MAX_BATCH},
     },
-    model::{AsKnownExt, AsOf, AsOfExt},
-    ports::loading::progress,
+    model::AsOf,
+    routes::register::result_answers::finding_answer,
     state::AppState,
 };
 
@@ -92,10 +93,17 @@ pub(crate) async fn list(
     if limit > MAX_BATCH {
         return Err(ApiError::parameter("limit", format!("must be between 0 and {MAX_BATCH}")));
     }
-    let group = params.group.as_deref().map(GroupId::parse).transpose()?;
+    let unknown_group = || ApiError::parameter("group", "must be the id of an entry of groups");
+    let group = params.group.as_deref().map(|it| GroupId::parse(it).ok_or_else(unknown_group));
+    let group = group.transpose()?;
     let other_limit = if group.is_some() { 0 } else { limit };
-    let results =
-        open_results(&state, &caller, &state.watch_lists.read(caller.name()), other_limit).await;
+    let results = open_results(
+        &state.member,
+        &caller,
+        &state.member.watch_lists.read(caller.name()),
+        other_limit,
+    )
+    .await;
     let total_results = results.as_ref().map(|it| it.newest_versions.len());
     let results_digest = results.as_ref().map(OpenResults::digest);
     let total_findings = results.as_ref().map(|it| it.authorization_findings.len());
@@ -110,14 +118,14 @@ pub(crate) async fn list(
     let signed_agreements = state.search.agreements().await?;
     let name_requirement =
         if limit == 0 { NameRequirement::Unneeded } else { NameRequirement::Preferred };
-    let reader = RegisterReader::new(&state, &caller, name_requirement).await?;
+    let reader = RegisterReader::new(&state.member, &caller, name_requirement).await?;
     let RegisterState { height, time_ms } = reader.register.state();
     let member = state.node.member();
-    let watch = state.watch_lists.change(caller.name(), |watch| {
+    let watch = state.member.watch_lists.change(caller.name(), |watch| {
         watch.seen_ms.get_or_insert(time_ms.saturating_sub(INITIAL_PERIOD_MS));
-        Ok(())
+        Ok::<_, ApiError>(())
     })?;
-    let watched_operators = watch::watched_tags(&watch);
+    let watched_operators = watch.tags();
     let is_watched =
         |it: &StandingAuthorization| watched_operators.contains(&it.authorization.operator);
     let register = &**reader.register;
@@ -215,7 +223,7 @@ pub(crate) async fn list(
 
     // Release the register (`reader.finish`). Then record the reads in the audit trail, and in the
     // access reports for the records' owners.
-    let lacks_names = reader.names.is_none() && super::may_read_names(&caller);
+    let lacks_names = reader.names.is_none() && caller.may_read(RecordType::Aeo);
     let indexing = limit > 0 && (lacks_names || total_findings.is_none());
     let shown_authorizations = undismissed
         .iter()
@@ -240,12 +248,12 @@ pub(crate) async fn list(
         height,
         undismissed.len() + withholdings.len() + extensions.len() + finding_ids.len(),
     )?;
-    record_shown_findings(&state, &caller, read_versions).await?;
+    record_shown_findings(&state.member, &caller, read_versions).await?;
     let can_list_findings = total_findings.is_some() && limit > 0;
     let finding_gaps =
-        state.feed.findings.omitted_owners(can_list_findings, incomplete_owners).await?;
+        state.member.findings.omitted_owners(can_list_findings, incomplete_owners).await?;
     let rows = RowBuilder {
-        names: names.report_reads_or_clear(&state, &caller).await,
+        names: names.report_reads_or_clear(&state.member, &caller).await,
         removals,
         as_of: now,
     };
@@ -288,7 +296,7 @@ pub(crate) async fn list(
     let mut documents = documents.into_iter();
     let results = results.iter().zip(holders);
     let results = results.map(|(result, holders)| {
-        result.answer(holders.into_iter().map(holder_answer).collect(), &mut documents)
+        result_notice(result, holders.into_iter().map(holder_answer).collect(), &mut documents)
     });
     let [findings, own_findings] = [findings, own_findings].map(|list| {
         let notices = list.into_iter().map(|(finding, holders)| FindingNotice {
@@ -317,7 +325,7 @@ pub(crate) async fn list(
         total_findings,
         finding_gaps,
         indexing,
-        loading: progress(&state, indexing),
+        loading: state.loading_progress(indexing),
         changes_ms: next_status_change_ms,
         as_of: AsOf::new(&*state.node, height, time_ms),
     }))

@@ -12,29 +12,33 @@ use precinto_protocol::{
     hash::Hash,
     proof::list::{ListProof, ListRow, ListSubject, MAX_LIST_BYTES, MAX_LIST_ROWS},
 };
-use precinto_register::{CheckedEntry, Checker, Entry, Match, Part, Register};
-use precinto_wire::checks::{CheckAnswer, CheckRow};
+use precinto_records::RecordType;
+use precinto_register::{CheckedEntry, Entry, Match, Part, Register};
+use precinto_wire::{
+    checks::{CheckAnswer, CheckRow},
+    ledger::AsKnown,
+};
 use serde::Deserialize;
 use utoipa::{IntoParams, ToSchema};
 
 use super::{
-    RegisterReader,
     rows::{RowBuilder, audit_summary, authorizations_in_result, public_identifier},
-    spellings,
     withholdings::release::{provable_removals, unrecorded_extension_error},
 };
 use crate::{
     access::{auth::Caller, read_audit::ReadAudit},
+    as_of::AsKnownExt,
+    check::{Checked, RegisterReader},
     codes,
     error::ApiError,
     extender::NameRequirement,
     grounds::discloses_grounds,
     http::extract::{ApiJson, ApiQuery},
-    model::AsKnownExt,
-    ports::proof::{self, ProofParam},
+    names::{Names, issuer_and_number},
+    proofs::{self, ProofParam},
     routes::{
-        aeo::names::{Names, issuer_and_number},
         common::{fields, times},
+        records::check_reader,
     },
     state::AppState,
 };
@@ -151,24 +155,25 @@ pub(crate) async fn check(
     let role = fields::parse_optional_enum("role", form.role.as_deref())?;
     let requested_times = times::parse_date_fields(form.date.as_deref(), form.known.as_deref())?;
     let _slot = state.check_slots.acquire().await;
-    // Repeat the check if it reveals that two operators are the same firm, because a withholding of
-    // one operator's benefits then applies to the other too.
-    let (reader, mut results, inquiry, height, as_of) = loop {
-        let reader = RegisterReader::new(&state, &caller, NameRequirement::Required).await?;
-        let as_of = reader.as_of(requested_times);
-        let mut inquiry = Inquiry::new(state.node.member(), as_of.times());
+    let party = state.node.member();
+    let inquiry_at = |as_of: AsKnown| {
+        let mut inquiry = Inquiry::new(party.clone(), as_of.times());
         inquiry.aeo_type = aeo_type;
         inquiry.role = role;
-        let height = reader.register.state().height;
-        let check =
-            |checker: &Checker<'_>, index: usize| checker.check(entries[index], scheme, &inquiry);
-        let (reader, results) = reader.check_all(&state, 0..entries.len(), check).await?;
-        if !state.extender.learn_links(reader.new_links(&results)).await? {
-            break (reader, results, inquiry, height, as_of);
-        }
+        inquiry
     };
+    let checking = state.member.check(
+        &caller,
+        NameRequirement::Required,
+        requested_times,
+        &entries,
+        |firms, entry| firms.check(*entry, scheme, &inquiry_at(firms.as_of)),
+    );
+    let Checked { reader, mut results, as_of, .. } = checking.await?;
+    let inquiry = inquiry_at(as_of);
+    let height = as_of.as_of.height;
     let (reader, confirmed_spellings) =
-        spellings::apply(&state, reader, &mut results, &inquiry).await?;
+        state.member.spellings.apply(reader, &mut results, &inquiry).await?;
     let audit_details = audit_summary(results.iter().flat_map(authorizations_in_result));
     let texts = entries.iter().map(|it| it.text().to_owned());
     let texts: Vec<String> = texts.collect();
@@ -191,7 +196,8 @@ pub(crate) async fn check(
             texts.into_iter().zip(results).map(|it| proof_row(it, &reader.register)).collect();
         let (names, _) = reader.finish(read_authorizations.iter());
         audit.record(names.extend_audit_params(audit_details), height, None)?;
-        let names = Some(names.report_reads(&state, &caller).await?).filter(|_| discloses_names);
+        let names =
+            Some(names.report_reads(&state.member, &caller).await?).filter(|_| discloses_names);
         return prove(&state, format, inquiry, rows, &names.unwrap_or_default()).await;
     }
     let has_name_index = reader.names.is_some();
@@ -199,11 +205,14 @@ pub(crate) async fn check(
     let (names, removals) = reader.finish(results.iter().flat_map(authorizations_in_result));
     audit.record(names.extend_audit_params(audit_details), height, results.len())?;
     let (finding_counts, incomplete_owners) = match params.findings {
-        true => state.feed.findings.count_serious_findings(&caller, &results).await?,
+        true => {
+            check_reader(&caller, RecordType::ControlResult)?;
+            state.member.findings.count_serious_findings(&caller, &results).await?
+        }
         false => (vec![None; results.len()], Vec::new()),
     };
     let rows = RowBuilder {
-        names: names.report_reads(&state, &caller).await?,
+        names: names.report_reads(&state.member, &caller).await?,
         removals,
         as_of: as_of.times(),
     };
@@ -224,7 +233,7 @@ pub(crate) async fn check(
         .collect();
     let role = inquiry.role.map(|it| it.name().to_owned());
     let finding_gaps =
-        state.feed.findings.omitted_owners(params.findings, incomplete_owners).await?;
+        state.member.findings.omitted_owners(params.findings, incomplete_owners).await?;
     let answer =
         CheckAnswer { rows, eligible, role, names: has_name_index, unnamed, finding_gaps, as_of };
     // Serializing a long list makes many small writes, which are faster into a `Vec` than into the
@@ -256,7 +265,7 @@ fn check_provable(
         let provable_verdict =
             inquiry.verdict_for(&queried_tags, &authorizations, reader.register.mras(), &removals);
         if let Some(eligible_verdict) = provable_verdict.filter(|it| it.is_due()) {
-            return Err(unrecorded_extension_error(&eligible_verdict.authorization));
+            return Err(unrecorded_extension_error(&eligible_verdict.authorization).into());
         }
     }
     Ok(())
@@ -313,17 +322,17 @@ async fn prove(
         let tags: BTreeSet<Hash> =
             part.iter().flat_map(|it| &it.row.subjects).map(|it| it.tag).collect();
         let alias_targets = part.iter().flat_map(|it| it.alias_targets.iter().copied());
-        let selection = proof::list_check_claims(&tags, alias_targets);
+        let selection = proofs::list_check_claims(&tags, alias_targets);
         let count = part.len();
         let disclosed_entries: Vec<_> = part
             .iter()
             .filter_map(|it| Some((it.deciding_authorization.as_ref()?, &*it.row.entry)))
             .collect();
-        match proof::prove_with_details(
+        match proofs::prove_with_details(
             &*state.node,
             format,
             selection,
-            names.disclose(state, disclosed_entries).await?,
+            names.disclose(&state.member, disclosed_entries).await?,
         )
         .await
         {
@@ -345,7 +354,7 @@ async fn prove(
             ApiError::new(codes::PROOF_TOO_LARGE, detail).with_hint("Check the list in parts.")
         );
     }
-    let mut response = proof::file_response("list", file);
+    let mut response = proofs::file_response("list", file);
     if list.parts.iter().any(|it| discloses_grounds(&it.bundle)) {
         response
             .headers_mut()

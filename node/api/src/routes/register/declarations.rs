@@ -3,7 +3,7 @@
 use axum::{Json, extract::State};
 use precinto_protocol::aeo::{self, SupplyChainRole, verdict::Inquiry};
 use precinto_records::{MAX_PROBLEMS, Problem, RecordType, parse_time, read_declaration};
-use precinto_register::{CheckedEntry, Checker, FindingMatch, RegisterState, Shipment};
+use precinto_register::{CheckedEntry, FindingMatch, Shipment};
 use precinto_wire::{
     checks::OperatorEligibility,
     findings::{FindingGaps, MatchedFinding},
@@ -12,24 +12,21 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Value, value::RawValue};
 use utoipa::{IntoParams, ToSchema};
 
-use super::{
-    RegisterReader,
-    rows::{RowBuilder, audit_summary, authorizations_in_result},
-};
+use super::rows::{RowBuilder, audit_summary, authorizations_in_result};
 use crate::{
     access::{auth::Caller, read_audit::ReadAudit},
+    as_of::AsOfExt,
+    check::{Checked, FirmChecker},
     codes,
     error::ApiError,
     extender::NameRequirement,
-    feed::findings::finding_answer,
-    http::{
-        extract::{ApiJson, ApiQuery},
-        limits::INDEX_WAIT,
-    },
-    model::{AsOf, AsOfExt},
+    http::extract::{ApiJson, ApiQuery},
+    model::AsOf,
+    ports::limits::INDEX_WAIT,
     routes::{
         analytics::scoring::{ScoreForm, read_list},
         records::{answers::FaultAnswer, check_reader},
+        register::result_answers::finding_answer,
         transactions::check_count,
     },
     state::AppState,
@@ -146,22 +143,18 @@ pub(crate) async fn check(
     let (matches, incomplete_owners) = matches.unzip();
     let incomplete_owners = incomplete_owners.unwrap_or_default();
     let party = state.node.member();
-    // Repeat the check if it reveals that two operators are the same firm, because a withholding of
-    // one operator's benefits then applies to the other too.
-    let (reader, checked_declarations, RegisterState { height, time_ms }) = loop {
-        let reader = RegisterReader::new(&state, &caller, NameRequirement::Required).await?;
-        let register_state = reader.register.state();
-        let check = |checker: &Checker<'_>, index: usize| {
-            let declaration = parsed[index].as_ref().map_err(Clone::clone);
-            declaration.map(|it| check_declaration(checker, it, (&party, register_state.time_ms)))
-        };
-        let (reader, checked_declarations) =
-            reader.check_all(&state, 0..parsed.len(), check).await?;
-        let links = reader.new_links(operator_results(&checked_declarations));
-        if !state.extender.learn_links(links).await? {
-            break (reader, checked_declarations, register_state);
-        }
-    };
+    let checking = state.member.check(
+        &caller,
+        NameRequirement::Required,
+        None,
+        &parsed,
+        |firms, declaration| {
+            let declaration = declaration.as_ref().map_err(Clone::clone);
+            declaration.map(|it| check_declaration(firms, it, &party))
+        },
+    );
+    let Checked { reader, results: checked_declarations, as_of: known, .. } = checking.await?;
+    let AsOf { height, time_ms, .. } = known.as_of;
     let shown_authorizations =
         || operator_results(&checked_declarations).flat_map(authorizations_in_result);
     let (names, removals) = reader.finish(shown_authorizations());
@@ -178,11 +171,11 @@ pub(crate) async fn check(
     }
     audit.record(audit_details, height, checked_declarations.len() - refused)?;
     if !shown_findings.is_empty() {
-        super::results::record_shown_findings(&state, &caller, shown_findings).await?;
+        super::results::record_shown_findings(&state.member, &caller, shown_findings).await?;
     }
     let as_of = aeo::AsOf { effective_ms: time_ms, recorded_ms: time_ms };
     let mut rows =
-        RowBuilder { names: names.report_reads(&state, &caller).await?, removals, as_of };
+        RowBuilder { names: names.report_reads(&state.member, &caller).await?, removals, as_of };
     let answer = |declaration: Result<CheckedDeclaration, Vec<Problem>>| match declaration {
         Err(faults) => DeclarationEligibility {
             faults: faults.into_iter().map(Into::into).collect(),
@@ -226,7 +219,7 @@ pub(crate) async fn check(
         declarations,
         refused,
         finding_gaps: state
-            .feed
+            .member
             .findings
             .omitted_owners(params.findings, incomplete_owners)
             .await?,
@@ -262,7 +255,7 @@ async fn matching_findings(
     declarations: &[Result<Value, Vec<Problem>>],
 ) -> Result<(Vec<(usize, Vec<FindingMatch>)>, Vec<String>), ApiError> {
     check_reader(caller, RecordType::ControlResult)?;
-    let lookup = state.feed.findings.with_links(INDEX_WAIT, |index| {
+    let lookup = state.member.findings.with_links(INDEX_WAIT, |index| {
         let match_declaration = |declaration: &Result<Value, _>| {
             let shipment = declaration.as_ref().map(Shipment::read).unwrap_or_default();
             let finding_matches =
@@ -271,16 +264,16 @@ async fn matching_findings(
         };
         (declarations.iter().map(match_declaration).collect(), index.findings.incomplete_owners())
     });
-    lookup.await
+    Ok(lookup.await?)
 }
 
-/// Checks whether the operators of a valid declaration are eligible at the border of `party`. Uses
-/// the data that the ledger had recorded by `recorded_ms`.
+/// Checks whether the operators of a valid declaration are eligible at the border of `party`.
 fn check_declaration(
-    checker: &Checker<'_>,
+    firms: &mut FirmChecker<'_>,
     declaration: &Value,
-    (party, recorded_ms): (&str, u64),
+    party: &str,
 ) -> CheckedDeclaration {
+    let recorded_ms = firms.as_of.known_ms;
     let text = |value: &Value| value.as_str().unwrap_or_default().to_owned();
     let effective_ms = parse_time(&text(&declaration["accepted"]))
         .expect("schema validation has checked the time in `accepted`");
@@ -295,7 +288,7 @@ fn check_declaration(
         let role_and_scheme = inquiry.role.zip(text(&operator["scheme"]).parse().ok());
         let checked = role_and_scheme.map(|(role, scheme)| {
             let identifier = text(&operator["value"]);
-            (role, checker.check(identifier.as_str().into(), Some(scheme), &inquiry))
+            (role, firms.check(identifier.as_str().into(), Some(scheme), &inquiry))
         });
         CheckedOperator { role, checked }
     };

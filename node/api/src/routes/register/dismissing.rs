@@ -9,17 +9,18 @@ use utoipa::ToSchema;
 use super::{
     notices::{agreement_key, cause_key, dismissal_key, mra_key},
     results::{finding_key, findings_list_key, open_results},
-    withholdings,
 };
 use crate::{
     access::auth::Caller,
+    as_of::AsOfExt,
     codes,
     error::ApiError,
-    http::{extract::ApiJson, limits::MAX_WATCHED_OPERATORS},
-    model::{AsOf, AsOfExt},
+    http::extract::ApiJson,
+    model::AsOf,
     routes::common::fields,
     state::AppState,
-    watching::Watch,
+    watching::{MAX_WATCHED_OPERATORS, Watch},
+    withholding_logs::log_key,
 };
 
 /// The changes that the caller has seen. A later change of the same authorization is announced
@@ -168,7 +169,8 @@ pub(crate) async fn dismiss(
         // A control result is *open* until the account dismisses it.
         // If the node cannot list the findings, the caller has not seen them, so none is dismissed.
         let undismissed =
-            open_results(&state, &caller, &state.watch_lists.read(caller.name()), 0).await;
+            open_results(&state.member, &caller, &state.member.watch_lists.read(caller.name()), 0)
+                .await;
         let undismissed = undismissed.unwrap_or_default();
         if form.all_results {
             for (finding, is_awaited) in undismissed
@@ -193,10 +195,10 @@ pub(crate) async fn dismiss(
     }
     let removals = match form.withholdings.is_empty() {
         true => Removals::default(),
-        false => state.extender.removals().await?,
+        false => state.member.extender.removals().await?,
     };
     let withholdings = removals.withholdings();
-    state.watch_lists.change(caller.name(), |watch: &mut Watch| {
+    state.member.watch_lists.change(caller.name(), |watch: &mut Watch| {
         for &DismissedWithholding { ref party, ref operator, recorded_ms } in &form.withholdings {
             let as_of = aeo::AsOf { effective_ms: recorded_ms, recorded_ms };
             let operator = fields::hash("operator", operator)?;
@@ -211,8 +213,7 @@ pub(crate) async fn dismiss(
                 recorded.or_else(|| withholdings.deciding(&operator, party, as_of));
             let unknown_decision = || ApiError::field("withholdings", "names no recorded decision");
             let dismissed_entry = dismissed_entry.ok_or_else(unknown_decision)?;
-            let seen_ms =
-                watch.withholdings.entry(withholdings::log_key(dismissed_entry)).or_default();
+            let seen_ms = watch.withholdings.entry(log_key(dismissed_entry)).or_default();
             *seen_ms = dismissed_entry.recorded_ms.max(*seen_ms);
         }
         for DismissedChange { member, number, cause, changed_ms } in &form.changes {

@@ -12,11 +12,12 @@ use utoipa::{IntoParams, ToSchema};
 use crate::{
     access::{auth::Caller, read_audit::ReadAudit},
     error::ApiError,
-    feed::findings::finding_answer,
-    http::{extract::ApiQuery, limits::INDEX_WAIT},
+    http::extract::ApiQuery,
+    ports::limits::INDEX_WAIT,
     routes::{
         common::fields::{self, FieldError},
         records::check_reader,
+        register::result_answers::finding_answer,
     },
     state::AppState,
 };
@@ -63,7 +64,7 @@ pub(crate) async fn list(
     check_reader(&caller, RecordType::ControlResult)?;
     let operator =
         fields::hash("operator", &params.operator).map_err(FieldError::into_parameter_error)?;
-    let findings_index = &state.feed.findings;
+    let findings_index = &state.member.findings;
     let lookup = findings_index.with_links(INDEX_WAIT, |index| {
         let firm_findings = index.links.recent_serious_findings(
             &index.checker.firm_of(operator, index.party).tags,
@@ -81,7 +82,7 @@ pub(crate) async fn list(
     firm_findings.truncate(MAX_LISTED);
     audit.record(json!({ "operator": params.operator }), height, firm_findings.len())?;
     let findings = firm_findings.iter().map(|finding| finding_answer(finding)).collect();
-    super::results::record_shown_findings(&state, &caller, firm_findings).await?;
+    super::results::record_shown_findings(&state.member, &caller, firm_findings).await?;
     Ok(Json(FindingsAnswer {
         findings,
         total,

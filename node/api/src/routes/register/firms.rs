@@ -10,13 +10,14 @@ use serde::{Deserialize, Serialize};
 use serde_json::json;
 use utoipa::ToSchema;
 
-use super::RegisterReader;
 use crate::{
     access::{auth::Caller, read_audit::ReadAudit},
+    check::RegisterReader,
     codes,
     error::ApiError,
     extender::NameRequirement,
-    http::{extract::ApiJson, limits::INDEX_WAIT},
+    http::extract::ApiJson,
+    ports::limits::INDEX_WAIT,
     routes::{
         common::fields::{self, FieldError},
         records::check_reader,
@@ -112,15 +113,15 @@ pub(in crate::routes) async fn expand_identifiers(
     if operators.is_empty() {
         return Ok((Vec::new(), false));
     }
-    let reader = RegisterReader::new(state, caller, NameRequirement::Required).await?;
+    let reader = RegisterReader::new(&state.member, caller, NameRequirement::Required).await?;
     let party = state.node.member();
     let find_firm = |checker: &Checker<'_>, (scheme, identifier): (Scheme, String)| {
         checker.firm(scheme, &identifier, &party)
     };
-    let mut firms = reader.check_all(state, operators.to_vec(), find_firm).await?.1;
+    let mut firms = reader.for_each(operators.to_vec(), find_firm).await?.1;
     for firm in firms.iter_mut().filter(|it| it.has_unknown_identifier()) {
         state
-            .feed
+            .member
             .findings
             .with_links(INDEX_WAIT, |index| {
                 index.links.add_identifiers_to_firm(firm, index.checker)
@@ -151,9 +152,8 @@ pub(in crate::routes) async fn find_authorization_keys(
         let authorizations = checker.authorizations(&identifier, &party).into_iter();
         authorizations.map(|it| (it.member.clone(), it.number.clone())).collect::<Vec<_>>()
     };
-    let reader = RegisterReader::new(state, caller, NameRequirement::Preferred).await?;
-    let (reader, authorizations) =
-        reader.check_all(state, identifiers, find_authorizations).await?;
+    let reader = RegisterReader::new(&state.member, caller, NameRequirement::Preferred).await?;
+    let (reader, authorizations) = reader.for_each(identifiers, find_authorizations).await?;
     Ok((authorizations.concat(), reader.names.is_some()))
 }
 
@@ -173,9 +173,9 @@ pub(in crate::routes) async fn find_mentioned_firms(
             .filter(|it| seen_tags.insert(it.tags.clone()));
         firms.take(MAX_MENTIONED_FIRMS + 1).collect::<Vec<_>>()
     };
-    let reader = RegisterReader::new(state, caller, NameRequirement::Required).await?;
+    let reader = RegisterReader::new(&state.member, caller, NameRequirement::Required).await?;
     // `[()]` is one placeholder item, so that `find` runs once.
-    let firms = reader.check_all(state, [()], find).await?.1.concat();
+    let firms = reader.for_each([()], find).await?.1.concat();
     if firms.len() > MAX_MENTIONED_FIRMS {
         let detail =
             format!("more than {MAX_MENTIONED_FIRMS} firms have these words in their name");

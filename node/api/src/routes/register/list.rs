@@ -9,6 +9,7 @@ use precinto_protocol::{
     cbor,
     proof::ISSUER_LEFT,
 };
+use precinto_records::RecordType;
 use precinto_register::{Filter, Order, RegisterState, SortKey};
 use precinto_wire::{
     authorizations::{AuthorizationRow, DecisionAnswer},
@@ -18,9 +19,11 @@ use serde::{Deserialize, Serialize};
 use serde_json::json;
 use utoipa::{IntoParams, ToSchema};
 
-use super::{RegisterReader, rows::RowBuilder, watch};
+use super::rows::RowBuilder;
 use crate::{
     access::{auth::Caller, read_audit::ReadAudit},
+    as_of::AsKnownExt,
+    check::RegisterReader,
     codes,
     error::ApiError,
     extender::NameRequirement,
@@ -28,8 +31,6 @@ use crate::{
         extract::ApiQuery,
         limits::{DEFAULT_PAGE, MAX_BATCH},
     },
-    model::AsKnownExt,
-    ports::loading::progress,
     routes::{
         common::{
             fields::{self, FieldError},
@@ -176,7 +177,7 @@ pub(crate) async fn list(
     let operator = operator.transpose().map_err(FieldError::into_parameter_error)?;
     let mut filter = params.filter().map_err(FieldError::into_parameter_error)?;
     check_member(&*state.node, "member", filter.member).await?;
-    let watched = watch::watched_tags(&state.watch_lists.read(caller.name()));
+    let watched = state.member.watch_lists.read(caller.name()).tags();
     let party = state.node.member();
 
     let name_requirement = if cursor.as_ref().is_some_and(|it| it.has_names) {
@@ -184,7 +185,7 @@ pub(crate) async fn list(
     } else {
         NameRequirement::Preferred
     };
-    let mut reader = RegisterReader::new(&state, &caller, name_requirement).await?;
+    let mut reader = RegisterReader::new(&state.member, &caller, name_requirement).await?;
     if cursor.as_ref().is_some_and(|it| !it.has_names) {
         reader.names = None;
     }
@@ -235,7 +236,7 @@ pub(crate) async fn list(
     let audit_details = json!({ "member": params.member, "standing": params.standing, "mra": params.mra, "operator": params.operator });
     audit.record(names.extend_audit_params(audit_details), height, verdicts.len())?;
     let rows = RowBuilder {
-        names: names.report_reads_or_clear(&state, &caller).await,
+        names: names.report_reads_or_clear(&state.member, &caller).await,
         removals,
         as_of: inquiry.as_of,
     };
@@ -245,13 +246,13 @@ pub(crate) async fn list(
         RegisterRow { authorization, decision, watched }
     };
     let authorizations = verdicts.into_iter().map(row).collect();
-    let indexing = !has_names && super::may_read_names(&caller);
+    let indexing = !has_names && caller.may_read(RecordType::Aeo);
     Ok(Json(RegisterAnswer {
         authorizations,
         total: page.total,
         next,
         indexing,
-        loading: progress(&state, indexing),
+        loading: state.loading_progress(indexing),
         changes_ms,
         as_of,
     }))

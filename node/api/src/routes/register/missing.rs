@@ -11,16 +11,15 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use utoipa::ToSchema;
 
-use super::{
-    RegisterReader,
-    rows::{RowBuilder, audit_summary},
-};
+use super::rows::{RowBuilder, audit_summary};
 use crate::{
     access::{auth::Caller, read_audit::ReadAudit},
+    as_of::AsKnownExt,
+    check::RegisterReader,
     error::ApiError,
     extender::NameRequirement,
     http::{extract::ApiJson, limits::MAX_BATCH},
-    model::{AsKnownExt, ConsistencyParam},
+    model::ConsistencyParam,
     routes::{
         aeo::fields::parse_number,
         common::{calls::query_aeo, fields::parse_optional_enum},
@@ -115,7 +114,7 @@ pub(crate) async fn missing(
         ConsistencyParam::Linearizable,
     )
     .await?;
-    let reader = RegisterReader::new(&state, &caller, NameRequirement::Preferred).await?;
+    let reader = RegisterReader::new(&state.member, &caller, NameRequirement::Preferred).await?;
     let compare = move || {
         Ok((
             MissingAuthorizations::find(
@@ -138,8 +137,11 @@ pub(crate) async fn missing(
         height,
         authorizations.len(),
     )?;
-    let rows =
-        RowBuilder { names: names.report_reads_or_clear(&state, &caller).await, removals, as_of };
+    let rows = RowBuilder {
+        names: names.report_reads_or_clear(&state.member, &caller).await,
+        removals,
+        as_of,
+    };
     let row =
         |(standing, request)| MissingRow { authorization: rows.authorization(standing), request };
     let authorizations = authorizations.into_iter().map(row).collect();

@@ -11,8 +11,10 @@ use precinto_register::{
 };
 use precinto_wire::changes::AgreementNotice;
 
-use super::{watch, withholdings};
-use crate::watching::Watch;
+use crate::{
+    watching::Watch,
+    withholding_logs::{WithholdingLog, log_key, logs},
+};
 
 /// Returns the key under which an account's [`Watch`] stores the dismissal of a notice.
 pub(super) fn dismissal_key(member: &str, name: &str) -> String {
@@ -59,7 +61,7 @@ pub(super) fn open_losses(view: &View<'_>, watch: &Watch, change: &Change<'_>) -
 /// status or eligibility sort first. Among the losses, and among the other changes, watched
 /// operators come first, and then newer changes.
 pub(super) fn open_changes<'a>(view: &View<'a>, watch: &Watch) -> Vec<Change<'a>> {
-    let watched = watch::watched_tags(watch);
+    let watched = watch.tags();
     let after_ms = watch.seen_ms.unwrap_or_default();
     let is_watched = |it: &Change<'_>| watched.contains(&it.authorization.authorization.operator);
     let is_open = |change: &Change<'_>| {
@@ -105,7 +107,7 @@ pub(super) fn open_withholdings<'a>(
                 || last.recorded_ms + NOTIFICATION_PERIOD_MS >= view.now.recorded_ms)
             && watch
                 .withholdings
-                .get(&withholdings::log_key(last))
+                .get(&log_key(last))
                 .is_none_or(|dismissed_ms| *dismissed_ms < last.recorded_ms)
             && authorizations().iter().any(|it| it.authorization.member == view.party)
     };
@@ -129,18 +131,15 @@ fn ends_with_past_extension(log: &[RecordedWithholding]) -> bool {
 
 /// Returns the logs that end with an extension which the account has not dismissed, newest first.
 /// An extension applies one of this member's withholdings to a linked operator.
-pub(super) fn open_extensions<'a>(
-    view: &View<'a>,
-    watch: &Watch,
-) -> Vec<withholdings::WithholdingLog<'a>> {
+pub(super) fn open_extensions<'a>(view: &View<'a>, watch: &Watch) -> Vec<WithholdingLog<'a>> {
     let is_open = |last: &RecordedWithholding| {
         last.decision.party == view.party
             && watch
                 .withholdings
-                .get(&withholdings::log_key(last))
+                .get(&log_key(last))
                 .is_none_or(|dismissed_ms| *dismissed_ms < last.recorded_ms)
     };
-    let mut open = withholdings::logs(view.removals.withholdings());
+    let mut open = logs(view.removals.withholdings());
     open.retain(|log| {
         log.last().filter(|last| is_open(last)).is_some_and(|last| {
             (last.decision.is_withheld && last.decision.is_automatic())

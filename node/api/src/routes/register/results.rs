@@ -8,7 +8,6 @@ use std::{
 };
 
 use precinto_protocol::{
-    aeo::verdict::Verdict,
     identity::Role,
     records::{RecordId, WithdrawalReason},
 };
@@ -17,23 +16,14 @@ use precinto_register::{
     Audience, Concern, Finding, FindingKey, Holder, Measure, NamedAuthorization, Notice,
     ResultChange, View,
 };
-use precinto_wire::{
-    findings::{
-        MeasuredAuthorization, NamedHolder, NoticedFinding, ResultNotice, UnlinkedMeasures,
-    },
-    results::ControlSubject,
-};
-use serde_json::Value;
+use precinto_wire::findings::{MeasuredAuthorization, UnlinkedMeasures};
 
-use super::{notices::dismissal_key, rows::RowBuilder, watch};
+use super::notices::dismissal_key;
 use crate::{
-    access::auth::Caller,
-    error::ApiError,
-    feed::findings::{finding_answer, measures_against},
-    http::limits::MAX_WATCHED_OPERATORS,
-    routes::records::check_reader,
-    state::AppState,
-    watching::Watch,
+    access::accounts::Login,
+    context::Member,
+    ports::port::NodeError,
+    watching::{MAX_WATCHED_OPERATORS, Watch},
 };
 
 /// Maximum time to wait for the index of findings. After that, the response reports the findings as
@@ -53,32 +43,26 @@ fn unlinked_measures(measures: &[Measure]) -> Option<UnlinkedMeasures> {
     })
 }
 
-pub(super) fn named_holder(
-    rows: &RowBuilder,
-    verdict: Verdict,
-    holder: Holder,
-    watched: bool,
-) -> NamedHolder {
-    let (authorization, decision) = rows.verdict(verdict);
-    let measures = measures_against(&holder);
-    NamedHolder { role: holder.authorization.role, authorization, decision, watched, measures }
-}
-
 /// A [`Notice`] that the account has not dismissed, copied out of the index of findings.
-pub(super) struct OpenResult {
-    newest: Arc<Finding>,
+pub(crate) struct OpenResult {
+    /// The newest version.
+    pub(crate) newest: Arc<Finding>,
     /// The finding that the newest version replaced.
-    before: Option<Arc<Finding>>,
-    change: ResultChange,
-    withdrawn: Option<WithdrawalReason>,
+    pub(crate) before: Option<Arc<Finding>>,
+    /// The way in which the newest version differs from the earlier ones.
+    pub(crate) change: ResultChange,
+    /// The reason, if the owner has withdrawn the result.
+    pub(crate) withdrawn: Option<WithdrawalReason>,
     /// Whether the document of the newest version has yet to arrive at this node.
-    is_awaited: bool,
-    concerns: Vec<Concern>,
+    pub(crate) is_awaited: bool,
+    /// The reasons why the result concerns the account.
+    pub(crate) concerns: Vec<Concern>,
+    /// The authorizations whose holders the result names.
     pub(super) holders: Vec<Holder>,
     /// The measures, such as suspensions, that this member has taken since the result was first
     /// recorded. Present only if the node cannot read which firms a replaced version named. Any of
     /// these measures might then be based on that version.
-    unlinked: Option<UnlinkedMeasures>,
+    pub(crate) unlinked: Option<UnlinkedMeasures>,
 }
 
 impl OpenResult {
@@ -96,7 +80,7 @@ impl OpenResult {
     }
 
     /// Returns the current finding and the one that it replaced.
-    fn findings(&self) -> [Option<&Arc<Finding>>; 2] {
+    pub(crate) fn findings(&self) -> [Option<&Arc<Finding>>; 2] {
         let is_current = !matches!(self.change, ResultChange::Cleared | ResultChange::Withdrawn);
         [is_current.then_some(&self.newest), self.before.as_ref()]
     }
@@ -104,44 +88,6 @@ impl OpenResult {
     /// Returns the versions whose documents the notice shows.
     pub(super) fn readable_versions(&self) -> impl Iterator<Item = Arc<Finding>> {
         self.findings().into_iter().flatten().filter(|it| it.has_document).cloned()
-    }
-
-    /// Builds the notice for the response. Takes one document from `documents` for each version
-    /// that [`OpenResult::readable_versions`] returns.
-    pub(super) fn answer(
-        &self,
-        operators: Vec<NamedHolder>,
-        documents: &mut impl Iterator<Item = Value>,
-    ) -> ResultNotice {
-        let [finding, before] = self.findings().map(|version| {
-            let version = version?;
-            let document = if version.has_document {
-                documents.next().unwrap_or_default()
-            } else {
-                Value::Null
-            };
-            Some(NoticedFinding {
-                result: finding_answer(version),
-                reference: document["reference"].as_str().map(str::to_owned),
-                subject: (!document.is_null()).then(|| ControlSubject::from_document(&document)),
-                prompted_by: version.prompted_by.as_ref().map(|(_, id)| id.to_string()),
-            })
-        });
-        let (owner, id) = &self.newest.key;
-        ResultNotice {
-            member: owner.clone(),
-            id: id.to_string(),
-            version: self.newest.version,
-            recorded_ms: self.newest.recorded_ms,
-            change: self.change.name().into(),
-            withdrawn: self.withdrawn.map(|it| it.name().to_owned()),
-            awaited: self.is_awaited,
-            concerns: self.concerns.iter().map(|it| it.name().to_owned()).collect(),
-            finding,
-            before,
-            operators,
-            unlinked_measures: self.unlinked.clone(),
-        }
     }
 }
 
@@ -198,20 +144,20 @@ fn parse_finding_key(key: &str) -> Option<FindingKey> {
 /// Returns an account's open results, the first `limit` of them in detail. Returns `None` while the
 /// node cannot list them.
 pub(super) async fn open_results(
-    state: &AppState,
-    caller: &Caller,
+    member: &Member,
+    caller: &Login,
     watch: &Watch,
     limit: usize,
 ) -> Option<OpenResults> {
-    if check_reader(caller, RecordType::ControlResult).is_err() {
+    if !caller.may_read(RecordType::ControlResult) {
         return Some(OpenResults::default());
     }
-    state.search.is_ready().await.then_some(())?;
+    member.search.is_ready().await.then_some(())?;
     let own_member =
-        state.node.members().await.ok()?.into_iter().find(|it| it.id == state.node.member());
+        member.node.members().await.ok()?.into_iter().find(|it| it.id == member.node.member());
     let audience = Audience {
         country: own_member.map(|it| it.country).unwrap_or_default(),
-        watched: watch::watched_tags(watch),
+        watched: watch.tags(),
         dismissed: watch
             .findings
             .iter()
@@ -224,7 +170,7 @@ pub(super) async fn open_results(
             .collect(),
         ..Audience::default()
     };
-    let lookup = state.feed.findings.with_links(FINDINGS_WAIT, |index| {
+    let lookup = member.findings.with_links(FINDINGS_WAIT, |index| {
         let view = index.view();
         let notices = index.links.notices(&view, &audience);
         let mut authorization_findings = Vec::new();
@@ -251,7 +197,7 @@ pub(super) async fn open_results(
         });
         authorization_findings
             .sort_by_key(|(finding, _)| Reverse((finding.is_serious, finding.recorded_ms)));
-        let is_supervisor = caller.roles().contains(&Role::Supervisor);
+        let is_supervisor = caller.roles.contains(&Role::Supervisor);
         let mut own_findings =
             if is_supervisor { index.links.awaiting_decision(&view) } else { Vec::new() };
         own_findings.retain(|(finding, _)| {
@@ -278,14 +224,14 @@ pub(super) async fn open_results(
 /// Records that the caller is shown these findings. Their owners get an access report, and the
 /// account is notified if a finding is later corrected or withdrawn.
 pub(super) async fn record_shown_findings(
-    state: &AppState,
-    caller: &Caller,
+    member: &Member,
+    caller: &Login,
     findings: Vec<Arc<Finding>>,
-) -> Result<(), ApiError> {
-    let member = state.node.member();
-    let partner_findings = Vec::from_iter(findings.iter().filter(|it| it.key.0 != member));
+) -> Result<(), NodeError> {
+    let party = member.node.member();
+    let partner_findings = Vec::from_iter(findings.iter().filter(|it| it.key.0 != party));
     if !partner_findings.is_empty() {
-        state.watch_lists.change(caller.name(), |watch| {
+        member.watch_lists.change(caller.account.name(), |watch| {
             // `told` holds the findings that the account has been shown.
             for finding in partner_findings {
                 let earliest_ms = watch.told.entry(finding_key(finding)).or_insert(u64::MAX);
@@ -297,8 +243,8 @@ pub(super) async fn record_shown_findings(
                 newest.sort_unstable_by_key(|(_, recorded_ms)| Reverse(*recorded_ms));
                 watch.told = newest.into_iter().take(MAX_WATCHED_OPERATORS).collect();
             }
-            Ok(())
+            Ok::<_, NodeError>(())
         })?;
     }
-    state.feed.findings.report_reads(caller.roles().iter().copied().collect(), findings).await
+    member.findings.report_reads(caller.roles.iter().copied().collect(), findings).await
 }

@@ -14,10 +14,12 @@ use precinto_wire::{
 };
 
 use super::withholdings;
-use crate::routes::aeo::{
-    answers::{identifier_answer, own_standing},
-    eligibility::arrangement_eligibility,
+use crate::{
     names::Names,
+    routes::aeo::{
+        answers::{identifier_answer, own_standing},
+        eligibility::arrangement_eligibility,
+    },
 };
 
 /// Maximum number of authorizations that one line of the audit trail lists.

@@ -7,28 +7,28 @@ use precinto_protocol::{
     identity::Role,
 };
 use precinto_records::RecordType;
-use precinto_register::{CheckedEntry, Checker, Entry};
+use precinto_register::{CheckedEntry, Checker};
 use precinto_wire::spellings::{
     ConfirmSpellingForm, ConfirmedSpelling, DeleteSpellingForm, DeletedSpellingAnswer,
     SpellingsAnswer,
 };
 use serde_json::json;
 
-use super::RegisterReader;
 use crate::{
     access::{
         audit::{Act, Kind},
         auth::Caller,
         read_audit::new_action,
     },
+    as_of::AsKnownExt,
+    check::RegisterReader,
     clock::now_ms,
     codes,
     error::ApiError,
     extender::NameRequirement,
     http::{extract::ApiJson, limits::MAX_SPELLINGS},
-    model::AsKnownExt,
     routes::{common::fields, records::check_reader},
-    spellings::StoredSpelling,
+    spellings::{StoredSpelling, candidates},
     state::AppState,
 };
 
@@ -44,8 +44,8 @@ pub(crate) async fn list(
     caller: Caller,
 ) -> Result<Json<SpellingsAnswer>, ApiError> {
     check_reader(&caller, RecordType::Aeo)?;
-    let reader = RegisterReader::new(&state, &caller, NameRequirement::Required).await?;
-    let decisions = reader.with_checker(|checker| state.spellings.read(checker))?;
+    let reader = RegisterReader::new(&state.member, &caller, NameRequirement::Required).await?;
+    let decisions = reader.with_checker(|checker| state.member.spellings.read(checker))?;
     let mut spellings = Vec::from_iter(decisions.into_values().map(|it| it.decision));
     spellings.sort_by_key(|it| it.confirmed_ms);
     Ok(Json(SpellingsAnswer { spellings }))
@@ -68,13 +68,12 @@ pub(crate) async fn confirm(
     ApiJson(form): ApiJson<ConfirmSpellingForm>,
 ) -> Result<Json<ConfirmedSpelling>, ApiError> {
     caller.require(Role::Officer)?;
-    let reader = RegisterReader::new(&state, &caller, NameRequirement::Required).await?;
+    let reader = RegisterReader::new(&state.member, &caller, NameRequirement::Required).await?;
     let inquiry = Inquiry::new(state.node.member(), reader.as_of(None).times());
     let confirm = |checker: &Checker<'_>| {
-        state.spellings.change(checker, |decisions| {
+        state.member.spellings.change(checker, |decisions| {
             let country = form.country.as_deref().unwrap_or_default();
-            let entry = Entry { name: &form.name, country, ..Entry::default() };
-            let unresolved = checker.check(entry, None, &inquiry);
+            let unresolved = candidates(checker, &form.name, country, &inquiry);
             let stored = build_decision(checker, &unresolved, &form, &inquiry, &caller)?;
             let decision = stored.decision.clone();
             // The new decision can replace an earlier one that checks no longer use, for example
@@ -126,12 +125,12 @@ pub(crate) async fn delete(
 ) -> Result<Json<DeletedSpellingAnswer>, ApiError> {
     caller.require(Role::Officer)?;
     let id = fields::hash("spelling", &form.spelling)?.to_hex();
-    let reader = RegisterReader::new(&state, &caller, NameRequirement::Required).await?;
+    let reader = RegisterReader::new(&state.member, &caller, NameRequirement::Required).await?;
     let deleted = reader.with_checker(|checker| {
-        state.spellings.change(checker, |decisions| {
+        state.member.spellings.change(checker, |decisions| {
             let deleted = decisions.remove(&id).map(|it| it.decision);
             deleted.iter().try_for_each(|it| audit_change(&state, &parts, &caller, it))?;
-            Ok(deleted)
+            Ok::<_, ApiError>(deleted)
         })
     })?;
     Ok(Json(DeletedSpellingAnswer { deleted }))
@@ -203,30 +202,4 @@ fn audit_change(
     Ok(state
         .trail
         .record(Act { asked: audit_params, ..new_action(parts, caller, Kind::Account) })?)
-}
-
-/// Applies the confirmed spellings to `results`. If an officer has confirmed which operator a name
-/// means, the result for that name becomes a match with that operator. Returns the decision, if
-/// any, that applied to each result. The stored decisions are read only if some name is similar or
-/// ambiguous.
-pub(super) async fn apply(
-    state: &AppState,
-    reader: RegisterReader,
-    results: &mut [CheckedEntry],
-    inquiry: &Inquiry,
-) -> Result<(RegisterReader, Vec<Option<ConfirmedSpelling>>), ApiError> {
-    if reader.names.is_none() || results.iter().all(|it| it.confirmable_name.is_none()) {
-        return Ok((reader, vec![None; results.len()]));
-    }
-    let decisions = reader.with_checker(|checker| state.spellings.read(checker))?;
-    let apply = |checker: &Checker<'_>, result: &mut CheckedEntry| {
-        let stored = decisions.get(&result.confirmable_name?.spelling.to_hex())?;
-        // Validate the decision again here, because the operator's legal name can change whenever
-        // `check_all` releases the indexes.
-        let decision = stored.is_current(checker).then_some(&stored.decision)?;
-        *result =
-            checker.apply_confirmation(result, &decision.member, &decision.number, inquiry)?;
-        Some(decision.clone())
-    };
-    reader.check_all(state, results.iter_mut(), apply).await
 }

@@ -1,7 +1,5 @@
 //! The caller's watch list.
 
-use std::collections::BTreeSet;
-
 use axum::{Json, extract::State};
 use precinto_protocol::{hash::Hash, records::RecordId};
 use precinto_records::firm::canonical;
@@ -13,10 +11,10 @@ use crate::{
     access::auth::Caller,
     codes,
     error::ApiError,
-    http::{extract::ApiJson, limits::MAX_WATCHED_OPERATORS},
+    http::extract::ApiJson,
     routes::{aeo::aliases::IdentifierForm, common::fields},
     state::AppState,
-    watching::Watch,
+    watching::{MAX_WATCHED_OPERATORS, Watch},
 };
 
 /// Maximum number of firms that one account can watch by identifier.
@@ -60,7 +58,7 @@ pub(crate) async fn show(
     State(state): State<AppState>,
     caller: Caller,
 ) -> Result<Json<WatchAnswer>, ApiError> {
-    answer(&state, state.watch_lists.read(caller.name())).await
+    answer(&state, state.member.watch_lists.read(caller.name())).await
 }
 
 /// Adds operators to the caller's watch list, and removes others.
@@ -101,7 +99,7 @@ pub(crate) async fn change(
         ));
     }
     drop(register);
-    let watch = state.watch_lists.change(caller.name(), |watch| {
+    let watch = state.member.watch_lists.change(caller.name(), |watch| {
         for tag in removed_tags {
             watch.operators.remove(&tag.to_hex());
             watch.firms.remove(&tag.to_hex());
@@ -161,9 +159,4 @@ async fn answer(state: &AppState, watch: Watch) -> Result<Json<WatchAnswer>, Api
     }
     firms.sort_by(|one, other| one.identifier.cmp(&other.identifier));
     Ok(Json(WatchAnswer { operators: watch.operators.into_iter().collect(), firms }))
-}
-
-/// Returns the lookup tags on a watch list.
-pub(in crate::routes) fn watched_tags(watch: &Watch) -> BTreeSet<Hash> {
-    watch.operators.iter().filter_map(|it| it.parse().ok()).collect()
 }

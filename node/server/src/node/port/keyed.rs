@@ -8,7 +8,7 @@ use anyhow::Context;
 use precinto_api::{
     codes,
     keyed::{KEY_BYTES, KeyedCalls, MARKER, Nonce},
-    limits::KEY_RETENTION,
+    port_limits::KEY_RETENTION,
 };
 use precinto_protocol::{
     block::Block,

@@ -23,13 +23,15 @@ use precinto_register::{Register, Shipment};
 use precinto_wire::withholdings::{GroundsErased, GroundsForm, WithholdingForm};
 use serde_json::{Value, json};
 
-use super::release::{prepare_lifting, release_dependent};
+use super::release::{COMMIT_WAIT, ExtensionToRecord, extension_to_record, release_dependent};
 use crate::{
     access::{
         audit::{Act, Kind},
         auth::Caller,
         read_audit::new_action,
     },
+    aeo_contract::contract_revision,
+    check::RegisterReader,
     codes,
     error::ApiError,
     extender::NameRequirement,
@@ -39,13 +41,13 @@ use crate::{
     model::WaitParams,
     ports::port::{OfficerCall, Wait},
     routes::{
-        aeo::{self, forms::validate_reference, guarding::contract_revision},
+        aeo::{self, forms::validate_reference},
         common::{
             calls::{CommandResult, Submitted, command_outcome},
             fields,
             times::{TimeForm, parse_effective_ms},
         },
-        register::RegisterReader,
+        transactions::missing_result_error,
     },
     state::AppState,
 };
@@ -128,7 +130,8 @@ async fn decide(
     // The grounds (the reason class, the reference and the control result) must stay erasable, but
     // blocks store the arguments of a call permanently. The node therefore stores the grounds in
     // the member store, and signs a call with a placeholder.
-    let placeholder = state.grounds.store(operator, class, reference.clone(), control_result)?;
+    let placeholder =
+        state.member.grounds.store(operator, class, reference.clone(), control_result)?;
     let args = ChangeWithholding {
         operator,
         mra,
@@ -144,7 +147,7 @@ async fn decide(
     // Discard the grounds only if the request itself was refused. After a failure of the node, the
     // transaction may still be committed.
     if submitted.as_ref().is_err_and(|it| !it.is_caused_by_node()) {
-        state.grounds.discard(&placeholder)?;
+        state.member.grounds.discard(&placeholder)?;
     }
     let id = submitted?;
     let is_lifting = method == "lift";
@@ -159,6 +162,29 @@ async fn decide(
         completion.await.map_err(|error| ApiError::new(codes::INTERNAL, error.to_string()))?;
     }
     Ok(answer)
+}
+
+/// Records an implied extension that a lifting needs, and returns the lifting's effective time.
+async fn prepare_lifting(
+    state: &AppState,
+    supervisor: OnBehalf,
+    operator_and_mra: (Hash, Option<String>),
+    requested_effective_ms: Option<u64>,
+) -> Result<Option<u64>, ApiError> {
+    let extension = extension_to_record(&state.member, operator_and_mra, requested_effective_ms);
+    let Some(ExtensionToRecord { call, effective_ms }) = extension.await? else {
+        return Ok(requested_effective_ms);
+    };
+    let node = &*state.node;
+    let id =
+        node.call_as(supervisor, vec![call]).await.pop().ok_or_else(missing_result_error)??;
+    let wait = Wait { attested: false, timeout: COMMIT_WAIT };
+    match command_outcome(node, id, Some(wait)).await {
+        // The operator's log has grown since it was read, so the contract refused the call. The
+        // node has recorded the extension itself in the meantime.
+        Err(error) if error.problem().code == codes::NOT_NEWEST => Ok(requested_effective_ms),
+        outcome => outcome.map(|_| Some(effective_ms)),
+    }
 }
 
 /// Finishes a decision in the background, even if the client has disconnected. Discards the grounds
@@ -178,19 +204,20 @@ async fn finish_decision(
     if transactions.iter().flatten().any(|it| ApiError::from_failed_transaction(it).is_some()) {
         // Ignore a failure, which is already logged. Any leftover grounds are removed when the
         // operator's grounds are erased.
-        state.grounds.discard(&args.reference).ok();
+        state.member.grounds.discard(&args.reference).ok();
         return;
     }
     if let Some((class, reference)) = lifting
-        && let Err(error) = release_dependent(&state, supervisor, &args, (class, &reference)).await
+        && let Err(error) =
+            release_dependent(&state.member, supervisor, &args, (class, &reference)).await
     {
         // Only log the failure. The dependent operators stay on the list of withholdings, where a
         // supervisor can release them one by one.
-        let detail = error.problem().detail;
+        let detail = error.message;
         tracing::warn!(detail, "failed to release the operators that depend on a released one");
     }
     // Record the extensions on the ledger, so that other nodes learn them.
-    state.extender.try_record_extensions().await;
+    state.member.extender.try_record_extensions().await;
 }
 
 /// Erases the grounds of the member's decisions on an operator's benefits.
@@ -214,7 +241,7 @@ pub(crate) async fn erase_grounds(
     let register = state.search.register().await?;
     let (operator, _) = find_partner_operator(&register, &party, form.member.as_deref(), &number)?;
     drop(register);
-    let removals = state.extender.recorded_removals().await?;
+    let removals = state.member.extender.recorded_removals().await?;
     let decisions = removals.withholdings().logs().flatten().map(|it| &it.decision);
     let own_decisions = decisions.filter(|it| it.operator == operator && it.party == party);
     let locations = Vec::from_iter(own_decisions.map(grounds::locate));
@@ -226,6 +253,7 @@ pub(crate) async fn erase_grounds(
     let unavailable =
         locations.iter().filter(|(location, _)| *location == GroundsLocation::Unavailable);
     state
+        .member
         .grounds
         .erase(operator, &Vec::from_iter(unavailable.map(|(_, placeholder)| *placeholder)))?;
     Ok(Json(GroundsErased {
@@ -257,7 +285,7 @@ async fn check_own_result(
         stored_result.document.and_then(|it| serde_json::from_str(&it).ok());
     let document =
         document.ok_or_else(|| refusal("is the id of a result whose document this node lacks"))?;
-    let reader = RegisterReader::new(state, caller, NameRequirement::Required).await?;
+    let reader = RegisterReader::new(&state.member, caller, NameRequirement::Required).await?;
     match reader.with_checker(|checker| {
         Shipment::read(&document).mentions_firm_of(operator, checker, &party)
     }) {

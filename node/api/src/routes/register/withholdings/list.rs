@@ -9,22 +9,24 @@ use serde::Deserialize;
 use serde_json::json;
 use utoipa::IntoParams;
 
-use super::{WithholdingHistory, WithholdingLog, log_key, logs};
+use super::WithholdingHistory;
 use crate::{
     access::{auth::Caller, read_audit::ReadAudit},
+    as_of::AsKnownExt,
+    check::RegisterReader,
     error::ApiError,
     extender::NameRequirement,
     http::{
         extract::ApiQuery,
         limits::{DEFAULT_PAGE, MAX_BATCH},
     },
-    model::AsKnownExt,
     routes::{
         common::fields::{self, FieldError},
         filters::check_member,
-        register::{RegisterReader, rows::RowBuilder},
+        register::rows::RowBuilder,
     },
     state::AppState,
+    withholding_logs::{WithholdingLog, log_key, logs},
 };
 
 /// The withholdings to list.
@@ -84,7 +86,7 @@ pub(crate) async fn list(
     let same_firm = params.same_firm.as_deref().map(|it| fields::hash("same_firm", it));
     let same_firm = same_firm.transpose().map_err(FieldError::into_parameter_error)?;
     check_member(&*state.node, "party", params.party.as_deref()).await?;
-    let reader = RegisterReader::new(&state, &caller, NameRequirement::Preferred).await?;
+    let reader = RegisterReader::new(&state.member, &caller, NameRequirement::Preferred).await?;
     let member = state.node.member();
     let now = reader.as_of(None).times();
     let all_withholdings = reader.removals.withholdings();
@@ -128,7 +130,7 @@ pub(crate) async fn list(
     let audit_details = json!({ "party": params.party, "operator": params.operator });
     audit.record(names.extend_audit_params(audit_details), height, histories.len())?;
     let rows = RowBuilder {
-        names: names.report_reads_or_clear(&state, &caller).await,
+        names: names.report_reads_or_clear(&state.member, &caller).await,
         removals,
         as_of: now,
     };

@@ -9,13 +9,8 @@ pub(in crate::routes) mod decide;
 pub(in crate::routes) mod list;
 pub(in crate::routes) mod release;
 
-use std::{borrow::Cow, collections::BTreeMap};
-
 use precinto_protocol::{
-    aeo::{
-        AsOf, Standing, StandingAuthorization,
-        withholding::{RecordedWithholding, Withholdings},
-    },
+    aeo::{AsOf, Standing, StandingAuthorization, withholding::RecordedWithholding},
     hash::Hash,
     proof::Removals,
 };
@@ -24,34 +19,6 @@ use precinto_wire::withholdings::{WithholdingAnswer, WithholdingRow};
 
 use super::rows::RowBuilder;
 use crate::grounds::{self, GroundsLocation};
-
-/// A party's decisions on an operator, oldest first.
-pub(super) type WithholdingLog<'a> = Cow<'a, [RecordedWithholding]>;
-
-/// Returns one log for each pair of party and operator. If an extension is in force but not yet on
-/// the ledger, it is appended to its log.
-pub(super) fn logs(withholdings: &Withholdings) -> Vec<WithholdingLog<'_>> {
-    let latest = AsOf { effective_ms: u64::MAX, recorded_ms: u64::MAX };
-    let mut logs = BTreeMap::new();
-    for log in withholdings.logs() {
-        logs.insert((log[0].decision.operator, &log[0].decision.party), Cow::Borrowed(log));
-    }
-    for first_decision in withholdings.implied().map(|it| &it[0].decision) {
-        let entry_in_force =
-            withholdings.deciding(&first_decision.operator, &first_decision.party, latest);
-        if let Some(implied_extension) =
-            entry_in_force.filter(|it| it.is_implied && it.decision.is_withheld)
-        {
-            let log = [
-                withholdings.log(&first_decision.operator, &first_decision.party),
-                std::slice::from_ref(implied_extension),
-            ]
-            .concat();
-            logs.insert((first_decision.operator, &first_decision.party), Cow::Owned(log));
-        }
-    }
-    logs.into_values().collect()
-}
 
 /// Returns the entry that a row shows as the last decision of a log.
 ///
@@ -180,9 +147,4 @@ pub(in crate::routes) fn by_partners(
         .filter(|it| it.decision.party != standing.authorization.member)
         .map(answer)
         .collect()
-}
-
-/// Returns the key of a decision's log: `party/operator`.
-pub(super) fn log_key(entry: &RecordedWithholding) -> String {
-    super::notices::dismissal_key(&entry.decision.party, &entry.decision.operator.to_hex())
 }

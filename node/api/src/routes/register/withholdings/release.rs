@@ -18,15 +18,11 @@ use precinto_protocol::{
 };
 
 use crate::{
+    aeo_contract::contract_revision,
     codes,
-    error::ApiError,
+    context::Member,
     extender::NameRequirement,
-    ports::port::{OfficerCall, Wait},
-    routes::{
-        aeo::guarding::contract_revision, common::calls::command_outcome,
-        transactions::missing_result_error,
-    },
-    state::AppState,
+    ports::port::{NodeError, OfficerCall, Wait},
 };
 
 /// Maximum backdating of a supervisor's call. It is one day below the contract's limit, which
@@ -37,38 +33,43 @@ const MAX_BACKDATING_MS: u64 = 365 * DAY_MS;
 /// this many decisions.
 const OLD_MAX_DECISIONS: usize = 64;
 
-/// Maximum time to wait for the commit of a call that this module submits.
-const COMMIT_WAIT: Duration = Duration::from_secs(10);
+/// Maximum time to wait for the commit of a call that accompanies a lifting.
+pub(crate) const COMMIT_WAIT: Duration = Duration::from_secs(10);
 
 /// Returns the removed members and the withholdings as a verifier derives them from the ledger,
 /// which means without the implied extensions.
-pub(in crate::routes) fn provable_removals(removals: &Removals) -> Removals {
+pub(crate) fn provable_removals(removals: &Removals) -> Removals {
     removals.clone().with_withholdings(Arc::new(removals.withholdings().without_implied()))
 }
 
 /// Returns the refusal of a proof that would show a withheld authorization as eligible.
-pub(in crate::routes) fn unrecorded_extension_error(standing: &StandingAuthorization) -> ApiError {
+pub(crate) fn unrecorded_extension_error(standing: &StandingAuthorization) -> NodeError {
     let detail = format!(
         "the benefits of {} of {} are withheld together with those of a linked operator, but the ledger had no entry for that \
          at the requested times, so a proof would call them due",
         standing.authorization.number, standing.authorization.member
     );
-    ApiError::new(codes::WITHHOLDING_NOT_RECORDED, detail)
+    NodeError::new(codes::WITHHOLDING_NOT_RECORDED, detail)
 }
 
-/// Prepares the lifting of an operator's withholding, and returns the lifting's effective time.
-///
-/// The contract can lift only a recorded extension. If the extension is implied, this function
-/// first records it in the supervisor's name, with the same effective time as the lifting.
-pub(super) async fn prepare_lifting(
-    state: &AppState,
-    supervisor: OnBehalf,
+/// The call that records an implied extension, so that the contract can lift it.
+pub(crate) struct ExtensionToRecord {
+    /// The call, which the node signs in the supervisor's name.
+    pub(crate) call: OfficerCall,
+    /// The effective time of the call, which the lifting must have too.
+    pub(crate) effective_ms: u64,
+}
+
+/// Returns the call that must precede the lifting of an operator's withholding, if any. The
+/// contract can lift only a recorded extension.
+pub(crate) async fn extension_to_record(
+    member: &Member,
     (operator, mra): (Hash, Option<String>),
     requested_effective_ms: Option<u64>,
-) -> Result<Option<u64>, ApiError> {
-    let node = &*state.node;
+) -> Result<Option<ExtensionToRecord>, NodeError> {
+    let node = &*member.node;
     let party = node.member();
-    let snapshot = state.extender.snapshot(NameRequirement::Unneeded).await?;
+    let snapshot = member.extender.snapshot(NameRequirement::Unneeded).await?;
     let now_ms = snapshot.register.state().time_ms;
     let withholdings = snapshot.removals.withholdings().clone();
     drop(snapshot);
@@ -83,24 +84,23 @@ pub(super) async fn prepare_lifting(
         implied_extension_at(u64::MAX).or_else(|| implied_extension_at(requested_effective_ms?));
     let Some(extension) = extension.filter(|_| !is_withheld_on_ledger).map(|it| &it.decision)
     else {
-        return Ok(requested_effective_ms);
+        return Ok(None);
     };
     if decisions.len() + 1 >= OLD_MAX_DECISIONS
         && contract_revision(node).await? < EXTENDING_REVISION
     {
         let detail = "this channel's aeo contract records no further lifting for this operator: it needs an upgrade to release 0.6";
-        return Err(ApiError::new(codes::CONTRACT_OUTDATED, detail));
+        return Err(NodeError::new(codes::CONTRACT_OUTDATED, detail));
     }
     // The effective time must not precede the operator's previous lifting, or it would also shorten
     // an earlier withholding.
     let previous_lifting_ms = decisions.last().map_or(0, |it| it.decision.effective_ms);
     let earliest_ms = previous_lifting_ms.max(now_ms.saturating_sub(MAX_BACKDATING_MS));
-    let effective_ms =
-        Some(requested_effective_ms.unwrap_or(earliest_ms).max(extension.effective_ms));
+    let effective_ms = requested_effective_ms.unwrap_or(earliest_ms).max(extension.effective_ms);
     let args = ChangeWithholding {
         operator,
         mra,
-        effective_ms,
+        effective_ms: Some(effective_ms),
         class: extension.class,
         reference: extension.reference.clone(),
         result: None,
@@ -111,35 +111,27 @@ pub(super) async fn prepare_lifting(
         method: "withhold".into(),
         args: cbor::encode(&args),
     };
-    let id =
-        node.call_as(supervisor, vec![call]).await.pop().ok_or_else(missing_result_error)??;
-    let wait = Wait { attested: false, timeout: COMMIT_WAIT };
-    match command_outcome(node, id, Some(wait)).await {
-        // The operator's log has grown since it was read above, so the contract refused the call.
-        // The node has recorded the extension itself in the meantime.
-        Err(error) if error.problem().code == codes::NOT_NEWEST => Ok(requested_effective_ms),
-        outcome => outcome.map(|_| effective_ms),
-    }
+    Ok(Some(ExtensionToRecord { call, effective_ms }))
 }
 
 /// Releases the operators that were withheld only because of their link to the operator in
 /// `lifting`. Call this after `lifting` is committed. The releases use the same grounds as
 /// `lifting`.
-pub(super) async fn release_dependent(
-    state: &AppState,
+pub(crate) async fn release_dependent(
+    member: &Member,
     supervisor: OnBehalf,
     lifting: &ChangeWithholding,
     (class, reference): (ReasonClass, &str),
-) -> Result<(), ApiError> {
-    let extended = state.extender.snapshot(NameRequirement::Unneeded).await?.extended;
+) -> Result<(), NodeError> {
+    let extended = member.extender.snapshot(NameRequirement::Unneeded).await?.extended;
     let mut calls = Vec::new();
     for operator in
         extended.dependent_releases.get(&lifting.operator).into_iter().flatten().copied()
     {
-        let decision_count = extended.withholdings.log(&operator, &state.node.member()).len();
+        let decision_count = extended.withholdings.log(&operator, &member.node.member()).len();
         let args = ChangeWithholding {
             operator,
-            reference: state.grounds.store(operator, class, reference.into(), None)?,
+            reference: member.grounds.store(operator, class, reference.into(), None)?,
             follows: decision_count.try_into().ok(),
             ..lifting.clone()
         };
@@ -147,9 +139,9 @@ pub(super) async fn release_dependent(
         calls.push(OfficerCall { contract: CONTRACT.into(), method: "lift".into(), args });
     }
     if !calls.is_empty() {
-        let ids = state.node.call_as(supervisor, calls).await;
+        let ids = member.node.call_as(supervisor, calls).await;
         let ids = ids.into_iter().collect::<Result<_, _>>()?;
-        state.node.wait(ids, Wait { attested: false, timeout: COMMIT_WAIT }).await?;
+        member.node.wait(ids, Wait { attested: false, timeout: COMMIT_WAIT }).await?;
     }
     Ok(())
 }

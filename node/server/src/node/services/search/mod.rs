@@ -17,7 +17,7 @@ use std::{
 use precinto_api::{
     AwaitedQuery, BoxFuture, ControlSummary, IndexGuard, LoadProgress, NameMatches, NodeError,
     PortFuture, SearchPort, SummaryScope, TransactionFilter, TransactionPage, codes,
-    limits::INDEX_WAIT,
+    port_limits::INDEX_WAIT,
 };
 use precinto_exchange::Search;
 use precinto_protocol::{
