@@ -7,6 +7,8 @@ use axum::{
     response::{IntoResponse, Response},
 };
 use precinto_import::Remedy;
+use precinto_member::{accounts::AccountError, audit::Unavailable, store::StoreError};
+use precinto_ports::{LoadProgress, NodeError, TransactionView, codes};
 use precinto_protocol::{
     governance::Objection,
     identity::Role,
@@ -14,16 +16,6 @@ use precinto_protocol::{
 };
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
-
-use crate::{
-    access::{accounts::AccountError, audit::Unavailable},
-    codes,
-    member::StoreError,
-    ports::{
-        loading::LoadProgress,
-        port::{NodeError, TransactionView},
-    },
-};
 
 /// Media type of problem documents.
 pub(crate) const PROBLEM_JSON: &str = "application/problem+json";

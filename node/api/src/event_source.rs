@@ -3,12 +3,8 @@
 
 use std::sync::Arc;
 
+use precinto_ports::{Cursor, EventView, NodeError, NodePort, PortFuture, RecordsPort};
 use tokio::sync::watch;
-
-use crate::ports::{
-    port::{Cursor, EventView, NodeError, NodePort, PortFuture},
-    records::RecordsPort,
-};
 
 /// A source of ordered events.
 #[derive(Clone)]

@@ -36,53 +36,23 @@
 #![allow(unused_qualifications, reason = "utoipa's macros qualify the types they are given")]
 
 mod access;
-mod aeo_contract;
-mod as_of;
-mod check;
-mod clock;
-pub mod codes;
-mod context;
 mod error;
 mod event_source;
-mod extender;
 mod feed;
-mod file_key;
-mod grounds;
 mod http;
 mod idempotency;
-mod json_file;
-mod keyed_lock;
-mod learned_links;
-mod lookup;
-mod mappings;
-pub mod member;
 mod model;
-mod names;
-mod ports;
-pub mod problems;
 mod proofs;
 mod routes;
-mod spellings;
 mod state;
 mod training;
 pub mod trust;
-mod watching;
 mod webhooks;
-mod withholding_logs;
 
 /// The router type that [`router`] builds and [`serve`] serves.
 pub use axum::Router;
 
-pub use access::{
-    accounts::{
-        Account, AccountError, Accounts, ApiToken, OpenError, SessionLimits, restore::*,
-        token_digest,
-    },
-    audit,
-    sso::{Sso, SsoError, SsoSettings},
-};
-pub use file_key::FileKey;
-pub use grounds::discloses_grounds;
+pub use access::sso::{Sso, SsoError, SsoSettings};
 pub use http::{
     channels::{ChannelRegistry, ChannelStates, Channels},
     limits,
@@ -93,53 +63,10 @@ pub use http::{
     shedding::pause_before_idle,
     tls::{Tls, TlsError, TlsFiles},
 };
-pub use keyed_lock::{KeyGuard, KeyedLock};
-pub use ports::{
-    analytics::{
-        AnalyticsPort, DeclarationScore, EvaluationQuery, ModelHealth, ModelStanding, ModelWarning,
-        MoneyAtStake, ResultsPage, ResultsQuery, ScoreDetails, ScoreReason, ScoreRequest, Scores,
-        ThreatAnswer, TrainingResult,
-    },
-    exchange::{
-        AccessReport, Deliveries, ExchangeStatus, Holder, LostRecord, LostRecords,
-        OutstandingErasures, Partner, Recovery, ReplacedErasure, ReportedReads, UnerasedRecord,
-        Upload,
-    },
-    feed::{AwaitedQuery, ChangesQuery, RecordChanges, ShownRecord},
-    governance::{
-        AppliedStatement, ContractUpgrades, GovernancePort, GovernanceState, PendingSeal,
-        ProposalPage, ProposalQuery,
-    },
-    keyed,
-    library::LibraryPort,
-    limits as port_limits,
-    loading::LoadProgress,
-    port::{
-        Backlog, BlockDetail, BlockItem, BlockSummary, BoxFuture, CheckpointView, Consistency,
-        Cursor, CutOff, EventView, EvidenceView, Health, NodeError, NodePort, NodeStatus, NodeView,
-        OfficerCall, ParseCursorError, PortFuture, ProofOf, QueryAnswer, QueryCall, RaftRole,
-        TransactionView, Wait,
-    },
-    proof::{ProofPort, StateValue},
-    read_context::ReadContext,
-    records::{
-        AcceptedChange, ChangedSince, CheckResult, Coverage, CoveredRecords, EarlierCopy,
-        FileState, FilingError, MentioningDocument, Mentions, PendingChange, PendingPage,
-        ProposalRef, RecordOpening, RecordPage, RecordSearch, RecordsPort, Sharing, StoredRecord,
-        TableObstacle, TableReceivers,
-    },
-    search::{
-        CategoryCount, ChapterCount, ControlSummary, DelayCount, HitRateRow, IndexGuard, LeftOut,
-        NameMatches, OriginCount, SearchPort, SeizedQuantity, SummaryRow, SummaryScope,
-        TransactionFilter, TransactionOutline, TransactionPage,
-    },
-    submission::{Comparison, RecordVerdict, Submission},
-    tlog::{Tile, TileKind, TlogPort},
-};
 pub use routes::{
     fault_tolerance_warning, imports::ImportJob, openapi, read_time,
     register::withholdings::answer as withholding_answer, router,
 };
 pub use state::ApiConfig;
 pub use training::JOB_VARIABLE;
-pub use webhooks::{Webhooks, transfer_webhooks};
+pub use webhooks::Webhooks;

@@ -8,6 +8,7 @@ use axum::{
     http::StatusCode,
     response::{IntoResponse, Response},
 };
+use precinto_ports::{Consistency, TransactionView, Wait};
 use precinto_protocol::outcome::{Outcome, Status};
 pub(crate) use precinto_wire::ledger::AsOf;
 use serde::{Deserialize, Serialize};
@@ -16,7 +17,6 @@ use utoipa::{IntoParams, ToSchema};
 use crate::{
     error::ApiError,
     http::limits::{DEFAULT_WAIT, MAX_WAIT},
-    ports::port::{Consistency, TransactionView, Wait},
 };
 
 /// Status and details of a transaction, as known to a node.
@@ -90,7 +90,7 @@ impl TransactionAnswer {
     /// height `first_height`.
     pub(crate) fn with_missing_history_notice(mut self, first_height: u64) -> TransactionAnswer {
         if first_height > 1 && self.status == Status::Unknown.to_string() {
-            self.code = Some(crate::codes::HISTORY_NOT_HELD.into());
+            self.code = Some(precinto_ports::codes::HISTORY_NOT_HELD.into());
             self.message = Some(format!(
                 "the transaction may be in a block before height {first_height}, which this node lacks"
             ));

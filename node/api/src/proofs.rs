@@ -10,6 +10,7 @@ use axum::{
     http::{header, request::Parts},
     response::{IntoResponse, Response},
 };
+use precinto_ports::{NodePort, ProofOf, codes};
 use precinto_protocol::{
     aeo, cbor,
     commitment::Disclosure,
@@ -24,11 +25,7 @@ use precinto_protocol::{
 use serde::Deserialize;
 use utoipa::ToSchema;
 
-use crate::{
-    codes,
-    error::ApiError,
-    ports::port::{NodePort, ProofOf},
-};
+use crate::error::ApiError;
 
 /// Media type of a `.precinto` file (docs/assurance/FORMATS.md).
 pub(crate) const MEDIA_TYPE: &str = "application/vnd.precinto.proof";

@@ -4,12 +4,16 @@ use std::{net::IpAddr, path::PathBuf, sync::Arc};
 
 use axum::extract::FromRef;
 use precinto_decoder::Decoder;
+use precinto_member::{Member, accounts::Accounts, audit::Trail, store::Siblings};
+use precinto_ports::{
+    AnalyticsPort, GovernancePort, LibraryPort, LoadProgress, NodePort, RecordsPort, SearchPort,
+    TlogPort,
+};
 use prometheus::Registry;
 use tokio::sync::{Semaphore, watch};
 
 use crate::{
-    access::{accounts::Accounts, audit::Trail, read_audit::ActiveFileReads, sso::Sso},
-    context::Member,
+    access::{read_audit::ActiveFileReads, sso::Sso},
     feed::StateFeed,
     http::{
         channels::{ChannelRegistry, ChannelStates},
@@ -20,12 +24,6 @@ use crate::{
         shedding::Shedder,
     },
     idempotency::IdempotencyKeys,
-    member::Siblings,
-    ports::{
-        analytics::AnalyticsPort, governance::GovernancePort, library::LibraryPort,
-        loading::LoadProgress, port::NodePort, records::RecordsPort, search::SearchPort,
-        tlog::TlogPort,
-    },
     training::Trainer,
     webhooks::Webhooks,
 };

@@ -8,7 +8,7 @@ use crate::{exit::Failure, output, suggest};
 pub async fn former_members(client: &Client) -> Result<Vec<FormerMember>, ClientError> {
     match client.governance().await {
         // A node of the first release has no governance, so no member was removed.
-        Err(error) if error.code() == Some(precinto_api::codes::UNKNOWN_PATH) => Ok(Vec::new()),
+        Err(error) if error.code() == Some(precinto_ports::codes::UNKNOWN_PATH) => Ok(Vec::new()),
         answer => Ok(answer?.former_members),
     }
 }

@@ -7,8 +7,8 @@ use std::{
 
 use anyhow::Context;
 use clap::Args;
-use precinto_api::codes::{INVALID_PARAMETER, NOT_ATTESTED};
 use precinto_client::{Client, ClientError, ProofOf, ProofOptions, types::AsKnown};
+use precinto_ports::codes::{INVALID_PARAMETER, NOT_ATTESTED};
 use precinto_protocol::proof::{ProofBundle, question::ProofFile};
 use tokio::time::sleep;
 
@@ -145,7 +145,7 @@ impl ProofArgs {
 
 /// Warns if the bundles of a written proof contain the grounds (reasons) of a withholding.
 pub fn warn_of_grounds<'a>(bundles: impl IntoIterator<Item = &'a ProofBundle>) {
-    if bundles.into_iter().any(precinto_api::discloses_grounds) {
+    if bundles.into_iter().any(precinto_member::withholdings::grounds::discloses_grounds) {
         output::notice(format_args!(
             "warning: the file tells its recipient why a member withheld an operator's benefits, because release 0.5 recorded \
              those grounds on the ledger. `precinto verify` shows them. The proof of a status by number has none"

@@ -5,7 +5,7 @@
 //! same source.
 
 use anyhow::{Context, anyhow, ensure};
-use precinto_api::ContractUpgrades;
+use precinto_ports::ContractUpgrades;
 use precinto_protocol::{
     governance::Installation,
     hash::{Hash, sha256},

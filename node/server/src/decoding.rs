@@ -4,10 +4,11 @@
 use std::collections::BTreeMap;
 
 use parking_lot::Mutex;
-use precinto_api::{ImportJob, NodeError, codes};
+use precinto_api::ImportJob;
 use precinto_decoder::{Child, Decoder, Entry, Failure, Job, Limits, Output};
 use precinto_import::tables::{self, Layout, List};
 use precinto_library::{PreviewSize, preview};
+use precinto_ports::{NodeError, codes};
 use precinto_protocol::tables::Publish;
 use serde::{Deserialize, Serialize};
 

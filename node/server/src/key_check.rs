@@ -14,7 +14,7 @@ use std::{
 };
 
 use anyhow::anyhow;
-use precinto_api::FileKey;
+use precinto_member::FileKey;
 
 use crate::{files, key_source::has_terminal, keyfile};
 

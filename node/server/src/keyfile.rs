@@ -56,7 +56,7 @@ pub fn read_text(path: &Path) -> anyhow::Result<Zeroizing<String>> {
 
 /// Parses a secret in the format of a secret file.
 pub fn parse(text: &str) -> anyhow::Result<Zeroizing<[u8; 32]>> {
-    if precinto_api::FileKey::is_encrypted(text) {
+    if precinto_member::FileKey::is_encrypted(text) {
         bail!(
             "its node has encrypted the key; `precinto node lookup-key` writes a readable lookup key"
         );

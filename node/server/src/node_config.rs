@@ -12,8 +12,9 @@ use std::{
     time::Duration,
 };
 
-use precinto_api::{SessionLimits, SsoSettings, TlsFiles};
+use precinto_api::{SsoSettings, TlsFiles};
 use precinto_consensus::Timing;
+use precinto_member::accounts::SessionLimits;
 use precinto_protocol::{genesis::is_member_id, identity::NodeId, keys::SigningKey};
 use precinto_records::{FILEABLE_TYPES, RecordType};
 use toml::Table;
@@ -239,7 +240,9 @@ impl NodeConfig {
             .filter(|key| self.tls.as_ref().is_some_and(|it| it.certificate != *key));
         let sso = self.sso.iter().filter_map(|it| it.client_secret_file.clone());
         keys.chain(other_files)
-            .chain(precinto_api::member::MemberStore::files(&self.saved_dir).into_iter().flatten())
+            .chain(
+                precinto_member::store::MemberStore::files(&self.saved_dir).into_iter().flatten(),
+            )
             .filter(|it| it.exists())
             .chain(tls.chain(sso).filter(is_in_node_dir))
             .collect()

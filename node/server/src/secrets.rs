@@ -11,7 +11,7 @@ use std::{
 };
 
 use anyhow::{Context, bail, ensure};
-use precinto_api::FileKey;
+use precinto_member::FileKey;
 use zeroize::Zeroizing;
 
 use crate::{

@@ -11,12 +11,12 @@ use std::{
 };
 
 use parking_lot::Mutex;
-use precinto_api::{NodeError, codes};
 use precinto_decoder::{Child, Decoder, Failure, Job, Limits, Output};
 use precinto_import::{
     Error,
     tables::{Contents, Correlation, ExchangeRates},
 };
+use precinto_ports::{NodeError, codes};
 use precinto_protocol::hash::Hash;
 use serde::{Deserialize, Serialize, de::DeserializeOwned};
 

@@ -15,7 +15,7 @@ use std::{
 
 use anyhow::{Context, ensure};
 use minicbor::bytes::ByteVec;
-use precinto_api::{Account, Accounts, ApiToken};
+use precinto_member::accounts::{Account, Accounts, ApiToken};
 use precinto_protocol::{
     cbor,
     genesis::Genesis,

@@ -3,8 +3,8 @@
 use std::{fs, path::Path};
 
 use anyhow::{Context, anyhow};
-use precinto_api::codes::MODULE_REFUSED;
 use precinto_execution::Runtime;
+use precinto_ports::codes::MODULE_REFUSED;
 use precinto_protocol::{
     governance::{Installation, Objection},
     hash::sha256,

@@ -8,8 +8,8 @@ use std::{
 };
 
 use anyhow::{Context, bail, ensure};
-use precinto_api::FileKey;
 use precinto_exchange::Vault;
+use precinto_member::FileKey;
 use precinto_server::{
     files,
     key_source::KeySource,

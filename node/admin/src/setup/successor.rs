@@ -21,7 +21,7 @@ use std::{
 };
 
 use anyhow::{Context, ensure};
-use precinto_api::{audit::Succession, restore_accounts, transfer_webhooks};
+use precinto_member::{accounts::restore_accounts, audit::Succession, webhooks::transfer_webhooks};
 use precinto_protocol::{cbor, hash::Hash, identity::NodeId};
 use precinto_server::{
     files,

@@ -12,14 +12,12 @@ use axum::{
     middleware::Next,
     response::Response,
 };
+use precinto_member::accounts::{Credential, Login, Scope};
+use precinto_ports::codes;
 use precinto_protocol::{hash::Hash, identity::Role, statement::OnBehalf};
 
 use crate::{
-    access::{
-        accounts::{Credential, Login, Scope},
-        cookie, scope,
-    },
-    codes,
+    access::{cookie, scope},
     error::ApiError,
     state::AppState,
 };

@@ -1,8 +1,9 @@
 //! Session cookies for browsers, and their protection against cross-site request forgery.
 
 use axum::http::{HeaderMap, HeaderValue, Method, header, uri::Authority};
+use precinto_ports::codes;
 
-use crate::{codes, error::ApiError, http::limits::SSO_LOGIN_TIMEOUT};
+use crate::{error::ApiError, http::limits::SSO_LOGIN_TIMEOUT};
 
 const SESSION_COOKIE: &str = "precinto-session";
 const SSO_ATTEMPT_COOKIE: &str = "precinto-sso";

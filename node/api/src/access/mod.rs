@@ -1,7 +1,5 @@
 //! Access control: accounts, authentication, single sign-on, sessions and the audit trail.
 
-pub(crate) mod accounts;
-pub mod audit;
 pub(crate) mod auth;
 pub(crate) mod cookie;
 pub(crate) mod read_audit;

@@ -17,20 +17,15 @@ use axum::{
     response::{IntoResponse, Response},
 };
 use parking_lot::Mutex;
+use precinto_member::{
+    audit::{Act, Kind, Trail},
+    clock::now_ms,
+};
+use precinto_ports::codes;
 use precinto_protocol::{agreements::RecordRef, hash::Hash};
 use serde_json::{Value, json};
 
-use crate::{
-    access::{
-        audit::{Act, Kind, Trail},
-        auth::Caller,
-    },
-    clock::now_ms,
-    codes,
-    error::ApiError,
-    http::request_id::RequestId,
-    state::AppState,
-};
+use crate::{access::auth::Caller, error::ApiError, http::request_id::RequestId, state::AppState};
 
 /// After this much idle time, an account's next chunk request counts as a new read of the file.
 const FILE_READ_TIMEOUT: Duration = Duration::from_secs(10 * 60);

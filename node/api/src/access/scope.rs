@@ -2,14 +2,11 @@
 //! lists.
 
 use axum::extract::{MatchedPath, Request};
+use precinto_member::accounts::Scope;
+use precinto_ports::{QueryCall, codes};
 use precinto_protocol::{governance::CONTRACT, transaction::Transaction};
 
-use crate::{
-    access::{accounts::Scope, auth::Caller},
-    codes,
-    error::ApiError,
-    ports::port::QueryCall,
-};
+use crate::{access::auth::Caller, error::ApiError};
 
 /// The routes that `precinto status` uses. Access to `/metrics` is checked separately.
 const MONITORING_ROUTES: [(&str, &str); 5] = [

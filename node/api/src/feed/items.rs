@@ -1,5 +1,6 @@
 //! The pages and items of the feed.
 
+use precinto_ports::ShownRecord;
 use precinto_protocol::{aeo::verdict::Verdict, agreements::RecordRef, hash::Hash};
 use precinto_register::{Finding, FindingKey, Holder, NamedAuthorization, Notice, View};
 use precinto_wire::{
@@ -13,7 +14,6 @@ use super::{AUTHORIZATION, FINDING};
 use crate::{
     error::ApiError,
     model::AsOf,
-    ports::feed::ShownRecord,
     routes::{
         records::answers::RecordAnswer,
         register::{

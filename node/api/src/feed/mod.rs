@@ -16,7 +16,6 @@
 //! items that cause deletions: `gone` for each such record, and the marker `synced`, which ends the
 //! full list. `waiting.rs` reports the wait.
 
-pub(crate) mod findings;
 mod items;
 mod reading;
 mod waiting;

@@ -9,6 +9,13 @@ use std::{
 
 use minicbor::{Decode, Encode};
 use parking_lot::Mutex;
+use precinto_member::{
+    Member,
+    as_of::AsOfExt,
+    names::Names,
+    withholdings::extender::{NameRequirement, Snapshot},
+};
+use precinto_ports::{AwaitedQuery, ChangesQuery, codes};
 use precinto_protocol::{cbor, identity::MemberId};
 use precinto_register::{Absence, Audience, RegisterState, ResultChange, View, fingerprint};
 use tokio::time::{Instant, sleep};
@@ -18,17 +25,7 @@ use super::{
     items::FeedItem,
     waiting::{Waits, describe_wait},
 };
-use crate::{
-    as_of::AsOfExt,
-    codes,
-    context::Member,
-    error::ApiError,
-    extender::{NameRequirement, Snapshot},
-    model::AsOf,
-    names::Names,
-    ports::feed::{AwaitedQuery, ChangesQuery},
-    routes::register::rows::RowBuilder,
-};
+use crate::{error::ApiError, model::AsOf, routes::register::rows::RowBuilder};
 
 /// Interval at which a waiting request checks for changes. It is also the longest wait for an
 /// index, so that a change of status is not delayed while the node scans all records.

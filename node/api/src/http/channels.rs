@@ -8,11 +8,12 @@ use std::{
 
 use axum::{Router, extract::Request};
 use parking_lot::RwLock;
+use precinto_ports::codes;
 use precinto_protocol::{hash::Hash, identity::NodeId};
 use tokio::sync::watch;
 use tower::ServiceExt;
 
-use crate::{codes, error::ApiError, state::Shared};
+use crate::{error::ApiError, state::Shared};
 
 /// A node's additional channels by name. Each has its genesis hash, or the reason why the channel
 /// cannot be served. A channel that is still opening has `None`.

@@ -6,8 +6,9 @@ use axum::{
     extract::{MatchedPath, Request},
     http::{HeaderMap, HeaderName, HeaderValue},
 };
+use precinto_ports::{CutOff, codes};
 
-use crate::{codes, error::ApiError, ports::port::CutOff};
+use crate::error::ApiError;
 
 /// Response header: `<start of the outage>; now=<node's time>`. The suffix `; stale` is added once
 /// the outage has reached the configured maximum age.

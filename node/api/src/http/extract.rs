@@ -9,9 +9,10 @@ use axum::{
     },
     http::{StatusCode, request::Parts},
 };
+use precinto_ports::codes;
 use serde::de::DeserializeOwned;
 
-use crate::{codes, error::ApiError};
+use crate::error::ApiError;
 
 /// A JSON body. By convention, `T` refuses unknown fields.
 pub(crate) struct ApiJson<T>(pub(crate) T);

@@ -3,11 +3,10 @@
 use std::time::Duration;
 
 use axum::http::StatusCode;
+use precinto_ports::problems::Code;
 use prometheus::{
     HistogramOpts, HistogramVec, IntCounter, IntCounterVec, IntGauge, IntGaugeVec, Opts, Registry,
 };
-
-use crate::problems::Code;
 
 /// The HTTP API's metrics could not be registered.
 #[derive(Debug, thiserror::Error)]

@@ -15,6 +15,7 @@ use axum::{
     response::{IntoResponse, Response},
 };
 use futures::StreamExt;
+use precinto_ports::codes;
 use precinto_protocol::identity::Role;
 use tokio::time::timeout;
 use tracing::Instrument;
@@ -24,17 +25,15 @@ use crate::{
         auth::{Caller, require_account},
         read_audit::require_read_audit,
     },
-    codes,
     error::ApiError,
     http::{
-        cut_off, incomplete,
+        confirmation, cut_off, incomplete,
         limits::{
             DISCARD_TIMEOUT, MAX_BODY_BYTES, MAX_EXEMPT_BYTES, PREVIEW_TIMEOUT, REQUEST_TIMEOUT,
         },
         request_id::{RequestId, X_REQUEST_ID},
     },
     idempotency,
-    member::confirmation,
     state::AppState,
 };
 

@@ -1,6 +1,7 @@
 //! The HTTP transport: server, TLS, middleware, limits and extractors.
 
 pub(crate) mod channels;
+pub(crate) mod confirmation;
 pub(crate) mod cut_off;
 pub(crate) mod extract;
 mod incomplete;

@@ -1,8 +1,7 @@
 //! The request id, which links a response to its log lines and its entry in the audit trail.
 
 use axum::http::{HeaderName, HeaderValue};
-
-use crate::access::accounts::random_bytes;
+use precinto_member::accounts::random_bytes;
 
 /// The header that carries the id in every response.
 pub(crate) const X_REQUEST_ID: HeaderName = HeaderName::from_static("x-request-id");

@@ -6,6 +6,7 @@ use std::{io, net::SocketAddr, sync::Arc};
 use axum::{Router, body::Body, extract::ConnectInfo, http::header, response::IntoResponse};
 use hyper::{Request, body::Incoming, rt, server::conn::http1, service::service_fn};
 use hyper_util::rt::{TokioIo, TokioTimer};
+use precinto_ports::codes;
 use tokio::{
     net::{TcpListener, TcpStream},
     sync::{Semaphore, watch},
@@ -16,7 +17,6 @@ use tokio_rustls::{TlsAcceptor, server::TlsStream};
 use tower::ServiceExt;
 
 use crate::{
-    codes,
     error::ApiError,
     http::{
         limits::{HEADER_TIMEOUT, MAX_CONNECTIONS, SHUTDOWN_GRACE, WRITE_TIMEOUT},

@@ -14,11 +14,9 @@ use std::{
 };
 
 use parking_lot::Mutex;
+use precinto_ports::{Backlog, Health, NodePort};
 
-use crate::{
-    http::limits::{BACKLOG_FLOOR, BACKLOG_FLOOR_FEW_WRITES, FEW_WRITES, MAX_WRITES},
-    ports::port::{Backlog, Health, NodePort},
-};
+use crate::http::limits::{BACKLOG_FLOOR, BACKLOG_FLOOR_FEW_WRITES, FEW_WRITES, MAX_WRITES};
 
 /// Time in which the backlog must drain: well below the usual expiry of a transaction, which is 20
 /// seconds or more.

@@ -3,6 +3,7 @@
 
 use std::ops::RangeInclusive;
 
+use precinto_ports::{NodePort, OfficerCall, codes};
 use precinto_protocol::{
     aeo::{
         Amend, CONTRACT, Certify, ChangeStatus, HISTORY, Transition,
@@ -14,11 +15,7 @@ use precinto_protocol::{
     statement::OnBehalf,
 };
 
-use crate::{
-    codes,
-    error::ApiError,
-    ports::port::{NodePort, OfficerCall},
-};
+use crate::error::ApiError;
 
 /// A call that appends to one record log of the `aeo` contract. A record log is the history of one
 /// authorization, or of a member's withholdings for one operator. The number of entries in the log

@@ -16,13 +16,11 @@ use std::{
 
 use base64ct::{Base64, Encoding};
 use minicbor::{Decode, Encode};
+use precinto_ports::{AcceptedChange, limits::KEY_RETENTION};
 use precinto_protocol::{cbor, hash::Hash, transaction::TransactionId};
 
 use super::nonces::COMMAND_POSITION;
-use crate::{
-    http::limits::KEY_JOURNAL_BYTES,
-    ports::{limits::KEY_RETENTION, records::AcceptedChange},
-};
+use crate::http::limits::KEY_JOURNAL_BYTES;
 
 /// Everything that was submitted under one idempotency key. An entry holds only hashes and ids,
 /// because the journal is not rewritten when a record is erased.
@@ -149,7 +147,7 @@ impl Journal {
         // If a rotation was interrupted, `current` is missing and must be created with the present
         // time. With an earlier time, the new file could already count as a day old. It would then
         // replace `previous`, which has recent keys.
-        let since_ms = if previous.is_some() { crate::clock::now_ms() } else { since_ms };
+        let since_ms = if previous.is_some() { precinto_member::clock::now_ms() } else { since_ms };
         Ok(Journal {
             previous,
             current: Segment::open(&directory.join("current"), since_ms)?,

@@ -59,6 +59,11 @@ use tokio::time::Instant;
 use tracing::Instrument;
 
 pub(crate) use self::rounds::PreparedCall;
+use precinto_member::clock::now_ms;
+use precinto_ports::{
+    AcceptedChange, FilingError, KeyGuard, KeyedLock, NodeError, NodePort, Wait, codes,
+};
+
 use self::{
     journal::{Entry, Journal},
     nonces::{COMMAND_POSITION, Nonces},
@@ -66,19 +71,12 @@ use self::{
 };
 use crate::{
     access::auth::Caller,
-    clock::now_ms,
-    codes,
     error::ApiError,
     http::{
         extract::ApiBytes,
         limits::{DEFAULT_WAIT, MAX_KEY_BYTES},
     },
-    keyed_lock::{KeyGuard, KeyedLock},
     model::WaitParams,
-    ports::{
-        port::{NodeError, NodePort, Wait},
-        records::{AcceptedChange, FilingError},
-    },
     routes::command_outcome,
     state::AppState,
 };

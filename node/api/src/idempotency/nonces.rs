@@ -9,16 +9,14 @@
 
 use std::collections::BTreeMap;
 
+use precinto_member::accounts::Account;
+use precinto_ports::{
+    NodePort,
+    keyed::{KEY_BYTES, MARKER, Nonce},
+};
 use precinto_protocol::{hash::Hash, transaction::TransactionId};
 
-use crate::{
-    access::accounts::Account,
-    error::ApiError,
-    ports::{
-        keyed::{KEY_BYTES, MARKER, Nonce},
-        port::NodePort,
-    },
-};
+use crate::error::ApiError;
 
 /// Combined length of the key digest and the request digest, in bytes.
 const DIGEST_BYTES: usize = 10;

@@ -9,16 +9,13 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use precinto_ports::{NodePort, OfficerCall, TransactionView, Wait, codes};
 use precinto_protocol::{outcome::Status, statement::OnBehalf, transaction::TransactionId};
 use tokio::time::Instant;
 
 use super::{changes::Change, missing_result_error, nonces::Nonces, submit_valid_calls};
 use crate::{
-    codes,
-    error::ApiError,
-    http::limits::DEFAULT_WAIT,
-    ports::port::{NodePort, OfficerCall, TransactionView, Wait},
-    routes::aeo::consent::encode_with_stored_consent,
+    error::ApiError, http::limits::DEFAULT_WAIT, routes::aeo::consent::encode_with_stored_consent,
 };
 
 /// The result of each call, by its position.

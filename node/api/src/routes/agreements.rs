@@ -3,6 +3,8 @@
 use std::{collections::BTreeSet, str::FromStr, sync::Arc};
 
 use axum::{Json, extract::State};
+use precinto_member::clock::now_ms;
+use precinto_ports::{NodePort, OfficerCall, codes};
 use precinto_protocol::{
     agreements::{
         Agreement, AgreementPage, AgreementQuery, Asked, CONTRACT, Change, Grant, ListQuery, Party,
@@ -27,12 +29,9 @@ use super::{
 };
 use crate::{
     access::auth::Caller,
-    clock::now_ms,
-    codes,
     error::ApiError,
     http::extract::{ApiJson, ApiPath, ApiQuery},
     model::{ConsistencyParam, WaitParams},
-    ports::port::{NodePort, OfficerCall},
 };
 
 /// The role in which a member concludes, suspends and leaves agreements.

@@ -1,6 +1,8 @@
 //! The audit trail, for auditors.
 
 use axum::{Json, extract::State};
+use precinto_member::audit::{Entry, Gap, Kind, Search};
+use precinto_ports::codes;
 use precinto_protocol::{aeo::normalize_number, identity::Role};
 use serde::{Deserialize, Serialize};
 use serde_json::json;
@@ -8,12 +10,7 @@ use utoipa::{IntoParams, ToSchema};
 
 use super::{common::fields::read_limit, filters::check_member};
 use crate::{
-    access::{
-        audit::{Entry, Gap, Kind, Search},
-        auth::Caller,
-        read_audit::ReadAudit,
-    },
-    codes,
+    access::{auth::Caller, read_audit::ReadAudit},
     error::{ApiError, Cause},
     http::extract::ApiQuery,
     state::AppState,

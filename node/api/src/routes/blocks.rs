@@ -3,18 +3,17 @@
 use std::sync::Arc;
 
 use axum::{Json, extract::State};
+use precinto_member::as_of::AsOfExt;
+use precinto_ports::{BlockDetail, BlockItem, BlockSummary, NodePort, codes};
 use precinto_protocol::outcome::{Outcome, Status};
 use serde::{Deserialize, Serialize};
 use utoipa::{IntoParams, ToSchema};
 
 use super::common::fields::read_limit;
 use crate::{
-    as_of::AsOfExt,
-    codes,
     error::ApiError,
     http::extract::{ApiPath, ApiQuery},
     model::AsOf,
-    ports::port::{BlockDetail, BlockItem, BlockSummary, NodePort},
 };
 
 /// Selects a page of blocks.

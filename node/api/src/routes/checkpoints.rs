@@ -8,10 +8,12 @@ use axum::{
     http::header,
     response::{IntoResponse, Response},
 };
+use precinto_member::as_of::AsOfExt;
+use precinto_ports::{NodePort, codes};
 use serde::Serialize;
 use utoipa::ToSchema;
 
-use crate::{as_of::AsOfExt, codes, error::ApiError, model::AsOf, ports::port::NodePort};
+use crate::{error::ApiError, model::AsOf};
 
 /// The newest checkpoint of each node.
 #[derive(Serialize, ToSchema)]

@@ -8,6 +8,7 @@ use axum::{
     http::header,
     response::{IntoResponse, Response},
 };
+use precinto_ports::{NodePort, codes};
 use precinto_protocol::{cbor, hash::Hash, identity::Role};
 use serde::Deserialize;
 use serde_json::json;
@@ -15,13 +16,11 @@ use utoipa::IntoParams;
 
 use crate::{
     access::{auth::Caller, read_audit::ReadAudit},
-    codes,
     error::ApiError,
     http::{
         extract::{ApiPath, ApiQuery},
         limits::MAX_BLOCKS_BYTES,
     },
-    ports::port::NodePort,
 };
 
 const CBOR: &str = "application/cbor";

@@ -11,7 +11,10 @@ use utoipa::openapi::{
     },
 };
 
-use crate::{http::limits::MAX_KEY_BYTES, idempotency, member::confirmation};
+use crate::{
+    http::{confirmation, limits::MAX_KEY_BYTES},
+    idempotency,
+};
 
 /// Operation ids of the writes that the node signs, but that have no `wait` parameter because they
 /// always wait for their commit. [`add_idempotency_header`] recognizes all other node-signed writes

@@ -2,6 +2,7 @@
 //! channel.
 
 use axum::{Json, extract::State};
+use precinto_ports::codes;
 use precinto_protocol::{
     cbor,
     genesis::Genesis,
@@ -15,7 +16,6 @@ use utoipa::{IntoParams, ToSchema};
 
 use super::identities::member_identities;
 use crate::{
-    codes,
     error::ApiError,
     http::extract::ApiQuery,
     state::{AppState, Shared},

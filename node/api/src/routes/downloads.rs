@@ -8,6 +8,7 @@ use axum::{
 };
 use futures::stream;
 use precinto_library::{PreviewSize, WIDTHS};
+use precinto_ports::codes;
 use precinto_protocol::{
     agreements::{RecordRef, reading::Content},
     hash::Hash,
@@ -22,7 +23,6 @@ use super::{
 };
 use crate::{
     access::{auth::Caller, read_audit::ReadAudit},
-    codes,
     error::ApiError,
     http::extract::{ApiPath, ApiQuery},
     state::AppState,

@@ -16,6 +16,8 @@ use axum::{
     },
 };
 use futures::{StreamExt, stream};
+use precinto_member::accounts::{Accounts, Credential};
+use precinto_ports::{Cursor, EventView, NodeError, NodePort, codes};
 use precinto_protocol::outcome::Event;
 use precinto_records::{NOTARIZED_TYPES, contract, decode_version};
 use serde::{Deserialize, Serialize};
@@ -28,12 +30,7 @@ use tokio_stream::wrappers::ReceiverStream;
 use utoipa::{IntoParams, ToSchema};
 
 use crate::{
-    access::{
-        accounts::{Accounts, Credential},
-        auth::Caller,
-        read_audit::ReadAudit,
-    },
-    codes,
+    access::{auth::Caller, read_audit::ReadAudit},
     error::ApiError,
     event_source::{EventSource, matches_topic},
     http::{
@@ -42,7 +39,6 @@ use crate::{
             EVENT_BUFFER, EVENT_PAGE_SIZE, KEEP_ALIVE, SLOW_CLIENT_TIMEOUT, STREAM_CHECK_INTERVAL,
         },
     },
-    ports::port::{Cursor, EventView, NodeError, NodePort},
     routes::{aeo::AeoPayload, topics::Topics},
     state::AppState,
 };

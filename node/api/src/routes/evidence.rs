@@ -3,18 +3,14 @@
 use std::sync::Arc;
 
 use axum::{Json, extract::State, response::Response};
+use precinto_member::as_of::AsOfExt;
+use precinto_ports::{EvidenceView, NodePort, codes};
 use serde::Serialize;
 use serde_json::json;
 use utoipa::ToSchema;
 
 use crate::{
-    access::read_audit::ReadAudit,
-    as_of::AsOfExt,
-    codes,
-    error::ApiError,
-    http::extract::ApiPath,
-    model::AsOf,
-    ports::port::{EvidenceView, NodePort},
+    access::read_audit::ReadAudit, error::ApiError, http::extract::ApiPath, model::AsOf,
     proofs::file_response,
 };
 

@@ -4,6 +4,10 @@
 use std::sync::Arc;
 
 use axum::{Json, extract::State, http::StatusCode};
+use precinto_ports::{
+    AccessReport, ExchangeStatus, Holder, LostRecords, OutstandingErasures, Partner, RecordsPort,
+    Recovery, ReportedReads, codes,
+};
 use precinto_protocol::{agreements::Reads, cbor, identity::Role, transaction::TransactionId};
 use precinto_wire::holders::{
     HolderAnswer, HoldersAnswer, ReadByAnswer, ReadsAnswer, ToldAnswer, ToldReadsAnswer,
@@ -15,16 +19,8 @@ use utoipa::ToSchema;
 use super::records::{check_reader, read_id, read_type};
 use crate::{
     access::{auth::Caller, read_audit::ReadAudit},
-    codes,
     error::ApiError,
     http::extract::ApiPath,
-    ports::{
-        exchange::{
-            AccessReport, ExchangeStatus, Holder, LostRecords, OutstandingErasures, Partner,
-            Recovery, ReportedReads,
-        },
-        records::RecordsPort,
-    },
 };
 
 /// Status of the record exchange with all members.
@@ -91,39 +87,33 @@ fn reads_answer(reads: Reads) -> ReadsAnswer {
     }
 }
 
-impl From<Holder> for HolderAnswer {
-    fn from(holder: Holder) -> HolderAnswer {
-        let Holder {
-            member,
-            node,
-            agreement,
-            delivered_ms,
-            verified,
-            destroyed_ms,
-            replaced_erasure,
-            readers,
-            possible_copies,
-        } = holder;
-        let to_answer = |read_by: ReportedReads| {
-            let ReportedReads { reads, until_ms, transaction } = read_by;
-            ReadByAnswer {
-                reads: reads_answer(reads),
-                until_ms,
-                transaction: transaction.to_string(),
-            }
-        };
-        let readers = readers.into_iter().map(to_answer).collect();
-        HolderAnswer {
-            member,
-            node,
-            agreement,
-            given_ms: delivered_ms,
-            verified,
-            destroyed_ms,
-            replaced: replaced_erasure,
-            possible_copies,
-            readers,
-        }
+pub(super) fn holder_answer(holder: Holder) -> HolderAnswer {
+    let Holder {
+        member,
+        node,
+        agreement,
+        delivered_ms,
+        verified,
+        destroyed_ms,
+        replaced_erasure,
+        readers,
+        possible_copies,
+    } = holder;
+    let to_answer = |read_by: ReportedReads| {
+        let ReportedReads { reads, until_ms, transaction } = read_by;
+        ReadByAnswer { reads: reads_answer(reads), until_ms, transaction: transaction.to_string() }
+    };
+    let readers = readers.into_iter().map(to_answer).collect();
+    HolderAnswer {
+        member,
+        node,
+        agreement,
+        given_ms: delivered_ms,
+        verified,
+        destroyed_ms,
+        replaced: replaced_erasure,
+        possible_copies,
+        readers,
     }
 }
 
@@ -150,27 +140,25 @@ pub(crate) async fn holders(
     let audit_details = json!({ "type": record_type.name(), "id": id.to_string() });
     let holders = records.holders(record_type, id).await?;
     audit.record(audit_details, None, holders.len())?;
-    Ok(Json(HoldersAnswer { holders: holders.into_iter().map(HolderAnswer::from).collect() }))
+    Ok(Json(HoldersAnswer { holders: holders.into_iter().map(holder_answer).collect() }))
 }
 
 // `ToldAnswer` is the API's name for an access report, in which a partner's node lists its reads.
-impl From<AccessReport> for ToldAnswer {
-    fn from(report: AccessReport) -> ToldAnswer {
-        let AccessReport { member, reading: notarized, list, reads } = report;
-        let to_answer = |record_reads: Reads| ToldReadsAnswer {
-            record_type: record_reads.record_type.to_string(),
-            id: record_reads.id.to_string(),
-            reads: reads_answer(record_reads),
-        };
-        ToldAnswer {
-            member,
-            node: notarized.node,
-            until_ms: notarized.until_ms,
-            reads: reads.into_iter().map(to_answer).collect(),
-            root: notarized.root.to_hex(),
-            list: hex::encode(&list.list),
-            proof: hex::encode(cbor::encode(&list.proof)),
-        }
+fn told_answer(report: AccessReport) -> ToldAnswer {
+    let AccessReport { member, reading: notarized, list, reads } = report;
+    let to_answer = |record_reads: Reads| ToldReadsAnswer {
+        record_type: record_reads.record_type.to_string(),
+        id: record_reads.id.to_string(),
+        reads: reads_answer(record_reads),
+    };
+    ToldAnswer {
+        member,
+        node: notarized.node,
+        until_ms: notarized.until_ms,
+        reads: reads.into_iter().map(to_answer).collect(),
+        root: notarized.root.to_hex(),
+        list: hex::encode(&list.list),
+        proof: hex::encode(cbor::encode(&list.proof)),
     }
 }
 
@@ -193,5 +181,5 @@ pub(crate) async fn told(
         ApiError::new(codes::UNKNOWN_READING, detail)
     })?;
     audit.record(json!({ "transaction": id.to_string() }), None, report.reads.len())?;
-    Ok(Json(report.into()))
+    Ok(Json(told_answer(report)))
 }

@@ -4,6 +4,7 @@
 use std::sync::Arc;
 
 use axum::{Json, extract::State, http::header, response::IntoResponse};
+use precinto_ports::{FileState, RecordsPort, codes};
 use precinto_protocol::{
     agreements::{RecordRef, reading::Content},
     hash::Hash,
@@ -22,10 +23,8 @@ use crate::{
         auth::Caller,
         read_audit::{FileRead, ReadAudit},
     },
-    codes,
     error::ApiError,
     http::extract::{ApiBytes, ApiPath, ApiQuery},
-    ports::records::{FileState, RecordsPort},
     state::AppState,
 };
 

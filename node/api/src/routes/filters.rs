@@ -1,13 +1,11 @@
 //! Validation of list filters. A filter that cannot match is an error: an empty list would imply
 //! that nothing exists.
 
+use precinto_ports::NodePort;
 use precinto_protocol::identity::MemberId;
 use precinto_records::nearest;
 
-use crate::{
-    error::{ApiError, Cause},
-    ports::port::NodePort,
-};
+use crate::error::{ApiError, Cause};
 
 /// Maximum number of known values that an error lists in full.
 const MAX_LISTED: usize = 20;

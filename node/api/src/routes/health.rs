@@ -6,12 +6,13 @@ use axum::{
     http::{StatusCode, header},
     response::{IntoResponse, Response},
 };
+use precinto_ports::{Health, codes};
 use prometheus::TextEncoder;
 use serde::Serialize;
 use utoipa::ToSchema;
 
 use super::problems;
-use crate::{codes, error::ApiError, ports::port::Health, state::AppState};
+use crate::{error::ApiError, state::AppState};
 
 /// Media type of the Prometheus text format.
 const METRICS_TEXT: &str = "text/plain; version=0.0.4";

@@ -1,10 +1,11 @@
 //! The period for which the node remembers idempotency keys.
 
 use axum::{Json, extract::State};
+use precinto_member::clock::now_ms;
 use serde::Serialize;
 use utoipa::ToSchema;
 
-use crate::{clock::now_ms, error::ApiError, state::AppState};
+use crate::{error::ApiError, state::AppState};
 
 /// The period for which the node remembers idempotency keys.
 #[derive(Serialize, ToSchema)]

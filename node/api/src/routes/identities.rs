@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use axum::{Json, extract::State};
+use precinto_ports::{NodePort, codes};
 use precinto_protocol::{
     aeo::Date,
     cbor,
@@ -17,11 +18,9 @@ use utoipa::ToSchema;
 use super::{common::calls::query_contract, receipts::SealsParams};
 use crate::{
     access::auth::Caller,
-    codes,
     error::ApiError,
     http::{extract::ApiQuery, limits::MAX_PAGE},
     model::ConsistencyParam,
-    ports::port::NodePort,
     state::AppState,
     trust::TrustFile,
 };

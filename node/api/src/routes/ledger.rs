@@ -4,18 +4,17 @@ use std::sync::Arc;
 
 use axum::{Json, extract::State};
 use minicbor::{Decoder, data::Type};
+use precinto_member::as_of::AsOfExt;
+use precinto_ports::{NodePort, QueryCall, codes};
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 use utoipa::ToSchema;
 
 use crate::{
     access::{auth::Caller, read_audit::ReadAudit, scope},
-    as_of::AsOfExt,
-    codes,
     error::ApiError,
     http::{extract::ApiJson, limits::MAX_PAGE},
     model::{AsOf, ConsistencyParam},
-    ports::port::{NodePort, QueryCall},
     routes::own_contracts::{find_own_contract, prove_state},
 };
 

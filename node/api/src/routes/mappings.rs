@@ -5,6 +5,11 @@
 
 use axum::{Json, extract::State, http::request::Parts};
 use precinto_import::Mapping;
+use precinto_member::{
+    audit::{Act, Kind},
+    mappings::{MAX_NAME_CHARS, SavedMapping},
+};
+use precinto_ports::codes;
 use precinto_register::Mention;
 use precinto_tabular::Format;
 use precinto_wire::mentions::MentioningMapping;
@@ -15,15 +20,9 @@ use utoipa::{IntoParams, ToSchema};
 
 use super::imports::{check_importer, check_responsible_role};
 use crate::{
-    access::{
-        audit::{Act, Kind},
-        auth::Caller,
-        read_audit::new_action,
-    },
-    codes,
+    access::{auth::Caller, read_audit::new_action},
     error::{ApiError, Cause},
     http::extract::{ApiJson, ApiPath},
-    mappings::{MAX_NAME_CHARS, SavedMapping},
     state::AppState,
 };
 

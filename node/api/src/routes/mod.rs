@@ -75,10 +75,11 @@ use utoipa::{
 use utoipa_axum::{router::OpenApiRouter, routes};
 
 pub use self::governance::cautions::fault_tolerance_warning;
+use precinto_ports::codes;
+
 use self::proof_paths::with_proof;
 use crate::{
     access::auth::require_metrics_access,
-    codes,
     error::{ApiError, Problem},
     http::{
         limits::{MAX_IMPORT_BODY_BYTES, MAX_LOGIN_BYTES},

@@ -3,20 +3,15 @@
 use std::sync::Arc;
 
 use axum::{Json, extract::State, response::Response};
+use precinto_member::{as_of::AsOfExt, clock::now_ms};
+use precinto_ports::{LoadProgress, NodePort, PendingSeal, ProofOf, RaftRole};
 use precinto_protocol::governance;
 use serde::Serialize;
 use utoipa::ToSchema;
 
 use crate::{
-    as_of::AsOfExt,
-    clock::now_ms,
     error::ApiError,
     model::AsOf,
-    ports::{
-        governance::PendingSeal,
-        loading::LoadProgress,
-        port::{NodePort, ProofOf, RaftRole},
-    },
     proofs::{self, ProofParam},
     state::AppState,
 };

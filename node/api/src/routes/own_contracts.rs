@@ -7,6 +7,7 @@
 use std::sync::Arc;
 
 use axum::extract::State;
+use precinto_ports::{NodePort, OfficerCall, ProofOf, codes};
 use precinto_protocol::{
     aeo, agreements,
     call::Signer,
@@ -24,11 +25,9 @@ use precinto_wire::calls::ContractCallForm;
 
 use crate::{
     access::auth::Caller,
-    codes,
     error::ApiError,
     http::extract::{ApiJson, ApiQuery},
     model::WaitParams,
-    ports::port::{NodePort, OfficerCall, ProofOf},
     proofs::{ProofParam, build_bundle},
     routes::common::calls::{CommandResult, Submitted, submit_and_wait},
 };

@@ -4,6 +4,7 @@
 use std::collections::BTreeMap;
 
 use axum::{Json, extract::State};
+use precinto_ports::{CutOff, problems::Code};
 use precinto_wire::governance::AwaitedVote;
 use serde::Serialize;
 use utoipa::ToSchema;
@@ -15,8 +16,6 @@ use super::{
 use crate::{
     error::ApiError,
     http::limits::MAX_READY_LAG,
-    ports::port::CutOff,
-    problems::Code,
     state::{AppState, Shared},
 };
 

@@ -8,6 +8,7 @@ use axum::{
     http::header,
     response::{IntoResponse, Response},
 };
+use precinto_ports::{NodePort, TlogPort};
 use precinto_protocol::receipt::SealedStatement;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
@@ -17,7 +18,6 @@ use crate::{
     access::read_audit::ReadAudit,
     error::ApiError,
     http::extract::{ApiPath, ApiQuery},
-    ports::{port::NodePort, tlog::TlogPort},
 };
 
 /// Selects whether a response includes the seals. Unknown parameters are ignored, because existing

@@ -2,6 +2,11 @@
 //! heights.
 
 use axum::{Json, extract::State};
+use precinto_member::{
+    as_of::AsOfExt,
+    names::{Names, issuer_and_number},
+};
+use precinto_ports::{LoadProgress, RecordSearch, Sharing, StoredRecord, codes};
 use precinto_protocol::{
     aeo::{self, Scheme, StandingAuthorization, query::NumberQuery},
     agreements::RecordRef,
@@ -31,16 +36,9 @@ use super::{
 };
 use crate::{
     access::{auth::Caller, read_audit::ReadAudit},
-    as_of::AsOfExt,
-    codes,
     error::ApiError,
     http::extract::ApiQuery,
     model::{AsOf, ConsistencyParam::Local},
-    names::{Names, issuer_and_number},
-    ports::{
-        loading::LoadProgress,
-        records::{RecordSearch, Sharing, StoredRecord},
-    },
     routes::register::{firms, withholdings},
     state::AppState,
 };

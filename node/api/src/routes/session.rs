@@ -6,6 +6,12 @@ use axum::{
     http::{StatusCode, header, request::Parts},
     response::{IntoResponse, Response},
 };
+use precinto_member::{
+    accounts::{AccountError, Credential, Login, NewSession},
+    audit::{Act, Kind},
+    clock::now_ms,
+};
+use precinto_ports::codes;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 use utoipa::ToSchema;
@@ -14,14 +20,10 @@ use zeroize::Zeroizing;
 use super::users::{role_list, run_audited};
 use crate::{
     access::{
-        accounts::{AccountError, Credential, Login, NewSession},
-        audit::{Act, Kind},
         auth::{Caller, client_address},
         cookie,
         read_audit::new_anonymous_action,
     },
-    clock::now_ms,
-    codes,
     error::ApiError,
     http::extract::ApiJson,
     state::AppState,

@@ -6,6 +6,11 @@ use axum::{
     http::{header, request::Parts},
     response::{IntoResponse, Response},
 };
+use precinto_member::{
+    accounts::{AccountError, NewSession, Person},
+    audit::{Act, Kind},
+};
+use precinto_ports::codes;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 use utoipa::ToSchema;
@@ -16,14 +21,11 @@ use super::{
 };
 use crate::{
     access::{
-        accounts::{AccountError, NewSession, Person},
-        audit::{Act, Kind},
         auth::client_address,
         cookie,
         read_audit::new_anonymous_action,
         sso::{Failure, Sso},
     },
-    codes,
     error::ApiError,
     http::extract::ApiJson,
     state::AppState,

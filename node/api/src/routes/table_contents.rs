@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use axum::{Json, extract::State};
+use precinto_ports::{NodePort, RecordsPort, codes};
 use precinto_protocol::{
     cbor,
     state::RecordLogEntry,
@@ -18,11 +19,9 @@ use super::{
 };
 use crate::{
     access::{auth::Caller, read_audit::ReadAudit},
-    codes,
     error::ApiError,
     http::extract::{ApiJson, ApiPath, ApiQuery},
     model::{AsOf, ConsistencyParam},
-    ports::{port::NodePort, records::RecordsPort},
 };
 
 /// Maximum number of rows on a page, and of codes in a request.

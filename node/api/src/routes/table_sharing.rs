@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use axum::{Json, extract::State};
+use precinto_ports::{NodePort, OfficerCall, RecordsPort, TableObstacle, Wait};
 use precinto_protocol::{statement::OnBehalf, tables::Publish};
 use serde::{Deserialize, Serialize};
 use utoipa::{IntoParams, ToSchema};
@@ -21,10 +22,6 @@ use crate::{
     },
     idempotency::{Reply, submit_one},
     model::{TransactionAnswer, WaitParams},
-    ports::{
-        port::{NodePort, OfficerCall, Wait},
-        records::{RecordsPort, TableObstacle},
-    },
 };
 
 /// Submits the call that publishes a table version. Then creates the `reference-table` record that

@@ -9,6 +9,8 @@ use axum::{
     response::{IntoResponse, Response},
 };
 use precinto_import::tables::Layout;
+use precinto_member::as_of::AsOfExt;
+use precinto_ports::{NodePort, OfficerCall, ProofOf, RecordsPort, codes};
 use precinto_protocol::{
     cbor,
     hash::Hash,
@@ -28,15 +30,9 @@ use super::common::{
 };
 use crate::{
     access::{auth::Caller, read_audit::ReadAudit},
-    as_of::AsOfExt,
-    codes,
     error::ApiError,
     http::extract::{ApiJson, ApiPath, ApiQuery},
     model::{AsOf, ConsistencyParam, WaitParams},
-    ports::{
-        port::{NodePort, OfficerCall, ProofOf},
-        records::RecordsPort,
-    },
     proofs::{self, ProofParam, Recipient},
     routes::read_time,
 };

@@ -10,14 +10,11 @@ use axum::{
     response::{IntoResponse, Response},
     routing::get,
 };
+use precinto_ports::{Tile, TlogPort};
 use serde_json::json;
 
 use crate::{
-    access::read_audit::ReadAudit,
-    error::ApiError,
-    http::extract::ApiPath,
-    ports::tlog::{Tile, TlogPort},
-    state::AppState,
+    access::read_audit::ReadAudit, error::ApiError, http::extract::ApiPath, state::AppState,
 };
 
 const TEXT: &str = "text/plain; charset=utf-8";

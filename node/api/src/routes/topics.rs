@@ -1,10 +1,11 @@
 //! The topics that event streams and webhooks can deliver.
 
+use precinto_ports::NodePort;
 use precinto_protocol::host::is_topic;
 use precinto_records::{FILEABLE_TYPES, contract};
 
 use super::filters::{check_contract, check_known, unknown_value_message};
-use crate::{error::ApiError, ports::port::NodePort};
+use crate::error::ApiError;
 
 /// The built-in contracts with their events. A topic is `<contract>.<event>`.
 const BUILT_IN: [(&str, &str); 11] = [

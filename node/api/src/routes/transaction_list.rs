@@ -3,6 +3,8 @@
 use std::collections::BTreeSet;
 
 use axum::{Json, extract::State};
+use precinto_member::names::Names;
+use precinto_ports::{TransactionFilter, TransactionOutline};
 use precinto_protocol::{
     aeo::{Mra, PendingAction, Transition},
     agreements::{Agreement, erasure::erased_record},
@@ -26,8 +28,6 @@ use crate::{
     access::{auth::Caller, read_audit::ReadAudit},
     error::ApiError,
     http::extract::ApiQuery,
-    names::Names,
-    ports::search::{TransactionFilter, TransactionOutline},
     state::AppState,
 };
 
@@ -292,6 +292,7 @@ pub(crate) async fn list(
 
 #[cfg(test)]
 mod tests {
+    use precinto_ports::Cursor;
     use precinto_protocol::{
         agreements::RecordRef, cbor::encode, governance::ProposalStatus, hash::Hash,
         records::RecordId, transaction::TransactionId,
@@ -299,7 +300,6 @@ mod tests {
     use serde_json::Value;
 
     use super::*;
-    use crate::ports::port::Cursor;
 
     fn event(contract: &str, topic: &str, payload: Vec<u8>) -> Event {
         Event { contract: contract.into(), topic: topic.into(), payload }

@@ -10,6 +10,7 @@ use axum::{
 };
 use base64ct::{Base64, Encoding};
 use minicbor::Decoder;
+use precinto_ports::{Cursor, NodePort, ProofOf, TransactionView, Wait, codes};
 use precinto_protocol::{
     outcome::Status,
     statement::Statement,
@@ -21,7 +22,6 @@ use utoipa::{IntoParams, ToSchema};
 
 use crate::{
     access::{auth::Caller, read_audit::ReadAudit, scope},
-    codes,
     error::{ApiError, Problem},
     http::{
         extract::{ApiBytes, ApiPath, ApiQuery},
@@ -29,7 +29,6 @@ use crate::{
     },
     idempotency::{NO_WAIT, is_repetition, remaining_wait},
     model::{TransactionAnswer, WaitFor, WaitParams},
-    ports::port::{Cursor, NodePort, ProofOf, TransactionView, Wait},
     proofs::{self, ProofParam},
     routes::EventData,
 };

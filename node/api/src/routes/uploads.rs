@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use axum::{Json, extract::State, http::StatusCode};
+use precinto_ports::{RecordsPort, Upload};
 use precinto_protocol::identity::Role;
 use serde::{Deserialize, Serialize};
 use utoipa::{IntoParams, ToSchema};
@@ -15,7 +16,6 @@ use crate::{
     access::auth::Caller,
     error::ApiError,
     http::extract::{ApiPath, ApiQuery},
-    ports::{exchange::Upload, records::RecordsPort},
 };
 
 const PAGE_SIZE: usize = 1000;

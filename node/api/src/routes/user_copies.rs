@@ -1,6 +1,7 @@
 //! Copying an application's account to another node of the member.
 
 use axum::{Json, extract::State, http::request::Parts};
+use precinto_member::accounts::Account;
 use precinto_protocol::identity::Role;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
@@ -8,7 +9,7 @@ use utoipa::ToSchema;
 
 use super::users::{UserAnswer, role_list, run_audited};
 use crate::{
-    access::{accounts::Account, auth::Caller},
+    access::auth::Caller,
     error::ApiError,
     http::extract::{ApiJson, ApiPath},
     state::AppState,

@@ -3,6 +3,11 @@
 use std::{collections::BTreeSet, time::Duration};
 
 use axum::{Json, extract::State, http::request::Parts};
+use precinto_member::{
+    accounts::{Account, ApiToken},
+    audit::{Act, Kind},
+};
+use precinto_ports::codes;
 use precinto_protocol::identity::Role;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
@@ -10,13 +15,7 @@ use utoipa::ToSchema;
 use zeroize::Zeroizing;
 
 use crate::{
-    access::{
-        accounts::{Account, ApiToken},
-        audit::{Act, Kind},
-        auth::Caller,
-        read_audit::new_action,
-    },
-    codes,
+    access::{auth::Caller, read_audit::new_action},
     error::ApiError,
     http::extract::{ApiJson, ApiPath},
     state::AppState,

@@ -6,6 +6,11 @@ use axum::{
     extract::State,
     http::{StatusCode, request::Parts},
 };
+use precinto_member::{
+    clock::now_ms,
+    webhooks::{FeedOptions, Webhook},
+};
+use precinto_ports::{Cursor, codes};
 use precinto_protocol::{agreements::Purpose, identity::Role};
 use serde::{Deserialize, Serialize};
 use serde_json::json;
@@ -14,14 +19,11 @@ use utoipa::ToSchema;
 use super::{topics::Topics, users::run_audited};
 use crate::{
     access::auth::Caller,
-    clock::now_ms,
-    codes,
     error::ApiError,
     feed::Selection,
     http::extract::{ApiJson, ApiPath},
-    ports::port::Cursor,
     state::AppState,
-    webhooks::{FeedOptions, Webhook, WebhookView, Webhooks},
+    webhooks::{WebhookView, Webhooks},
 };
 
 /// Maximum length of a webhook's URL, in bytes.

@@ -14,16 +14,14 @@ use axum::{
     middleware::{Next, from_fn_with_state},
     response::Response,
 };
+use precinto_member::accounts::{Accounts, Credential, Login, random_bytes, token_digest};
+use precinto_ports::codes;
 use precinto_protocol::{hash::Hash, identity::Role};
 use tokio::net::TcpListener;
 use zeroize::Zeroizing;
 
 use crate::{
-    access::{
-        accounts::{Accounts, Credential, Login, random_bytes, token_digest},
-        auth::{Caller, bearer_token},
-    },
-    codes,
+    access::auth::{Caller, bearer_token},
     error::ApiError,
     routes::build_router,
     state::AppState,
@@ -109,8 +107,9 @@ impl Delegation {
 
 #[cfg(test)]
 mod tests {
+    use precinto_member::accounts::{Account, SessionLimits};
+
     use super::*;
-    use crate::access::accounts::{Account, SessionLimits};
 
     #[tokio::test]
     async fn a_job_needs_its_own_token_and_an_enabled_analyst_account() {
@@ -119,7 +118,7 @@ mod tests {
         let ana = Account::new("ana", [Role::Analyst, Role::Officer].into()).unwrap();
         let admin = Account::new("adam", [Role::Admin].into()).unwrap();
         Accounts::create(&file, vec![ana, admin]).unwrap();
-        let store = crate::member::MemberStore::open(directory.path(), None).unwrap();
+        let store = precinto_member::store::MemberStore::open(directory.path(), None).unwrap();
         let accounts = Accounts::open(&file, store, SessionLimits::default()).unwrap();
         let delegation = Delegation {
             accounts: accounts.clone(),

@@ -18,6 +18,8 @@ use std::{sync::Arc, time::Duration};
 use parking_lot::Mutex;
 
 pub use child::JOB_VARIABLE;
+use precinto_member::{accounts::random_bytes, clock::now_ms};
+use precinto_ports::codes;
 use serde::{Deserialize, Serialize};
 use tokio::{
     sync::{Notify, Semaphore, watch},
@@ -27,12 +29,7 @@ use utoipa::ToSchema;
 
 use self::{child::Outcome, gate::Gate};
 use crate::{
-    access::{accounts::random_bytes, auth::Caller},
-    clock::now_ms,
-    codes,
-    error::ApiError,
-    http::limits::TRAINING_TIMEOUT,
-    state::AppState,
+    access::auth::Caller, error::ApiError, http::limits::TRAINING_TIMEOUT, state::AppState,
 };
 
 /// Maximum time that a cancellation waits for the job to end.

@@ -6,21 +6,22 @@ use std::{
 };
 
 use parking_lot::Mutex;
+use precinto_member::{
+    audit::Trail,
+    clock::now_ms,
+    store::Siblings,
+    webhooks::{Store, Webhook, signature},
+};
+use precinto_ports::{Cursor, EventView, NodeError, codes};
 use precinto_protocol::hash::Hash;
 use reqwest::{Response, StatusCode, header};
 use serde::Serialize;
 use tokio::time::{Instant, sleep};
 
-use super::{signature, store::Store, webhook::Webhook};
 use crate::{
-    access::audit::Trail,
-    clock::now_ms,
-    codes,
     event_source::{EventSource, matches_topic},
     feed::StateFeed,
     http::{limits::EVENT_PAGE_SIZE, outbound::Outbound},
-    member::Siblings,
-    ports::port::{Cursor, EventView, NodeError},
     routes::EventData,
 };
 

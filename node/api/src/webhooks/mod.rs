@@ -15,34 +15,27 @@
 
 mod delivery;
 mod pages;
-mod signature;
-mod store;
 mod tasks;
-mod webhook;
 
 use std::{sync::Arc, time::Duration};
 
+use precinto_member::{
+    audit::Trail,
+    clock::now_ms,
+    store::Siblings,
+    webhooks::{FeedOptions, Webhook, signature},
+};
+use precinto_ports::{Cursor, NodePort, RecordsPort, codes};
 use precinto_protocol::identity::NodeId;
 use tokio::time::Instant;
 
 use crate::{
-    access::audit::Trail,
-    clock::now_ms,
-    codes,
     error::ApiError,
     feed::StateFeed,
     http::{limits::MAX_WEBHOOKS, outbound::Outbound},
-    member::Siblings,
-    ports::{
-        port::{Cursor, NodePort},
-        records::RecordsPort,
-    },
 };
 pub(crate) use delivery::DeliveryState;
-pub use store::transfer_webhooks;
-pub(crate) use store::{SECTION, convert_old_file, describe_changes};
 use tasks::Tasks;
-pub(crate) use webhook::{FeedOptions, Webhook};
 
 /// The problem that is reported for a webhook after its receiver has returned 410 Gone.
 const GONE_PROBLEM: &str = "disabled, because the receiver returned 410 Gone; remove the webhook, \

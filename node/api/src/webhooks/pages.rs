@@ -3,17 +3,17 @@
 
 use std::time::Duration;
 
+use precinto_member::{
+    audit::{Act, Kind, Trail},
+    clock::now_ms,
+    webhooks::signature,
+};
 use precinto_protocol::identity::Role;
 use serde_json::json;
 use tokio::{sync::watch, time::sleep};
 
-use super::{
-    delivery::{Delivery, Gone},
-    signature,
-};
+use super::delivery::{Delivery, Gone};
 use crate::{
-    access::audit::{Act, Kind, Trail},
-    clock::now_ms,
     error::ApiError,
     feed::{FeedPage, Selection, StateFeed},
     http::limits::MAX_WAIT,

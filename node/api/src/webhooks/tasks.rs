@@ -7,22 +7,17 @@ use std::{
 };
 
 use parking_lot::Mutex;
+use precinto_member::{
+    audit::Trail,
+    store::{Siblings, StoreError},
+    webhooks::{Store, Webhook},
+};
+use precinto_ports::{NodePort, RecordsPort};
 use precinto_protocol::identity::NodeId;
 use tokio::{task::AbortHandle, time::timeout};
 
-use super::{
-    Webhook,
-    delivery::{Delivery, DeliveryState, Progress},
-    store::Store,
-};
-use crate::{
-    access::audit::Trail,
-    event_source::EventSource,
-    feed::StateFeed,
-    http::outbound::Outbound,
-    member::{Siblings, StoreError},
-    ports::{port::NodePort, records::RecordsPort},
-};
+use super::delivery::{Delivery, DeliveryState, Progress};
+use crate::{event_source::EventSource, feed::StateFeed, http::outbound::Outbound};
 
 /// Interval at which the node checks whether it must take over a webhook, or hand one back.
 const CHECK_INTERVAL: Duration = Duration::from_secs(1);

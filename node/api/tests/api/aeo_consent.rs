@@ -1,6 +1,6 @@
 //! Amendments that omit `consent`, with the real contract.
 
-use precinto_api::OfficerCall;
+use precinto_ports::OfficerCall;
 use precinto_protocol::{
     aeo::{Amend, Terms},
     cbor,

@@ -1,7 +1,7 @@
 //! The queries about authorizations that every account may make.
 
 use axum::http::StatusCode;
-use precinto_api::{Consistency, Cursor};
+use precinto_ports::{Consistency, Cursor};
 use precinto_protocol::{
     aeo::{
         Action, AeoStatus, AeoType, Alias, AliasMode, AsOf, Authorization, BenefitAnswer,

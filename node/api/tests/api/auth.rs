@@ -5,7 +5,7 @@ use axum::{
     extract::ConnectInfo,
     http::{Method, Request, StatusCode, header},
 };
-use precinto_api::Health;
+use precinto_ports::Health;
 use serde_json::json;
 
 use crate::support::{

@@ -228,7 +228,8 @@ async fn tables_are_published_and_found() {
     let table = ProofOf::Table { owner: "common", name: "hs" };
     client.proof_with(table, &Default::default()).await.unwrap();
     let components = vec![tables::HISTORY.to_vec(), Vec::new(), b"hs".to_vec()];
-    let history = precinto_api::ProofOf::Records { contract: tables::CONTRACT.into(), components };
+    let history =
+        precinto_ports::ProofOf::Records { contract: tables::CONTRACT.into(), components };
     assert_eq!(api.node.seen().proofs.pop(), Some(vec![history]));
 
     let entry = RecordLogEntry {

@@ -1,6 +1,6 @@
 use std::{env, fmt::Write, fs, path::PathBuf};
 
-use precinto_api::codes;
+use precinto_ports::codes;
 
 const REGENERATE: &str = "UPDATE_DOCS=1 cargo test --workspace --test api errors";
 

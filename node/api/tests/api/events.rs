@@ -87,7 +87,7 @@ async fn an_outage_ends_an_open_stream_and_names_the_cause() {
     let api = api();
     let mut stream = Stream::open(&api, "", None).await;
     stream.next().await.unwrap();
-    let outage = precinto_api::CutOff { since_ms: 1, now_ms: 2, stale: false };
+    let outage = precinto_ports::CutOff { since_ms: 1, now_ms: 2, stale: false };
     *api.node.cut_off.lock().unwrap() = Some(outage);
     assert_eq!(stream.next_data().await.unwrap()["code"], "cut-off");
     // A stream that opens during the outage still delivers what the node has.

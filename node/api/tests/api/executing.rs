@@ -4,11 +4,11 @@
 use std::{cell::RefCell, collections::BTreeSet};
 
 use minicbor::{Encode, Encoder, encode};
-use precinto_api::{NodeError, OfficerCall, QueryAnswer, QueryCall};
 use precinto_contract::{
     Host, Key,
     testing::{MockLedger, signer},
 };
+use precinto_ports::{NodeError, OfficerCall, QueryAnswer, QueryCall};
 use precinto_protocol::{
     aeo::{
         ALIAS, AcceptMra, AeoType, Date, Decide, MRA, MraTerms, ProposeMra, ReasonClass,

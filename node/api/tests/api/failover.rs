@@ -2,7 +2,7 @@
 //! another node with the same ledger and accounts, but without the journal of idempotency keys.
 
 use axum::http::Method;
-use precinto_api::CutOff;
+use precinto_ports::CutOff;
 use precinto_protocol::{
     aeo::{Action, ChangeStatus, DAY_MS, ReasonClass},
     cbor,

@@ -8,7 +8,7 @@ use std::{
 };
 
 use futures::FutureExt;
-use precinto_api::{
+use precinto_ports::{
     Backlog, BlockDetail, BlockItem, BlockSummary, BoxFuture, CheckpointView, Consistency, Cursor,
     EventView, EvidenceView, Health, NodeError, NodePort, NodeStatus, NodeView, OfficerCall,
     PortFuture, ProofOf, QueryAnswer, QueryCall, RaftRole, Tile, TlogPort, TransactionView, Wait,
@@ -86,7 +86,7 @@ pub(crate) struct FakeNode {
     heights: Mutex<Option<watch::Sender<u64>>>,
     closed: watch::Receiver<u64>,
     pub(crate) health: Mutex<Health>,
-    pub(crate) cut_off: Mutex<Option<precinto_api::CutOff>>,
+    pub(crate) cut_off: Mutex<Option<precinto_ports::CutOff>>,
     /// A permit per status request that may pass.
     pub(crate) gate: Semaphore,
 }
@@ -529,7 +529,7 @@ impl NodePort for FakeNode {
         self.seen().backlog
     }
 
-    fn cut_off(&self) -> Option<precinto_api::CutOff> {
+    fn cut_off(&self) -> Option<precinto_ports::CutOff> {
         *self.cut_off.lock().unwrap()
     }
 

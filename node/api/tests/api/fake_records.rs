@@ -6,7 +6,9 @@ use std::{
     time::Duration,
 };
 
-use precinto_api::{
+use precinto_import::tables::{Contents, Correlation};
+use precinto_library::{LabelTables, LibraryReport, PreviewSize, ScanFilter, ScanKey, ScanPage};
+use precinto_ports::{
     AcceptedChange, AccessReport, AnalyticsPort, BoxFuture, ChangesQuery, CheckResult, Comparison,
     ControlSummary, Coverage, Cursor, EventView, ExchangeStatus, FileState, FilingError, Holder,
     IndexGuard, LibraryPort, NameMatches, NodeError, Partner, PendingChange, PendingPage,
@@ -14,8 +16,6 @@ use precinto_api::{
     ResultsQuery, ScoreRequest, Scores, SearchPort, StoredRecord, Submission, TransactionFilter,
     TransactionPage,
 };
-use precinto_import::tables::{Contents, Correlation};
-use precinto_library::{LabelTables, LibraryReport, PreviewSize, ScanFilter, ScanKey, ScanPage};
 use precinto_protocol::{
     agreements::{CopyState, EraseCopies, Purpose, RecordRef, reading::Content},
     commitment::{self, Disclosure, Secret},
@@ -197,7 +197,7 @@ impl RecordsPort for FakeRecords {
         Box::pin(async { Ok(0) })
     }
 
-    fn erase_copies_call(&self, _: EraseCopies) -> PortFuture<'_, precinto_api::OfficerCall> {
+    fn erase_copies_call(&self, _: EraseCopies) -> PortFuture<'_, precinto_ports::OfficerCall> {
         Box::pin(async { Err(NodeError::new("unknown-record", "no partner has a record")) })
     }
 
@@ -205,7 +205,7 @@ impl RecordsPort for FakeRecords {
         &self,
         _: precinto_register::Mention,
         _: Hash,
-    ) -> PortFuture<'_, precinto_api::Mentions> {
+    ) -> PortFuture<'_, precinto_ports::Mentions> {
         Box::pin(async { Ok(Default::default()) })
     }
 
@@ -278,13 +278,14 @@ impl RecordsPort for FakeRecords {
         _: RecordType,
         id: RecordId,
         version: Option<u32>,
-    ) -> PortFuture<'_, precinto_api::RecordOpening> {
-        let opened = self.version(id, version).map(|(record, kept)| precinto_api::RecordOpening {
-            version: kept.version.number,
-            schema: record.schema().hash(),
-            document: kept.document.unwrap(),
-            secret: [1; 32],
-        });
+    ) -> PortFuture<'_, precinto_ports::RecordOpening> {
+        let opened =
+            self.version(id, version).map(|(record, kept)| precinto_ports::RecordOpening {
+                version: kept.version.number,
+                schema: record.schema().hash(),
+                document: kept.document.unwrap(),
+                secret: [1; 32],
+            });
         Box::pin(async { opened.ok_or(NodeError::new("unknown-record", "no document")) })
     }
 
@@ -323,7 +324,7 @@ impl RecordsPort for FakeRecords {
 
     fn published_chunk(
         &self,
-        _: precinto_api::ReadContext,
+        _: precinto_ports::ReadContext,
         _: Hash,
         _: u64,
         index: u32,
@@ -333,7 +334,7 @@ impl RecordsPort for FakeRecords {
 
     fn table_contents(
         &self,
-        _: precinto_api::ReadContext,
+        _: precinto_ports::ReadContext,
         version: TableVersion,
     ) -> PortFuture<'_, Arc<Contents>> {
         let contents = Contents::read(CHANGES, &version.name, &version.edition.source).unwrap();
@@ -342,7 +343,7 @@ impl RecordsPort for FakeRecords {
 
     fn correlation(
         &self,
-        _: precinto_api::ReadContext,
+        _: precinto_ports::ReadContext,
         version: TableVersion,
         [from, to]: [u16; 2],
     ) -> PortFuture<'_, Arc<Correlation>> {
@@ -350,8 +351,8 @@ impl RecordsPort for FakeRecords {
         Box::pin(async { Ok(correlation.into()) })
     }
 
-    fn table_receivers(&self, _: Hash, _: bool) -> PortFuture<'_, precinto_api::TableReceivers> {
-        Box::pin(async { Ok(Err(precinto_api::TableObstacle::NoFile)) })
+    fn table_receivers(&self, _: Hash, _: bool) -> PortFuture<'_, precinto_ports::TableReceivers> {
+        Box::pin(async { Ok(Err(precinto_ports::TableObstacle::NoFile)) })
     }
 
     fn describe_table(
@@ -364,7 +365,7 @@ impl RecordsPort for FakeRecords {
 
     fn report_reads(
         &self,
-        _: precinto_api::ReadContext,
+        _: precinto_ports::ReadContext,
         content: Content,
         records: Vec<RecordRef>,
     ) -> PortFuture<'_, ()> {
@@ -372,7 +373,7 @@ impl RecordsPort for FakeRecords {
         Box::pin(async { Ok(()) })
     }
 
-    fn uploads(&self, _: Option<Hash>, _: usize) -> PortFuture<'_, Vec<precinto_api::Upload>> {
+    fn uploads(&self, _: Option<Hash>, _: usize) -> PortFuture<'_, Vec<precinto_ports::Upload>> {
         Box::pin(async { Ok(Vec::new()) })
     }
 
@@ -453,11 +454,11 @@ impl AnalyticsPort for FakeRecords {
         Box::pin(async { Err(NodeError::new("no-active-model", "uy-dna has no active model")) })
     }
 
-    fn model_health(&self, _: RecordId) -> PortFuture<'_, precinto_api::ModelHealth> {
+    fn model_health(&self, _: RecordId) -> PortFuture<'_, precinto_ports::ModelHealth> {
         Box::pin(async { Err(NodeError::new("unknown-model", "uy-dna has no such model")) })
     }
 
-    fn evaluate(&self, _: precinto_api::EvaluationQuery) -> PortFuture<'_, serde_json::Value> {
+    fn evaluate(&self, _: precinto_ports::EvaluationQuery) -> PortFuture<'_, serde_json::Value> {
         Box::pin(async { Err(NodeError::new("no-active-model", "uy-dna has no active model")) })
     }
 
@@ -476,7 +477,7 @@ impl AnalyticsPort for FakeRecords {
     fn hit_rates(
         &self,
         _: Option<String>,
-    ) -> PortFuture<'_, (Vec<precinto_api::HitRateRow>, bool)> {
+    ) -> PortFuture<'_, (Vec<precinto_ports::HitRateRow>, bool)> {
         Box::pin(async { Ok((Vec::new(), true)) })
     }
 
@@ -495,7 +496,7 @@ impl SearchPort for FakeRecords {
         true
     }
 
-    fn loading(&self) -> Vec<precinto_api::LoadProgress> {
+    fn loading(&self) -> Vec<precinto_ports::LoadProgress> {
         Vec::new()
     }
 
@@ -541,7 +542,7 @@ impl SearchPort for FakeRecords {
 
     fn awaited_owners(
         &self,
-        _: precinto_api::AwaitedQuery,
+        _: precinto_ports::AwaitedQuery,
     ) -> PortFuture<'_, Option<std::collections::BTreeSet<String>>> {
         Box::pin(async { Ok(Some([].into())) })
     }
@@ -561,7 +562,7 @@ impl SearchPort for FakeRecords {
         Box::pin(async { Ok(Vec::new()) })
     }
 
-    fn control_summary(&self, _: precinto_api::SummaryScope) -> PortFuture<'_, ControlSummary> {
+    fn control_summary(&self, _: precinto_ports::SummaryScope) -> PortFuture<'_, ControlSummary> {
         Box::pin(async { Ok(ControlSummary::default()) })
     }
 
@@ -588,7 +589,7 @@ impl LibraryPort for FakeRecords {
 
     fn preview(&self, _: RecordRef, _: Hash, _: PreviewSize) -> PortFuture<'_, Vec<u8>> {
         Box::pin(async {
-            Err(NodeError::new(precinto_api::codes::NO_PREVIEW, "the library is empty"))
+            Err(NodeError::new(precinto_ports::codes::NO_PREVIEW, "the library is empty"))
         })
     }
 }

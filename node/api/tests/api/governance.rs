@@ -6,7 +6,7 @@ use std::sync::Mutex;
 use axum::http::StatusCode;
 use base64ct::{Base64, Encoding};
 use futures::{FutureExt, future::ready};
-use precinto_api::{
+use precinto_ports::{
     AppliedStatement, ContractUpgrades, GovernancePort, GovernanceState, NodeError, PendingSeal,
     PortFuture, ProposalPage, ProposalQuery, codes,
 };

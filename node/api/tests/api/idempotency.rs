@@ -4,7 +4,7 @@ use axum::{
     body::Body,
     http::{Method, header},
 };
-use precinto_api::TransactionView;
+use precinto_ports::TransactionView;
 use precinto_protocol::outcome::Status;
 use serde_json::{Value, json};
 

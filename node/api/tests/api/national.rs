@@ -1,7 +1,7 @@
 //! Imports of a national list with the real contract: renewals, conflicts, absences, and an
 //! outdated module.
 
-use precinto_api::OfficerCall;
+use precinto_ports::OfficerCall;
 use precinto_protocol::{
     aeo::{AeoType, Certify, Date, Scheme, SupplyChainRole, Terms, lookup_tag},
     cbor,

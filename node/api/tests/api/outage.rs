@@ -8,7 +8,7 @@ use axum::{
     http::{Method, header::AUTHORIZATION},
     middleware::map_request,
 };
-use precinto_api::{
+use precinto_ports::{
     CutOff,
     problems::{Code, Kind, Severity},
 };

@@ -6,7 +6,7 @@ use axum::{
     body::Body,
     http::{Method, StatusCode, header},
 };
-use precinto_api::{NodePort, ProofOf};
+use precinto_ports::{NodePort, ProofOf};
 use precinto_protocol::{
     hash::Hash,
     registry::{ContractEntry, MethodPolicy},

@@ -2,7 +2,7 @@
 
 use axum::http::{Method, header};
 use base64ct::{Base64, Encoding};
-use precinto_api::{NodeError, ProofOf, ProofPort, StateValue};
+use precinto_ports::{NodeError, ProofOf, ProofPort, StateValue};
 use precinto_protocol::{
     aeo::{
         self, AsOf,

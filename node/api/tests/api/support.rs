@@ -7,11 +7,11 @@ use axum::{
     body::{Body, to_bytes},
     http::{HeaderMap, Method, Request, StatusCode, header},
 };
-use precinto_api::{
-    Accounts, ApiConfig, ChannelStates, HttpMetrics, Outbound, SessionLimits, Sso, Webhooks,
+use precinto_api::{ApiConfig, ChannelStates, HttpMetrics, Outbound, Sso, Webhooks, router};
+use precinto_member::{
+    accounts::{Accounts, SessionLimits, token_digest},
     audit::{Trail, TrailWriter},
-    member::{MemberStore, Siblings},
-    router, token_digest,
+    store::{MemberStore, Siblings},
 };
 use precinto_protocol::{
     hash::Hash,

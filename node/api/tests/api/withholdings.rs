@@ -1,7 +1,7 @@
 //! Withholdings through the routes, with the real contract. The node is Uruguay's.
 
 use axum::{body::Body, http::Method};
-use precinto_api::OfficerCall;
+use precinto_ports::OfficerCall;
 use precinto_protocol::{
     aeo::{
         AeoType, AliasMode, Certify, ChangeStatus, DeclareAlias, ReasonClass, Scheme,

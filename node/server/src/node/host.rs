@@ -19,14 +19,13 @@ use std::{
 };
 
 use anyhow::{Context, ensure};
-use futures::future::LocalBoxFuture;
-use futures::future::join_all;
+use futures::future::{LocalBoxFuture, join_all};
 use precinto_api::{
-    Accounts, ChannelRegistry, ChannelStates, Channels, Outbound, Pages, Router, Sso, Tls,
-    audit::Trail, member::MemberStore, with_pages,
+    ChannelRegistry, ChannelStates, Channels, Outbound, Pages, Router, Sso, Tls, with_pages,
 };
 use precinto_core::open::Tools;
 use precinto_execution::CodeSource;
+use precinto_member::{accounts::Accounts, audit::Trail, store::MemberStore};
 use precinto_protocol::{
     cbor, genesis::Genesis, governance::Configuration, hash::Hash, identity::MemberId,
 };

@@ -17,18 +17,18 @@ use std::{
 };
 
 use futures::{FutureExt, future::ready};
-use precinto_api::{
-    Backlog, BlockDetail, BlockSummary, BoxFuture, CheckpointView, Consistency, Cursor, CutOff,
-    EventView, EvidenceView, Health, NodeError, NodePort, NodeStatus, NodeView, OfficerCall,
-    ProofOf, QueryAnswer, QueryCall, TransactionView, Wait, codes,
-    keyed::{KEY_BYTES, KeyedCalls, Nonce},
-};
 use precinto_core::{
     BlockRead, LedgerCell, StatePort, pending::Pending, provable::Provable, read_block_range,
 };
 use precinto_exchange::VaultError;
 use precinto_execution::{Queries, Query, QueryAt, QueryError, Registry};
 use precinto_network::NetworkHandle;
+use precinto_ports::{
+    Backlog, BlockDetail, BlockSummary, BoxFuture, CheckpointView, Consistency, Cursor, CutOff,
+    EventView, EvidenceView, Health, NodeError, NodePort, NodeStatus, NodeView, OfficerCall,
+    ProofOf, QueryAnswer, QueryCall, TransactionView, Wait, codes,
+    keyed::{KEY_BYTES, KeyedCalls, Nonce},
+};
 use precinto_protocol::{
     aeo::{self, identifier::MAX_IDENTIFIER_CHARS, withholding::Withholdings},
     block::{BlockRange, Origin},

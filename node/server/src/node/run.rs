@@ -11,7 +11,7 @@ use std::{
     time::Duration,
 };
 
-use precinto_api::{Router, member::Siblings};
+use precinto_api::Router;
 use precinto_consensus::{Input, Replica};
 use precinto_core::{
     LedgerCell, LogPort, StatePort, apply::Applier as CoreApplier, attest::Attester,
@@ -19,6 +19,7 @@ use precinto_core::{
     provable::Provable,
 };
 use precinto_execution::{Ledger as Executor, Registry};
+use precinto_member::store::Siblings;
 use precinto_network::{Frame, Hello, Inbox, NetworkHandle};
 use precinto_protocol::{
     block::Origin, genesis::Genesis, identity::NodeId, limits::PROTOCOL_VERSION, registry::Node,

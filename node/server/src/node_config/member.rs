@@ -3,7 +3,7 @@
 use std::{collections::BTreeMap, fmt::Debug};
 
 use anyhow::Context;
-use precinto_api::member::{MemberStore, Profile, Safeguards};
+use precinto_member::store::{MemberStore, Profile, Safeguards};
 use precinto_protocol::hash::tagged;
 
 use super::{NodeConfig, SSO_KEY_FILE};

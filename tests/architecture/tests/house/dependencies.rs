@@ -7,6 +7,8 @@ use crate::cargo::Metadata;
 const PROTOCOL: &str = "precinto-protocol";
 const DURABILITY: &str = "precinto-durability";
 const CONTRACT: &str = "precinto-contract";
+const PORTS: &str = "precinto-ports";
+const MEMBER: &str = "precinto-member";
 /// The library that the contracts of notarized records share.
 const NOTARY: &str = "precinto-notary";
 /// The switches of the deliberate bugs. A crate that contains such a bug has this optional
@@ -40,8 +42,32 @@ const MAIN: &[(&str, Option<&[&str]>)] = &[
     ("precinto-exchange", Some(&[PROTOCOL, DURABILITY])),
     ("precinto-wire", Some(&[])),
     (
+        PORTS,
+        Some(&[
+            PROTOCOL,
+            "precinto-import",
+            "precinto-library",
+            "precinto-records",
+            "precinto-register",
+            "precinto-wire",
+        ]),
+    ),
+    (
+        MEMBER,
+        Some(&[
+            PORTS,
+            PROTOCOL,
+            "precinto-import",
+            "precinto-records",
+            "precinto-register",
+            "precinto-wire",
+        ]),
+    ),
+    (
         "precinto-api",
         Some(&[
+            MEMBER,
+            PORTS,
             PROTOCOL,
             "precinto-decoder",
             "precinto-import",
@@ -55,6 +81,8 @@ const MAIN: &[(&str, Option<&[&str]>)] = &[
     (
         "precinto-server",
         Some(&[
+            MEMBER,
+            PORTS,
             "precinto-analytics",
             "precinto-api",
             "precinto-consensus",
@@ -76,7 +104,8 @@ const MAIN: &[(&str, Option<&[&str]>)] = &[
     (
         "precinto-admin",
         Some(&[
-            "precinto-api",
+            MEMBER,
+            PORTS,
             "precinto-client",
             "precinto-core",
             "precinto-exchange",
@@ -89,6 +118,8 @@ const MAIN: &[(&str, Option<&[&str]>)] = &[
     (
         "precinto",
         Some(&[
+            MEMBER,
+            PORTS,
             "precinto-admin",
             "precinto-analytics",
             "precinto-api",

@@ -9,7 +9,7 @@ use std::{
 };
 
 use anyhow::Context;
-use precinto_api::token_digest;
+use precinto_member::accounts::token_digest;
 use precinto_protocol::cbor;
 use precinto_server::{
     files,

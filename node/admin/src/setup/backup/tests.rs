@@ -5,7 +5,7 @@ use std::{
 };
 
 use age::{pq::Identity, secrecy::ExposeSecret};
-use precinto_api::token_digest;
+use precinto_member::accounts::token_digest;
 use precinto_protocol::{cbor, governance::ReplaceNode, hash::sha256, keys::PublicKey};
 use precinto_server::{
     key_source::KeySource,
@@ -404,7 +404,7 @@ fn protected_keys_are_in_no_file_or_backup_and_a_restore_needs_their_source() {
         restored
             .secret_files()
             .into_iter()
-            .all(|it| precinto_api::FileKey::is_encrypted(&read_trimmed(it)))
+            .all(|it| precinto_member::FileKey::is_encrypted(&read_trimmed(it)))
     );
     let vault = restored.vault_key.open(&restored.vault).unwrap();
     assert_eq!(vault.chunk(&sha256(&[IMAGE]), 0).unwrap().unwrap(), IMAGE);

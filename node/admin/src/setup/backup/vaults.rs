@@ -4,8 +4,8 @@
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context, ensure};
-use precinto_api::FileKey;
 use precinto_exchange::{Vault, VaultError};
+use precinto_member::FileKey;
 use precinto_server::{
     genesis::GENESIS_FILE,
     key_source::KeySource,

@@ -4,13 +4,11 @@
 use std::time::Duration;
 
 use openidconnect::{CsrfToken, Nonce, PkceCodeVerifier};
+use precinto_member::accounts::{random_bytes, token_digest};
 use serde_json::Value;
 
 use super::keyed_hash;
-use crate::{
-    access::accounts::{random_bytes, token_digest},
-    http::limits::SSO_LOGIN_TIMEOUT,
-};
+use crate::http::limits::SSO_LOGIN_TIMEOUT;
 
 /// Tolerance for clock skew: the provider's authentication time may precede the start of the login
 /// by this much.

@@ -22,18 +22,18 @@ use attempt::Attempt;
 use hmac::{Hmac, KeyInit, Mac};
 use openidconnect::{ClientId, ClientSecret, IssuerUrl, RedirectUrl};
 use parking_lot::Mutex;
+use precinto_member::{
+    FileKey,
+    accounts::{Person, random_bytes},
+    clock::now_ms,
+};
 use precinto_protocol::identity::Role;
 use provider::Provider;
 use sha2::Sha256;
 use tokio::sync::{Semaphore, SemaphorePermit};
 use zeroize::Zeroizing;
 
-use crate::{
-    FileKey,
-    access::accounts::{Person, random_bytes},
-    clock::now_ms,
-    http::{limits::MAX_SSO_LOGINS, outbound::Outbound},
-};
+use crate::http::{limits::MAX_SSO_LOGINS, outbound::Outbound};
 
 /// Path of the explorer's page to which the provider redirects the browser.
 pub(crate) const CALLBACK_PATH: &str = "/sso/callback";

@@ -3,11 +3,11 @@
 
 use std::collections::BTreeSet;
 
+use precinto_member::accounts::{MAX_NAME_BYTES, Person, SsoIdentity};
 use precinto_protocol::{hash::Hash, identity::Role};
 use serde_json::{Map, Value};
 
 use super::{Failure, SsoSettings, keyed_hash};
-use crate::access::accounts::{MAX_NAME_BYTES, Person, SsoIdentity};
 
 /// Length of the hexadecimal suffix that makes an account name unique.
 const SUFFIX_CHARS: usize = 8;

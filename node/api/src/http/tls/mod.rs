@@ -35,8 +35,7 @@ use zeroize::Zeroizing;
 
 pub(crate) use chain::UNSUPPORTED_SIGNATURE;
 use chain::{Defect, Fields};
-
-use crate::{FileKey, clock::now_ms};
+use precinto_member::{FileKey, clock::now_ms};
 
 /// Returns the cryptography of all TLS connections.
 #[allow(deprecated, reason = "ring lacks post-quantum key exchange, but libp2p needs it anyway")]

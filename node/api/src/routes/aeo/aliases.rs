@@ -3,6 +3,8 @@
 use std::sync::Arc;
 
 use axum::{Json, extract::State};
+use precinto_member::lookup::Operator;
+use precinto_ports::NodePort;
 use precinto_protocol::aeo::{Alias, DeclareAlias, RetireAlias, query::AliasesQuery};
 use serde::{Deserialize, Serialize};
 use serde_json::json;
@@ -16,9 +18,7 @@ use crate::{
     access::{auth::Caller, read_audit::ReadAudit},
     error::ApiError,
     http::extract::{ApiJson, ApiPath, ApiQuery},
-    lookup::Operator,
     model::{AsOf, ConsistencyParam, WaitParams},
-    ports::port::NodePort,
     routes::common::{
         calls::{CommandResult, Submitted, query_aeo, submit_and_wait},
         fields::{self, FieldError},

@@ -1,5 +1,6 @@
 //! JSON types of authorizations and related data, for responses and events.
 
+use precinto_member::{as_of::AsKnownExt, names::Names};
 use precinto_protocol::{
     aeo::{
         self, Alias, Authorization, Mra, PendingAction, Person, Standing, Terms, Transition,
@@ -18,7 +19,7 @@ use serde::Serialize;
 use utoipa::ToSchema;
 
 use super::details::{OperatorDetailsAnswer, details_answer};
-use crate::{as_of::AsKnownExt, names::Names, routes::register::withholdings};
+use crate::routes::register::withholdings;
 
 /// The public part of an authorization as recorded.
 #[derive(Debug, Serialize, ToSchema)]

@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use axum::{Json, extract::State, http::StatusCode};
+use precinto_ports::{NodePort, codes};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use utoipa::ToSchema;
@@ -13,12 +14,10 @@ use super::{
 };
 use crate::{
     access::auth::Caller,
-    codes,
     error::ApiError,
     http::extract::{ApiJson, ApiQuery},
     idempotency::{PreparedCall, Reply, is_repetition, submit},
     model::{TransactionAnswer, WaitParams},
-    ports::port::NodePort,
     routes::transactions::{ItemAnswer, check_count, wait_for_each},
 };
 

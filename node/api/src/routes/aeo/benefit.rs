@@ -5,6 +5,12 @@ use axum::{
     extract::State,
     response::{IntoResponse, Response},
 };
+use precinto_member::{
+    as_of::AsKnownExt,
+    lookup::{IdentifierLookup, Operator},
+    names::{Names, issuer_and_number},
+    withholdings::release::{provable_removals, unrecorded_extension_error},
+};
 use precinto_protocol::{
     aeo::{self, BenefitQuery, Mra, StandingAuthorization, query::MraQuery},
     genesis::is_member_id,
@@ -18,12 +24,9 @@ use utoipa::{IntoParams, ToSchema};
 use super::{answers::StandingAnswer, proving::to_proof_operator, queries::read_operator};
 use crate::{
     access::{auth::Caller, read_audit::ReadAudit},
-    as_of::AsKnownExt,
     error::ApiError,
     http::extract::ApiQuery,
-    lookup::{IdentifierLookup, Operator},
     model::ConsistencyParam,
-    names::{Names, issuer_and_number},
     proofs::{self, ProofParam, ProofRequest, Recipient},
     routes::{
         aeo::proving::not_on_ledger_error,
@@ -33,10 +36,7 @@ use crate::{
             times,
         },
         filters,
-        register::withholdings::{
-            self,
-            release::{provable_removals, unrecorded_extension_error},
-        },
+        register::withholdings,
     },
     state::AppState,
 };

@@ -4,6 +4,7 @@
 use std::sync::Arc;
 
 use axum::extract::State;
+use precinto_ports::{NodePort, OfficerCall};
 use precinto_protocol::aeo::{
     Action, Amend, ChangeStatus, ReasonClass,
     schedule::{Phase, deciding_at, phases},
@@ -17,7 +18,6 @@ use crate::{
     error::ApiError,
     http::extract::{ApiJson, ApiQuery},
     model::{ConsistencyParam, WaitParams},
-    ports::port::{NodePort, OfficerCall},
     routes::common::calls::{CommandResult, Submitted, submit_and_wait},
 };
 

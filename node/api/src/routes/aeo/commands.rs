@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use axum::extract::State;
+use precinto_ports::NodePort;
 use precinto_protocol::{aeo::Action, identity::Role};
 
 use super::forms::{AmendForm, CertifyForm, ChangeForm};
@@ -10,7 +11,6 @@ use crate::{
     access::auth::Caller,
     http::extract::{ApiJson, ApiQuery},
     model::WaitParams,
-    ports::port::NodePort,
     routes::common::calls::{CommandResult, Submitted, submit_and_wait},
 };
 

@@ -5,6 +5,7 @@
 //! After a concurrent change, the contract therefore rejects the call, and the node signs a new
 //! one. The concurrent change is never undone.
 
+use precinto_ports::{NodePort, codes};
 use precinto_protocol::{
     aeo::{
         Amend,
@@ -14,7 +15,7 @@ use precinto_protocol::{
 };
 
 use super::versions::History;
-use crate::{codes, error::ApiError, ports::port::NodePort};
+use crate::error::ApiError;
 
 /// Sets the consent in `args` so that the amendment leaves the holder's consent unchanged at all
 /// effective times. Returns the version of the authorization, or 0 if the authorization does not

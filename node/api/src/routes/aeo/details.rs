@@ -1,11 +1,11 @@
 //! JSON of the operators' names and identifiers that private `aeo` records hold.
 
+use precinto_member::names::Names;
 use precinto_wire::authorizations::IdentifierAnswer;
 use serde::Serialize;
 use utoipa::ToSchema;
 
 use super::answers::identifier_answer;
-use crate::names::Names;
 
 /// The operator's name and identifiers, from the private `aeo` record of an authorization.
 #[derive(Debug, Serialize, ToSchema)]

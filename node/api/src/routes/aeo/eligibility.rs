@@ -1,6 +1,10 @@
 //! Eligibility of one authorization under every arrangement with its issuer.
 
 use axum::{Json, extract::State};
+use precinto_member::{
+    as_of::{AsKnownExt, AsOfExt},
+    withholdings::extender::{NameRequirement, Snapshot},
+};
 use precinto_protocol::aeo::{
     self, eligibility::Eligibility, query::NumberQuery, verdict::Inquiry,
 };
@@ -14,9 +18,7 @@ use utoipa::{IntoParams, ToSchema};
 use super::queries::find_by_number;
 use crate::{
     access::read_audit::ReadAudit,
-    as_of::{AsKnownExt, AsOfExt},
     error::ApiError,
-    extender::{NameRequirement, Snapshot},
     http::extract::{ApiPath, ApiQuery},
     model::ConsistencyParam,
     routes::{common::times, register::withholdings},

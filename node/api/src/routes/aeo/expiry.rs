@@ -1,12 +1,13 @@
 //! Handles a last day of validity that was changed retroactively. Finds when the authorization
 //! really expired, and describes the periods that keep their earlier status.
 
+use precinto_ports::NodePort;
 use precinto_protocol::aeo::{AsOf, Standing, StandingAuthorization, kept::KeptStatus, standing};
 use serde::Serialize;
 use utoipa::ToSchema;
 
 use super::versions::History;
-use crate::{error::ApiError, ports::port::NodePort};
+use crate::error::ApiError;
 
 /// Corrects `since_ms` in the results of the contract's queries, which can be wrong in two ways:
 ///

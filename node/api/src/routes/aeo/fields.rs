@@ -1,13 +1,13 @@
 //! Parsers from user input to the protocol's identifiers, numbers, types and roles.
 
+use precinto_member::lookup::Operator;
+use precinto_ports::NodePort;
 use precinto_protocol::aeo::{
     AeoType, MAX_NUMBER_BYTES, Scheme, SupplyChainRole, normalize_number, parse_types,
 };
 
 use crate::{
     error::Cause,
-    lookup::Operator,
-    ports::port::NodePort,
     routes::common::fields::{FieldError, check_text_length, parse_enum, parse_enum_set},
 };
 

@@ -1,6 +1,8 @@
 //! Request bodies for authorizations, and their conversion to the contract's arguments.
 
 use minicbor::Encode;
+use precinto_member::lookup::Operator;
+use precinto_ports::{NodePort, OfficerCall, codes};
 use precinto_protocol::{
     aeo::{
         Action, Amend, AsOf, Authorization, CONTRACT, Certify, ChangeStatus, PublicIdentifier,
@@ -19,12 +21,9 @@ use super::{
     queries::find_by_number,
 };
 use crate::{
-    codes,
     error::{ApiError, Cause},
     idempotency::PreparedCall,
-    lookup::Operator,
     model::ConsistencyParam,
-    ports::port::{NodePort, OfficerCall},
     routes::common::{
         fields::{FieldError, date, hash, parse_enum, parse_enum_set},
         times::{self, TimeForm},

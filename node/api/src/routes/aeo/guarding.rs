@@ -7,6 +7,8 @@
 //! the check and the execution.
 
 use minicbor::Encode;
+use precinto_member::aeo_contract::contract_revision;
+use precinto_ports::{NodePort, OfficerCall, codes};
 use precinto_protocol::{
     aeo::{
         Action, AeoStatus, Amend, ChangeStatus, Date, Terms,
@@ -19,13 +21,7 @@ use precinto_protocol::{
 };
 
 use super::{forms::aeo_call, versions::History};
-use crate::{
-    aeo_contract::contract_revision,
-    codes,
-    error::ApiError,
-    idempotency::request_has_key,
-    ports::port::{NodePort, OfficerCall},
-};
+use crate::{error::ApiError, idempotency::request_has_key};
 
 /// Returns a guard that requires `version` to be the authorization's newest version.
 pub(super) fn guard_for_version(version: Option<u32>) -> Guard {

@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use axum::{Json, extract::State};
+use precinto_ports::NodePort;
 use precinto_protocol::{
     aeo::{
         Transition,
@@ -25,7 +26,6 @@ use crate::{
     error::ApiError,
     http::extract::{ApiPath, ApiQuery},
     model::{AsOf, ConsistencyParam},
-    ports::port::NodePort,
     routes::common::{calls::query_aeo, times},
 };
 

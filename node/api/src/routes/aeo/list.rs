@@ -9,6 +9,11 @@ use std::time::Duration;
 
 use axum::{Json, extract::State};
 use minicbor::{Decode, Encode};
+use precinto_member::{
+    as_of::{AsKnownExt, AsOfExt},
+    names::{Names, issuer_and_number},
+};
+use precinto_ports::{NodePort, codes};
 use precinto_protocol::{
     aeo::{
         self, Date, StandingAuthorization,
@@ -28,13 +33,9 @@ use utoipa::{IntoParams, ToSchema};
 use super::{answers::StandingAnswer, expiry::correct_status_times, versions::History};
 use crate::{
     access::{auth::Caller, read_audit::ReadAudit},
-    as_of::{AsKnownExt, AsOfExt},
-    codes,
     error::ApiError,
     http::{extract::ApiQuery, limits::MAX_LIST_CALLS},
     model::{AsOf, ConsistencyParam},
-    names::{Names, issuer_and_number},
-    ports::port::NodePort,
     routes::{
         common::{
             calls::query_aeo,

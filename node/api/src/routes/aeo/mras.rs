@@ -7,6 +7,7 @@ use axum::{
     extract::State,
     response::{IntoResponse, Response},
 };
+use precinto_ports::{NodePort, codes};
 use precinto_protocol::{
     aeo::{
         self, AcceptMra, LeaveMra, Mra, MraTerms, PairActivation, ProposeMra,
@@ -27,11 +28,9 @@ use super::{
 };
 use crate::{
     access::auth::Caller,
-    codes,
     error::ApiError,
     http::extract::{ApiJson, ApiPath, ApiQuery},
     model::{AsOf, ConsistencyParam, WaitParams},
-    ports::port::NodePort,
     proofs::{self, ProofParam},
     routes::{
         common::{

@@ -3,6 +3,8 @@
 use std::sync::Arc;
 
 use axum::{Json, extract::State};
+use precinto_member::names::Names;
+use precinto_ports::{NodePort, OfficerCall};
 use precinto_protocol::{
     aeo::{
         Decide, PendingAction,
@@ -21,8 +23,6 @@ use crate::{
     error::ApiError,
     http::extract::{ApiJson, ApiQuery},
     model::{AsOf, ConsistencyParam, WaitParams},
-    names::Names,
-    ports::port::{NodePort, OfficerCall},
     routes::{
         aeo::details::details_answer,
         common::{

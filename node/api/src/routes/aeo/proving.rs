@@ -1,8 +1,9 @@
 //! Names an operator in a proof's query.
 
+use precinto_member::lookup::Operator;
 use precinto_protocol::{aeo::PublicIdentifier, proof::question::Named};
 
-use crate::{error::ApiError, lookup::Operator};
+use crate::error::ApiError;
 
 /// Converts an operator to the format in which a proof's query identifies it.
 pub(super) fn to_proof_operator(operator: &Operator) -> Named {

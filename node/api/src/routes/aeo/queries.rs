@@ -5,6 +5,12 @@ use axum::{
     extract::State,
     response::{IntoResponse, Response},
 };
+use precinto_member::{
+    as_of::{AsKnownExt, AsOfExt},
+    lookup::{IdentifierLookup, Operator, TagMatch},
+    names::{Names, issuer_and_number},
+};
+use precinto_ports::{NodePort, ProofOf, codes};
 use precinto_protocol::{
     aeo::{
         Standing, StandingAuthorization,
@@ -27,14 +33,9 @@ use super::{
 };
 use crate::{
     access::{auth::Caller, read_audit::ReadAudit},
-    as_of::{AsKnownExt, AsOfExt},
-    codes,
     error::ApiError,
     http::extract::{ApiPath, ApiQuery},
-    lookup::{IdentifierLookup, Operator, TagMatch},
     model::{AsOf, ConsistencyParam},
-    names::{Names, issuer_and_number},
-    ports::port::{NodePort, ProofOf},
     proofs::{self, ProofParam, ProofRequest, Recipient},
     routes::{
         aeo::proving::not_on_ledger_error,

@@ -2,6 +2,7 @@
 //! ledger.
 
 use axum::{Json, extract::State, http::HeaderMap};
+use precinto_member::{as_of::AsKnownExt, withholdings::extender::NameRequirement};
 use precinto_protocol::aeo::{Scheme, establishment::head_office, verdict::Inquiry};
 use precinto_records::equivalent_identifier;
 use serde::{Deserialize, Serialize};
@@ -9,8 +10,10 @@ use utoipa::ToSchema;
 
 use super::aliases::IdentifierForm;
 use crate::{
-    access::auth::Caller, as_of::AsKnownExt, error::ApiError, extender::NameRequirement,
-    http::extract::ApiJson, member::confirmation, routes::transactions::check_count,
+    access::auth::Caller,
+    error::ApiError,
+    http::{confirmation, extract::ApiJson},
+    routes::transactions::check_count,
     state::AppState,
 };
 

@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use axum::{Json, extract::State};
+use precinto_ports::NodePort;
 use precinto_protocol::{
     aeo::{
         Action, Moment, Terms,
@@ -28,7 +29,6 @@ use crate::{
         limits::MAX_PAGE,
     },
     model::{AsOf, ConsistencyParam},
-    ports::port::NodePort,
     routes::common::{calls::query_aeo, times},
 };
 

@@ -6,6 +6,7 @@ use axum::{
     Json,
     extract::{FromRequest, Request, State},
 };
+use precinto_ports::{EvaluationQuery, codes};
 use precinto_protocol::aeo::Date;
 use precinto_records::RecordType;
 use serde::Deserialize;
@@ -14,10 +15,8 @@ use utoipa::{IntoParams, ToSchema};
 
 use crate::{
     access::{auth::Caller, read_audit::ReadAudit},
-    codes,
     error::ApiError,
     http::extract::{ApiJson, ApiQuery},
-    ports::analytics::EvaluationQuery,
     routes::{imports::Slot, records::check_reader},
     state::AppState,
 };

@@ -1,6 +1,7 @@
 //! The present state of a model's inputs: its training data, and the published tables.
 
 use axum::{Json, extract::State};
+use precinto_ports::ModelHealth;
 use precinto_records::RecordType;
 use serde_json::Value;
 
@@ -8,7 +9,6 @@ use crate::{
     access::auth::Caller,
     error::ApiError,
     http::extract::ApiPath,
-    ports::analytics::ModelHealth,
     routes::records::{check_reader, read_id},
     state::AppState,
 };

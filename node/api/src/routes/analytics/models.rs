@@ -2,6 +2,7 @@
 //! of type `model`.
 
 use axum::extract::State;
+use precinto_ports::{OfficerCall, codes};
 use precinto_protocol::{
     cbor,
     identity::Role,
@@ -13,11 +14,9 @@ use utoipa::ToSchema;
 use super::reasons;
 use crate::{
     access::auth::Caller,
-    codes,
     error::ApiError,
     http::extract::{ApiPath, ApiQuery, OptionalJson},
     model::WaitParams,
-    ports::port::OfficerCall,
     routes::{
         common::calls::{CommandResult, Submitted, submit_and_wait},
         records::read_id,

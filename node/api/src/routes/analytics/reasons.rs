@@ -5,6 +5,7 @@
 //! reads the ledger.
 
 use minicbor::bytes::ByteVec;
+use precinto_ports::{NodePort, RecordsPort, codes};
 use precinto_protocol::{
     cbor,
     records::{ModelStatus, RecordId, RecordQuery, Version, model},
@@ -14,11 +15,7 @@ use serde::Serialize;
 use utoipa::ToSchema;
 
 use crate::{
-    codes,
-    error::ApiError,
-    http::limits::MAX_REASON_CHARACTERS,
-    model::ConsistencyParam,
-    ports::{port::NodePort, records::RecordsPort},
+    error::ApiError, http::limits::MAX_REASON_CHARACTERS, model::ConsistencyParam,
     routes::common::calls::query_contract,
 };
 

@@ -1,6 +1,7 @@
 //! Lists the control results that may be used to train risk models.
 
 use axum::{Json, extract::State};
+use precinto_ports::{ReadContext, ResultsPage, ResultsQuery, TrainingResult, codes};
 use precinto_protocol::agreements::{RecordRef, reading::Content};
 use precinto_records::RecordType;
 use serde::{Deserialize, Serialize};
@@ -9,13 +10,8 @@ use utoipa::{IntoParams, ToSchema};
 
 use crate::{
     access::{auth::Caller, read_audit::ReadAudit},
-    codes,
     error::ApiError,
     http::extract::ApiQuery,
-    ports::{
-        analytics::{ResultsPage, ResultsQuery, TrainingResult},
-        read_context::ReadContext,
-    },
     routes::{filters::check_member, records::check_reader},
     state::AppState,
 };

@@ -1,6 +1,10 @@
 //! Scoring declarations.
 
 use axum::{Json, extract::State};
+use precinto_ports::{
+    DeclarationScore, ModelStanding, ModelWarning, MoneyAtStake, ScoreReason, ScoreRequest, Scores,
+    ThreatAnswer, codes,
+};
 use precinto_records::{Problem as ValidationError, RecordType};
 use serde::{Deserialize, Serialize};
 use serde_json::{json, value::RawValue};
@@ -8,13 +12,8 @@ use utoipa::{IntoParams, ToSchema};
 
 use crate::{
     access::{auth::Caller, read_audit::ReadAudit},
-    codes,
     error::ApiError,
     http::extract::{ApiJson, ApiQuery},
-    ports::analytics::{
-        DeclarationScore, ModelStanding, ModelWarning, MoneyAtStake, ScoreReason, ScoreRequest,
-        Scores, ThreatAnswer,
-    },
     routes::{
         records::{answers::FaultAnswer, check_reader},
         transactions::check_count,

@@ -3,6 +3,8 @@
 use std::collections::BTreeMap;
 
 use minicbor::{Decode, Encode};
+use precinto_member::as_of::AsOfExt;
+use precinto_ports::{NodePort, QueryCall, Wait};
 use precinto_protocol::{aeo::CONTRACT, cbor, statement::OnBehalf, transaction::TransactionId};
 use utoipa::{
     IntoResponses, ToSchema,
@@ -10,11 +12,9 @@ use utoipa::{
 };
 
 use crate::{
-    as_of::AsOfExt,
     error::ApiError,
     idempotency::{PreparedCall, Reply, submit_one},
     model::{AsOf, ConsistencyParam, TransactionAnswer, WaitParams},
-    ports::port::{NodePort, QueryCall, Wait},
     routes::transactions::{missing_result_error, wait_for_each},
 };
 

@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use axum::extract::State;
+use precinto_ports::{NodePort, OfficerCall};
 use precinto_protocol::{
     cbor,
     documents::{
@@ -21,7 +22,6 @@ use crate::{
     error::ApiError,
     http::extract::{ApiJson, ApiPath, ApiQuery},
     model::WaitParams,
-    ports::port::{NodePort, OfficerCall},
     routes::common::{
         calls::{CommandResult, Submitted, submit_and_wait},
         fields::{FieldError, date, hash, parse_enum},

@@ -4,6 +4,8 @@
 use std::sync::Arc;
 
 use axum::{Json, extract::State};
+use precinto_member::as_of::AsOfExt;
+use precinto_ports::{NodePort, RecordSearch, RecordsPort};
 use precinto_protocol::{
     documents::{
         CONTRACT, Document, DocumentAnswer, DocumentKind, DocumentPage, DocumentQuery,
@@ -24,14 +26,9 @@ use super::{
 };
 use crate::{
     access::{auth::Caller, read_audit::ReadAudit},
-    as_of::AsOfExt,
     error::ApiError,
     http::{extract::ApiQuery, limits::MAX_LIST_CALLS},
     model::{AsOf, ConsistencyParam},
-    ports::{
-        port::NodePort,
-        records::{RecordSearch, RecordsPort},
-    },
     routes::{
         common::{
             calls::query_contract,

@@ -1,5 +1,6 @@
 //! Reads a document's record logs: its history, and the movements of a carnet.
 
+use precinto_ports::{NodePort, codes};
 use precinto_protocol::{
     documents::{self, CONTRACT, HistoryQuery, RecordedMovement},
     hash::Hash,
@@ -11,10 +12,8 @@ use utoipa::ToSchema;
 
 use super::commands::GoodsForm;
 use crate::{
-    codes,
     error::ApiError,
     model::{AsOf, ConsistencyParam},
-    ports::port::NodePort,
     routes::common::calls::query_contract,
 };
 

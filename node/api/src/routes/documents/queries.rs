@@ -7,6 +7,7 @@ use axum::{
     extract::State,
     response::{IntoResponse, Response},
 };
+use precinto_ports::{NodePort, ProofOf, codes};
 use precinto_protocol::{
     aeo, cbor,
     documents::{
@@ -26,11 +27,9 @@ use super::{
 };
 use crate::{
     access::read_audit::ReadAudit,
-    codes,
     error::ApiError,
     http::extract::{ApiPath, ApiQuery},
     model::{AsOf, ConsistencyParam},
-    ports::port::{NodePort, ProofOf},
     proofs::{self, ProofParam, ProofRequest, Recipient},
     routes::{common::calls::query_contract, read_time},
 };

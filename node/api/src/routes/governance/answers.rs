@@ -1,5 +1,6 @@
 //! JSON types of proposals in responses.
 
+use precinto_ports::GovernanceState;
 use precinto_protocol::{
     governance::{Action, Change, Configuration, Objection, Proposal, ProposalStatus},
     identity::KeyId,
@@ -9,7 +10,7 @@ use serde::Serialize;
 use utoipa::ToSchema;
 
 use super::{cautions::NodeContext, preflight};
-use crate::{model::AsOf, ports::governance::GovernanceState};
+use crate::model::AsOf;
 
 /// A proposal, with its ballots and its progress.
 #[derive(Serialize, ToSchema)]

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use precinto_ports::{GovernanceState, NodeView};
 use precinto_protocol::{
     governance::{Configuration, Objection, Proposal, code},
     identity::MemberId,
@@ -9,11 +10,7 @@ use precinto_protocol::{
     registry::{NodeRole, SignerSet, parameter},
 };
 
-use crate::{
-    error::ApiError,
-    ports::{governance::GovernanceState, port::NodeView},
-    state::AppState,
-};
+use crate::{error::ApiError, state::AppState};
 
 pub(super) const NO_FAULT_TOLERANCE: &str = "no-fault-tolerance";
 const STOPS_CHANNEL: &str = "stops-channel";

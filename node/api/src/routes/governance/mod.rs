@@ -13,6 +13,7 @@ pub(super) mod uploads;
 use std::time::Duration;
 
 use base64ct::{Base64, Encoding};
+use precinto_ports::{NodePort, OfficerCall, Wait, codes};
 use precinto_protocol::{
     cbor,
     governance::{CONTRACT, Configuration},
@@ -22,10 +23,8 @@ use precinto_protocol::{
 };
 
 use crate::{
-    codes,
     error::ApiError,
     idempotency::{Reply, submit_one},
-    ports::port::{NodePort, OfficerCall, Wait},
 };
 
 /// Maximum time to wait for a call to be executed. This is shorter than the HTTP request's

@@ -2,6 +2,8 @@
 
 use axum::{Json, extract::State};
 use base64ct::{Base64, Encoding};
+use precinto_member::as_of::AsOfExt;
+use precinto_ports::AppliedStatement;
 use precinto_protocol::{
     cbor,
     governance::{Quorum, RootAction},
@@ -12,10 +14,7 @@ use serde::{Deserialize, Serialize};
 use utoipa::{IntoParams, ToSchema};
 
 use super::{is_enabled, upgrade::Upgrade};
-use crate::{
-    as_of::AsOfExt, error::ApiError, http::extract::ApiQuery, model::AsOf,
-    ports::governance::AppliedStatement, state::AppState,
-};
+use crate::{error::ApiError, http::extract::ApiQuery, model::AsOf, state::AppState};
 
 /// The governance of the channel.
 #[derive(Serialize, ToSchema)]

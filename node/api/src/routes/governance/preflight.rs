@@ -2,6 +2,7 @@
 //! effect now.
 
 use axum::{Json, extract::State};
+use precinto_ports::{GovernanceState, NodeView, PendingSeal, codes};
 use precinto_protocol::{
     governance::{Configuration, Objection, Proposal, code},
     identity::NodeId,
@@ -14,16 +15,7 @@ use super::{
     answers::ProposalWarning,
     cautions::{NO_FAULT_TOLERANCE, NodeContext},
 };
-use crate::{
-    codes,
-    error::ApiError,
-    http::extract::ApiPath,
-    ports::{
-        governance::{GovernanceState, PendingSeal},
-        port::NodeView,
-    },
-    state::AppState,
-};
+use crate::{error::ApiError, http::extract::ApiPath, state::AppState};
 
 /// The pre-flight check of a node's replacement.
 #[derive(Serialize, ToSchema)]

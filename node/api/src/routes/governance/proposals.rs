@@ -1,6 +1,8 @@
 //! Routes that list, open and withdraw proposals, and that cast ballots.
 
 use axum::{Json, extract::State};
+use precinto_member::{as_of::AsOfExt, clock::now_ms};
+use precinto_ports::{GovernanceState, ProposalQuery, codes};
 use precinto_protocol::{
     cbor,
     governance::{
@@ -23,9 +25,6 @@ use super::{
 };
 use crate::{
     access::auth::Caller,
-    as_of::AsOfExt,
-    clock::now_ms,
-    codes,
     error::ApiError,
     http::{
         extract::{ApiJson, ApiPath, ApiQuery},
@@ -33,7 +32,6 @@ use crate::{
     },
     idempotency::{earlier_transaction, is_repetition},
     model::AsOf,
-    ports::governance::{GovernanceState, ProposalQuery},
     state::{AppState, Shared},
 };
 

@@ -4,6 +4,7 @@
 use std::collections::BTreeSet;
 
 use base64ct::{Base64, Encoding};
+use precinto_ports::{ContractUpgrades, GovernanceState};
 use precinto_protocol::{
     aeo::DAY_MS,
     cbor,
@@ -14,11 +15,7 @@ use precinto_protocol::{
 use precinto_wire::governance::UpgradeDraft;
 
 use super::{is_enabled, require_enabled};
-use crate::{
-    error::ApiError,
-    ports::governance::{ContractUpgrades, GovernanceState},
-    state::Shared,
-};
+use crate::{error::ApiError, state::Shared};
 
 /// The difference between a channel and this node's release.
 pub(in crate::routes) struct Upgrade<'a> {

@@ -1,6 +1,7 @@
 //! Files that an admin hands to the node: contract modules, root statements and root calls.
 
 use axum::{Json, extract::State};
+use precinto_ports::codes;
 use precinto_protocol::{
     cbor,
     governance::{ROOT_STATEMENT, RootCall, SignedStatement},
@@ -13,7 +14,6 @@ use utoipa::ToSchema;
 use super::{commit_governance_call, decode_field, require_enabled};
 use crate::{
     access::auth::Caller,
-    codes,
     error::ApiError,
     http::extract::{ApiBytes, ApiJson},
     idempotency::is_repetition,

@@ -7,6 +7,7 @@ use precinto_import::{
     aeo::{Change, NameRefusal, Refusal, StatusChange},
     draft::Question,
 };
+use precinto_ports::codes;
 use precinto_tabular::Head;
 use serde::{Deserialize, Deserializer, Serialize, de::IgnoredAny};
 use serde_json::value::{RawValue, to_raw_value};
@@ -14,7 +15,6 @@ use utoipa::ToSchema;
 
 use super::{draft::ImportDraftAnswer, entries::ImportPartyAnswer};
 use crate::{
-    codes,
     error::{ApiError, RemedyAnswer},
     http::limits::MAX_PREVIEW_BYTES,
     routes::{aeo::expiry::KeptStatusAnswer, records::comparison::ComparisonAnswer},

@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use precinto_decoder::{Child, Failure, Job, Limits, Output};
 use precinto_import::{Mapping, Place, RowError, aeo, declarations::Defaults, entries::Entry};
+use precinto_ports::codes;
 use serde::{Deserialize, Serialize};
 use serde_json::value::RawValue;
 
@@ -17,7 +18,7 @@ use super::{
     records::{self, Checker, UncheckedRecord},
     table::{self, ImportTableForm},
 };
-use crate::{codes, error::ApiError};
+use crate::error::ApiError;
 
 /// The job that reads the file of an import preview.
 #[derive(Serialize, Deserialize)]

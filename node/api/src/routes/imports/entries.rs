@@ -8,6 +8,7 @@ use precinto_import::{
     Error, Mapping,
     entries::{PARTS, Party, Sheet},
 };
+use precinto_ports::codes;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 use utoipa::ToSchema;
@@ -17,7 +18,7 @@ use super::{
     decoding::Message,
     survey::{MAX_SAMPLE_CHARS, SAMPLES_PER_COLUMN},
 };
-use crate::{codes, error::ApiError, routes::common::fields};
+use crate::{error::ApiError, routes::common::fields};
 
 /// The field name under which the preview reports the main column: the column that the user chose,
 /// or else the best match.

@@ -34,11 +34,13 @@ use utoipa::ToSchema;
 
 pub(super) use self::answers::ImportProblemAnswer;
 pub use self::decoding::ImportJob;
+use precinto_member::accounts::author_roles;
+use precinto_ports::codes;
+
 use self::{answers::ImportPreviewAnswer, records::Checker, table::ImportTableForm};
 use super::records::check_reader;
 use crate::{
-    access::{accounts::author_roles, auth::Caller, read_audit::ReadAudit},
-    codes,
+    access::{auth::Caller, read_audit::ReadAudit},
     error::{ApiError, Cause},
     http::{
         extract::{ApiJson, ApiPath},

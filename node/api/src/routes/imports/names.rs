@@ -6,21 +6,13 @@
 use std::collections::BTreeMap;
 
 use precinto_import::aeo::{Change, DetailsRecordState, Facts, NameRefusal, Naming, Row};
+use precinto_ports::{FilingError, RecordSearch, RecordVerdict, RecordsPort, Submission};
 use precinto_protocol::identity::Role;
 use precinto_records::{RecordType, Terms};
 use serde_json::Value;
 
 use super::answers::{ImportRowAnswer, to_raw_json};
-use crate::{
-    access::auth::Caller,
-    error::ApiError,
-    http::limits::MAX_PAGE,
-    ports::{
-        records::{FilingError, RecordSearch, RecordsPort},
-        submission::{RecordVerdict, Submission},
-    },
-    state::AppState,
-};
+use crate::{access::auth::Caller, error::ApiError, http::limits::MAX_PAGE, state::AppState};
 
 const AEO: RecordType = RecordType::Aeo;
 

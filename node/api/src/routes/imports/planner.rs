@@ -4,6 +4,8 @@
 use std::collections::BTreeSet;
 
 use precinto_import::aeo::{Facts, Plan, PlanOptions, Refusal, Row};
+use precinto_member::aeo_contract::contract_revision;
+use precinto_ports::NodePort;
 use precinto_protocol::{
     aeo::{
         Authorization, Scheme, StandingAuthorization,
@@ -21,11 +23,9 @@ use super::{
 };
 use crate::{
     access::auth::Caller,
-    aeo_contract::contract_revision,
     error::ApiError,
     http::limits::MAX_PAGE,
     model::ConsistencyParam,
-    ports::port::NodePort,
     routes::{
         aeo::{read_row, versions::History},
         common::calls::query_aeo,
@@ -325,8 +325,8 @@ impl Planner<'_> {
     /// read that record.
     async fn identifier(&self, authorization: &Authorization) -> Option<(Scheme, String)> {
         let published_identifier = &authorization.terms.identifier;
-        let keys = vec![crate::names::issuer_and_number(authorization)];
-        let names = crate::names::Names::read(
+        let keys = vec![precinto_member::names::issuer_and_number(authorization)];
+        let names = precinto_member::names::Names::read(
             &self.state.member,
             self.caller,
             published_identifier.is_none(),

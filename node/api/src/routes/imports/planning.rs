@@ -2,6 +2,7 @@
 
 use axum::{Json, extract::State};
 use precinto_import::aeo::{FirstDayChoice, PlanOptions, Row, wco};
+use precinto_ports::codes;
 use precinto_protocol::aeo::ReasonClass;
 use serde::{Deserialize, Serialize};
 use serde_json::{json, value::RawValue};
@@ -13,7 +14,6 @@ use super::{
 };
 use crate::{
     access::{auth::Caller, read_audit::ReadAudit},
-    codes,
     error::ApiError,
     http::extract::ApiJson,
     routes::{common::fields::parse_enum, transactions::check_count},

@@ -12,6 +12,8 @@ use precinto_import::{
     Error, Mapping, Place, RowError,
     records::{self, Origins, Record, RefusedRecord},
 };
+use precinto_member::clock::now_rfc3339;
+use precinto_ports::{FilingError, RecordsPort, Submission};
 use precinto_records::RecordType;
 use precinto_tabular::fold;
 use serde::{Deserialize, Serialize};
@@ -23,15 +25,7 @@ use super::{
     decoding::Message,
     survey::Survey,
 };
-use crate::{
-    clock::now_rfc3339,
-    error::ApiError,
-    ports::{
-        records::{FilingError, RecordsPort},
-        submission::Submission,
-    },
-    state::AppState,
-};
+use crate::{error::ApiError, state::AppState};
 
 /// Maximum records in one validation batch. The number is small, because parsed records take much
 /// memory.

@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 
 use precinto_decoder::Output;
 use precinto_import::{Mapping, Remedy, tables};
+use precinto_ports::codes;
 use precinto_protocol::{hash::sha256, tables::TableKind};
 use serde::{Deserialize, Serialize};
 use serde_json::json;
@@ -14,7 +15,6 @@ use super::{
     decoding::{Message, send_errors},
 };
 use crate::{
-    codes,
     error::ApiError,
     routes::common::fields::{check_text_length, parse_enum},
 };

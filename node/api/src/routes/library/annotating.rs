@@ -2,6 +2,8 @@
 
 use axum::{Json, extract::State};
 use precinto_library::{Decision, Drawn, EditError, LabelTableName, Labelling, Ruling};
+use precinto_member::{accounts::author_roles, clock::now_rfc3339};
+use precinto_ports::{Submission, codes};
 use precinto_protocol::{agreements::RecordRef, statement::OnBehalf};
 use precinto_records::RecordType::ReferenceData;
 use serde::Deserialize;
@@ -10,14 +12,11 @@ use utoipa::ToSchema;
 
 use super::scans::{parse_document, run_blocking};
 use crate::{
-    access::{accounts::author_roles, auth::Caller},
-    clock::now_rfc3339,
-    codes,
+    access::auth::Caller,
     error::ApiError,
     http::extract::{ApiJson, ApiPath, ApiQuery},
     idempotency::change_records,
     model::WaitParams,
-    ports::submission::Submission,
     routes::records::{
         filing::{FilingAnswer, await_filing},
         read_id, unknown_record,

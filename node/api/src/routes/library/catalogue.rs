@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use axum::{Json, extract::State};
 use precinto_library::{LabelTable, LabelTables, LibraryReport, ReviewState, ScanFilter, ScanPage};
+use precinto_ports::LoadProgress;
 use precinto_protocol::records::Category;
 use precinto_records::RecordType::ReferenceData;
 use serde::{Deserialize, Serialize};
@@ -14,7 +15,6 @@ use crate::{
     access::{auth::Caller, read_audit::ReadAudit},
     error::ApiError,
     http::extract::ApiQuery,
-    ports::loading::LoadProgress,
     routes::{
         common::fields::read_limit,
         filters::{check_known, check_member},

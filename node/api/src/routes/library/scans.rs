@@ -2,6 +2,7 @@
 
 use axum::{Json, extract::State};
 use precinto_library::{LabelTables, Labelling, ScanLabels, ScanReview};
+use precinto_ports::{RecordSearch, StoredRecord, codes};
 use precinto_protocol::agreements::{Purpose, RecordRef};
 use precinto_records::{Facts, RecordType::ReferenceData, Terms};
 use serde::{Deserialize, Serialize};
@@ -10,10 +11,8 @@ use utoipa::{IntoParams, ToSchema};
 
 use crate::{
     access::{auth::Caller, read_audit::ReadAudit},
-    codes,
     error::ApiError,
     http::extract::{ApiPath, ApiQuery},
-    ports::records::{RecordSearch, StoredRecord},
     routes::{
         common::fields::read_limit,
         files::OwnerParams,

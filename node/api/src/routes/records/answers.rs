@@ -1,5 +1,6 @@
 //! JSON types of records in responses.
 
+use precinto_ports::{NodeError, Sharing, StoredRecord};
 use precinto_protocol::{hash::Hash, records::Version};
 use precinto_records::{Delay, Facts, Problem};
 use precinto_wire::results::ControlSubject;
@@ -7,13 +8,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::value::RawValue;
 use utoipa::ToSchema;
 
-use crate::{
-    error::ApiError,
-    ports::{
-        port::NodeError,
-        records::{Sharing, StoredRecord},
-    },
-};
+use crate::error::ApiError;
 
 /// A validation error at one location in a document.
 #[derive(Serialize, ToSchema)]
@@ -234,7 +229,7 @@ impl TryFrom<StoredRecord> for RecordAnswer {
         let record = stored.document.map(RawValue::from_string).transpose();
         let record = record.map_err(|error| {
             ApiError::from(NodeError::new(
-                crate::codes::INTERNAL,
+                precinto_ports::codes::INTERNAL,
                 format!("failed to parse record {id}: {error}"),
             ))
         })?;

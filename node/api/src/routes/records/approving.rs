@@ -3,6 +3,8 @@
 use std::sync::Arc;
 
 use axum::{Json, extract::State, http::StatusCode};
+use precinto_member::accounts::author_roles;
+use precinto_ports::{NodePort, PendingChange, PendingPage, ProposalRef, RecordsPort};
 use precinto_protocol::{identity::Role, records::RecordId, statement::OnBehalf};
 use precinto_records::RecordType;
 use serde::{Deserialize, Serialize};
@@ -15,15 +17,11 @@ use super::{
     read_id, read_type,
 };
 use crate::{
-    access::{accounts::author_roles, auth::Caller, read_audit::ReadAudit},
+    access::{auth::Caller, read_audit::ReadAudit},
     error::ApiError,
     http::extract::{ApiJson, ApiPath, ApiQuery},
     idempotency::change_records,
     model::WaitParams,
-    ports::{
-        port::NodePort,
-        records::{PendingChange, PendingPage, ProposalRef, RecordsPort},
-    },
     routes::{common::fields::read_limit, transactions::check_count},
     state::AppState,
 };

@@ -1,10 +1,10 @@
 //! The comparison of a document with its record, as checks and previews return it.
 
+use precinto_ports::{Comparison, RecordVerdict};
 use serde::Serialize;
 use utoipa::ToSchema;
 
 use super::{answers::FaultAnswer, history::ChangeAnswer};
-use crate::ports::submission::{Comparison, RecordVerdict};
 
 /// A valid document, compared with the versions of its record.
 #[serde_with::skip_serializing_none]

@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use axum::extract::State;
+use precinto_ports::{NodePort, OfficerCall, RecordsPort, codes};
 use precinto_protocol::{
     agreements::RecordRef,
     cbor,
@@ -16,14 +17,9 @@ use utoipa::ToSchema;
 use super::{read_id, unknown_record};
 use crate::{
     access::auth::Caller,
-    codes,
     error::ApiError,
     http::extract::{ApiJson, ApiPath, ApiQuery},
     model::WaitParams,
-    ports::{
-        port::{NodePort, OfficerCall},
-        records::RecordsPort,
-    },
     routes::common::calls::{CommandResult, Submitted, submit_and_wait},
 };
 

@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use axum::{Json, extract::State};
+use precinto_ports::{Coverage, RecordsPort};
 use serde::Deserialize;
 use utoipa::IntoParams;
 
@@ -11,7 +12,6 @@ use crate::{
     access::auth::Caller,
     error::ApiError,
     http::extract::{ApiPath, ApiQuery},
-    ports::records::{Coverage, RecordsPort},
 };
 
 /// The filter for the coverage counts.

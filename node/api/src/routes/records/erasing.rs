@@ -4,6 +4,7 @@
 use std::sync::Arc;
 
 use axum::{Json, extract::State};
+use precinto_ports::{NodePort, RecordsPort};
 use precinto_protocol::{agreements::EraseCopies, identity::Role};
 use serde::Deserialize;
 use utoipa::ToSchema;
@@ -18,7 +19,6 @@ use crate::{
     http::extract::{ApiJson, ApiPath, ApiQuery},
     idempotency::change_record,
     model::{TransactionAnswer, WaitParams},
-    ports::{port::NodePort, records::RecordsPort},
     routes::{
         common::calls::{CommandResult, submit_and_wait},
         filters::check_member,

@@ -8,6 +8,11 @@
 use std::sync::Arc;
 
 use axum::{Json, extract::State};
+use precinto_member::{accounts::author_roles, clock::now_rfc3339};
+use precinto_ports::{
+    AcceptedChange, CheckResult, FilingError, NodePort, RecordsPort, Submission, TransactionView,
+    Wait, codes,
+};
 use precinto_protocol::{
     identity::Role, outcome::Status, records::WithdrawalReason, transaction::TransactionId,
 };
@@ -18,9 +23,7 @@ use utoipa::{IntoParams, ToSchema};
 
 use super::{answers::FaultAnswer, comparison::ComparisonAnswer, named_models, read_id, read_type};
 use crate::{
-    access::{accounts::author_roles, auth::Caller, read_audit::OccasionalReadAudit},
-    clock::now_rfc3339,
-    codes,
+    access::{auth::Caller, read_audit::OccasionalReadAudit},
     error::{ApiError, Problem},
     http::{
         extract::{ApiJson, ApiPath, ApiQuery},
@@ -28,11 +31,6 @@ use crate::{
     },
     idempotency::{change_record, change_records},
     model::{TransactionAnswer, WaitFor, WaitParams},
-    ports::{
-        port::{NodePort, TransactionView, Wait},
-        records::{AcceptedChange, CheckResult, FilingError, RecordsPort},
-        submission::Submission,
-    },
     routes::{
         aeo::batch::BatchMode,
         transactions::{check_count, missing_result_error, wait_for_each},

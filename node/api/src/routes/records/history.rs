@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use axum::{Json, extract::State};
+use precinto_ports::{NodePort, RecordsPort, StoredRecord};
 use precinto_protocol::agreements::RecordRef;
 use precinto_records::{Change, changes};
 use serde::{Deserialize, Serialize};
@@ -19,10 +20,6 @@ use crate::{
     access::{auth::Caller, read_audit::ReadAudit},
     error::ApiError,
     http::extract::{ApiPath, ApiQuery},
-    ports::{
-        port::NodePort,
-        records::{RecordsPort, StoredRecord},
-    },
     routes::analytics::reasons::ActivationReason,
 };
 

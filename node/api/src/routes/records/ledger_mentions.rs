@@ -3,6 +3,7 @@
 
 use std::collections::BTreeSet;
 
+use precinto_member::withholdings::grounds::{self, GroundsLocation};
 use precinto_protocol::{
     aeo::{AsOf, Authorization, CONTRACT, HISTORY, Transition, withholding::RecordedWithholding},
     cbor,
@@ -11,11 +12,7 @@ use precinto_register::Firm;
 use precinto_wire::mentions::{AnswerPart, LedgerMention};
 
 use super::subject_access::{Scope, format_time};
-use crate::{
-    error::ApiError,
-    grounds::{self, GroundsLocation},
-    state::AppState,
-};
+use crate::{error::ApiError, state::AppState};
 
 /// Named values. Each pair fills the columns `item` and `value` of one row in the table that the
 /// data subject receives.

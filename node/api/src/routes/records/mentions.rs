@@ -4,6 +4,7 @@
 use std::{collections::BTreeSet, sync::Arc};
 
 use axum::{Json, extract::State};
+use precinto_ports::{MentioningDocument, codes};
 use precinto_protocol::{aeo::Scheme, agreements::reading::Content, hash::Hash, identity::Role};
 use precinto_records::{NOTARIZED_TYPES, Terms, firm::canonical};
 use precinto_register::{Firm, Mention};
@@ -17,11 +18,9 @@ use super::{
 };
 use crate::{
     access::{auth::Caller, read_audit::ReadAudit},
-    codes,
     error::ApiError,
     http::extract::{ApiJson, ApiQuery},
-    ports::records::MentioningDocument,
-    routes::{mappings, register::firms},
+    routes::{exchange::holder_answer, mappings, register::firms},
     state::AppState,
 };
 
@@ -56,7 +55,7 @@ fn mention_answer(
         withdrawn: newest.and_then(|it| Some(it.withdrawn?.name().to_owned())),
         places: matching_fields,
         sharing: notarized.and_then(|(_, _, sharing)| sharing),
-        holders: holders.into_iter().map(|(holder, _)| holder.into()).collect(),
+        holders: holders.into_iter().map(|(holder, _)| holder_answer(holder)).collect(),
     })
 }
 

@@ -20,6 +20,7 @@ pub(crate) mod search;
 mod subject_access;
 pub(crate) mod summary;
 
+use precinto_ports::{ReadContext, RecordsPort, StoredRecord, codes};
 use precinto_protocol::{
     agreements::{RecordRef, reading::Content},
     identity::Role,
@@ -27,15 +28,7 @@ use precinto_protocol::{
 };
 use precinto_records::{NOTARIZED_TYPES, RecordType};
 
-use crate::{
-    access::auth::Caller,
-    codes,
-    error::ApiError,
-    ports::{
-        read_context::ReadContext,
-        records::{RecordsPort, StoredRecord},
-    },
-};
+use crate::{access::auth::Caller, error::ApiError};
 
 /// Parses a record type from a path. Only types that a contract notarizes are accepted.
 pub(super) fn read_type(text: &str) -> Result<RecordType, ApiError> {

@@ -3,10 +3,9 @@
 
 use std::collections::BTreeMap;
 
+use precinto_ports::{RecordsPort, Submission};
 use precinto_records::{Problem, RecordType};
 use serde::Deserialize;
-
-use crate::ports::{records::RecordsPort, submission::Submission};
 
 #[derive(Deserialize)]
 struct NamingResult {

@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use axum::{Json, extract::State};
+use precinto_ports::{NodePort, RecordOpening, RecordsPort, codes};
 use serde::{Deserialize, Serialize};
 use serde_json::{json, value::RawValue};
 use utoipa::{IntoParams, ToSchema};
@@ -10,13 +11,8 @@ use utoipa::{IntoParams, ToSchema};
 use super::{check_reader, read_id, read_type};
 use crate::{
     access::{auth::Caller, read_audit::ReadAudit},
-    codes,
     error::ApiError,
     http::extract::{ApiPath, ApiQuery},
-    ports::{
-        port::NodePort,
-        records::{RecordOpening, RecordsPort},
-    },
 };
 
 /// Selects a version.

@@ -3,6 +3,7 @@
 use std::{collections::BTreeSet, sync::Arc};
 
 use axum::{extract::State, response::Response};
+use precinto_ports::NodePort;
 use precinto_records::contract;
 use serde::Deserialize;
 use serde_json::json;
@@ -13,7 +14,6 @@ use crate::{
     access::{auth::Caller, read_audit::ReadAudit},
     error::ApiError,
     http::extract::{ApiJson, ApiPath},
-    ports::port::NodePort,
     proofs,
     routes::transactions::check_count,
 };

@@ -11,6 +11,9 @@ use axum::{
 };
 use futures::TryFutureExt;
 use parking_lot::Mutex;
+use precinto_ports::{
+    ChangedSince, NodeError, NodePort, ReadContext, RecordSearch, RecordsPort, StoredRecord,
+};
 use precinto_protocol::{
     aeo::{Date, Scheme},
     agreements::{RecordRef, reading::Content},
@@ -31,11 +34,6 @@ use crate::{
     access::{auth::Caller, read_audit::ReadAudit},
     error::{ApiError, Cause},
     http::extract::{ApiPath, ApiQuery},
-    ports::{
-        port::{NodeError, NodePort},
-        read_context::ReadContext,
-        records::{ChangedSince, RecordSearch, RecordsPort, StoredRecord},
-    },
     proofs::{self, ProofParam},
     routes::{
         common::fields::FieldError,
@@ -412,7 +410,7 @@ pub(crate) async fn show(
     audit.record(audit_params, None, usize::from(stored.is_some()))?;
     let stored = stored.ok_or_else(|| match purpose {
         Some(purpose) => ApiError::new(
-            crate::codes::UNKNOWN_RECORD,
+            precinto_ports::codes::UNKNOWN_RECORD,
             format!("this node holds no record {id} that may be used for {purpose}"),
         ),
         None => unknown_record(id),

@@ -1,11 +1,10 @@
 //! The answer to a data subject's access request: the rows of the file that is sent to that person.
 
 use jiff::Timestamp;
+use precinto_ports::{Holder, MentioningDocument};
 use precinto_protocol::agreements::Onward;
 use precinto_wire::mentions::AnswerPart;
 use serde_json::Value;
-
-use crate::{Holder, ports::records::MentioningDocument};
 
 pub(super) const COLUMNS: [&str; 8] =
     ["type", "owner", "record", "version", "state", "recorded", "item", "value"];

@@ -1,6 +1,7 @@
 //! Counts of control results.
 
 use axum::{Json, extract::State};
+use precinto_ports::{ControlSummary, LoadProgress, SummaryScope};
 use precinto_protocol::records::Month;
 use precinto_records::RecordType;
 use serde::{Deserialize, Serialize};
@@ -12,10 +13,6 @@ use crate::{
     access::{auth::Caller, read_audit::ReadAudit},
     error::ApiError,
     http::extract::ApiQuery,
-    ports::{
-        loading::LoadProgress,
-        search::{ControlSummary, SummaryScope},
-    },
     routes::filters::{check_member, check_range},
     state::AppState,
 };

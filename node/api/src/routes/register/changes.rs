@@ -4,6 +4,19 @@
 use std::collections::BTreeSet;
 
 use axum::{Json, extract::State};
+use precinto_member::{
+    as_of::{AsKnownExt, AsOfExt},
+    check::RegisterReader,
+    notices::{
+        change_groups::{GroupId, take_groups},
+        open::{
+            open_agreements, open_arrangements, open_changes, open_extensions, open_losses,
+            open_withholdings,
+        },
+        results::{OpenResults, open_results, record_shown_findings},
+    },
+    withholdings::extender::NameRequirement,
+};
 use precinto_protocol::{
     aeo::{
         DAY_MS, Standing, StandingAuthorization,
@@ -27,22 +40,13 @@ use serde_json::json;
 use utoipa::IntoParams;
 
 use super::{
-    change_groups::{GroupId, take_groups},
-    notices::{
-        open_agreements, open_arrangements, open_changes, open_extensions, open_losses,
-        open_withholdings,
-    },
     result_answers::{named_holder, result_notice},
-    results::{OpenResults, open_results, record_shown_findings},
     rows::RowBuilder,
     withholdings::WithholdingHistory,
 };
 use crate::{
     access::{auth::Caller, read_audit::ReadAudit},
-    as_of::{AsKnownExt, AsOfExt},
-    check::RegisterReader,
     error::ApiError,
-    extender::NameRequirement,
     http::{
         extract::ApiQuery,
         limits::{DEFAULT_PAGE, MAX_BATCH},

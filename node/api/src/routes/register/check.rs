@@ -7,6 +7,17 @@ use axum::{
     http::{HeaderValue, header::CONTENT_TYPE},
     response::{IntoResponse, Response},
 };
+use precinto_member::{
+    as_of::AsKnownExt,
+    check::{Checked, RegisterReader},
+    names::{Names, issuer_and_number},
+    withholdings::{
+        extender::NameRequirement,
+        grounds::discloses_grounds,
+        release::{provable_removals, unrecorded_extension_error},
+    },
+};
+use precinto_ports::codes;
 use precinto_protocol::{
     aeo::{Scheme, verdict::Inquiry},
     hash::Hash,
@@ -21,20 +32,11 @@ use precinto_wire::{
 use serde::Deserialize;
 use utoipa::{IntoParams, ToSchema};
 
-use super::{
-    rows::{RowBuilder, audit_summary, authorizations_in_result, public_identifier},
-    withholdings::release::{provable_removals, unrecorded_extension_error},
-};
+use super::rows::{RowBuilder, audit_summary, authorizations_in_result, public_identifier};
 use crate::{
     access::{auth::Caller, read_audit::ReadAudit},
-    as_of::AsKnownExt,
-    check::{Checked, RegisterReader},
-    codes,
     error::ApiError,
-    extender::NameRequirement,
-    grounds::discloses_grounds,
     http::extract::{ApiJson, ApiQuery},
-    names::{Names, issuer_and_number},
     proofs::{self, ProofParam},
     routes::{
         common::{fields, times},

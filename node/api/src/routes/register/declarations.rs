@@ -1,6 +1,13 @@
 //! The eligibility of the operators in declarations, for risk systems.
 
 use axum::{Json, extract::State};
+use precinto_member::{
+    as_of::AsOfExt,
+    check::{Checked, FirmChecker},
+    notices::results::record_shown_findings,
+    withholdings::extender::NameRequirement,
+};
+use precinto_ports::{codes, limits::INDEX_WAIT};
 use precinto_protocol::aeo::{self, SupplyChainRole, verdict::Inquiry};
 use precinto_records::{MAX_PROBLEMS, Problem, RecordType, parse_time, read_declaration};
 use precinto_register::{CheckedEntry, FindingMatch, Shipment};
@@ -15,14 +22,9 @@ use utoipa::{IntoParams, ToSchema};
 use super::rows::{RowBuilder, audit_summary, authorizations_in_result};
 use crate::{
     access::{auth::Caller, read_audit::ReadAudit},
-    as_of::AsOfExt,
-    check::{Checked, FirmChecker},
-    codes,
     error::ApiError,
-    extender::NameRequirement,
     http::extract::{ApiJson, ApiQuery},
     model::AsOf,
-    ports::limits::INDEX_WAIT,
     routes::{
         analytics::scoring::{ScoreForm, read_list},
         records::{answers::FaultAnswer, check_reader},
@@ -171,7 +173,7 @@ pub(crate) async fn check(
     }
     audit.record(audit_details, height, checked_declarations.len() - refused)?;
     if !shown_findings.is_empty() {
-        super::results::record_shown_findings(&state.member, &caller, shown_findings).await?;
+        record_shown_findings(&state.member, &caller, shown_findings).await?;
     }
     let as_of = aeo::AsOf { effective_ms: time_ms, recorded_ms: time_ms };
     let mut rows =

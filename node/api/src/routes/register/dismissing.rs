@@ -1,26 +1,24 @@
 //! Lets an account dismiss the changes and findings that it has seen.
 
 use axum::{extract::State, http::StatusCode};
+use precinto_member::{
+    as_of::AsOfExt,
+    notices::{
+        open::{agreement_key, cause_key, dismissal_key, mra_key},
+        results::{finding_key, findings_list_key, open_results},
+        watching::{MAX_WATCHED_OPERATORS, Watch},
+    },
+    withholdings::logs::log_key,
+};
+use precinto_ports::codes;
 use precinto_protocol::{aeo, proof::Removals};
 use precinto_register::{Cause, NOTIFICATION_PERIOD_MS, Notice};
 use serde::Deserialize;
 use utoipa::ToSchema;
 
-use super::{
-    notices::{agreement_key, cause_key, dismissal_key, mra_key},
-    results::{finding_key, findings_list_key, open_results},
-};
 use crate::{
-    access::auth::Caller,
-    as_of::AsOfExt,
-    codes,
-    error::ApiError,
-    http::extract::ApiJson,
-    model::AsOf,
-    routes::common::fields,
-    state::AppState,
-    watching::{MAX_WATCHED_OPERATORS, Watch},
-    withholding_logs::log_key,
+    access::auth::Caller, error::ApiError, http::extract::ApiJson, model::AsOf,
+    routes::common::fields, state::AppState,
 };
 
 /// The changes that the caller has seen. A later change of the same authorization is announced

@@ -3,6 +3,8 @@
 use std::cmp::Reverse;
 
 use axum::{Json, extract::State};
+use precinto_member::notices::results::record_shown_findings;
+use precinto_ports::limits::INDEX_WAIT;
 use precinto_records::RecordType;
 use precinto_wire::findings::{FindingAnswer, FindingGaps};
 use serde::{Deserialize, Serialize};
@@ -13,7 +15,6 @@ use crate::{
     access::{auth::Caller, read_audit::ReadAudit},
     error::ApiError,
     http::extract::ApiQuery,
-    ports::limits::INDEX_WAIT,
     routes::{
         common::fields::{self, FieldError},
         records::check_reader,
@@ -82,7 +83,7 @@ pub(crate) async fn list(
     firm_findings.truncate(MAX_LISTED);
     audit.record(json!({ "operator": params.operator }), height, firm_findings.len())?;
     let findings = firm_findings.iter().map(|finding| finding_answer(finding)).collect();
-    super::results::record_shown_findings(&state.member, &caller, firm_findings).await?;
+    record_shown_findings(&state.member, &caller, firm_findings).await?;
     Ok(Json(FindingsAnswer {
         findings,
         total,

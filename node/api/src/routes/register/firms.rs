@@ -3,6 +3,8 @@
 use std::collections::BTreeSet;
 
 use axum::{Json, extract::State};
+use precinto_member::{check::RegisterReader, withholdings::extender::NameRequirement};
+use precinto_ports::{codes, limits::INDEX_WAIT};
 use precinto_protocol::{aeo::Scheme, identity::MemberId};
 use precinto_records::RecordType;
 use precinto_register::{Checker, Firm, Mention};
@@ -12,12 +14,8 @@ use utoipa::ToSchema;
 
 use crate::{
     access::{auth::Caller, read_audit::ReadAudit},
-    check::RegisterReader,
-    codes,
     error::ApiError,
-    extender::NameRequirement,
     http::extract::ApiJson,
-    ports::limits::INDEX_WAIT,
     routes::{
         common::fields::{self, FieldError},
         records::check_reader,

@@ -4,6 +4,10 @@ use std::collections::BTreeSet;
 
 use axum::{Json, extract::State};
 use minicbor::{Decode, Encode};
+use precinto_member::{
+    as_of::AsKnownExt, check::RegisterReader, withholdings::extender::NameRequirement,
+};
+use precinto_ports::codes;
 use precinto_protocol::{
     aeo::{self, Date, Standing, verdict::Inquiry},
     cbor,
@@ -22,11 +26,7 @@ use utoipa::{IntoParams, ToSchema};
 use super::rows::RowBuilder;
 use crate::{
     access::{auth::Caller, read_audit::ReadAudit},
-    as_of::AsKnownExt,
-    check::RegisterReader,
-    codes,
     error::ApiError,
-    extender::NameRequirement,
     http::{
         extract::ApiQuery,
         limits::{DEFAULT_PAGE, MAX_BATCH},

@@ -5,6 +5,9 @@ use axum::{
     extract::{FromRequest, Request, State},
 };
 use precinto_import::aeo::{Completeness, MissingAuthorizations};
+use precinto_member::{
+    as_of::AsKnownExt, check::RegisterReader, withholdings::extender::NameRequirement,
+};
 use precinto_protocol::aeo::{StandingAuthorization, query::NumberQuery};
 use precinto_wire::authorizations::AuthorizationRow;
 use serde::{Deserialize, Serialize};
@@ -14,10 +17,7 @@ use utoipa::ToSchema;
 use super::rows::{RowBuilder, audit_summary};
 use crate::{
     access::{auth::Caller, read_audit::ReadAudit},
-    as_of::AsKnownExt,
-    check::RegisterReader,
     error::ApiError,
-    extender::NameRequirement,
     http::{extract::ApiJson, limits::MAX_BATCH},
     model::ConsistencyParam,
     routes::{

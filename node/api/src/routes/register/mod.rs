@@ -1,6 +1,5 @@
 //! Queries about many operators, served from the node's in-memory register (`precinto_register`).
 
-mod change_groups;
 pub(super) mod changes;
 pub(super) mod check;
 pub(super) mod declarations;
@@ -9,9 +8,7 @@ pub(super) mod findings;
 pub(super) mod firms;
 pub(super) mod list;
 pub(super) mod missing;
-pub(super) mod notices;
 pub(crate) mod result_answers;
-pub(super) mod results;
 pub(crate) mod rows;
 pub(super) mod spellings;
 pub(super) mod watch;

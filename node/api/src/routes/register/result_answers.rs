@@ -1,5 +1,6 @@
 //! JSON of findings, and of the notices about them.
 
+use precinto_member::notices::results::OpenResult;
 use precinto_protocol::aeo::verdict::Verdict;
 use precinto_register::{Finding, Holder};
 use precinto_wire::{
@@ -8,7 +9,7 @@ use precinto_wire::{
 };
 use serde_json::Value;
 
-use super::{results::OpenResult, rows::RowBuilder};
+use super::rows::RowBuilder;
 
 pub(crate) fn finding_answer(finding: &Finding) -> FindingAnswer {
     let (owner, record_id) = &finding.key;

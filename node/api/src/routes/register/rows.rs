@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use precinto_member::names::Names;
 use precinto_protocol::{
     aeo::{AsOf, PublicIdentifier, Scheme, StandingAuthorization, verdict::Verdict},
     proof::Removals,
@@ -14,12 +15,9 @@ use precinto_wire::{
 };
 
 use super::withholdings;
-use crate::{
-    names::Names,
-    routes::aeo::{
-        answers::{identifier_answer, own_standing},
-        eligibility::arrangement_eligibility,
-    },
+use crate::routes::aeo::{
+    answers::{identifier_answer, own_standing},
+    eligibility::arrangement_eligibility,
 };
 
 /// Maximum number of authorizations that one line of the audit trail lists.

@@ -2,6 +2,15 @@
 //! can confirm which operator it means. Later checks reuse that decision.
 
 use axum::{Json, extract::State, http::request::Parts};
+use precinto_member::{
+    as_of::AsKnownExt,
+    audit::{Act, Kind},
+    check::RegisterReader,
+    clock::now_ms,
+    spellings::{StoredSpelling, candidates},
+    withholdings::extender::NameRequirement,
+};
+use precinto_ports::codes;
 use precinto_protocol::{
     aeo::{normalize_number, verdict::Inquiry},
     identity::Role,
@@ -15,20 +24,10 @@ use precinto_wire::spellings::{
 use serde_json::json;
 
 use crate::{
-    access::{
-        audit::{Act, Kind},
-        auth::Caller,
-        read_audit::new_action,
-    },
-    as_of::AsKnownExt,
-    check::RegisterReader,
-    clock::now_ms,
-    codes,
+    access::{auth::Caller, read_audit::new_action},
     error::ApiError,
-    extender::NameRequirement,
     http::{extract::ApiJson, limits::MAX_SPELLINGS},
     routes::{common::fields, records::check_reader},
-    spellings::{StoredSpelling, candidates},
     state::AppState,
 };
 

@@ -1,6 +1,8 @@
 //! The caller's watch list.
 
 use axum::{Json, extract::State};
+use precinto_member::notices::watching::{MAX_WATCHED_OPERATORS, Watch};
+use precinto_ports::codes;
 use precinto_protocol::{hash::Hash, records::RecordId};
 use precinto_records::firm::canonical;
 use precinto_wire::authorizations::WatchedFirm;
@@ -9,12 +11,10 @@ use utoipa::ToSchema;
 
 use crate::{
     access::auth::Caller,
-    codes,
     error::ApiError,
     http::extract::ApiJson,
     routes::{aeo::aliases::IdentifierForm, common::fields},
     state::AppState,
-    watching::{MAX_WATCHED_OPERATORS, Watch},
 };
 
 /// Maximum number of firms that one account can watch by identifier.

@@ -1,6 +1,6 @@
 //! The execution of transactions and officers' calls in the fake node.
 
-use precinto_api::{NodeError, OfficerCall, TransactionView, keyed::Nonce};
+use precinto_ports::{NodeError, OfficerCall, TransactionView, keyed::Nonce};
 use precinto_protocol::{
     aeo::Certify,
     cbor,

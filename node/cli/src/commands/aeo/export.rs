@@ -7,7 +7,6 @@ use std::{io::Write, path::PathBuf};
 
 use anyhow::Context;
 use clap::{Args, ValueEnum};
-use precinto_api::codes::{ROLE_REQUIRED, UNKNOWN_PATH};
 use precinto_client::{
     Client, ClientError, Consistency,
     types::{ListFilter, StandingAuthorization},
@@ -19,6 +18,7 @@ use precinto_import::{
         WITHHELD_COLUMN, wco,
     },
 };
+use precinto_ports::codes::{ROLE_REQUIRED, UNKNOWN_PATH};
 use precinto_protocol::{aeo::Scheme, proof::ISSUER_LEFT};
 use precinto_wire::authorizations::OwnStanding;
 

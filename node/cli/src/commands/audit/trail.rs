@@ -4,8 +4,8 @@ use std::{fs::File, io::BufReader, path::PathBuf};
 
 use anyhow::{Context, bail};
 use clap::{Args, Subcommand};
-use precinto_api::audit::{self, Gap, Head};
 use precinto_client::{AuditKind, types::AuditFilter};
+use precinto_member::audit::{self, Gap, Head};
 use precinto_wire::additions;
 
 use crate::{

@@ -1,11 +1,11 @@
 //! `precinto contract call` and `precinto contract query`, for the members' own contracts.
 
 use clap::Args;
-use precinto_api::codes::MALFORMED_BODY;
 use precinto_client::{
     Client, ClientError, Request,
     types::{QueryAnswer, TransactionAnswer},
 };
+use precinto_ports::codes::MALFORMED_BODY;
 use precinto_protocol::registry::GOVERNANCE_CONTRACT;
 use precinto_wire::{
     calls::ContractCallForm,

@@ -9,11 +9,11 @@ use std::path::{Path, PathBuf};
 
 use clap::{Args, Subcommand, ValueEnum};
 use precinto_admin::member_key::MemberKey;
-use precinto_api::codes;
 use precinto_client::{
     Client, ClientError, Problem,
     types::{ProposalAnswer, ProposalWarning, Status, TransactionAnswer},
 };
+use precinto_ports::codes;
 use precinto_protocol::{
     cbor,
     governance::{CONTRACT, ProposalStatus, Vote, code},

@@ -4,8 +4,8 @@
 use std::path::{Path, PathBuf};
 
 use anyhow::Context;
-use precinto_api::codes::NOT_ATTESTED;
 use precinto_client::{Client, ClientError, types::Node};
+use precinto_ports::codes::NOT_ATTESTED;
 use precinto_protocol::{
     checkpoint::Checkpoint,
     keys::PublicKey,

@@ -15,8 +15,8 @@ use std::{
 
 use futures::future::join_all;
 use minicbor::{Decode, Encode};
-use precinto_api::problems::Code;
 use precinto_network::{NetworkHandle, RequestLane};
+use precinto_ports::problems::Code;
 use precinto_protocol::{cbor, identity::NodeId, registry::NodeRole};
 use tokio::time::{MissedTickBehavior, interval, timeout};
 

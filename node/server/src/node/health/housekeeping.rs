@@ -6,11 +6,12 @@ use std::{
     time::{Duration, UNIX_EPOCH},
 };
 
-use precinto_api::{Tls, problems::Code};
+use precinto_api::Tls;
 use precinto_consensus::Input;
 use precinto_core::{LedgerCell, StatePort, pending::Pending};
 use precinto_execution::Registry;
 use precinto_network::NetworkHandle;
+use precinto_ports::problems::Code;
 use precinto_protocol::{
     identity::{KeyId, MemberId},
     registry::{Identity, IdentityStatus},

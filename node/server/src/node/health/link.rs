@@ -11,9 +11,9 @@ use std::{
 };
 
 use parking_lot::Mutex;
-use precinto_api::CutOff;
 use precinto_core::LedgerCell;
 use precinto_network::NetworkHandle;
+use precinto_ports::CutOff;
 use precinto_protocol::identity::NodeId;
 use tokio::{join, time::sleep};
 

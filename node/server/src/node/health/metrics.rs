@@ -11,7 +11,7 @@ mod storage;
 
 use std::{sync::Arc, time::Duration};
 
-use precinto_api::{Partner, problems::Code};
+use precinto_ports::{Partner, problems::Code};
 use precinto_protocol::{identity::NodeId, registry::Identity};
 use prometheus::{GaugeVec, IntCounter, IntCounterVec, IntGauge, IntGaugeVec, Registry};
 

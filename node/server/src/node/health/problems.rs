@@ -1,4 +1,4 @@
-//! Collects the operational problems that a channel's components report. `precinto_api::problems`
+//! Collects the operational problems that a channel's components report. `precinto_ports::problems`
 //! documents each problem code, and adds the problems that the API detects.
 
 use std::{
@@ -7,7 +7,7 @@ use std::{
 };
 
 use parking_lot::Mutex;
-use precinto_api::problems::Code;
+use precinto_ports::problems::Code;
 
 /// Time for which an event counts as a problem after its last occurrence.
 const EVENT_LIFETIME: Duration = Duration::from_secs(600);

@@ -8,10 +8,6 @@ use futures::{
     future::{join_all, ready},
 };
 use parking_lot::Mutex;
-use precinto_api::{
-    AppliedStatement, ContractUpgrades, GovernancePort, GovernanceState, NodeError, PendingSeal,
-    PortFuture, ProposalPage, ProposalQuery, codes,
-};
 use precinto_core::{
     LedgerCell, StatePort,
     boundary::{Boundary, boundary},
@@ -19,6 +15,10 @@ use precinto_core::{
     root_seal::SealFile,
 };
 use precinto_execution::{Registry, StateView, verify_root_statement};
+use precinto_ports::{
+    AppliedStatement, ContractUpgrades, GovernancePort, GovernanceState, NodeError, PendingSeal,
+    PortFuture, ProposalPage, ProposalQuery, codes,
+};
 use precinto_protocol::{
     cbor,
     checkpoint::Checkpoint,

@@ -2,8 +2,8 @@
 
 use std::sync::Arc;
 
-use precinto_api::OfficerCall;
 use precinto_core::{LedgerCell, StatePort};
+use precinto_ports::OfficerCall;
 
 use super::{signer::NodeSigner, submit::Submitter};
 

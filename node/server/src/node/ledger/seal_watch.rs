@@ -4,10 +4,10 @@
 
 use std::{sync::Arc, time::Duration};
 
-use precinto_api::PendingSeal;
 use precinto_core::{LedgerCell, StatePort};
 use precinto_execution::{Registry, ViewError};
 use precinto_network::NetworkHandle;
+use precinto_ports::PendingSeal;
 use precinto_protocol::identity::NodeId;
 use tokio::{
     sync::watch,

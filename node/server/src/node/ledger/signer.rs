@@ -1,7 +1,7 @@
 //! Signing with the node's identity: for itself, and for officers who are logged in.
 
-use precinto_api::{NodeError, OfficerCall, keyed::Nonce};
 use precinto_execution::{Registry, StateView};
+use precinto_ports::{NodeError, OfficerCall, keyed::Nonce};
 use precinto_protocol::{
     hash::Hash,
     keys::SigningKey,
@@ -49,7 +49,7 @@ impl NodeSigner {
     ) -> Result<Vec<u8>, NodeError> {
         let contract = Registry::new(state).contract(&call.contract);
         let contract = contract
-            .map_err(|error| NodeError::new(precinto_api::codes::INTERNAL, error.to_string()))?;
+            .map_err(|error| NodeError::new(precinto_ports::codes::INTERNAL, error.to_string()))?;
         let Some(contract) = contract else {
             let message = format!("no contract {:?} is active", call.contract);
             return Err(NodeError::new(code::UNKNOWN_CONTRACT, message));

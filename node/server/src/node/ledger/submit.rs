@@ -7,10 +7,10 @@ use std::{
 };
 
 use minicbor::bytes::ByteVec;
-use precinto_api::codes;
 use precinto_consensus::Input;
 use precinto_core::intake::{Batch, Due, ForwardReply, Intake, IntakeError, Now, Route};
 use precinto_network::{NetworkHandle, RequestLane};
+use precinto_ports::codes;
 use precinto_protocol::{cbor, identity::NodeId, transaction::TransactionId};
 
 use super::{raft::RaftHandle, waiters::Waiters};

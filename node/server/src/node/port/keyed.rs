@@ -5,10 +5,10 @@
 use std::collections::{BTreeMap, VecDeque};
 
 use anyhow::Context;
-use precinto_api::{
+use precinto_ports::{
     codes,
     keyed::{KEY_BYTES, KeyedCalls, MARKER, Nonce},
-    port_limits::KEY_RETENTION,
+    limits::KEY_RETENTION,
 };
 use precinto_protocol::{
     block::Block,

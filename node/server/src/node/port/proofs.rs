@@ -2,12 +2,12 @@
 
 use std::time::Duration;
 
-use precinto_api::{NodeError, ProofOf, ProofPort, StateValue, codes};
 use precinto_core::{
     log_path,
     prove::{ProofQuery, ProveError, dated_seals},
     retained::RetainedVersion,
 };
+use precinto_ports::{NodeError, ProofOf, ProofPort, StateValue, codes};
 use precinto_protocol::{
     hash::Hash, log::consistency_proof, outcome::code, proof::DatedSeal, state::StateKey,
 };

@@ -2,8 +2,8 @@
 
 use std::sync::atomic::{AtomicU64, Ordering};
 
-use precinto_api::Backlog;
 use precinto_core::pending::Pending;
+use precinto_ports::Backlog;
 
 /// Counters of one channel.
 #[derive(Default)]

@@ -2,8 +2,8 @@
 
 use std::sync::Arc;
 
-use precinto_api::{BoxFuture, NodeError, TransactionView, Wait, codes};
 use precinto_core::{LocalStatus, StatusLookup, look_up_statuses};
+use precinto_ports::{BoxFuture, NodeError, TransactionView, Wait, codes};
 use precinto_protocol::{
     block::Block,
     cbor,

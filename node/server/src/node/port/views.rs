@@ -1,11 +1,11 @@
 //! Converts blocks, nodes, checkpoints and events to the types of the HTTP API.
 
-use precinto_api::{
+use precinto_core::{EventRecord, StatePort};
+use precinto_execution::Registry;
+use precinto_ports::{
     BlockDetail, BlockItem, BlockSummary, CheckpointView, Cursor, EventView, NodeStatus, NodeView,
     RaftRole,
 };
-use precinto_core::{EventRecord, StatePort};
-use precinto_execution::Registry;
 use precinto_protocol::{
     cbor, checkpoint::SignedCheckpoint, leaf::BlockLeaf, outcome::OutcomeRecord, registry::Node,
     transaction::TransactionId,

@@ -4,8 +4,8 @@
 
 use std::time::Instant;
 
-use precinto_api::{NodeError, OfficerCall, codes, keyed::Nonce};
 use precinto_core::{StatePort, intake::IntakeError};
+use precinto_ports::{NodeError, OfficerCall, codes, keyed::Nonce};
 use precinto_protocol::{statement::OnBehalf, transaction::TransactionId};
 use tokio::sync::oneshot;
 

@@ -2,8 +2,9 @@
 
 use std::sync::Arc;
 
-use precinto_api::{ApiConfig, HttpMetrics, NodePort, Router, Webhooks};
+use precinto_api::{ApiConfig, HttpMetrics, Router, Webhooks};
 use precinto_execution::Queries;
+use precinto_ports::NodePort;
 use tokio::sync::watch;
 
 use super::Shared;

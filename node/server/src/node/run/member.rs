@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use anyhow::Context;
-use precinto_api::{Accounts, member::Siblings};
+use precinto_member::{accounts::Accounts, store::Siblings};
 use precinto_protocol::identity::NodeId;
 
 use super::Shared;

@@ -1,7 +1,7 @@
 //! The three projections (in-memory views) of control results: counters, seizures and rates. They
 //! are updated together, so that each document is read only once.
 
-use precinto_api::NodeError;
+use precinto_ports::NodeError;
 use precinto_protocol::records::Version;
 use precinto_records::{Facts, RecordType};
 

@@ -2,7 +2,7 @@
 
 use std::{fmt, str::FromStr};
 
-use precinto_api::{NodeError, codes};
+use precinto_ports::{NodeError, codes};
 use precinto_protocol::{
     agreements::RecordRef,
     records::{RecordId, Version},

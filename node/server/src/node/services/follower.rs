@@ -18,7 +18,7 @@ use std::{
     time::{Duration, Instant},
 };
 
-use precinto_api::NodeError;
+use precinto_ports::NodeError;
 use precinto_protocol::{
     aeo::{DAY_MS, Date},
     agreements::RecordRef,

@@ -10,9 +10,9 @@ use std::{collections::BTreeMap, sync::OnceLock};
 
 use minicbor::{Decode, Encode};
 use parking_lot::Mutex;
-use precinto_api::NodeError;
 use precinto_core::{LedgerCell, StatePort};
 use precinto_execution::{Registry, StateView};
+use precinto_ports::NodeError;
 use precinto_protocol::{
     aeo::{self, AUTHORIZATION, Authorization, NUMBER},
     agreements::{self, AGREEMENT, Agreement, READING, Reading, RecordRef, reading::PERIOD_MS},

@@ -7,7 +7,7 @@ use std::{
 };
 
 use parking_lot::Mutex;
-use precinto_api::{LoadProgress, NodeError};
+use precinto_ports::{LoadProgress, NodeError};
 use tokio::time::{Instant, sleep};
 
 #[derive(Default)]

@@ -1,7 +1,7 @@
 //! Carries the updates of the member store between the member's nodes. Also keeps this node's
 //! *profile* in that store current: its settings, its counts of proposals, and its *safeguards*
 //! (the record types that need approval, and the calls that it refuses to endorse).
-//! [`precinto_api::member`] has the rules.
+//! [`precinto_member::store`] has the rules.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -10,7 +10,7 @@ use std::{
 };
 
 use minicbor::bytes::ByteVec;
-use precinto_api::{Accounts, member::Profile};
+use precinto_member::{accounts::Accounts, store::Profile};
 use precinto_network::{RequestError, RequestLane};
 use precinto_protocol::{cbor, commitment::RecordType, identity::NodeId};
 use tokio::time::{Instant, sleep, timeout};

@@ -14,8 +14,8 @@ use std::{
     sync::LazyLock,
 };
 
-use precinto_api::NodeError;
 use precinto_exchange::Entry;
+use precinto_ports::NodeError;
 use precinto_protocol::{identity::MemberId, records::Version};
 use precinto_records::{Facts, RecordType};
 use serde_json::Value;

@@ -3,7 +3,7 @@
 
 use std::{sync::Arc, time::Duration};
 
-use precinto_api::NodeError;
+use precinto_ports::NodeError;
 use tokio::time::sleep;
 
 use super::{analytics::Analytics, exchange::Exchange, search::Indexes};

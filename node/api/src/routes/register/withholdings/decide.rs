@@ -4,6 +4,17 @@
 use std::time::Duration;
 
 use axum::{Json, extract::State, http::request::Parts};
+use precinto_member::{
+    aeo_contract::contract_revision,
+    audit::{Act, Kind},
+    check::RegisterReader,
+    withholdings::{
+        extender::NameRequirement,
+        grounds::{self, GroundsLocation},
+        release::{COMMIT_WAIT, ExtensionToRecord, extension_to_record, release_dependent},
+    },
+};
+use precinto_ports::{OfficerCall, Wait, codes};
 use precinto_protocol::{
     aeo::{
         AsOf, CONTRACT, ReasonClass,
@@ -23,23 +34,12 @@ use precinto_register::{Register, Shipment};
 use precinto_wire::withholdings::{GroundsErased, GroundsForm, WithholdingForm};
 use serde_json::{Value, json};
 
-use super::release::{COMMIT_WAIT, ExtensionToRecord, extension_to_record, release_dependent};
 use crate::{
-    access::{
-        audit::{Act, Kind},
-        auth::Caller,
-        read_audit::new_action,
-    },
-    aeo_contract::contract_revision,
-    check::RegisterReader,
-    codes,
+    access::{auth::Caller, read_audit::new_action},
     error::ApiError,
-    extender::NameRequirement,
-    grounds::{self, GroundsLocation},
     http::extract::{ApiJson, ApiQuery},
     idempotency::{Reply, submit_one},
     model::WaitParams,
-    ports::port::{OfficerCall, Wait},
     routes::{
         aeo::{self, forms::validate_reference},
         common::{

@@ -3,6 +3,14 @@
 use std::collections::BTreeSet;
 
 use axum::{Json, extract::State};
+use precinto_member::{
+    as_of::AsKnownExt,
+    check::RegisterReader,
+    withholdings::{
+        extender::NameRequirement,
+        logs::{WithholdingLog, log_key, logs},
+    },
+};
 use precinto_protocol::{aeo::withholding::Withholdings, hash::Hash};
 use precinto_wire::withholdings::WithholdingsAnswer;
 use serde::Deserialize;
@@ -12,10 +20,7 @@ use utoipa::IntoParams;
 use super::WithholdingHistory;
 use crate::{
     access::{auth::Caller, read_audit::ReadAudit},
-    as_of::AsKnownExt,
-    check::RegisterReader,
     error::ApiError,
-    extender::NameRequirement,
     http::{
         extract::ApiQuery,
         limits::{DEFAULT_PAGE, MAX_BATCH},
@@ -26,7 +31,6 @@ use crate::{
         register::rows::RowBuilder,
     },
     state::AppState,
-    withholding_logs::{WithholdingLog, log_key, logs},
 };
 
 /// The withholdings to list.

@@ -7,8 +7,8 @@
 
 pub(in crate::routes) mod decide;
 pub(in crate::routes) mod list;
-pub(in crate::routes) mod release;
 
+use precinto_member::withholdings::grounds::{self, GroundsLocation};
 use precinto_protocol::{
     aeo::{AsOf, Standing, StandingAuthorization, withholding::RecordedWithholding},
     hash::Hash,
@@ -18,7 +18,6 @@ use precinto_register::{Register, without_repetitions};
 use precinto_wire::withholdings::{WithholdingAnswer, WithholdingRow};
 
 use super::rows::RowBuilder;
-use crate::grounds::{self, GroundsLocation};
 
 /// Returns the entry that a row shows as the last decision of a log.
 ///

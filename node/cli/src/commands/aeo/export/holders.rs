@@ -121,7 +121,8 @@ async fn lookup_tags(
     client: &Client,
     identifiers: &[WrittenIdentifier],
 ) -> Result<Vec<Option<Hash>>, ClientError> {
-    let is_refusal = |error: &ClientError| error.code() == Some(precinto_api::codes::INVALID_FIELD);
+    let is_refusal =
+        |error: &ClientError| error.code() == Some(precinto_ports::codes::INVALID_FIELD);
     match client.aeo_tags(identifiers).await {
         Err(error) if is_refusal(&error) => {}
         response => return Ok(response?.into_iter().map(Some).collect()),

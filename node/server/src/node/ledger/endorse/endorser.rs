@@ -3,8 +3,8 @@
 use std::{sync::Arc, time::Duration};
 
 use minicbor::bytes::ByteVec;
-use precinto_api::member::Siblings;
 use precinto_execution::{SimulatedTransaction, Simulation, SimulationError};
+use precinto_member::store::Siblings;
 use precinto_protocol::{
     keys::SigningKey,
     transaction::{Endorsement, endorsement_digest},

@@ -11,9 +11,9 @@ mod witness;
 use std::sync::Arc;
 
 use futures::FutureExt;
-use precinto_api::{BoxFuture, NodeError, Tile, TlogPort, codes};
 use precinto_core::{LedgerCell, SubtreeLookup, log_path, pending::Pending, provable::Provable};
 use precinto_network::NetworkHandle;
+use precinto_ports::{BoxFuture, NodeError, Tile, TlogPort, codes};
 use precinto_protocol::{
     block::Origin,
     cbor,

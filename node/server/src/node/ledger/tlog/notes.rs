@@ -3,9 +3,9 @@
 use std::{collections::BTreeSet, fmt::Write};
 
 use base64ct::{Base64, Encoding};
-use precinto_api::NodeError;
 use precinto_core::StatePort;
 use precinto_execution::Registry;
+use precinto_ports::NodeError;
 use precinto_protocol::{
     cbor,
     checkpoint::{Checkpoint, Note, SignedCheckpoint},

@@ -6,9 +6,9 @@ use std::time::Duration;
 
 use futures::future::join_all;
 use minicbor::bytes::ByteVec;
-use precinto_api::{NodeError, codes};
 use precinto_core::{LocalStatus, StatusLookup, look_up_statuses};
 use precinto_network::RequestLane;
+use precinto_ports::{NodeError, codes};
 use precinto_protocol::{
     cbor,
     keys::PublicKey,

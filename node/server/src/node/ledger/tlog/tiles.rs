@@ -1,6 +1,6 @@
 //! The log's tree and entries in tiles (C2SP tlog-tiles).
 
-use precinto_api::{NodeError, Tile, TileKind};
+use precinto_ports::{NodeError, Tile, TileKind};
 
 use super::{Tlog, missing_history_error, or_internal};
 

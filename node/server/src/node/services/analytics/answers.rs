@@ -1,7 +1,7 @@
 //! Converts scores and warnings to the API's types.
 
 use precinto_analytics::{AtStake, Health, Reason, Score, ThreatScore, card::Warning};
-use precinto_api::{
+use precinto_ports::{
     DeclarationScore, ModelHealth, ModelWarning, MoneyAtStake, ScoreDetails, ScoreReason,
     ThreatAnswer,
 };

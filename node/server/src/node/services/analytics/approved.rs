@@ -7,7 +7,7 @@ use std::{
 };
 
 use precinto_analytics::card::Warning;
-use precinto_api::NodeError;
+use precinto_ports::NodeError;
 use precinto_protocol::records::RecordId;
 use precinto_records::{Facts, RecordType};
 use tokio::time::sleep;

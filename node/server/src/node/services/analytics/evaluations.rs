@@ -12,7 +12,7 @@ use std::{
 
 use parking_lot::Mutex;
 use precinto_analytics::{Period, References, Review};
-use precinto_api::{NodeError, codes};
+use precinto_ports::{NodeError, codes};
 use precinto_protocol::hash::Hash;
 use tokio::{
     sync::{Notify, watch},

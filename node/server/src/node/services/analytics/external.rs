@@ -8,7 +8,7 @@ use precinto_analytics::{
     card::Warning,
     external::{ExternalCard, OwnerRecordCount},
 };
-use precinto_api::{NodeError, codes};
+use precinto_ports::{NodeError, codes};
 use precinto_protocol::{
     agreements::{Purpose, RecordRef},
     cbor,

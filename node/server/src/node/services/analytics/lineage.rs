@@ -10,7 +10,7 @@ use std::{
 
 use parking_lot::Mutex;
 use precinto_analytics::{Health, TrainingRecords};
-use precinto_api::{NodeError, codes};
+use precinto_ports::{NodeError, codes};
 use precinto_protocol::records::RecordId;
 use tokio::sync::Mutex as AsyncMutex;
 

@@ -30,11 +30,11 @@ use parking_lot::Mutex;
 use precinto_analytics::{
     Consignment, DriftMonitor, Health, HitRate, card::Warning, classifier::AnyCard,
 };
-use precinto_api::{
+use precinto_exchange::IdKeys;
+use precinto_ports::{
     AnalyticsPort, EvaluationQuery, HitRateRow, ModelHealth, NodeError, PortFuture, ResultsPage,
     ResultsQuery, ScoreRequest, Scores, codes,
 };
-use precinto_exchange::IdKeys;
 use precinto_protocol::{hash::Hash, outcome::code::UNKNOWN_CONTRACT, records::RecordId};
 use precinto_records::{RecordType, read_declaration};
 use serde_json::Value;

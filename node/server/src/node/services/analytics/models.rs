@@ -8,8 +8,8 @@ use precinto_analytics::{
     card::{Card, Evaluation, File},
     classifier::AnyCard,
 };
-use precinto_api::{NodeError, codes};
 use precinto_exchange::CHUNK_BYTES;
+use precinto_ports::{NodeError, codes};
 use precinto_protocol::{
     aeo::Date,
     agreements::RecordRef,

@@ -2,7 +2,7 @@
 //! results that may be used for training now.
 
 use precinto_analytics::{ControlResult, Fingerprint, History, PackedResult};
-use precinto_api::NodeError;
+use precinto_ports::NodeError;
 use precinto_protocol::records::Version;
 use precinto_records::{Facts, RecordType};
 use serde_json::Value;

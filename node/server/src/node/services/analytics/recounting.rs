@@ -4,7 +4,7 @@
 use std::{sync::Arc, time::Duration};
 
 use precinto_analytics::History;
-use precinto_api::NodeError;
+use precinto_ports::NodeError;
 use tokio::{
     sync::{OwnedRwLockReadGuard, watch},
     time::timeout_at,

@@ -1,6 +1,6 @@
 //! Pages of the control results that may be used for training.
 
-use precinto_api::{NodeError, ResultsPage, ResultsQuery, TrainingResult};
+use precinto_ports::{NodeError, ResultsPage, ResultsQuery, TrainingResult};
 use precinto_protocol::{agreements::Purpose, records::Version};
 use precinto_records::{Facts, RecordType};
 

@@ -3,8 +3,8 @@
 use std::collections::BTreeMap;
 
 use precinto_analytics::{Fingerprint, card::Warning};
-use precinto_api::{NodeError, codes};
 use precinto_exchange::IdKeys;
+use precinto_ports::{NodeError, codes};
 use precinto_protocol::hash::{Hash, sha256};
 use precinto_records::RecordType;
 

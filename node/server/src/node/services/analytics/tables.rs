@@ -8,9 +8,9 @@ use std::{
 };
 
 use precinto_analytics::{Correlation, ExchangeRates, PublishedTables, References};
-use precinto_api::{NodeError, codes};
 use precinto_decoder::Job;
 use precinto_import::tables;
+use precinto_ports::{NodeError, codes};
 use precinto_protocol::{
     aeo::lookup_tag,
     hash::Hash,

@@ -11,7 +11,7 @@ use precinto_analytics::{
     Verdict,
     card::{Evaluation, Warning},
 };
-use precinto_api::{EvaluationQuery, ModelStanding, NodeError, codes};
+use precinto_ports::{EvaluationQuery, ModelStanding, NodeError, codes};
 use precinto_protocol::{aeo::Date, hash::Hash};
 use serde_json::Value;
 

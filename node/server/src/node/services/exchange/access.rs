@@ -8,8 +8,8 @@
 
 use std::collections::BTreeSet;
 
-use precinto_api::{NodeError, ReadContext, Sharing, codes};
 use precinto_exchange::Entry;
+use precinto_ports::{NodeError, ReadContext, Sharing, codes};
 use precinto_protocol::{
     agreements::{CopyState, Grant, Purpose, Reads, RecordRef, reading::Content},
     identity::Role,

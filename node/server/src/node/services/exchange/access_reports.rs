@@ -9,9 +9,9 @@
 
 use std::{collections::BTreeSet, sync::Arc, time::Duration};
 
-use precinto_api::{AccessReport, NodeError};
 use precinto_exchange::{ReceivedReport, ReportProgress};
 use precinto_network::RequestLane;
+use precinto_ports::{AccessReport, NodeError};
 use precinto_protocol::{
     agreements::{self, Reading, ToldList as ProvenAccessReport},
     cbor,

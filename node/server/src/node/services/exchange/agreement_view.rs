@@ -1,8 +1,8 @@
 //! The records and agreements of one ledger state, as the exchange rules read them.
 
-use precinto_api::NodeError;
 use precinto_core::LedgerCell;
 use precinto_exchange::{Entry, Ledger};
+use precinto_ports::NodeError;
 use precinto_protocol::{
     agreements::{Agreement, CopyState, Grant, Obstacle, RecordRef},
     outcome::code::UNKNOWN_CONTRACT,

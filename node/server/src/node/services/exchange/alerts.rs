@@ -3,7 +3,7 @@
 
 use std::collections::BTreeSet;
 
-use precinto_api::NodeError;
+use precinto_ports::NodeError;
 use precinto_protocol::{
     agreements::{
         Agreement, Grant, Obstacle, Purpose,

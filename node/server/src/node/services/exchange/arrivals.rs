@@ -1,7 +1,7 @@
 //! Turns the arrivals of partners' records into `<contract>.received` events for national systems.
 
-use precinto_api::{Cursor, EventView, NodeError};
 use precinto_exchange::Arrival;
+use precinto_ports::{Cursor, EventView, NodeError};
 use precinto_protocol::{agreements::RecordRef, outcome::Event};
 use precinto_records::{contract, encode_version};
 

@@ -8,8 +8,8 @@
 
 use std::{sync::Arc, time::Duration};
 
-use precinto_api::{NodeError, codes};
 use precinto_exchange::{Reference, VaultError};
+use precinto_ports::{NodeError, codes};
 use precinto_protocol::{agreements::RecordRef, hash::Hash};
 use precinto_records::NOTARIZED_TYPES;
 use tokio::time::{Instant, sleep, timeout};

@@ -2,7 +2,7 @@
 
 use std::{sync::Arc, time::Duration};
 
-use precinto_api::NodeError;
+use precinto_ports::NodeError;
 use precinto_protocol::agreements;
 use tokio::time::{Instant, sleep};
 

@@ -5,8 +5,8 @@
 
 use std::{collections::BTreeMap, sync::Arc};
 
-use precinto_api::{Deliveries, NodeError, OutstandingErasures, Partner, UnerasedRecord};
 use precinto_exchange::DeliveryEntry;
+use precinto_ports::{Deliveries, NodeError, OutstandingErasures, Partner, UnerasedRecord};
 use precinto_protocol::{
     agreements::Grant,
     identity::{MemberId, NodeId},

@@ -3,8 +3,8 @@
 use std::ops::Range;
 
 use parking_lot::Mutex;
-use precinto_api::NodeError;
 use precinto_core::EventRecord;
+use precinto_ports::NodeError;
 use precinto_protocol::{
     aeo::{self, Transition},
     agreements::{self, RecordRef, erasure::erased_record},

@@ -7,12 +7,12 @@ use std::{
     time::Duration,
 };
 
-use precinto_api::{NodeError, codes};
 use precinto_exchange::{
     CHUNK_BYTES, ChunkReply, ChunkRequest, DeliveryEntry, Entry, MAX_RECORD_REPLY_BYTES, NOT_HELD,
     RecordReply, VaultError, VersionRef,
 };
 use precinto_network::RequestLane;
+use precinto_ports::{NodeError, codes};
 use precinto_protocol::{
     agreements::{RecordRef, Share},
     cbor,

@@ -10,8 +10,8 @@ use std::{
 };
 
 use parking_lot::Mutex;
-use precinto_api::{AwaitedQuery, NodeError};
 use precinto_exchange::VersionRef;
+use precinto_ports::{AwaitedQuery, NodeError};
 use precinto_protocol::{
     agreements::RecordRef,
     identity::{MemberId, NodeId},

@@ -16,8 +16,8 @@ use std::{
     time::Instant,
 };
 
-use precinto_api::NodeError;
 use precinto_exchange::{MAX_REQUESTED, Store};
+use precinto_ports::NodeError;
 use precinto_protocol::{
     agreements::{Agreement, Asked, Obstacle, granted},
     identity::{MemberId, NodeId},

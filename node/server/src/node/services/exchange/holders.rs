@@ -1,7 +1,7 @@
 //! The nodes that received one of this member's records, and whether they have erased it.
 
-use precinto_api::{Holder, NodeError, ReplacedErasure, ReportedReads};
 use precinto_exchange::{DeliveryEntry, ReceivedAck, VersionRef};
+use precinto_ports::{Holder, NodeError, ReplacedErasure, ReportedReads};
 use precinto_protocol::{
     agreements::{Destruction, EraseReplaced, RecordRef},
     hash::Hash,

@@ -9,9 +9,9 @@
 use std::{collections::BTreeMap, fs, path::PathBuf, sync::Arc, time::Duration};
 
 use parking_lot::Mutex;
-use precinto_api::{NodeError, codes};
 use precinto_exchange::{IdKeys, Vault};
 use precinto_network::{RequestError, RequestLane};
+use precinto_ports::{NodeError, codes};
 use precinto_protocol::{cbor, identity::NodeId};
 use tokio::{
     sync::watch,

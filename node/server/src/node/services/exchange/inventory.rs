@@ -2,8 +2,8 @@
 
 use std::{sync::Arc, time::Duration};
 
-use precinto_api::NodeError;
 use precinto_exchange::Store;
+use precinto_ports::NodeError;
 use precinto_protocol::{agreements::RecordRef, hash::Hash};
 use precinto_records::NOTARIZED_TYPES;
 use precinto_storage::LedgerView;

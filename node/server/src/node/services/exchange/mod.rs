@@ -83,10 +83,10 @@ use std::{
     time::Duration,
 };
 
-use precinto_api::{NodeError, Recovery, codes};
 use precinto_core::{LedgerCell, provable::Provable};
 use precinto_exchange::{ExchangeRules, LastConfirmation, Vault, VaultError, VersionRef};
 use precinto_network::NetworkHandle;
+use precinto_ports::{NodeError, Recovery, codes};
 use precinto_protocol::{
     agreements::RecordRef,
     hash::Hash,
@@ -121,7 +121,7 @@ pub(in crate::node) struct Exchange {
     /// The member that this node belongs to.
     pub member: MemberId,
     /// The member's other nodes, and the store that they share with this one.
-    pub siblings: precinto_api::member::Siblings,
+    pub siblings: precinto_member::store::Siblings,
     /// Creation time of the channel, as Unix time in milliseconds.
     pub created_ms: u64,
     /// The store of private records and their files.

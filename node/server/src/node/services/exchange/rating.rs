@@ -6,7 +6,7 @@
 //! agreement without that limit covers it. Only the fields that this unlimited agreement shares are
 //! used.
 
-use precinto_api::NodeError;
+use precinto_ports::NodeError;
 use precinto_protocol::{
     agreements::{Agreement, Asked, Grant, Purpose, Share, covering},
     records::Version,

@@ -7,12 +7,12 @@
 use std::{collections::BTreeMap, sync::Arc, time::Duration};
 
 use parking_lot::Mutex;
-use precinto_api::NodeError;
 use precinto_exchange::{
     DeliveryAck, FetchQueue, FetchRequest, FetchRound, LATER, LOST, MAX_REQUESTED, NOT_HELD,
     ReceiveOutcome, RecordReply, RoundResult, VersionRef,
 };
 use precinto_network::{RequestError, RequestLane};
+use precinto_ports::NodeError;
 use precinto_protocol::{
     cbor,
     identity::{MemberId, NodeId},

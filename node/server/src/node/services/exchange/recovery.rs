@@ -11,11 +11,11 @@
 
 use std::{collections::BTreeSet, sync::Arc, time::Duration};
 
-use precinto_api::{NodeError, Recovery};
 use precinto_exchange::{
     DeliveryEntry, MAX_REQUESTED, ReceivedAck, Reclaim, ReclaimReply, Store, VersionRef,
 };
 use precinto_network::RequestLane;
+use precinto_ports::{NodeError, Recovery};
 use precinto_protocol::{
     cbor,
     identity::{MemberId, NodeId},

@@ -1,8 +1,8 @@
 //! Finds the member's records by their references, for the node and for `precinto fsck`. A
 //! *reference* is the identifier that the member has written in the record's document.
 
-use precinto_api::NodeError;
 use precinto_exchange::{Entry, IdKeys, MAX_PAGE_RECORDS, Search, Vault};
+use precinto_ports::NodeError;
 use precinto_protocol::{
     agreements::RecordRef,
     identity::MemberId,

@@ -3,8 +3,8 @@
 
 use std::sync::Arc;
 
-use precinto_api::NodeError;
 use precinto_exchange::{ChunkReply, ChunkRequest, Reclaim, ReclaimReply, VaultError, VersionRef};
+use precinto_ports::NodeError;
 use precinto_protocol::{
     agreements::RecordRef,
     identity::{MemberId, NodeId},

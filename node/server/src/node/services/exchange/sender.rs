@@ -5,10 +5,10 @@ use std::{
     time::{Duration, Instant},
 };
 
-use precinto_api::NodeError;
 use precinto_exchange::{
     Delivery, FetchRequest, LOST, LastConfirmation, MAX_REQUESTED, NOT_HELD, RecordReply,
 };
+use precinto_ports::NodeError;
 use precinto_protocol::identity::{MemberId, NodeId};
 use tokio::time::timeout;
 

@@ -2,12 +2,12 @@
 
 use std::{sync::Arc, time::Duration};
 
-use precinto_api::NodeError;
 use precinto_exchange::{
     CHUNK_BYTES, ChunkReply, CopiesRequest, CopyReply, DeliveryAck, MAX_RECORD_REPLY_BYTES,
     VersionRef,
 };
 use precinto_network::RequestLane;
+use precinto_ports::NodeError;
 use precinto_protocol::{
     agreements::RecordRef,
     cbor,

@@ -1,8 +1,8 @@
 //! The single function that determines the state of a copy. Display, search, counts, training,
 //! delivery, recovery and erasure all depend on that [`CopyState`].
 
-use precinto_api::NodeError;
 use precinto_exchange::Entry;
+use precinto_ports::NodeError;
 use precinto_protocol::{
     agreements::{Agreement, CopyFacts, CopyState, Grant},
     records::Version,

@@ -2,7 +2,9 @@
 
 use std::{collections::BTreeSet, sync::Arc, time::Duration};
 
-use precinto_api::{ExchangeStatus, LostRecord, LostRecords, NodeError, Partner, Recovery, codes};
+use precinto_ports::{
+    ExchangeStatus, LostRecord, LostRecords, NodeError, Partner, Recovery, codes,
+};
 use precinto_protocol::identity::MemberId;
 use tokio::time::{sleep, timeout};
 

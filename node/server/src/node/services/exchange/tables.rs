@@ -7,8 +7,8 @@
 
 use std::{sync::Arc, time::Duration};
 
-use precinto_api::NodeError;
 use precinto_exchange::{CHUNK_BYTES, ChunkReply, VaultError};
+use precinto_ports::NodeError;
 use precinto_protocol::{
     agreements::RecordRef,
     hash::{Hash, sha256},

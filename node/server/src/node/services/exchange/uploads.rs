@@ -3,7 +3,7 @@
 
 use std::{sync::Arc, time::Duration};
 
-use precinto_api::{NodeError, Upload, codes};
+use precinto_ports::{NodeError, Upload, codes};
 use precinto_protocol::{aeo::DAY_MS, hash::Hash};
 use tokio::time::sleep;
 

@@ -2,8 +2,8 @@
 
 use std::{borrow::Cow, collections::BTreeMap};
 
-use precinto_api::{Coverage, CoveredRecords, NodeError};
 use precinto_exchange::{Entry, Vault, VaultError};
+use precinto_ports::{Coverage, CoveredRecords, NodeError};
 use precinto_protocol::{
     agreements::{Grant, Purpose},
     hash::Hash,

@@ -3,7 +3,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use precinto_api::NodeError;
+use precinto_ports::NodeError;
 use precinto_protocol::{
     aeo::Mra,
     agreements::{Agreement, Asked, covering},

@@ -1,7 +1,7 @@
 //! Orders and declarations of erasure, and the versions to which they apply.
 
-use precinto_api::{NodeError, codes};
 use precinto_execution::{Registry, StateView};
+use precinto_ports::{NodeError, codes};
 use precinto_protocol::{
     agreements::{
         self, COPIES, DESTROYED, Destruction, EraseCopies, EraseReplaced, REPLACED,

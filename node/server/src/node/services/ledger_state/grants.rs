@@ -7,8 +7,8 @@
 //!
 //! An operator's *details* are its private `aeo` record.
 
-use precinto_api::NodeError;
 use precinto_execution::StateView;
+use precinto_ports::NodeError;
 use precinto_protocol::{
     aeo::{
         self, AsOf, Authorization, Date, Mra,

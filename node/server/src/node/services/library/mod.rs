@@ -6,11 +6,11 @@ mod tables;
 
 use std::{collections::BTreeMap, sync::Arc, time::Duration};
 
-use precinto_api::{LibraryPort, NodeError, PortFuture};
 use precinto_library::{
     Catalogue, LabelTables, LibraryReport, PreviewSize, ScanFilter, ScanKey, ScanPage,
     UnsharedImages, threats,
 };
+use precinto_ports::{LibraryPort, NodeError, PortFuture};
 use precinto_protocol::{
     agreements::RecordRef,
     hash::Hash,

@@ -3,9 +3,9 @@
 use std::{collections::VecDeque, sync::Arc, time::Duration};
 
 use parking_lot::Mutex;
-use precinto_api::{NodeError, codes};
 use precinto_exchange::CHUNK_BYTES;
 use precinto_library::{MAX_FILE_BYTES, PreviewError, PreviewSize};
+use precinto_ports::{NodeError, codes};
 use precinto_protocol::{agreements::RecordRef, hash::Hash, records::RecordId};
 use precinto_records::RecordType::ReferenceData;
 use serde_json::Value;

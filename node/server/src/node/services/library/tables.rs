@@ -3,9 +3,9 @@
 
 use std::sync::Arc;
 
-use precinto_api::NodeError;
 use precinto_exchange::CHUNK_BYTES;
 use precinto_import::tables::List;
+use precinto_ports::NodeError;
 use precinto_protocol::{agreements::RecordRef, hash::Hash};
 use tokio::time::sleep;
 

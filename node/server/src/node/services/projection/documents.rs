@@ -6,8 +6,8 @@ use std::{
     thread,
 };
 
-use precinto_api::NodeError;
 use precinto_exchange::Entry;
+use precinto_ports::NodeError;
 use precinto_protocol::records::Version;
 use precinto_records::Facts;
 use serde_json::Value;
@@ -55,7 +55,7 @@ pub(in crate::node) fn each_document<T: Send>(
             None => (versions[index].member == exchange.member).then_some(Recheck::OnDelivery),
         };
         schedule.extend(recheck.map(|it| (index, it)));
-        Ok(())
+        Ok::<_, NodeError>(())
     })?;
     Ok(schedule)
 }

@@ -4,11 +4,11 @@
 //! Only then does the node send a transaction, on behalf of the first person and with the approver
 //! named in the call.
 
-use precinto_api::{
+use precinto_exchange::{Proposal, VersionRef};
+use precinto_ports::{
     Consistency, FilingError, NodeError, OfficerCall, PendingChange, PendingPage, ProposalRef,
     QueryCall, codes,
 };
-use precinto_exchange::{Proposal, VersionRef};
 use precinto_protocol::{
     agreements::RecordRef,
     cbor,

@@ -2,7 +2,7 @@
 //! module `feed` reads it.
 
 use parking_lot::Mutex;
-use precinto_api::{ChangesQuery, NodeError, RecordChanges, ShownRecord, StoredRecord};
+use precinto_ports::{ChangesQuery, NodeError, RecordChanges, ShownRecord, StoredRecord};
 use precinto_protocol::{
     agreements::{CopyState, Purpose, RecordRef},
     hash::{Hash, sha256},

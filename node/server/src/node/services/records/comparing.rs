@@ -3,10 +3,10 @@
 
 mod named_models;
 
-use precinto_api::{
+use precinto_exchange::IdKeys;
+use precinto_ports::{
     CheckResult, Comparison, FilingError, NodeError, RecordVerdict, Submission, codes,
 };
-use precinto_exchange::IdKeys;
 use precinto_protocol::{agreements::RecordRef, hash::Hash, records::Version};
 use precinto_records::{Change, Facts, Record, RecordType};
 use serde_json::Value;

@@ -1,8 +1,8 @@
 //! Orders that erase data without withdrawing the record. They erase either the record's replaced
 //! versions, or this member's copies of a partner's record.
 
-use precinto_api::{NodeError, OfficerCall, codes};
 use precinto_exchange::{Proposal, VersionRef};
+use precinto_ports::{NodeError, OfficerCall, codes};
 use precinto_protocol::{
     agreements::{self, Agreement, EraseCopies, EraseReplaced, Obstacle, RecordRef},
     cbor,

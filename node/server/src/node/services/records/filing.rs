@@ -3,11 +3,11 @@
 
 use std::collections::BTreeMap;
 
-use precinto_api::{
-    AcceptedChange, FilingError, NodeError, OfficerCall, RecordVerdict, Submission,
-};
 use precinto_exchange::{Entry, IdKeys, Opening, Proposal, VersionRef};
 use precinto_import::records::find_conflicts;
+use precinto_ports::{
+    AcceptedChange, FilingError, NodeError, OfficerCall, RecordVerdict, Submission,
+};
 use precinto_protocol::{
     aeo::lookup_tag,
     agreements::RecordRef,

@@ -5,10 +5,10 @@
 
 use std::{panic::resume_unwind, thread};
 
-use precinto_api::{
+use precinto_exchange::{Entry, IndexPosition, MAX_PAGE_RECORDS, Opening, Search};
+use precinto_ports::{
     ChangedSince, EarlierCopy, NodeError, RecordPage, RecordSearch, StoredRecord, codes,
 };
-use precinto_exchange::{Entry, IndexPosition, MAX_PAGE_RECORDS, Opening, Search};
 use precinto_protocol::{
     agreements::{CopyState, Purpose, RecordRef},
     records::Version,

@@ -3,8 +3,8 @@
 
 use std::time::{Duration, Instant};
 
-use precinto_api::{Holder, MentioningDocument, Mentions, NodeError};
 use precinto_exchange::{Entry, VaultError};
+use precinto_ports::{Holder, MentioningDocument, Mentions, NodeError};
 use precinto_protocol::{agreements::RecordRef, hash::Hash, records::Version};
 use precinto_records::Facts;
 use precinto_register::Mention;

@@ -40,15 +40,16 @@ use std::{collections::BTreeSet, sync::Arc};
 
 use futures::{StreamExt, stream};
 use parking_lot::Mutex;
-use precinto_api::{
-    AcceptedChange, AccessReport, Accounts, BoxFuture, ChangesQuery, CheckResult, Coverage, Cursor,
+use precinto_exchange::{MAX_PAGE_RECORDS, VaultError};
+use precinto_import::tables::{Contents, Correlation};
+use precinto_library::LabelTables;
+use precinto_member::accounts::Accounts;
+use precinto_ports::{
+    AcceptedChange, AccessReport, BoxFuture, ChangesQuery, CheckResult, Coverage, Cursor,
     EventView, ExchangeStatus, FileState, FilingError, Holder, Mentions, NodeError, NodePort,
     OfficerCall, PendingPage, PortFuture, ProposalRef, ReadContext, RecordChanges, RecordOpening,
     RecordPage, RecordSearch, RecordsPort, StoredRecord, Submission, TableReceivers, Upload, codes,
 };
-use precinto_exchange::{MAX_PAGE_RECORDS, VaultError};
-use precinto_import::tables::{Contents, Correlation};
-use precinto_library::LabelTables;
 use precinto_protocol::{
     agreements::{EraseCopies, Purpose, RecordRef, reading::Content},
     commitment::Disclosure,

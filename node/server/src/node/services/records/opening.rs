@@ -1,8 +1,8 @@
 //! Opens commitments, so that others can verify a record against the ledger. The owner can reveal
 //! the whole document with its secret. Any holder can disclose selected fields.
 
-use precinto_api::{NodeError, RecordOpening, codes};
 use precinto_exchange::{Entry, Opening};
+use precinto_ports::{NodeError, RecordOpening, codes};
 use precinto_protocol::{
     agreements::RecordRef,
     commitment::{Disclosure, Field, Record, Secret},

@@ -3,9 +3,9 @@
 
 use std::collections::BTreeSet;
 
-use precinto_api::{NodeError, TableObstacle, TableReceivers};
 use precinto_exchange::IdKeys;
 use precinto_import::tables;
+use precinto_ports::{NodeError, TableObstacle, TableReceivers};
 use precinto_protocol::{
     hash::Hash, identity::MemberId, outcome::code::UNKNOWN_CONTRACT, tables::Publish,
 };

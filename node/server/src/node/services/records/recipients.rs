@@ -5,7 +5,7 @@
 
 use std::ops::Range;
 
-use precinto_api::Holder;
+use precinto_ports::Holder;
 use precinto_protocol::agreements::{Agreement, RecordRef};
 
 /// Selected fields in one version of a record that this member owns.
@@ -89,7 +89,7 @@ fn overlaps_period(
 
 #[cfg(test)]
 mod tests {
-    use precinto_api::ReplacedErasure;
+    use precinto_ports::ReplacedErasure;
     use precinto_protocol::{
         aeo::Date,
         agreements::{Party, Share, Terms},

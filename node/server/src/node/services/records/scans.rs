@@ -1,7 +1,7 @@
 //! Checks an X-ray scan against the ledger before the scan is filed.
 
-use precinto_api::{FilingError, NodeError, codes};
 use precinto_library::Labelling;
+use precinto_ports::{FilingError, NodeError, codes};
 use precinto_protocol::records::{RecordId, Version};
 use precinto_records::{Facts, Fault, Problem, Record, RecordType};
 

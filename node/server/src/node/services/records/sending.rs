@@ -23,7 +23,7 @@
 use std::{collections::HashMap, time::Duration};
 
 use parking_lot::Mutex;
-use precinto_api::{AcceptedChange, FilingError, KeyedLock, OfficerCall, Wait};
+use precinto_ports::{AcceptedChange, FilingError, KeyedLock, OfficerCall, Wait};
 use precinto_protocol::{
     hash::{Hash, tagged},
     outcome::Status,

@@ -2,9 +2,9 @@
 
 use std::sync::Arc;
 
-use precinto_api::{NodeError, ReadContext, RecordsPort, codes};
 use precinto_decoder::Job;
 use precinto_exchange::CHUNK_BYTES;
+use precinto_ports::{NodeError, ReadContext, RecordsPort, codes};
 use precinto_protocol::tables::TableVersion;
 use serde::de::DeserializeOwned;
 

@@ -10,11 +10,11 @@ use std::{
 };
 
 use parking_lot::Mutex;
-use precinto_api::NodeError;
 use precinto_decoder::Failure;
 use precinto_exchange::{Entry, Vault, VaultError};
 use precinto_import::tables;
 use precinto_library::{LabelTables, PublishedLabels};
+use precinto_ports::NodeError;
 use precinto_protocol::{
     aeo::Date,
     agreements::RecordRef,

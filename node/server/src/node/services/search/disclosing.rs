@@ -1,7 +1,7 @@
 //! The fields of an `aeo` record that a proof discloses.
 
-use precinto_api::NodeError;
 use precinto_exchange::Opening;
+use precinto_ports::NodeError;
 use precinto_protocol::{
     aeo::PublicIdentifier,
     agreements::RecordRef,

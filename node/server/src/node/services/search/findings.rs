@@ -5,7 +5,7 @@
 
 use std::sync::Arc;
 
-use precinto_api::NodeError;
+use precinto_ports::NodeError;
 use precinto_protocol::{
     identity::NodeId,
     records::{RecordId, Version},

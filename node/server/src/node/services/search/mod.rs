@@ -14,12 +14,12 @@ use std::{
     time::Duration,
 };
 
-use precinto_api::{
+use precinto_exchange::Search;
+use precinto_ports::{
     AwaitedQuery, BoxFuture, ControlSummary, IndexGuard, LoadProgress, NameMatches, NodeError,
     PortFuture, SearchPort, SummaryScope, TransactionFilter, TransactionPage, codes,
-    port_limits::INDEX_WAIT,
+    limits::INDEX_WAIT,
 };
-use precinto_exchange::Search;
 use precinto_protocol::{
     agreements::Agreement, commitment::Disclosure, identity::MemberId, records::RecordId,
     registry::Node,

@@ -3,8 +3,8 @@
 
 use std::sync::Arc;
 
-use precinto_api::NodeError;
 use precinto_core::EventRecord;
+use precinto_ports::NodeError;
 use precinto_protocol::{
     aeo::{
         self, ALIAS, AUTHORIZATION, Authorization, HISTORY, MRA, Transition, standing::Recorded,

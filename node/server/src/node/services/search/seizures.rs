@@ -3,7 +3,7 @@
 
 use std::collections::BTreeMap;
 
-use precinto_api::{ControlSummary, NodeError, SeizedQuantity, SummaryScope};
+use precinto_ports::{ControlSummary, NodeError, SeizedQuantity, SummaryScope};
 use precinto_protocol::{
     identity::MemberId,
     records::{Month, Version},

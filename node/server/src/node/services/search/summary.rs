@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use precinto_api::{
+use precinto_ports::{
     CategoryCount, ChapterCount, ControlSummary, DelayCount, LeftOut, NodeError, OriginCount,
     SummaryRow, SummaryScope,
 };

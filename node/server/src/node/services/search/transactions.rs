@@ -1,8 +1,8 @@
 //! Pages of executed transactions, read backwards from the blocks.
 
 use anyhow::Context;
-use precinto_api::{Cursor, TransactionFilter, TransactionOutline, TransactionPage};
 use precinto_core::EventRecord;
+use precinto_ports::{Cursor, TransactionFilter, TransactionOutline, TransactionPage};
 use precinto_protocol::{
     block::Block,
     cbor,

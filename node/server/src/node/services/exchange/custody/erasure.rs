@@ -17,8 +17,8 @@
 
 use std::collections::BTreeSet;
 
-use precinto_api::NodeError;
 use precinto_exchange::{Entry, VaultError};
+use precinto_ports::NodeError;
 use precinto_protocol::{
     agreements::{Destroyed, RecordRef, ReplacedDestroyed},
     cbor,

@@ -10,7 +10,7 @@
 use std::collections::{BTreeSet, VecDeque};
 
 use parking_lot::Mutex;
-use precinto_api::NodeError;
+use precinto_ports::NodeError;
 use precinto_protocol::{
     agreements::{EraseReplaced, RecordRef},
     hash::Hash,

@@ -5,8 +5,8 @@ use std::{
     time::Duration,
 };
 
-use precinto_api::NodeError;
 use precinto_exchange::{MAX_QUEUED, RequiredAction, VersionRef};
+use precinto_ports::NodeError;
 use precinto_protocol::{
     agreements::RecordRef,
     identity::MemberId,

@@ -3,8 +3,8 @@
 
 use std::collections::BTreeMap;
 
-use precinto_api::NodeError;
 use precinto_exchange::IdKeys;
+use precinto_ports::NodeError;
 use precinto_protocol::records::{ModelStatus, model};
 use precinto_records::{Facts, Fault, Problem, Record, RecordType};
 

@@ -1,7 +1,7 @@
 //! The agreements, as the exchange rules read them.
 
-use precinto_api::NodeError;
 use precinto_exchange::Ledger;
+use precinto_ports::NodeError;
 use precinto_protocol::{
     aeo::AeoType,
     agreements::{Agreement, Obstacle, RecordRef, Share},

@@ -1,0 +1,196 @@
+//! The accounts in the member store, and their combination with this node's local accounts.
+//!
+//! | Key | Value |
+//! |---|---|
+//! | `account/<seed>` | The name, the single sign-on identity and the [`Claim`] |
+//! | `roles/<seed>`, `password/<seed>` | The roles; the hash of the password |
+//! | `disabled/<seed>` | Whether the account is disabled; absent if it never was |
+//! | `token/<seed>/<digest>` | An API token |
+//! | `revoked/<digest>` | The names of a revoked token and of its account |
+//!
+//! The keys identify an account by its pseudonym seed, not by its name. If two admins create
+//! accounts of the same name at two nodes, one account wins. The two are not merged, so the winner
+//! never gets the other account's roles or password.
+//!
+//! A `revoked` key is never deleted, and applies to the tokens of local accounts too. A revocation
+//! therefore wins over every copy of the token.
+
+use std::{
+    cmp::Reverse,
+    collections::{BTreeMap, BTreeSet},
+};
+
+use precinto_protocol::identity::Role;
+use serde::{Deserialize, Serialize};
+use serde_json::{Value, json};
+
+use super::{Account, ApiToken, SsoIdentity, account_set::AccountSet, role_names};
+use crate::store::{Values, apply_difference, decode, with_prefix};
+
+/// The section of the member store.
+pub(crate) const SECTION: &str = "accounts";
+
+pub(crate) const REVOCATION_PREFIX: &str = "revoked/";
+
+/// The local account that is created with the node, and that no shared account can replace. The
+/// node's operator therefore always keeps access.
+pub(super) const EMERGENCY_ACCOUNT: &str = "admin";
+
+/// A shared account's claim to its name. If several shared accounts have the same name, one with
+/// `replaces_local` wins over one without. Otherwise the later claim wins.
+#[derive(Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub(super) struct Claim {
+    /// Whether the account also replaces local accounts of its name. This is true for an account
+    /// that was local until it was shared, and false for a newly created account.
+    pub(super) replaces_local: bool,
+    pub(super) time_ms: u64,
+}
+
+/// The value of the key `account/<seed>`.
+#[derive(Serialize, Deserialize)]
+struct Header {
+    name: String,
+    sso: Option<SsoIdentity>,
+    claim: Claim,
+}
+
+#[derive(Default, Serialize, Deserialize)]
+struct Roles(#[serde(with = "role_names")] BTreeSet<Role>);
+
+fn read(values: &Values, seed: &str) -> Option<Account> {
+    let Header { name, sso, claim } = decode(values, &format!("account/{seed}"))?;
+    let Roles(roles) = decode(values, &format!("roles/{seed}")).unwrap_or_default();
+    let mut tokens =
+        Vec::from_iter(with_prefix::<ApiToken>(values, &format!("token/{seed}/")).into_values());
+    tokens.sort_by_key(|token| token.created_ms);
+    Some(Account {
+        name,
+        roles,
+        disabled: decode(values, &format!("disabled/{seed}")).unwrap_or(false),
+        password: decode(values, &format!("password/{seed}")),
+        tokens,
+        pseudonym_seed: seed.parse().ok()?,
+        sso,
+        claim: Some(claim),
+        former_seeds: BTreeSet::new(),
+    })
+}
+
+fn header_entry(account: &Account) -> (String, Value) {
+    let header = Header {
+        name: account.name.clone(),
+        sso: account.sso.clone(),
+        claim: account.claim.unwrap_or_default(),
+    };
+    (format!("account/{}", account.pseudonym_seed.to_hex()), json!(header))
+}
+
+fn to_values(account: &Account) -> Values {
+    let seed = account.pseudonym_seed.to_hex();
+    let mut values = Values::from([header_entry(account)]);
+    values.insert(format!("roles/{seed}"), json!(Roles(account.roles.clone())));
+    values.extend(account.password.as_ref().map(|hash| (format!("password/{seed}"), json!(hash))));
+    values.extend(account.disabled.then(|| (disabled_key(account), true.into())));
+    for token in &account.tokens {
+        values.insert(format!("token/{seed}/{}", token.sha256.to_hex()), json!(token));
+    }
+    values
+}
+
+/// Stores a shared account.
+pub(super) fn write(values: &mut Values, account: &Account) {
+    let stored = read(values, &account.pseudonym_seed.to_hex());
+    apply_difference(
+        values,
+        &stored.as_ref().map(to_values).unwrap_or_default(),
+        to_values(account),
+    );
+}
+
+/// Stores the name and the seed of a local account that a shared one has replaced, so that every
+/// node can attribute its past actions.
+pub(super) fn write_replaced(values: &mut Values, account: &Account) {
+    let (key, header) = header_entry(account);
+    values.entry(key).or_insert(header);
+}
+
+pub(super) fn revoke(values: &mut Values, account: &Account, token: &ApiToken) {
+    values.insert(revocation_key(token), json!({ "user": account.name, "revoked": token.name }));
+}
+
+/// Stores whether a local account is disabled, which also applies to its copies at other nodes.
+pub(super) fn write_disabled(values: &mut Values, account: &Account) {
+    values.insert(disabled_key(account), account.disabled.into());
+}
+
+fn disabled_key(account: &Account) -> String {
+    format!("disabled/{}", account.pseudonym_seed.to_hex())
+}
+
+fn revocation_key(token: &ApiToken) -> String {
+    format!("{REVOCATION_PREFIX}{}", token.sha256.to_hex())
+}
+
+/// Returns the accounts that are in force at a node with these local accounts.
+pub(super) fn combine(local: &[Account], values: &Values) -> AccountSet {
+    let seeds = values.keys().filter_map(|key| key.strip_prefix("account/"));
+    let mut candidates = Vec::from_iter(seeds.filter_map(|seed| read(values, seed)));
+    candidates.extend_from_slice(local);
+    // Sort by precedence, highest first. The first valid account of each name wins.
+    candidates.sort_by_key(|account| {
+        let is_local = account.claim.is_none();
+        let is_emergency = is_local && account.name == EMERGENCY_ACCOUNT;
+        let replaces_local = account.claim.is_some_and(|it| it.replaces_local);
+        Reverse((is_emergency, replaces_local, is_local, account.claim, account.pseudonym_seed))
+    });
+    let mut winners = BTreeMap::<String, Account>::new();
+    let mut names_by_identity = BTreeMap::<SsoIdentity, String>::new();
+    for mut account in candidates {
+        let name_of_person = account.sso.as_ref().and_then(|it| names_by_identity.get(it));
+        if let Some(winner) = winners.get_mut(name_of_person.unwrap_or(&account.name)) {
+            // The winner inherits the losing account's seed, so that the loser's past actions can
+            // still be attributed. The exception is two different people who have the same name at
+            // the identity provider. The person whose account lost gets an account with another
+            // name at their next login.
+            let is_other_person =
+                winner.uses_sso() && account.uses_sso() && winner.sso != account.sso;
+            if !is_other_person && winner.pseudonym_seed != account.pseudonym_seed {
+                winner.former_seeds.insert(account.pseudonym_seed);
+            }
+        } else if account.validate().is_ok() {
+            if account.name != EMERGENCY_ACCOUNT {
+                account.disabled =
+                    decode(values, &disabled_key(&account)).unwrap_or(account.disabled);
+            }
+            account.tokens.retain(|token| !values.contains_key(&revocation_key(token)));
+            names_by_identity.extend(account.sso.clone().map(|it| (it, account.name.clone())));
+            winners.insert(account.name.clone(), account);
+        }
+    }
+    AccountSet::from_valid(winners.into_values())
+}
+
+/// Describes received changes for the audit trail, without seeds or hashes. Each change is a key
+/// with its new value.
+pub(crate) fn describe_changes(stored: &Values, changes: &[(&str, Option<&Value>)]) -> Vec<Value> {
+    let received = BTreeMap::from_iter(changes.iter().copied());
+    let describe = |&(key, value): &(&str, Option<&Value>)| {
+        let mut parts = key.split('/');
+        let field = parts.next().unwrap_or_default();
+        let header_key = format!("account/{}", parts.next().unwrap_or_default());
+        let header =
+            received.get(header_key.as_str()).copied().flatten().or(stored.get(&header_key));
+        let user = header.map(|it| &it["name"]);
+        match (field, value) {
+            ("revoked", Some(names)) => names.clone(),
+            ("roles", _) => json!({ "user": user, "roles": value }),
+            ("disabled", _) => json!({ "user": user, "disabled": value }),
+            ("token", Some(token)) => {
+                json!({ "user": user, "token": token["name"], "roles": token["roles"] })
+            }
+            (_, Some(_)) => json!({ "user": user, "set": field }),
+            (_, None) => json!({ "user": user, "removed": field }),
+        }
+    };
+    changes.iter().map(describe).collect()
+}

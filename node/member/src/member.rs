@@ -1,0 +1,70 @@
+//! `Member`: everything that decides on a member's behalf in one channel.
+
+use std::sync::Arc;
+
+use precinto_ports::{NodePort, RecordsPort, SearchPort};
+use precinto_records::RecordType;
+
+use crate::{
+    accounts::Login,
+    mappings::Mappings,
+    notices::{linker::FindingLinker, watching::WatchLists},
+    spellings::Spellings,
+    store::Siblings,
+    withholdings::{extender::Extender, grounds::Grounds},
+};
+
+/// A member's decisions in one channel, and the ports that they need.
+pub struct Member {
+    /// The node.
+    pub node: Arc<dyn NodePort>,
+    /// The indexes.
+    pub search: Arc<dyn SearchPort>,
+    /// The private records.
+    pub records: Arc<dyn RecordsPort>,
+    /// The private reasons for this member's decisions to withhold benefits.
+    pub grounds: Arc<Grounds>,
+    /// Extends each withholding of benefits to the other operators of the same firm.
+    pub extender: Arc<Extender>,
+    /// Links findings to operators.
+    pub findings: FindingLinker,
+    /// The accounts' watched operators and dismissed notices.
+    pub watch_lists: WatchLists,
+    /// Officers' decisions on which operator a similar or ambiguous company name means.
+    pub spellings: Spellings,
+    /// The saved import mappings.
+    pub mappings: Mappings,
+}
+
+impl Member {
+    /// Opens the decisions in the store of `siblings`, and starts the task that records extensions.
+    pub fn start(
+        node: Arc<dyn NodePort>,
+        search: Arc<dyn SearchPort>,
+        records: Arc<dyn RecordsPort>,
+        siblings: &Siblings,
+    ) -> Member {
+        let store = &siblings.store;
+        let grounds = Arc::new(Grounds::new(store.clone()));
+        let extender =
+            Extender::start(node.clone(), search.clone(), grounds.clone(), store.clone());
+        let findings =
+            FindingLinker::new(node.clone(), search.clone(), records.clone(), extender.clone());
+        Member {
+            node,
+            search,
+            records,
+            grounds,
+            extender,
+            findings,
+            watch_lists: WatchLists::new(store.clone()),
+            spellings: Spellings::new(siblings.clone()),
+            mappings: Mappings::new(siblings.clone()),
+        }
+    }
+
+    /// Whether the caller may read records of a type, and the node can serve them.
+    pub async fn can_serve(&self, caller: &Login, record_type: RecordType) -> bool {
+        caller.may_read(record_type) && self.search.is_ready().await
+    }
+}

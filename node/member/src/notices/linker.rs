@@ -1,0 +1,183 @@
+//! Links findings to the operators of the register, for the explorer's Today page, the feed and
+//! list checks. A finding is a control result with an irregularity that names an AEO or a watched
+//! operator.
+
+use std::{collections::BTreeSet, sync::Arc, time::Duration};
+
+use parking_lot::Mutex;
+use precinto_ports::{
+    NodeError, NodePort, ReadContext, RecordsPort, SearchPort, limits::INDEX_WAIT,
+};
+use precinto_protocol::{
+    aeo::{self, Scheme},
+    agreements::{RecordRef, reading::Content},
+    hash::Hash,
+    identity::{MemberId, Role},
+};
+use precinto_records::RecordType;
+use precinto_register::{
+    CheckedEntry, Checker, Finding, FindingLinks, Findings, LinkedFinding, NamedAuthorization,
+    RegisterState, View,
+};
+use precinto_wire::findings::FindingGaps;
+use precinto_wire::ledger::AsOf;
+
+use crate::{accounts::Login, as_of::AsOfExt, withholdings::extender::Extender};
+
+/// Maintains the links between one channel's findings and its operators. All requests share these
+/// links.
+pub struct FindingLinker {
+    node: Arc<dyn NodePort>,
+    search: Arc<dyn SearchPort>,
+    records: Arc<dyn RecordsPort>,
+    extender: Arc<Extender>,
+    links: Mutex<FindingLinks>,
+}
+
+/// The links at one state of the ledger.
+pub struct LinkSnapshot<'a> {
+    /// The links from findings to firms and containers.
+    pub links: &'a FindingLinks,
+    /// The findings.
+    pub findings: &'a Findings,
+    /// The checker of the register's state.
+    pub checker: &'a Checker<'a>,
+    /// This node's member.
+    pub party: &'a str,
+    /// The present effective and recorded times.
+    pub now: aeo::AsOf,
+}
+
+impl LinkSnapshot<'_> {
+    /// Returns the register as this member sees it now.
+    pub fn view(&self) -> View<'_> {
+        View {
+            register: self.checker.register,
+            removals: self.checker.removals,
+            party: self.party,
+            now: self.now,
+        }
+    }
+
+    /// Returns the authorizations whose holders appear in a finding. Includes only those that this
+    /// member issued or whose operator is in `watched`.
+    pub fn affected_authorizations(
+        &self,
+        finding: &LinkedFinding,
+        watched: &BTreeSet<Hash>,
+    ) -> Vec<NamedAuthorization> {
+        let is_relevant = |authorization: &&NamedAuthorization| {
+            authorization.member == self.party || watched.contains(&authorization.operator)
+        };
+        finding.authorizations.iter().filter(is_relevant).cloned().collect()
+    }
+}
+
+impl FindingLinker {
+    pub(crate) fn new(
+        node: Arc<dyn NodePort>,
+        search: Arc<dyn SearchPort>,
+        records: Arc<dyn RecordsPort>,
+        extender: Arc<Extender>,
+    ) -> FindingLinker {
+        FindingLinker { node, search, records, extender, links: Mutex::default() }
+    }
+
+    /// Calls `read` with the current links. The caller must not hold a lock on the register or the
+    /// name index.
+    ///
+    /// # Errors
+    /// `index-incomplete` if the findings or the names are still loading after `max_wait`.
+    pub async fn with_links<T>(
+        &self,
+        max_wait: Duration,
+        read: impl FnOnce(&LinkSnapshot<'_>) -> T,
+    ) -> Result<T, NodeError> {
+        let party = self.node.member();
+        let removals = self.extender.removals().await?;
+        let findings = self.search.findings(max_wait).await?;
+        let names = self.search.names(max_wait).await?;
+        let register = self.search.register().await?;
+        let RegisterState { height, time_ms } = register.state();
+        let now = AsOf::new(&*self.node, height, time_ms).current_times();
+        let checker = Checker {
+            register: &register,
+            names: Some(&names),
+            removals: &removals,
+            members: &[],
+            countries: &[],
+            tag: &|scheme: Scheme, identifier: &str| self.node.lookup_tag(scheme, identifier),
+            country: precinto_import::country,
+        };
+        let mut links = self.links.lock();
+        links.update(&findings, &checker, &party);
+        Ok(read(&LinkSnapshot {
+            links: &links,
+            findings: &findings,
+            checker: &checker,
+            party: &party,
+            now,
+        }))
+    }
+
+    /// Counts the recent serious findings about the firm in each entry of a list check. Each
+    /// counted finding is reported to its owner as read. Also returns the owners of the findings
+    /// that the node lacks. The caller must have a role that may read control results.
+    pub async fn count_serious_findings(
+        &self,
+        caller: &Login,
+        entries: &[CheckedEntry],
+    ) -> Result<(Vec<Option<usize>>, Vec<MemberId>), NodeError> {
+        let mut counted_findings = Vec::new();
+        let counts = self.with_links(INDEX_WAIT, |snapshot| {
+            let count = |entry: &CheckedEntry| {
+                let mut tags = BTreeSet::new();
+                for (tag, identifier) in &entry.subjects {
+                    tags.extend(match identifier {
+                        Some((scheme, identifier)) => {
+                            snapshot.checker.firm(*scheme, identifier, snapshot.party).tags
+                        }
+                        None => snapshot.checker.firm_of(*tag, snapshot.party).tags,
+                    });
+                }
+                let firm_findings =
+                    snapshot.links.recent_serious_findings(&tags, snapshot.now.effective_ms);
+                counted_findings.extend(firm_findings.iter().copied().cloned());
+                (!tags.is_empty()).then_some(firm_findings.len())
+            };
+            (entries.iter().map(count).collect(), snapshot.findings.incomplete_owners())
+        });
+        let counts = counts.await?;
+        self.report_reads(caller.roles.iter().copied().collect(), counted_findings).await?;
+        Ok(counts)
+    }
+
+    /// Returns the members whose findings a response omits; none unless `includes_findings` is set.
+    /// `findings_incomplete` lists the owners of findings that the node lacks. It must come from
+    /// the same [`LinkSnapshot`] as the response's findings.
+    pub async fn omitted_owners(
+        &self,
+        includes_findings: bool,
+        findings_incomplete: Vec<MemberId>,
+    ) -> Result<FindingGaps, NodeError> {
+        if !includes_findings {
+            return Ok(FindingGaps::default());
+        }
+        let findings_not_permitted = self.search.partners_without_alerts().await?;
+        Ok(FindingGaps { findings_not_permitted, findings_incomplete })
+    }
+
+    /// Records that a user with `roles` has read each finding. The reads appear in the access
+    /// report for the finding's owner.
+    pub async fn report_reads(
+        &self,
+        roles: Vec<Role>,
+        findings: Vec<Arc<Finding>>,
+    ) -> Result<(), NodeError> {
+        let keys: BTreeSet<_> = findings.iter().map(|it| it.key.clone()).collect();
+        let record = |(owner, id)| RecordRef { owner, record_type: RecordType::ControlResult, id };
+        let records = keys.into_iter().map(record).collect();
+        let reader = ReadContext { roles, purpose: None, is_training: false, is_alert: true };
+        self.records.report_reads(reader, Content::Document, records).await
+    }
+}
