@@ -36,6 +36,7 @@
 #![allow(unused_qualifications, reason = "utoipa's macros qualify the types they are given")]
 
 mod access;
+mod answers;
 mod error;
 mod event_source;
 mod feed;
@@ -53,6 +54,7 @@ mod webhooks;
 pub use axum::Router;
 
 pub use access::sso::{Sso, SsoError, SsoSettings};
+pub use answers::withholdings::answer as withholding_answer;
 pub use http::{
     channels::{ChannelRegistry, ChannelStates, Channels},
     limits,
@@ -63,10 +65,7 @@ pub use http::{
     shedding::pause_before_idle,
     tls::{Tls, TlsError, TlsFiles},
 };
-pub use routes::{
-    fault_tolerance_warning, imports::ImportJob, openapi, read_time,
-    register::withholdings::answer as withholding_answer, router,
-};
+pub use routes::{fault_tolerance_warning, imports::ImportJob, openapi, read_time, router};
 pub use state::ApiConfig;
 pub use training::JOB_VARIABLE;
 pub use webhooks::Webhooks;

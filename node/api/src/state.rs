@@ -125,7 +125,7 @@ impl Shared {
 }
 
 impl AppState {
-    pub(crate) fn new(config: ApiConfig) -> AppState {
+    pub(crate) fn new(config: ApiConfig, trainer: Trainer) -> AppState {
         let member = Arc::new(Member::start(
             config.node.clone(),
             config.search.clone(),
@@ -152,7 +152,7 @@ impl AppState {
             idempotency_keys: IdempotencyKeys::new(config.saved_data_directory.join("idempotency")),
             trail: config.trail,
             files_read: ActiveFileReads::default(),
-            trainer: Trainer::new(),
+            trainer,
             channels: config.channels,
             channel_registry: config.channel_registry,
             trusted_proxy: config.trusted_proxy,

@@ -12,15 +12,13 @@ use utoipa::ToSchema;
 
 use super::{AUTHORIZATION, FINDING};
 use crate::{
+    answers::{
+        records::RecordAnswer,
+        results::{finding_answer, measures_against},
+        rows::RowBuilder,
+    },
     error::ApiError,
     model::AsOf,
-    routes::{
-        records::answers::RecordAnswer,
-        register::{
-            result_answers::{finding_answer, measures_against},
-            rows::RowBuilder,
-        },
-    },
 };
 
 /// A page of the feed.

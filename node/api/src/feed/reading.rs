@@ -25,7 +25,7 @@ use super::{
     items::FeedItem,
     waiting::{Waits, describe_wait},
 };
-use crate::{error::ApiError, model::AsOf, routes::register::rows::RowBuilder};
+use crate::{answers::rows::RowBuilder, error::ApiError, model::AsOf};
 
 /// Interval at which a waiting request checks for changes. It is also the longest wait for an
 /// index, so that a change of status is not delayed while the node scans all records.

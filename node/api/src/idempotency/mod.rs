@@ -33,6 +33,7 @@ mod changes;
 mod journal;
 mod nonces;
 mod rounds;
+pub(crate) mod waiting;
 
 use std::{
     io,
@@ -58,7 +59,7 @@ use precinto_protocol::{
 use tokio::time::Instant;
 use tracing::Instrument;
 
-pub(crate) use self::rounds::PreparedCall;
+pub(crate) use self::rounds::{Completion, PreparedCall};
 use precinto_member::clock::now_ms;
 use precinto_ports::{
     AcceptedChange, FilingError, KeyGuard, KeyedLock, NodeError, NodePort, Wait, codes,
@@ -76,8 +77,8 @@ use crate::{
         extract::ApiBytes,
         limits::{DEFAULT_WAIT, MAX_KEY_BYTES},
     },
+    idempotency::waiting::command_outcome,
     model::WaitParams,
-    routes::command_outcome,
     state::AppState,
 };
 
@@ -332,7 +333,7 @@ pub(crate) async fn submit(
     let calls: Vec<Result<PreparedCall, ApiError>> =
         calls.into_iter().map(|call| call.map(Into::into)).collect();
     let Ok(attempt) = ATTEMPT.try_with(Arc::clone) else {
-        if calls.iter().flatten().any(|call| call.keeps_consent) {
+        if calls.iter().flatten().any(|call| call.completion.is_some()) {
             return Box::pin(rounds::run_without_key(node, officer, calls)).await;
         }
         return submit_valid_calls(node, officer, calls).await;

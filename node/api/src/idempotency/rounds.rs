@@ -9,28 +9,30 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use precinto_ports::{NodePort, OfficerCall, TransactionView, Wait, codes};
+use precinto_ports::{BoxFuture, NodePort, OfficerCall, TransactionView, Wait, codes};
 use precinto_protocol::{outcome::Status, statement::OnBehalf, transaction::TransactionId};
 use tokio::time::Instant;
 
 use super::{changes::Change, missing_result_error, nonces::Nonces, submit_valid_calls};
-use crate::{
-    error::ApiError, http::limits::DEFAULT_WAIT, routes::aeo::consent::encode_with_stored_consent,
-};
+use crate::{error::ApiError, http::limits::DEFAULT_WAIT};
 
 /// The result of each call, by its position.
 pub(super) type Results = BTreeMap<u16, Result<TransactionId, ApiError>>;
 
+/// Completes a call's encoded arguments with a value that the ledger holds now.
+pub(crate) type Completion =
+    for<'a> fn(&'a dyn NodePort, &'a [u8]) -> BoxFuture<'a, Result<Vec<u8>, ApiError>>;
+
 /// A validated call, which the node may have to complete before it signs.
 pub(crate) struct PreparedCall {
     pub(crate) call: OfficerCall,
-    /// Whether the call is an amendment whose request omitted `consent`.
-    pub(crate) keeps_consent: bool,
+    /// Runs before each attempt, for an amendment whose request omitted `consent`.
+    pub(crate) completion: Option<Completion>,
 }
 
 impl From<OfficerCall> for PreparedCall {
     fn from(call: OfficerCall) -> PreparedCall {
-        PreparedCall { call, keeps_consent: false }
+        PreparedCall { call, completion: None }
     }
 }
 
@@ -39,13 +41,13 @@ pub(super) struct UnsentCall {
     position: u16,
     call: OfficerCall,
     change: Option<Change>,
-    keeps_consent: bool,
+    completion: Option<Completion>,
 }
 
 impl UnsentCall {
     pub(super) fn new(position: u16, prepared: PreparedCall) -> UnsentCall {
-        let PreparedCall { call, keeps_consent } = prepared;
-        UnsentCall { position, change: Change::from_call(&call), call, keeps_consent }
+        let PreparedCall { call, completion } = prepared;
+        UnsentCall { position, change: Change::from_call(&call), call, completion }
     }
 
     /// Whether the contract commits at most one attempt of the call.
@@ -120,8 +122,8 @@ impl Rounds<'_> {
             // Read the consent after the version. If the authorization changes between the two
             // reads, the version is outdated and the call is rejected. In the opposite order, an
             // outdated consent would be accepted.
-            if unsent.keeps_consent {
-                let args = encode_with_stored_consent(self.node, &call.args).await;
+            if let Some(complete) = unsent.completion {
+                let args = complete(self.node, &call.args).await;
                 calls.push((unsent, args.map(|args| OfficerCall { args, ..call })));
             } else {
                 calls.push((unsent, Ok(call)));
@@ -251,7 +253,7 @@ fn split_next_round(unsent: Vec<UnsentCall>) -> (Vec<UnsentCall>, Vec<UnsentCall
             return true;
         };
         let log = (operator, name.to_vec());
-        let reads_log = call.keeps_consent || call.change_needing_version().is_some();
+        let reads_log = call.completion.is_some() || call.change_needing_version().is_some();
         if !changed_logs.insert(log.clone()) && reads_log {
             blocked_logs.insert(log.clone());
         }

@@ -6,7 +6,7 @@
 //! * `import_routes` take large bodies.
 //! * `account_routes` are all others that need a token.
 
-pub(crate) mod aeo;
+mod aeo;
 mod agreement_changes;
 mod agreements;
 mod analytics;
@@ -33,14 +33,14 @@ mod identities;
 pub(crate) mod imports;
 mod ledger;
 mod library;
-pub(crate) mod mappings;
+mod mappings;
 mod network;
 mod own_contracts;
 mod problems;
 mod proof_paths;
 mod receipts;
-pub(crate) mod records;
-pub(crate) mod register;
+mod records;
+mod register;
 mod search;
 mod session;
 mod sso;
@@ -51,14 +51,12 @@ mod tlog;
 mod topics;
 mod transaction_list;
 mod transactions;
-pub(crate) mod uploads;
+mod uploads;
 mod user_copies;
 mod users;
 mod webhooks;
 
-pub(crate) use common::calls::command_outcome;
 pub use common::times::read_time;
-pub(crate) use events::EventData;
 
 use std::sync::LazyLock;
 
@@ -73,6 +71,8 @@ use utoipa::{
     openapi::security::{Http, HttpAuthScheme, SecurityScheme},
 };
 use utoipa_axum::{router::OpenApiRouter, routes};
+
+use crate::training::Trainer;
 
 pub use self::governance::cautions::fault_tolerance_warning;
 use precinto_ports::codes;
@@ -375,12 +375,13 @@ pub fn openapi() -> utoipa::openapi::OpenApi {
 /// Builds the HTTP API of one node for one channel.
 pub fn router(config: ApiConfig) -> Router {
     let tlog_open = config.tlog_open;
-    build_router(AppState::new(config), tlog_open)
+    let trainer = Trainer::new(|state| build_router(state, false));
+    build_router(AppState::new(config, trainer), tlog_open)
 }
 
 /// Builds the router from a channel's state. If `tlog_open` is true, clients can read the
 /// transparency log without a token.
-pub(crate) fn build_router(state: AppState, tlog_open: bool) -> Router {
+fn build_router(state: AppState, tlog_open: bool) -> Router {
     let (public_tlog, authenticated_tlog, audited_tlog) = match tlog_open {
         true => (tlog::metadata_routes().merge(tlog::tile_routes()), Router::new(), Router::new()),
         false => (Router::new(), tlog::metadata_routes(), tlog::tile_routes()),

@@ -28,18 +28,18 @@ use serde_json::{Value, json};
 use utoipa::{IntoParams, ToSchema};
 
 use super::{
-    aeo::{answers::identifier_answer, expiry::correct_status_times, list::next_change_ms},
+    aeo::{expiry::correct_status_times, list::next_change_ms},
     common::calls::{query_aeo, query_contract},
     filters,
     records::report_reads,
-    register::rows::flaw_answer,
 };
 use crate::{
     access::{auth::Caller, read_audit::ReadAudit},
+    answers::{aeo::identifier_answer, rows::flaw_answer, withholdings},
     error::ApiError,
     http::extract::ApiQuery,
     model::{AsOf, ConsistencyParam::Local},
-    routes::register::{firms, withholdings},
+    routes::register::firms,
     state::AppState,
 };
 

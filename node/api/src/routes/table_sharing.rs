@@ -11,7 +11,6 @@ use utoipa::{IntoParams, ToSchema};
 use super::{
     common::calls::{CommandResult, submit_and_wait},
     files::parse_digest,
-    transactions::{missing_result_error, wait_for_each},
 };
 use crate::{
     access::auth::Caller,
@@ -20,7 +19,10 @@ use crate::{
         extract::{ApiPath, ApiQuery},
         limits::DEFAULT_WAIT,
     },
-    idempotency::{Reply, submit_one},
+    idempotency::{
+        Reply, submit_one,
+        waiting::{missing_result_error, wait_for_each},
+    },
     model::{TransactionAnswer, WaitParams},
 };
 

@@ -10,9 +10,8 @@ use axum::{
 };
 use base64ct::{Base64, Encoding};
 use minicbor::Decoder;
-use precinto_ports::{Cursor, NodePort, ProofOf, TransactionView, Wait, codes};
+use precinto_ports::{Cursor, NodePort, ProofOf, Wait, codes};
 use precinto_protocol::{
-    outcome::Status,
     statement::Statement,
     transaction::{Transaction, TransactionId},
 };
@@ -22,15 +21,15 @@ use utoipa::{IntoParams, ToSchema};
 
 use crate::{
     access::{auth::Caller, read_audit::ReadAudit, scope},
+    answers::events::EventData,
     error::{ApiError, Problem},
     http::{
         extract::{ApiBytes, ApiPath, ApiQuery},
         limits::{EVENT_PAGE_SIZE, MAX_BATCH},
     },
-    idempotency::{NO_WAIT, is_repetition, remaining_wait},
+    idempotency::waiting::{missing_result_error, wait_for_each},
     model::{TransactionAnswer, WaitFor, WaitParams},
     proofs::{self, ProofParam},
-    routes::EventData,
 };
 
 /// The options of a submission: waiting and endorsement.
@@ -270,46 +269,6 @@ async fn submit_and_wait(
     let statuses = wait_for_each(node, accepted.collect(), wait_limit).await.into_iter();
     let answers: Answers = statuses.map(|view| view.map(TransactionAnswer::from)).collect();
     if answers.len() == count { Ok(answers) } else { Err(missing_result_error()) }
-}
-
-/// Waits for the accepted transactions as requested. Returns, for each item, its transaction's
-/// status or its original error.
-pub(crate) async fn wait_for_each(
-    node: &dyn NodePort,
-    accepted: Vec<Result<TransactionId, ApiError>>,
-    wait_limit: Option<Wait>,
-) -> Vec<Result<TransactionView, ApiError>> {
-    let ids = accepted.iter().filter_map(|item| item.as_ref().ok().copied()).collect();
-    let mut views = wait_for_statuses(node, ids, wait_limit).await.into_iter();
-    let statuses = accepted.into_iter().map(|item| {
-        item?;
-        views.next().ok_or_else(missing_result_error)
-    });
-    statuses.collect()
-}
-
-/// Waits for accepted transactions as requested, and returns their statuses. If the wait fails,
-/// they are reported as `pending`, because the node has still accepted them.
-async fn wait_for_statuses(
-    node: &dyn NodePort,
-    ids: Vec<TransactionId>,
-    wait_limit: Option<Wait>,
-) -> Vec<TransactionView> {
-    let pending = |id| TransactionView::unfinished(id, Status::Pending);
-    // A repeated request always reads the status, because its transactions may have finished long
-    // ago.
-    let statuses = match wait_limit.or(is_repetition().then_some(NO_WAIT)) {
-        Some(wait_limit) if !ids.is_empty() => {
-            node.wait(ids.clone(), remaining_wait(wait_limit)).await.ok()
-        }
-        _ => None,
-    };
-    statuses.unwrap_or_else(|| ids.into_iter().map(pending).collect())
-}
-
-/// Returns the internal error for a port that did not return one result for each item.
-pub(crate) fn missing_result_error() -> ApiError {
-    ApiError::new(codes::INTERNAL, "the node did not return a result for every item")
 }
 
 /// The wait and the response format of a request for a transaction's status.

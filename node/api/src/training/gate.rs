@@ -23,7 +23,6 @@ use zeroize::Zeroizing;
 use crate::{
     access::auth::{Caller, bearer_token},
     error::ApiError,
-    routes::build_router,
     state::AppState,
 };
 
@@ -59,7 +58,7 @@ impl Gate {
             roles: analyst.roles().clone(),
             digest: token_digest(&token),
         };
-        let mut router = build_router(state.clone(), false);
+        let mut router = (state.trainer.build_router)(state.clone());
         if !prefix.is_empty() {
             router = Router::new().nest_service(prefix, router);
         }

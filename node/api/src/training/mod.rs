@@ -101,11 +101,15 @@ struct TrainingError {
     hint: String,
 }
 
+/// Builds the API that a job's gate serves.
+pub(crate) type BuildRouter = fn(AppState) -> axum::Router;
+
 /// The training jobs of one channel.
 pub(crate) struct Trainer {
     /// The permit to run a job. All channels of a node use the permit of the channel `main`.
     slot: Arc<Semaphore>,
     latest: Mutex<Option<Handle>>,
+    build_router: BuildRouter,
 }
 
 #[derive(Clone)]
@@ -115,8 +119,8 @@ struct Handle {
 }
 
 impl Trainer {
-    pub(crate) fn new() -> Trainer {
-        Trainer { slot: Arc::new(Semaphore::new(1)), latest: Mutex::default() }
+    pub(crate) fn new(build_router: BuildRouter) -> Trainer {
+        Trainer { slot: Arc::new(Semaphore::new(1)), latest: Mutex::default(), build_router }
     }
 
     /// Returns the running or latest job.

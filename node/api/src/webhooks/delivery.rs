@@ -19,10 +19,10 @@ use serde::Serialize;
 use tokio::time::{Instant, sleep};
 
 use crate::{
+    answers::events::EventData,
     event_source::{EventSource, matches_topic},
     feed::StateFeed,
     http::{limits::EVENT_PAGE_SIZE, outbound::Outbound},
-    routes::EventData,
 };
 
 /// Maximum events in one delivery. Batching keeps a bulk import from causing thousands of requests,

@@ -10,12 +10,10 @@ use serde::{Deserialize, Serialize};
 use serde_json::json;
 use utoipa::{IntoParams, ToSchema};
 
-use super::{
-    answers::AliasAnswer, commands::ROLE, fields::parse_operator, forms::aeo_call,
-    queries::read_operator,
-};
+use super::{commands::ROLE, fields::parse_operator, forms::aeo_call, queries::read_operator};
 use crate::{
     access::{auth::Caller, read_audit::ReadAudit},
+    answers::aeo::AliasAnswer,
     error::ApiError,
     http::extract::{ApiJson, ApiPath, ApiQuery},
     model::{AsOf, ConsistencyParam, WaitParams},

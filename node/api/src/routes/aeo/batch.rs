@@ -16,9 +16,9 @@ use crate::{
     access::auth::Caller,
     error::ApiError,
     http::extract::{ApiJson, ApiQuery},
-    idempotency::{PreparedCall, Reply, is_repetition, submit},
+    idempotency::{PreparedCall, Reply, is_repetition, submit, waiting::wait_for_each},
     model::{TransactionAnswer, WaitParams},
-    routes::transactions::{ItemAnswer, check_count, wait_for_each},
+    routes::transactions::{ItemAnswer, check_count},
 };
 
 /// A batch of operations on authorizations.

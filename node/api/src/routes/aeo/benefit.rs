@@ -21,9 +21,10 @@ use serde::{Deserialize, Serialize};
 use serde_json::json;
 use utoipa::{IntoParams, ToSchema};
 
-use super::{answers::StandingAnswer, proving::to_proof_operator, queries::read_operator};
+use super::{proving::to_proof_operator, queries::read_operator};
 use crate::{
     access::{auth::Caller, read_audit::ReadAudit},
+    answers::{aeo::StandingAnswer, withholdings},
     error::ApiError,
     http::extract::ApiQuery,
     model::ConsistencyParam,
@@ -36,7 +37,6 @@ use crate::{
             times,
         },
         filters,
-        register::withholdings,
     },
     state::AppState,
 };

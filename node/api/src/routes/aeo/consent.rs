@@ -54,7 +54,7 @@ pub(super) async fn fill_in_stored_consent(
 }
 
 /// Returns the encoded arguments of an amendment, with the consent that is stored now.
-pub(crate) async fn encode_with_stored_consent(
+pub(super) async fn encode_with_stored_consent(
     node: &dyn NodePort,
     encoded_args: &[u8],
 ) -> Result<Vec<u8>, ApiError> {

@@ -5,9 +5,7 @@ use precinto_member::{
     as_of::{AsKnownExt, AsOfExt},
     withholdings::extender::{NameRequirement, Snapshot},
 };
-use precinto_protocol::aeo::{
-    self, eligibility::Eligibility, query::NumberQuery, verdict::Inquiry,
-};
+use precinto_protocol::aeo::{self, query::NumberQuery, verdict::Inquiry};
 use precinto_wire::{
     authorizations::ArrangementEligibility, ledger::AsKnown, withholdings::WithholdingAnswer,
 };
@@ -18,10 +16,11 @@ use utoipa::{IntoParams, ToSchema};
 use super::queries::find_by_number;
 use crate::{
     access::read_audit::ReadAudit,
+    answers::{rows::arrangement_eligibility, withholdings},
     error::ApiError,
     http::extract::{ApiPath, ApiQuery},
     model::ConsistencyParam,
-    routes::{common::times, register::withholdings},
+    routes::common::times,
     state::AppState,
 };
 
@@ -99,17 +98,4 @@ pub(crate) async fn eligibility(
         issuer_left_ms,
         as_of: AsKnown::new(read_at, as_of),
     }))
-}
-
-pub(crate) fn arrangement_eligibility(
-    Eligibility { query, answer, types, roles, .. }: Eligibility,
-) -> ArrangementEligibility {
-    ArrangementEligibility {
-        mra: query.mra,
-        due: answer.is_due(),
-        reason: answer.reason_name().into(),
-        since_ms: answer.since_ms,
-        types: types.iter().map(ToString::to_string).collect(),
-        roles: roles.iter().map(ToString::to_string).collect(),
-    }
 }

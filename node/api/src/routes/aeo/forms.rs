@@ -15,14 +15,14 @@ use serde_json::{Map, Value};
 use utoipa::ToSchema;
 
 use super::{
-    consent::fill_in_stored_consent,
+    consent::{encode_with_stored_consent, fill_in_stored_consent},
     fields::{self, parse_operator, verify_check_digit},
     guarding,
     queries::find_by_number,
 };
 use crate::{
     error::{ApiError, Cause},
-    idempotency::PreparedCall,
+    idempotency::{Completion, PreparedCall},
     model::ConsistencyParam,
     routes::common::{
         fields::{FieldError, date, hash, parse_enum, parse_enum_set},
@@ -218,7 +218,9 @@ impl AmendForm {
             fill_in_stored_consent(node, &mut args, &guard).await?;
         }
         let call = guarding::amendment_call(node, args, guard, keeps_consent).await?;
-        Ok(PreparedCall { call, keeps_consent })
+        let keep_consent: Completion =
+            |node, args| Box::pin(encode_with_stored_consent(node, args));
+        Ok(PreparedCall { call, completion: keeps_consent.then_some(keep_consent) })
     }
 }
 

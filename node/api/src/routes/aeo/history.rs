@@ -17,12 +17,10 @@ use serde::{Deserialize, Serialize};
 use serde_json::json;
 use utoipa::{IntoParams, ToSchema};
 
-use super::{
-    answers::TransitionAnswer,
-    queries::{find_by_number, read_operator, unknown_authorization},
-};
+use super::queries::{find_by_number, read_operator, unknown_authorization};
 use crate::{
     access::read_audit::ReadAudit,
+    answers::aeo::TransitionAnswer,
     error::ApiError,
     http::extract::{ApiPath, ApiQuery},
     model::{AsOf, ConsistencyParam},

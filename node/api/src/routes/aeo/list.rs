@@ -30,9 +30,10 @@ use serde_json::json;
 use tokio::time::timeout;
 use utoipa::{IntoParams, ToSchema};
 
-use super::{answers::StandingAnswer, expiry::correct_status_times, versions::History};
+use super::{expiry::correct_status_times, versions::History};
 use crate::{
     access::{auth::Caller, read_audit::ReadAudit},
+    answers::aeo::StandingAnswer,
     error::ApiError,
     http::{extract::ApiQuery, limits::MAX_LIST_CALLS},
     model::{AsOf, ConsistencyParam},

@@ -2,18 +2,16 @@
 //! eligibility.
 
 pub(super) mod aliases;
-pub(super) mod answers;
 pub(super) mod batch;
 pub(super) mod benefit;
 pub(super) mod cancelling;
 pub(super) mod commands;
-pub(crate) mod consent;
-mod details;
+mod consent;
 pub(super) mod eligibility;
 pub(super) mod expiry;
 pub(super) mod fields;
 pub(super) mod forms;
-pub(crate) mod guarding;
+pub(super) mod guarding;
 pub(super) mod history;
 pub(super) mod list;
 pub(super) mod mras;
@@ -23,5 +21,4 @@ pub(super) mod queries;
 pub(super) mod tags;
 pub(super) mod versions;
 
-pub(super) use answers::AeoPayload;
 pub(super) use forms::read_row;

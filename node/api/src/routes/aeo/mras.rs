@@ -21,13 +21,10 @@ use precinto_protocol::{
 use serde::{Deserialize, Serialize};
 use utoipa::{IntoParams, ToSchema};
 
-use super::{
-    answers::{FormerPartyAnswer, MraAnswer},
-    fields,
-    forms::aeo_call,
-};
+use super::{fields, forms::aeo_call};
 use crate::{
     access::auth::Caller,
+    answers::aeo::{FormerPartyAnswer, MraAnswer},
     error::ApiError,
     http::extract::{ApiJson, ApiPath, ApiQuery},
     model::{AsOf, ConsistencyParam, WaitParams},

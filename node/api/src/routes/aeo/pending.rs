@@ -17,18 +17,16 @@ use serde::{Deserialize, Serialize};
 use serde_json::json;
 use utoipa::{IntoParams, ToSchema};
 
-use super::{answers::PendingAnswer, fields, forms::aeo_call};
+use super::{fields, forms::aeo_call};
 use crate::{
     access::{auth::Caller, read_audit::ReadAudit},
+    answers::{aeo::PendingAnswer, details::details_answer},
     error::ApiError,
     http::extract::{ApiJson, ApiQuery},
     model::{AsOf, ConsistencyParam, WaitParams},
-    routes::{
-        aeo::details::details_answer,
-        common::{
-            calls::{CommandResult, Submitted, query_aeo, submit_and_wait},
-            fields::{FieldError, read_limit},
-        },
+    routes::common::{
+        calls::{CommandResult, Submitted, query_aeo, submit_and_wait},
+        fields::{FieldError, read_limit},
     },
     state::AppState,
 };

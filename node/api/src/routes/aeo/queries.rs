@@ -26,13 +26,13 @@ use serde_json::json;
 use utoipa::{IntoParams, ToSchema};
 
 use super::{
-    answers::StandingAnswer,
     expiry::correct_status_times,
     fields::{self, parse_operator},
     proving::to_proof_operator,
 };
 use crate::{
     access::{auth::Caller, read_audit::ReadAudit},
+    answers::aeo::StandingAnswer,
     error::ApiError,
     http::extract::{ApiPath, ApiQuery},
     model::{AsOf, ConsistencyParam},

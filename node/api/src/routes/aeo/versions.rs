@@ -20,9 +20,10 @@ use serde::{Deserialize, Serialize};
 use serde_json::json;
 use utoipa::{IntoParams, ToSchema};
 
-use super::{answers::TermsAnswer, expiry::KeptStatusAnswer, queries::find_by_number};
+use super::{expiry::KeptStatusAnswer, queries::find_by_number};
 use crate::{
     access::read_audit::ReadAudit,
+    answers::aeo::TermsAnswer,
     error::ApiError,
     http::{
         extract::{ApiPath, ApiQuery},

@@ -12,12 +12,10 @@ use utoipa::{IntoParams, ToSchema};
 
 use crate::{
     access::{auth::Caller, read_audit::ReadAudit},
+    answers::records::FaultAnswer,
     error::ApiError,
     http::extract::{ApiJson, ApiQuery},
-    routes::{
-        records::{answers::FaultAnswer, check_reader},
-        transactions::check_count,
-    },
+    routes::{records::check_reader, transactions::check_count},
     state::AppState,
 };
 

@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 
 use minicbor::{Decode, Encode};
 use precinto_member::as_of::AsOfExt;
-use precinto_ports::{NodePort, QueryCall, Wait};
-use precinto_protocol::{aeo::CONTRACT, cbor, statement::OnBehalf, transaction::TransactionId};
+use precinto_ports::{NodePort, QueryCall};
+use precinto_protocol::{aeo::CONTRACT, cbor, statement::OnBehalf};
 use utoipa::{
     IntoResponses, ToSchema,
     openapi::{Content, Ref, RefOr, Response, ResponseBuilder},
@@ -13,9 +13,8 @@ use utoipa::{
 
 use crate::{
     error::ApiError,
-    idempotency::{PreparedCall, Reply, submit_one},
+    idempotency::{PreparedCall, Reply, submit_one, waiting::command_outcome},
     model::{AsOf, ConsistencyParam, TransactionAnswer, WaitParams},
-    routes::transactions::{missing_result_error, wait_for_each},
 };
 
 pub(in crate::routes) type CommandResult = Result<TransactionAnswer, ApiError>;
@@ -86,18 +85,4 @@ pub(in crate::routes) async fn submit_and_wait(
     let wait_condition = wait.to_wait()?;
     let id = submit_one(node, officer, call, Reply::Transaction).await?;
     command_outcome(node, id, wait_condition).await
-}
-
-/// Waits for the transaction of a command as requested. A refusal by the ledger is an error.
-pub(crate) async fn command_outcome(
-    node: &dyn NodePort,
-    id: TransactionId,
-    wait_condition: Option<Wait>,
-) -> CommandResult {
-    let outcome = wait_for_each(node, vec![Ok(id)], wait_condition).await.pop();
-    let view = outcome.ok_or_else(missing_result_error)??;
-    match ApiError::from_failed_transaction(&view) {
-        Some(error) => Err(error.explain_older_contract()),
-        None => Ok(view.into()),
-    }
 }

@@ -25,11 +25,11 @@ use crate::{
     access::auth::Caller,
     error::ApiError,
     http::limits::MAX_PAGE,
+    idempotency::waiting::missing_result_error,
     model::ConsistencyParam,
     routes::{
         aeo::{read_row, versions::History},
         common::calls::query_aeo,
-        transactions::missing_result_error,
     },
     state::AppState,
 };

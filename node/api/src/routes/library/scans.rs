@@ -11,12 +11,13 @@ use utoipa::{IntoParams, ToSchema};
 
 use crate::{
     access::{auth::Caller, read_audit::ReadAudit},
+    answers::records::RecordAnswer,
     error::ApiError,
     http::extract::{ApiPath, ApiQuery},
     routes::{
         common::fields::read_limit,
         files::OwnerParams,
-        records::{answers::RecordAnswer, check_reader, read_id, report_reads, unknown_record},
+        records::{check_reader, read_id, report_reads, unknown_record},
     },
     state::AppState,
 };

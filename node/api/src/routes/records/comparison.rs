@@ -4,7 +4,8 @@ use precinto_ports::{Comparison, RecordVerdict};
 use serde::Serialize;
 use utoipa::ToSchema;
 
-use super::{answers::FaultAnswer, history::ChangeAnswer};
+use super::history::ChangeAnswer;
+use crate::answers::records::FaultAnswer;
 
 /// A valid document, compared with the versions of its record.
 #[serde_with::skip_serializing_none]

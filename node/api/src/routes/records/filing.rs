@@ -21,20 +21,21 @@ use serde::{Deserialize, Serialize};
 use serde_json::{json, value::RawValue};
 use utoipa::{IntoParams, ToSchema};
 
-use super::{answers::FaultAnswer, comparison::ComparisonAnswer, named_models, read_id, read_type};
+use super::{comparison::ComparisonAnswer, named_models, read_id, read_type};
 use crate::{
     access::{auth::Caller, read_audit::OccasionalReadAudit},
+    answers::records::FaultAnswer,
     error::{ApiError, Problem},
     http::{
         extract::{ApiJson, ApiPath, ApiQuery},
         limits::DEFAULT_WAIT,
     },
-    idempotency::{change_record, change_records},
-    model::{TransactionAnswer, WaitFor, WaitParams},
-    routes::{
-        aeo::batch::BatchMode,
-        transactions::{check_count, missing_result_error, wait_for_each},
+    idempotency::{
+        change_record, change_records,
+        waiting::{missing_result_error, wait_for_each},
     },
+    model::{TransactionAnswer, WaitFor, WaitParams},
+    routes::{aeo::batch::BatchMode, transactions::check_count},
 };
 
 /// A version number that no record has. With this value as `follows`, a document is reported as

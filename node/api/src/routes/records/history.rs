@@ -13,11 +13,10 @@ use utoipa::{
     openapi::schema::{ArrayBuilder, ObjectBuilder, SchemaType, Type},
 };
 
-use super::{
-    answers::RecordAnswer, check_reader, read_id, read_type, report_reads, unknown_record,
-};
+use super::{check_reader, read_id, read_type, report_reads, unknown_record};
 use crate::{
     access::{auth::Caller, read_audit::ReadAudit},
+    answers::records::RecordAnswer,
     error::ApiError,
     http::extract::{ApiPath, ApiQuery},
     routes::analytics::reasons::ActivationReason,

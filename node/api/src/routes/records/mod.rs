@@ -2,23 +2,22 @@
 //! records, and `search` finds both those and the records received from partners. Handlers
 //! check the caller's role, and then call `RecordsPort` (`ports::records`).
 
-pub(crate) mod answers;
-pub(crate) mod approving;
-pub(crate) mod comparison;
-pub(crate) mod confirm_annotations;
-pub(crate) mod coverage;
-pub(crate) mod erasing;
-pub(crate) mod filing;
+pub(super) mod approving;
+pub(super) mod comparison;
+pub(super) mod confirm_annotations;
+pub(super) mod coverage;
+pub(super) mod erasing;
+pub(super) mod filing;
 mod filter;
-pub(crate) mod history;
+pub(super) mod history;
 mod ledger_mentions;
-pub(crate) mod mentions;
+pub(super) mod mentions;
 mod named_models;
-pub(crate) mod opening;
-pub(crate) mod proving;
-pub(crate) mod search;
+pub(super) mod opening;
+pub(super) mod proving;
+pub(super) mod search;
 mod subject_access;
-pub(crate) mod summary;
+pub(super) mod summary;
 
 use precinto_ports::{ReadContext, RecordsPort, StoredRecord, codes};
 use precinto_protocol::{

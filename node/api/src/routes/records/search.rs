@@ -25,13 +25,13 @@ use serde_json::json;
 use utoipa::{IntoParams, ToSchema};
 
 use super::{
-    answers::RecordAnswer,
     check_reader,
     filter::{FindParams, MAX_OUTLINES},
     read_id, read_type, report_reads, unknown_record,
 };
 use crate::{
     access::{auth::Caller, read_audit::ReadAudit},
+    answers::records::RecordAnswer,
     error::{ApiError, Cause},
     http::extract::{ApiPath, ApiQuery},
     proofs::{self, ProofParam},

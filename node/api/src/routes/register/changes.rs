@@ -39,20 +39,19 @@ use serde::Deserialize;
 use serde_json::json;
 use utoipa::IntoParams;
 
-use super::{
-    result_answers::{named_holder, result_notice},
-    rows::RowBuilder,
-    withholdings::WithholdingHistory,
-};
 use crate::{
     access::{auth::Caller, read_audit::ReadAudit},
+    answers::{
+        results::{finding_answer, named_holder, result_notice},
+        rows::RowBuilder,
+        withholdings::WithholdingHistory,
+    },
     error::ApiError,
     http::{
         extract::ApiQuery,
         limits::{DEFAULT_PAGE, MAX_BATCH},
     },
     model::AsOf,
-    routes::register::result_answers::finding_answer,
     state::AppState,
 };
 

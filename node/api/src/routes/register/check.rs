@@ -32,9 +32,9 @@ use precinto_wire::{
 use serde::Deserialize;
 use utoipa::{IntoParams, ToSchema};
 
-use super::rows::{RowBuilder, audit_summary, authorizations_in_result, public_identifier};
 use crate::{
     access::{auth::Caller, read_audit::ReadAudit},
+    answers::rows::{RowBuilder, audit_summary, authorizations_in_result, public_identifier},
     error::ApiError,
     http::extract::{ApiJson, ApiQuery},
     proofs::{self, ProofParam},

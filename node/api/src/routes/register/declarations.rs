@@ -19,16 +19,19 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Value, value::RawValue};
 use utoipa::{IntoParams, ToSchema};
 
-use super::rows::{RowBuilder, audit_summary, authorizations_in_result};
 use crate::{
     access::{auth::Caller, read_audit::ReadAudit},
+    answers::{
+        records::FaultAnswer,
+        results::finding_answer,
+        rows::{RowBuilder, audit_summary, authorizations_in_result},
+    },
     error::ApiError,
     http::extract::{ApiJson, ApiQuery},
     model::AsOf,
     routes::{
         analytics::scoring::{ScoreForm, read_list},
-        records::{answers::FaultAnswer, check_reader},
-        register::result_answers::finding_answer,
+        records::check_reader,
         transactions::check_count,
     },
     state::AppState,

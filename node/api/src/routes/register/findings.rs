@@ -13,12 +13,12 @@ use utoipa::{IntoParams, ToSchema};
 
 use crate::{
     access::{auth::Caller, read_audit::ReadAudit},
+    answers::results::finding_answer,
     error::ApiError,
     http::extract::ApiQuery,
     routes::{
         common::fields::{self, FieldError},
         records::check_reader,
-        register::result_answers::finding_answer,
     },
     state::AppState,
 };

@@ -23,9 +23,9 @@ use serde::{Deserialize, Serialize};
 use serde_json::json;
 use utoipa::{IntoParams, ToSchema};
 
-use super::rows::RowBuilder;
 use crate::{
     access::{auth::Caller, read_audit::ReadAudit},
+    answers::rows::RowBuilder,
     error::ApiError,
     http::{
         extract::ApiQuery,

@@ -14,9 +14,9 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use utoipa::ToSchema;
 
-use super::rows::{RowBuilder, audit_summary};
 use crate::{
     access::{auth::Caller, read_audit::ReadAudit},
+    answers::rows::{RowBuilder, audit_summary},
     error::ApiError,
     http::{extract::ApiJson, limits::MAX_BATCH},
     model::ConsistencyParam,

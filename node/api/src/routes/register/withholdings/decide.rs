@@ -38,16 +38,18 @@ use crate::{
     access::{auth::Caller, read_audit::new_action},
     error::ApiError,
     http::extract::{ApiJson, ApiQuery},
-    idempotency::{Reply, submit_one},
+    idempotency::{
+        Reply, submit_one,
+        waiting::{command_outcome, missing_result_error},
+    },
     model::WaitParams,
     routes::{
         aeo::{self, forms::validate_reference},
         common::{
-            calls::{CommandResult, Submitted, command_outcome},
+            calls::{CommandResult, Submitted},
             fields,
             times::{TimeForm, parse_effective_ms},
         },
-        transactions::missing_result_error,
     },
     state::AppState,
 };

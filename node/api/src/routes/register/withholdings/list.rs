@@ -17,9 +17,9 @@ use serde::Deserialize;
 use serde_json::json;
 use utoipa::IntoParams;
 
-use super::WithholdingHistory;
 use crate::{
     access::{auth::Caller, read_audit::ReadAudit},
+    answers::{rows::RowBuilder, withholdings::WithholdingHistory},
     error::ApiError,
     http::{
         extract::ApiQuery,
@@ -28,7 +28,6 @@ use crate::{
     routes::{
         common::fields::{self, FieldError},
         filters::check_member,
-        register::rows::RowBuilder,
     },
     state::AppState,
 };

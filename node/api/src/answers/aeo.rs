@@ -19,7 +19,7 @@ use serde::Serialize;
 use utoipa::ToSchema;
 
 use super::details::{OperatorDetailsAnswer, details_answer};
-use crate::routes::register::withholdings;
+use crate::answers::withholdings;
 
 /// The public part of an authorization as recorded.
 #[derive(Debug, Serialize, ToSchema)]
@@ -58,7 +58,7 @@ impl From<Authorization> for AuthorizationAnswer {
 /// The terms of an authorization.
 #[serde_with::skip_serializing_none]
 #[derive(Debug, Serialize, ToSchema)]
-pub(super) struct TermsAnswer {
+pub(crate) struct TermsAnswer {
     /// AEO types: `AEOC`, `AEOS`, or both.
     types: Vec<String>,
     /// The operator's roles in the supply chain.
@@ -133,7 +133,7 @@ pub(crate) struct StandingAnswer {
     withheld_by: Vec<WithholdingAnswer>,
     /// With `names=true`: the operator's name and identifiers, if this node holds a record that the
     /// caller may read.
-    pub(super) details: Option<OperatorDetailsAnswer>,
+    pub(crate) details: Option<OperatorDetailsAnswer>,
 }
 
 impl StandingAnswer {
@@ -149,7 +149,7 @@ impl StandingAnswer {
         StandingAnswer { details, ..StandingAnswer::new(standing, removals, as_of) }
     }
 
-    pub(super) fn new(
+    pub(crate) fn new(
         standing: aeo::StandingAuthorization,
         removals: &Removals,
         as_of: AsKnown,
@@ -254,7 +254,7 @@ pub(crate) struct PendingAnswer {
     expired: bool,
     /// With `names=true`: the operator's name and identifiers, if this node holds a record that the
     /// caller may read.
-    pub(super) details: Option<OperatorDetailsAnswer>,
+    pub(crate) details: Option<OperatorDetailsAnswer>,
 }
 
 impl PendingAnswer {
@@ -370,16 +370,16 @@ pub(crate) struct MraAnswer {
     /// The parties that were removed from the network; absent if there is none.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     #[schema(required = false)]
-    pub(super) former_parties: Vec<FormerPartyAnswer>,
+    pub(crate) former_parties: Vec<FormerPartyAnswer>,
 }
 
 /// A party that was removed from the network.
 #[derive(Debug, Serialize, ToSchema)]
-pub(super) struct FormerPartyAnswer {
+pub(crate) struct FormerPartyAnswer {
     /// Member id of the party.
-    pub(super) member: String,
+    pub(crate) member: String,
     /// Ledger time of the removal, Unix time in milliseconds.
-    pub(super) removed_ms: u64,
+    pub(crate) removed_ms: u64,
 }
 
 /// The start date of a multilateral arrangement between two of its parties.

@@ -53,7 +53,7 @@ pub(crate) struct RecordAnswer {
     delay: Option<DelayAnswer>,
     /// The document as its author wrote it; absent if this node does not hold the document.
     #[schema(value_type = Option<Object>)]
-    pub(super) record: Option<Box<RawValue>>,
+    pub(crate) record: Option<Box<RawValue>>,
     /// The owner's reference, if this node's copy of the document has one. Returned in outlines,
     /// which are list entries without the document.
     reference: Option<String>,
@@ -196,7 +196,7 @@ impl FactsAnswer {
 impl RecordAnswer {
     /// Returns the outline of a control result with its operators and goods. For a partner's
     /// result, the caller must report this as a read.
-    pub(super) fn outline_with_subject(stored: StoredRecord) -> Result<RecordAnswer, ApiError> {
+    pub(crate) fn outline_with_subject(stored: StoredRecord) -> Result<RecordAnswer, ApiError> {
         let document = stored.document.as_ref().and_then(|it| serde_json::from_str(it).ok());
         let subject = document.as_ref().map(ControlSubject::from_document);
         Ok(RecordAnswer { subject, ..RecordAnswer::outline(stored)? })

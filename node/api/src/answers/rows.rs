@@ -4,20 +4,22 @@ use std::collections::BTreeSet;
 
 use precinto_member::names::Names;
 use precinto_protocol::{
-    aeo::{AsOf, PublicIdentifier, Scheme, StandingAuthorization, verdict::Verdict},
+    aeo::{
+        AsOf, PublicIdentifier, Scheme, StandingAuthorization, eligibility::Eligibility,
+        verdict::Verdict,
+    },
     proof::Removals,
 };
 use precinto_register::{CheckedEntry, Flaw};
 use precinto_wire::{
-    authorizations::{AuthorizationRow, DecisionAnswer},
+    authorizations::{ArrangementEligibility, AuthorizationRow, DecisionAnswer},
     checks::{CheckedAnswer, FlawAnswer},
     withholdings::WithheldAuthorization,
 };
 
-use super::withholdings;
-use crate::routes::aeo::{
-    answers::{identifier_answer, own_standing},
-    eligibility::arrangement_eligibility,
+use crate::answers::{
+    aeo::{identifier_answer, own_standing},
+    withholdings,
 };
 
 /// Maximum number of authorizations that one line of the audit trail lists.
@@ -33,7 +35,7 @@ pub(crate) struct RowBuilder {
 }
 
 impl RowBuilder {
-    pub(super) fn authorization(&self, standing: StandingAuthorization) -> AuthorizationRow {
+    pub(crate) fn authorization(&self, standing: StandingAuthorization) -> AuthorizationRow {
         let (status, since_ms) = self.removals.authorization(&standing, self.as_of);
         let status_if_issuer_stayed = own_standing(status, &standing);
         let authorization = standing.authorization;
@@ -85,7 +87,7 @@ impl RowBuilder {
         )
     }
 
-    pub(super) fn withheld_authorization(
+    pub(crate) fn withheld_authorization(
         &self,
         standing: &StandingAuthorization,
     ) -> WithheldAuthorization {
@@ -94,7 +96,7 @@ impl RowBuilder {
         WithheldAuthorization { member, number, operator, standing, name }
     }
 
-    pub(super) fn checked_answer(&self, checked: CheckedEntry) -> CheckedAnswer {
+    pub(crate) fn checked_answer(&self, checked: CheckedEntry) -> CheckedAnswer {
         let undecided =
             DecisionAnswer { reason: checked.reason().into(), ..DecisionAnswer::default() };
         let (authorization, decision) = checked.verdict.map(|it| self.verdict(it)).unzip();
@@ -125,12 +127,12 @@ pub(crate) fn flaw_answer(Flaw { code, schemes, explanation }: Flaw) -> FlawAnsw
     }
 }
 
-pub(super) fn public_identifier((scheme, value): (Scheme, String)) -> PublicIdentifier {
+pub(crate) fn public_identifier((scheme, value): (Scheme, String)) -> PublicIdentifier {
     PublicIdentifier { scheme: scheme.name().into(), value }
 }
 
 /// Returns the authorizations that a result shows.
-pub(super) fn authorizations_in_result(
+pub(crate) fn authorizations_in_result(
     checked: &CheckedEntry,
 ) -> impl Iterator<Item = &StandingAuthorization> {
     checked.verdict.iter().map(|it| &it.authorization).chain(&checked.other_authorizations)
@@ -138,7 +140,7 @@ pub(super) fn authorizations_in_result(
 
 /// Describes results for the audit trail. It lists the authorizations that were found, and never
 /// the text that the caller submitted.
-pub(super) fn audit_summary<'a>(
+pub(crate) fn audit_summary<'a>(
     shown: impl Iterator<Item = &'a StandingAuthorization>,
 ) -> serde_json::Value {
     let keys: BTreeSet<_> = shown
@@ -146,4 +148,17 @@ pub(super) fn audit_summary<'a>(
         .collect();
     let listed: Vec<_> = keys.iter().take(MAX_AUDITED).collect();
     serde_json::json!({ "authorizations": listed, "found": keys.len() })
+}
+
+pub(crate) fn arrangement_eligibility(
+    Eligibility { query, answer, types, roles, .. }: Eligibility,
+) -> ArrangementEligibility {
+    ArrangementEligibility {
+        mra: query.mra,
+        due: answer.is_due(),
+        reason: answer.reason_name().into(),
+        since_ms: answer.since_ms,
+        types: types.iter().map(ToString::to_string).collect(),
+        roles: roles.iter().map(ToString::to_string).collect(),
+    }
 }

@@ -5,7 +5,7 @@ use precinto_wire::authorizations::IdentifierAnswer;
 use serde::Serialize;
 use utoipa::ToSchema;
 
-use super::answers::identifier_answer;
+use super::aeo::identifier_answer;
 
 /// The operator's name and identifiers, from the private `aeo` record of an authorization.
 #[derive(Debug, Serialize, ToSchema)]
