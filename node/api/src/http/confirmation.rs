@@ -1,9 +1,6 @@
 //! Delays the response to a write until the siblings have stored it, and names those that have not.
 
-use axum::{
-    extract::{MatchedPath, Request},
-    http::{HeaderMap, HeaderValue},
-};
+use axum::http::{HeaderMap, HeaderValue};
 use precinto_member::store::Siblings;
 
 use crate::state::Shared;
@@ -12,23 +9,13 @@ use crate::state::Shared;
 /// runs release 0.5 or earlier, and receives the change only after its upgrade.
 pub(crate) const HEADER: &str = "Precinto-Unconfirmed-Nodes";
 
-/// The beginnings of the paths that change accounts.
-const ACCOUNT_PATHS: [&str; 3] = ["/v1/users", "/v1/user-copies", "/v1/session/password"];
-
-/// The beginnings of the paths that change the store of the request's channel.
-const CHANNEL_PATHS: [&str; 6] = [
-    "/v1/aeo/changes/dismiss",
-    "/v1/aeo/spellings",
-    "/v1/aeo/watch",
-    "/v1/aeo/withholdings",
-    "/v1/mappings",
-    "/v1/webhooks",
-];
-
-/// Whether a write request to this path changes a member store.
-pub(crate) fn is_replicated(path: &str) -> bool {
-    ACCOUNT_PATHS.iter().chain(&CHANNEL_PATHS).any(|prefix| path.starts_with(prefix))
-        && !path.ends_with("/export")
+/// The member store that a route's writes change.
+#[derive(Clone, Copy)]
+pub(crate) enum ChangedStore {
+    /// The store of the channel `main`, which has the accounts.
+    Accounts,
+    /// The store of the request's channel.
+    Channel,
 }
 
 impl Shared {
@@ -37,15 +24,12 @@ impl Shared {
         self.channel_registry.main().map_or_else(|| self.siblings.clone(), |it| it.siblings.clone())
     }
 
-    /// Returns the handle that replicates the member store that a request changes, if any.
-    pub(crate) fn siblings_affected_by(&self, request: &Request) -> Option<Siblings> {
-        let route = request.extensions().get::<MatchedPath>()?.as_str();
-        let path = &route[route.rfind("/v1/")?..];
-        if request.method().is_safe() || !is_replicated(path) {
-            return None;
+    /// Returns the handle that replicates `store`.
+    pub(crate) fn siblings_of(&self, store: ChangedStore) -> Siblings {
+        match store {
+            ChangedStore::Accounts => self.account_siblings(),
+            ChangedStore::Channel => self.siblings.clone(),
         }
-        let changes_accounts = ACCOUNT_PATHS.iter().any(|prefix| path.starts_with(prefix));
-        Some(if changes_accounts { self.account_siblings() } else { self.siblings.clone() })
     }
 }
 

@@ -27,7 +27,8 @@ use crate::{
     },
     error::ApiError,
     http::{
-        confirmation, cut_off, incomplete,
+        confirmation::{self, ChangedStore},
+        cut_off, incomplete,
         limits::{
             DISCARD_TIMEOUT, MAX_BODY_BYTES, MAX_EXEMPT_BYTES, PREVIEW_TIMEOUT, REQUEST_TIMEOUT,
         },
@@ -78,9 +79,10 @@ pub(crate) async fn observe(
     response
 }
 
-/// Serves a request that requires an account.
+/// Serves a request that requires an account. If the route changes a member store, the response to
+/// a successful write waits for the siblings.
 pub(crate) async fn for_account(
-    State(state): State<AppState>,
+    State((state, changed_store)): State<(AppState, Option<ChangedStore>)>,
     mut request: Request,
     next: Next,
 ) -> Result<Response, ApiError> {
@@ -89,7 +91,8 @@ pub(crate) async fn for_account(
         cut_off::check_age(request.headers(), state.node.cut_off())?;
     }
     let owners_of_missing_records = incomplete::owners_for(&state, &request);
-    let siblings = state.siblings_affected_by(&request);
+    let siblings =
+        changed_store.filter(|_| !request.method().is_safe()).map(|it| state.siblings_of(it));
     let mut response = with_limits(&state, idempotency::serve(&state, request, next)).await;
     if let Some(siblings) = siblings.filter(|_| response.status().is_success()) {
         confirmation::await_and_mark(&siblings, response.headers_mut()).await;

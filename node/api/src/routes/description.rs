@@ -62,11 +62,7 @@ pub(super) fn complete(document: &mut OpenApi) {
         _ => None,
     };
     named_schemas.values_mut().for_each(|it| rewrite(it, &resolve));
-    for (template, path) in &mut document.paths.paths {
-        if confirmation::is_replicated(template) {
-            let writes = [&mut path.post, &mut path.put, &mut path.delete];
-            writes.into_iter().flatten().for_each(add_confirmation_header);
-        }
+    for path in document.paths.paths.values_mut() {
         [&mut path.post, &mut path.put].into_iter().flatten().for_each(add_idempotency_header);
         for operation in operations(path) {
             mark_deprecated(operation);
@@ -134,6 +130,14 @@ fn add_idempotency_header(operation: &mut Operation) {
             .description(Some(description))
             .schema(Some(string_schema().min_length(Some(1)).max_length(Some(MAX_KEY_BYTES))));
         operation.parameters.get_or_insert_default().push(key.build().into());
+    }
+}
+
+/// Documents that the writes in `document` wait for the siblings.
+pub(super) fn add_confirmation_headers(document: &mut OpenApi) {
+    for path in document.paths.paths.values_mut() {
+        let writes = [&mut path.post, &mut path.put, &mut path.delete];
+        writes.into_iter().flatten().for_each(add_confirmation_header);
     }
 }
 

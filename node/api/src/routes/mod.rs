@@ -4,6 +4,8 @@
 //! * `audited_routes` enter the audit trail: the handler must call `ReadAudit::record`.
 //! * `write_routes` are refused under overload.
 //! * `import_routes` take large bodies.
+//! * `member_store_routes` and `account_store_routes` change what siblings share, so a write waits
+//!   for the siblings.
 //! * `account_routes` are all others that need a token.
 
 mod aeo;
@@ -72,7 +74,7 @@ use utoipa::{
 };
 use utoipa_axum::{router::OpenApiRouter, routes};
 
-use crate::training::Trainer;
+use crate::{http::confirmation::ChangedStore, training::Trainer};
 
 pub use self::governance::cautions::fault_tolerance_warning;
 use precinto_ports::codes;
@@ -210,6 +212,38 @@ fn write_routes() -> OpenApiRouter<AppState> {
         .routes(routes!(records::filing::file))
 }
 
+/// Routes that change the member store of the request's channel. A write waits for the siblings.
+fn member_store_routes() -> OpenApiRouter<AppState> {
+    OpenApiRouter::default()
+        .routes(routes!(register::watch::show, register::watch::change))
+        .routes(routes!(register::dismissing::dismiss))
+        .routes(routes!(register::spellings::list, register::spellings::confirm))
+        .routes(routes!(register::spellings::delete))
+        .routes(routes!(register::withholdings::decide::withhold))
+        .routes(routes!(register::withholdings::decide::lift))
+        .routes(routes!(register::withholdings::decide::erase_grounds))
+        .routes(routes!(mappings::list, mappings::save))
+        .routes(routes!(mappings::delete))
+        .routes(routes!(webhooks::add, webhooks::list))
+        .routes(routes!(webhooks::remove))
+        .routes(routes!(webhooks::rotate))
+}
+
+/// Routes that change accounts. A write waits for the siblings.
+fn account_store_routes() -> OpenApiRouter<AppState> {
+    OpenApiRouter::default()
+        .routes(routes!(session::change_password))
+        .routes(routes!(users::list, users::add))
+        .routes(routes!(users::set_roles))
+        .routes(routes!(users::share))
+        .routes(routes!(users::disable))
+        .routes(routes!(users::enable))
+        .routes(routes!(users::reset_password))
+        .routes(routes!(users::add_token))
+        .routes(routes!(users::revoke_token))
+        .routes(routes!(user_copies::import))
+}
+
 /// Other routes that need the token of an account.
 fn account_routes() -> OpenApiRouter<AppState> {
     OpenApiRouter::default()
@@ -228,13 +262,6 @@ fn account_routes() -> OpenApiRouter<AppState> {
         .routes(routes!(aeo::mras::accept))
         .routes(routes!(aeo::mras::leave))
         .routes(routes!(aeo::tags::tags))
-        .routes(routes!(register::watch::show, register::watch::change))
-        .routes(routes!(register::dismissing::dismiss))
-        .routes(routes!(register::spellings::list, register::spellings::confirm))
-        .routes(routes!(register::spellings::delete))
-        .routes(routes!(register::withholdings::decide::withhold))
-        .routes(routes!(register::withholdings::decide::lift))
-        .routes(routes!(register::withholdings::decide::erase_grounds))
         .routes(routes!(documents::commands::revoke))
         .routes(routes!(documents::commands::cancel_movement))
         .routes(routes!(agreements::propose, agreements::list))
@@ -246,8 +273,6 @@ fn account_routes() -> OpenApiRouter<AppState> {
         .routes(routes!(exchange::rotate_key))
         .routes(routes!(files::show))
         .routes(routes!(files::add))
-        .routes(routes!(mappings::list, mappings::save))
-        .routes(routes!(mappings::delete))
         .routes(routes!(uploads::list))
         .routes(routes!(uploads::remove))
         .routes(routes!(tables::publish, tables::list))
@@ -306,21 +331,8 @@ fn account_routes() -> OpenApiRouter<AppState> {
         .routes(routes!(checkpoints::own))
         .routes(routes!(receipts::of_consistency))
         .routes(routes!(receipts::consistency_proof))
-        .routes(routes!(webhooks::add, webhooks::list))
-        .routes(routes!(webhooks::remove))
-        .routes(routes!(webhooks::rotate))
         .routes(routes!(session::show, session::log_out))
-        .routes(routes!(session::change_password))
-        .routes(routes!(users::list, users::add))
-        .routes(routes!(users::set_roles))
-        .routes(routes!(users::share))
-        .routes(routes!(users::disable))
-        .routes(routes!(users::enable))
-        .routes(routes!(users::reset_password))
-        .routes(routes!(users::add_token))
-        .routes(routes!(users::revoke_token))
         .routes(routes!(user_copies::export))
-        .routes(routes!(user_copies::import))
         .routes(routes!(imports::templates::show))
 }
 
@@ -359,9 +371,12 @@ const INTEGRATION_DOCUMENT: ([(&str, &str); 1], &str) = (
 
 /// Builds the OpenAPI document of the HTTP API.
 pub fn openapi() -> utoipa::openapi::OpenApi {
+    let mut replicated = member_store_routes().merge(account_store_routes());
+    description::add_confirmation_headers(replicated.get_openapi_mut());
     let mut document = OpenApiRouter::<AppState>::with_openapi(Document::openapi())
         .merge(write_routes())
         .merge(account_routes())
+        .merge(replicated)
         .merge(audited_routes())
         .merge(import_routes())
         .merge(login_routes())
@@ -393,11 +408,19 @@ fn build_router(state: AppState, tlog_open: bool) -> Router {
         Router::from(import_routes()).route_layer(from_fn_with_state(state.clone(), for_preview));
     let audited =
         audited.route_layer(from_fn_with_state(state.clone(), for_reader)).merge(previews);
+    let changing = |store| from_fn_with_state((state.clone(), store), for_account);
     let accounts = Router::from(account_routes())
         .merge(authenticated_tlog)
         .route("/v1/openapi.json", axum::routing::get(|| async { Json(&*DOCUMENT) }))
         .route("/v1/openapi-integration.json", axum::routing::get(INTEGRATION_DOCUMENT))
-        .route_layer(from_fn_with_state(state.clone(), for_account));
+        .route_layer(changing(None))
+        .merge(
+            Router::from(member_store_routes()).route_layer(changing(Some(ChangedStore::Channel))),
+        )
+        .merge(
+            Router::from(account_store_routes())
+                .route_layer(changing(Some(ChangedStore::Accounts))),
+        );
     let metrics: Router<AppState> = metrics_routes().into();
     let metrics = metrics.route_layer(from_fn_with_state(state.clone(), require_metrics_access));
     let login: Router<AppState> = login_routes().into();
