@@ -154,7 +154,7 @@ fn audited_routes() -> OpenApiRouter<AppState> {
         .routes(routes!(register::declarations::check))
         .routes(routes!(register::list::list))
         .routes(routes!(register::changes::list))
-        .routes(routes!(register::findings::list))
+        .routes(routes!(register::operator_findings::list))
         .routes(routes!(register::withholdings::list::list))
         .routes(routes!(feed::page))
         .routes(routes!(search::search))

@@ -1,7 +1,7 @@
 //! Lookups across records, from in-memory indexes and the vault's own index.
 
+mod alerts;
 mod disclosing;
-mod findings;
 mod names;
 mod register;
 mod seizures;
@@ -35,7 +35,7 @@ use tokio::{
 };
 
 use self::{
-    findings::Alerts,
+    alerts::Alerts,
     register::{LiveRegister, REGISTER},
 };
 pub(in crate::node) use self::{
@@ -222,7 +222,7 @@ impl SearchPort for Indexes {
 
     fn alert_documents(&self, requested: Vec<Arc<Finding>>) -> PortFuture<'_, Vec<Value>> {
         Box::pin(self.read(move |exchange, agreements| {
-            requested.iter().map(|it| findings::document(exchange, agreements, it)).collect()
+            requested.iter().map(|it| alerts::document(exchange, agreements, it)).collect()
         }))
     }
 

@@ -11,7 +11,7 @@ use precinto_protocol::{
 use precinto_records::{Amount, Facts, RecordType, Seized};
 use serde_json::Value;
 
-use super::{Counters, findings::has_finding};
+use super::{Counters, alerts::has_finding};
 use crate::node::services::{
     exchange::{AgreementView, Basis, Exchange},
     projection::Projection,
