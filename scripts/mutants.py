@@ -75,6 +75,8 @@ REGISTER = Tests(("--workspace", "--test=register"), ("--skip=firms::the_search"
 SLOW_REGISTER = Tests(("--workspace", "--test=register"), ("firms::the_search",))
 CORE = Tests(("--workspace", "--test=core"), ("aeo::", "operators::", "reading::", "agreements::"))
 PROOFS = Tests(("--workspace", "--test=proof"), ("--skip=forgeries::",))
+MEMBER = Tests(("--package=precinto-member", "--tests"))
+API = Tests(("--workspace", "--test=api"))
 NOTARIZED = ("control_results::", "details::", "models::", "reference_data::")
 AREAS = (
     Area("contracts/aeo/src", "aeo", (contract_tests("aeo::"),)),
@@ -108,6 +110,13 @@ AREAS = (
         (unit_tests("server", "exchange::custody::"),),
         ("agreement_view", "custody/*", "state"),
     ),
+    Area(
+        "node/server/src/node/services",
+        "server",
+        (unit_tests("server", "ledger_state::"),),
+        ("ledger_state", "ledger_state/*"),
+    ),
+    Area("node/member/src", "member", (MEMBER, API)),
 )
 
 

@@ -1,19 +1,18 @@
 //! The HTTP API of a node: REST, server-sent events, OpenAPI and accounts.
 //!
 //! # Mental model
-//! [`router`] builds an axum router over the *ports*: traits such as [`NodePort`] and
-//! [`RecordsPort`], which the server implements. [`serve`] runs the router on a socket. A request
+//! [`router`] builds an axum router over the [ports](precinto_ports), which the server implements,
+//! and the [member's decisions](precinto_member). [`serve`] runs the router on a socket. A request
 //! passes, in this order: the connection limit and header timeout, metrics, authentication, load
 //! shedding (bulk writes only), the concurrency limit and deadline, the idempotency key, strict
 //! extractors, a handler, and a port. Every failure becomes an `ApiError`, and is returned as a
-//! problem document (RFC 9457) with a code from [`codes`].
+//! problem document (RFC 9457) with a code from [`precinto_ports::codes`].
 //!
 //! # Modules
-//! * `http` is the transport and the middleware. `access` has accounts, authentication and the
-//!   [`audit`] trail.
-//! * `routes` has the handlers, and `ports` the traits that they call. To follow a record, start at
-//!   `routes::records`.
-//! * [`member`] stores the decisions that all nodes of the member share.
+//! * `http` is the transport and the middleware. `access` authenticates requests, and adds reads to
+//!   the audit trail.
+//! * `routes` has the handlers, and no other module imports it. To follow a record, start at
+//!   `routes::records`. `answers` and `proofs` build what several routes return.
 //! * `idempotency` handles repeated writes. `training` runs training jobs as child processes.
 //! * `feed` reports the present state of each item that changed, and `event_source` reads events in
 //!   order. `webhooks` posts the feed and the events to subscribers.

@@ -23,13 +23,12 @@ const COMMAND_FILTER: &str = "warn";
 /// Pairs of a parent module and a submodule that only groups other modules. The grouping module is
 /// left out of log targets, so that moving a module between groups does not break a node
 /// operator's filter.
-const GROUPS: [(&str, &str); 6] = [
+const GROUPS: [(&str, &str); 5] = [
     ("precinto_server::node::", "health::"),
     ("precinto_server::node::", "ledger::"),
     ("precinto_server::node::", "services::"),
     ("precinto_api::", "access::"),
     ("precinto_api::", "http::"),
-    ("precinto_api::", "ports::"),
 ];
 
 /// The format of log lines.

@@ -1,4 +1,4 @@
-//! Access control: accounts, authentication, single sign-on, sessions and the audit trail.
+//! Access control: authentication, single sign-on, cookies and the auditing of reads.
 
 pub(crate) mod auth;
 pub(crate) mod cookie;

@@ -5,7 +5,7 @@
 //!
 //! * `precinto_register::Rows` for authorizations.
 //! * The server's `services::records::changes` for records (see `RecordsPort::changes`).
-//! * [`findings`] for partners' findings.
+//! * `precinto_register::FindingLinks` for partners' findings.
 //!
 //! A cursor holds one position for each journal. `reading.rs` builds the page that starts at a
 //! cursor, and `items.rs` defines its JSON. `GET /v1/feed` (`routes::feed`) and webhooks

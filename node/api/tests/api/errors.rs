@@ -7,7 +7,7 @@ const REGENERATE: &str = "UPDATE_DOCS=1 cargo test --workspace --test api errors
 fn reference() -> String {
     let mut page = format!(
         "# Error codes\n\n\
-         Generated from `node/api/src/codes.rs` by `{REGENERATE}`.\n\n\
+         Generated from `node/ports/src/codes.rs` by `{REGENERATE}`.\n\n\
          The table lists the codes that a node's [HTTP API](API.md#errors) returns, with their default hints. Codes are stable; \
          titles and hints\nmay change. A contract can reject a call with a code of its own, which has status 422. \
          [RECORDS.md](../using/RECORDS.md) lists the validation\nerrors of records, and [CLI.md](../using/CLI.md) the exit codes of commands.\n\n\

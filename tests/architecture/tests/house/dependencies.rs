@@ -245,3 +245,16 @@ fn deterministic_crates_are_far_from_clocks_sockets_and_dice() {
     let direct = &metadata.members()["precinto-consensus"];
     assert!(!direct.contains("rand") && !direct.contains("getrandom"));
 }
+
+#[test]
+fn the_ports_and_the_decisions_of_a_member_need_no_http_library() {
+    let metadata = Metadata::of("Cargo.toml");
+    assert!(metadata.closure("precinto-api").contains("hyper"), "the graph is not read right");
+    for name in [PORTS, MEMBER] {
+        let closure = crate::cargo::closure_alone(name, &[]);
+        assert!(closure.contains("tokio"), "{name}: the graph is not read right");
+        for library in ["axum", "hyper"] {
+            assert!(!closure.contains(library), "{library} is behind {name}");
+        }
+    }
+}

@@ -52,6 +52,40 @@ fn the_ledger_of_a_node_does_not_import_its_services() {
     assert!(importers.is_empty(), "these files import `services`: {importers:?}");
 }
 
+#[test]
+fn the_services_of_a_node_do_not_import_the_http_crate() {
+    let services = |it: &Source| it.path.starts_with("node/server/src/node/services");
+    assert!(!paths(services).is_empty(), "the test found no file of the services");
+    let importers = paths(|it| services(it) && has_code(it, "precinto_api"));
+    assert!(importers.is_empty(), "these files import `precinto_api`: {importers:?}");
+}
+
+#[test]
+fn only_routes_import_a_route() {
+    let importers = paths(|it| {
+        it.path.starts_with("node/api/src")
+            && !it.path.starts_with("node/api/src/routes")
+            && has_code(it, "routes::")
+    });
+    assert_eq!(importers, ["node/api/src/lib.rs"]);
+}
+
+/// A handler with its own checker would not learn the links between operators, and could call a
+/// withheld firm eligible.
+#[test]
+fn no_handler_checks_a_firm_itself() {
+    let checks = |it: &Source| has_code(it, "checker.check(") || has_code(it, "checker.identify(");
+    assert!(paths(checks).contains(&"node/member/src/check.rs".into()), "the test finds no check");
+    let handlers = paths(|it| it.path.starts_with("node/api/src") && checks(it));
+    assert!(handlers.is_empty(), "these files must call `Member::check`: {handlers:?}");
+}
+
+/// Whether a line outside tests and comments contains `text`.
+fn has_code(source: &Source, text: &str) -> bool {
+    let mut lines = source.product_lines().map(|(_, line)| line.trim_start());
+    lines.any(|line| !line.starts_with("//") && line.contains(text))
+}
+
 fn paths(concerned: impl Fn(&Source) -> bool) -> Vec<String> {
     let all = sources::all();
     let concerned = all.iter().filter(|source| concerned(source));

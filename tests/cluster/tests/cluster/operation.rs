@@ -9,7 +9,7 @@ use serde_json::{Value, json};
 
 /// A log filter that enables every message of Precinto's crates.
 const EVERYTHING: &str = "debug,libp2p=info,precinto_cli=trace,precinto_admin=trace,\
-    precinto_server=trace,precinto_api=trace,\
+    precinto_server=trace,precinto_api=trace,precinto_member=trace,precinto_ports=trace,\
                           precinto_network=trace,precinto_consensus=trace,\
                           precinto_execution=trace,precinto_storage=trace,precinto_vm=trace";
 

@@ -2,7 +2,7 @@
 //!
 //! The node stores nothing about a login in progress (see `attempt.rs`). It does not contact the
 //! identity provider until somebody logs in (see `provider.rs`). A finished login yields a
-//! [`Person`], for whom the `accounts` module creates a session.
+//! [`Person`], for whom [`precinto_member::accounts`] creates a session.
 
 mod attempt;
 mod http;

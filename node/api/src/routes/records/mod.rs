@@ -1,6 +1,6 @@
 //! Routes for private records, such as control results. The module `filing` writes the member's own
 //! records, and `search` finds both those and the records received from partners. Handlers
-//! check the caller's role, and then call `RecordsPort` (`ports::records`).
+//! check the caller's role, and then call `RecordsPort`.
 
 pub(super) mod approving;
 pub(super) mod comparison;

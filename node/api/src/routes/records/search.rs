@@ -1,6 +1,6 @@
 //! Searching records (`GET /v1/records/{type}`) and reading one record.
 //!
-//! `FindParams` (`filter`) becomes a `RecordSearch` (`ports::records`) for `RecordsPort::find`.
+//! `FindParams` (`filter`) becomes a `RecordSearch` for `RecordsPort::find`.
 
 use std::{collections::BTreeSet, sync::Arc};
 
