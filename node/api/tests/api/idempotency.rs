@@ -26,7 +26,7 @@ fn grant(number: &str) -> Value {
 }
 
 pub(crate) async fn post(api: &Api, token: &str, key: &str, path: &str, body: &Value) -> Answer {
-    let request = request(Method::POST, path, token).header("idempotency-key", key);
+    let request = request(Method::POST, path, token).header("idempotency-key", key.as_bytes());
     let request = request.header(header::CONTENT_TYPE, "application/json");
     api.send(request.body(Body::from(body.to_string())).unwrap()).await
 }
