@@ -117,8 +117,8 @@ pub(crate) struct Shared {
 }
 
 impl Shared {
-    /// Returns the `loading` field of a response: the progress of the indexes if `indexing` is true,
-    /// and an empty list otherwise.
+    /// Returns the `loading` field of a response: the progress of the indexes if `indexing` is
+    /// true, and an empty list otherwise.
     pub(crate) fn loading_progress(&self, indexing: bool) -> Vec<LoadProgress> {
         if indexing { self.search.loading() } else { Vec::new() }
     }

@@ -80,8 +80,8 @@ pub struct Checked<T> {
 }
 
 impl Member {
-    /// Checks the firms in `items` at `requested_times`, which default to the present. Every verdict
-    /// on a firm that a caller names comes from this function.
+    /// Checks the firms in `items` at `requested_times`, which default to the present. Every
+    /// verdict on a firm that a caller names comes from this function.
     ///
     /// An identifier can reveal that two operators are one firm. A withholding of one operator's
     /// benefits then applies to the other too, so this function stores the link and checks again.

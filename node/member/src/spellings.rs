@@ -122,10 +122,10 @@ impl Spellings {
         })
     }
 
-    /// Applies the confirmed spellings to `results`. If an officer has confirmed which operator a name
-    /// means, the result for that name becomes a match with that operator. Returns the decision, if
-    /// any, that applied to each result. The stored decisions are read only if some name is similar or
-    /// ambiguous.
+    /// Applies the confirmed spellings to `results`. If an officer has confirmed which operator a
+    /// name means, the result for that name becomes a match with that operator. Returns the
+    /// decision, if any, that applied to each result. The stored decisions are read only if some
+    /// name is similar or ambiguous.
     pub async fn apply(
         &self,
         reader: RegisterReader,
@@ -138,8 +138,8 @@ impl Spellings {
         let decisions = reader.with_checker(|checker| self.read(checker))?;
         let apply = |checker: &Checker<'_>, result: &mut CheckedEntry| {
             let stored = decisions.get(&result.confirmable_name?.spelling.to_hex())?;
-            // Validate the decision again here, because the operator's legal name can change whenever
-            // `check_all` releases the indexes.
+            // Validate the decision again here, because the operator's legal name can change
+            // whenever `check_all` releases the indexes.
             let decision = stored.is_current(checker).then_some(&stored.decision)?;
             *result =
                 checker.apply_confirmation(result, &decision.member, &decision.number, inquiry)?;

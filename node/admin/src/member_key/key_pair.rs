@@ -66,8 +66,8 @@ impl KeyName {
 /// The public key that a token stores for a private key.
 pub(super) struct Partner {
     pub(super) key: ObjectHandle,
-    /// Whether only this public key has the private key's id. A label is weaker evidence, because an
-    /// unrelated key can have the same label.
+    /// Whether only this public key has the private key's id. A label is weaker evidence, because
+    /// an unrelated key can have the same label.
     pub(super) has_own_id: bool,
 }
 

@@ -29,6 +29,7 @@ mod filing;
 mod finding;
 mod mentions;
 mod opening;
+mod published_files;
 mod publishing;
 mod recipients;
 mod scans;
@@ -40,7 +41,7 @@ use std::{collections::BTreeSet, sync::Arc};
 
 use futures::{StreamExt, stream};
 use parking_lot::Mutex;
-use precinto_exchange::{MAX_PAGE_RECORDS, VaultError};
+use precinto_exchange::VaultError;
 use precinto_import::tables::{Contents, Correlation};
 use precinto_library::LabelTables;
 use precinto_member::accounts::Accounts;
@@ -59,7 +60,7 @@ use precinto_protocol::{
     tables::{Publish, TableVersion},
     transaction::TransactionId,
 };
-use precinto_records::{Checker, Facts, RecordType, Terms};
+use precinto_records::{Checker, Facts, RecordType};
 use precinto_register::Mention;
 use tokio::sync::watch;
 use zeroize::Zeroizing;
@@ -374,52 +375,7 @@ impl RecordsPort for RecordService {
         published_ms: u64,
         index: u32,
     ) -> PortFuture<'_, Vec<u8>> {
-        Box::pin(async move {
-            if self.blocking(move |it| it.was_private_before(file, published_ms)).await? {
-                let message = format!(
-                    "the file {file} belongs to a private record, not to a published table"
-                );
-                return Err(NodeError::new(codes::UNKNOWN_FILE, message));
-            }
-            if index == 0 {
-                self.0.exchange.fetch_tables(Some(file)).await?;
-            }
-            let file_state = self.file_state(file).await?;
-            if file_state.is_some_and(|it| it.complete)
-                && !self.blocking(move |it| it.exchange.is_partners_table(&file)).await?
-            {
-                let chunk = self.blocking(move |it| it.exchange.vault.chunk(&file, index)).await;
-                let chunk = chunk.map_err(|error| internal(&error.into()))?;
-                return Ok(chunk.unwrap_or_default());
-            }
-            // The file is incomplete here, or the agreements apply to it. Read it through a
-            // reference-table record that shares it.
-            let mut terms = Terms::default();
-            terms.add_reference(&file.to_hex());
-            let query = RecordSearch {
-                terms,
-                from_ms: 0,
-                until_ms: u64::MAX,
-                after: None,
-                limit: MAX_PAGE_RECORDS,
-                purpose: None,
-                changed_since: None,
-                oldest_first: false,
-                includes_withdrawn: false,
-            };
-            let record_type = RecordType::ReferenceTable;
-            for StoredRecord { version, .. } in self.find(record_type, query).await?.records {
-                let record = RecordRef { owner: version.member, record_type, id: version.id };
-                if let Ok(chunk) = self.chunk(record.clone(), file, index).await {
-                    if index == 0 {
-                        self.report_reads(reader, Content::Attachment, vec![record]).await?;
-                    }
-                    return Ok(chunk);
-                }
-            }
-            let message = format!("no node that this node may query has the table's file {file}");
-            Err(NodeError::new(codes::FILE_NOT_HERE, message))
-        })
+        Box::pin(self.read_published_chunk(reader, file, published_ms, index))
     }
 
     fn table_contents(
