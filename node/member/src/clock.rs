@@ -13,3 +13,20 @@ pub fn now_ms() -> u64 {
 pub fn now_rfc3339() -> String {
     jiff::Timestamp::from_second((now_ms() / 1000) as i64).unwrap_or_default().to_string()
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn both_formats_show_the_system_time() {
+        let before = jiff::Timestamp::now();
+        let time_ms = now_ms() as i64;
+        let text = now_rfc3339();
+        let after = jiff::Timestamp::now();
+        assert!((before.as_millisecond()..=after.as_millisecond()).contains(&time_ms));
+        let parsed: jiff::Timestamp = text.parse().unwrap();
+        assert!((before.as_second()..=after.as_second()).contains(&parsed.as_second()));
+        assert_eq!(text, parsed.strftime("%Y-%m-%dT%H:%M:%SZ").to_string());
+    }
+}

@@ -64,3 +64,47 @@ impl FileKey {
         String::from_utf8(text).ok().map(Zeroizing::new)
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn decrypt(key: Option<&FileKey>, text: &str) -> Result<String, &'static str> {
+        FileKey::decrypt_if_encrypted(key, text).map(|text| text.to_string())
+    }
+
+    #[test]
+    fn an_encrypted_file_has_the_documented_format() {
+        let text = FileKey::new(&[1; 32]).encrypt("secret");
+        let bytes = hex::decode(text.strip_prefix("precinto/encrypted/1 ").unwrap()).unwrap();
+        let key = hex::decode("dc432aa6b640a395077ce9ae5fae1c2c522391a62ce01b23b49ec6d9ac437abb")
+            .unwrap();
+        let cipher = XChaCha20Poly1305::new(key.as_slice().into());
+        assert_eq!(
+            cipher.decrypt(XNonce::from_slice(&bytes[..24]), &bytes[24..]).unwrap(),
+            b"secret"
+        );
+    }
+
+    #[test]
+    fn plaintext_needs_no_key_and_each_encryption_has_its_own_nonce() {
+        let key = FileKey::new(&[1; 32]);
+        let encrypted = key.encrypt("señal\n");
+        assert_ne!(encrypted, key.encrypt("señal\n"));
+        assert_eq!(decrypt(Some(&key), &format!("{encrypted}\n")).unwrap(), "señal\n");
+        assert_eq!(decrypt(Some(&key), "plain").unwrap(), "plain");
+        assert_eq!(decrypt(None, "plain").unwrap(), "plain");
+    }
+
+    #[test]
+    fn a_missing_key_is_reported_differently_from_a_wrong_key_or_damage() {
+        let key = FileKey::new(&[1; 32]);
+        let encrypted = key.encrypt("secret");
+        assert!(decrypt(None, &encrypted).unwrap_err().contains("node.toml has no key_source"));
+        let wrong_key = decrypt(Some(&FileKey::new(&[2; 32])), &encrypted).unwrap_err();
+        assert!(wrong_key.starts_with("the file is damaged, or has another key"));
+        for length in ENCRYPTED_PREFIX.len()..encrypted.len() {
+            assert_eq!(decrypt(Some(&key), &encrypted[..length]), Err(wrong_key));
+        }
+    }
+}

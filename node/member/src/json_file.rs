@@ -40,3 +40,49 @@ pub(crate) fn replace(path: &Path, text: &str) -> io::Result<()> {
     let directory = path.parent().filter(|parent| !parent.as_os_str().is_empty());
     File::open(directory.unwrap_or(Path::new(".")))?.sync_all()
 }
+
+#[cfg(test)]
+mod tests {
+    use std::os::unix::fs::PermissionsExt;
+
+    use super::*;
+
+    #[test]
+    fn only_a_missing_file_is_read_as_none() {
+        let directory = tempfile::tempdir().unwrap();
+        let path = directory.path().join("list.json");
+        assert_eq!(read::<Vec<u8>>(&path).unwrap(), None);
+        write(&path, &[1, 2]).unwrap();
+        assert_eq!(read::<Vec<u8>>(&path).unwrap(), Some(vec![1, 2]));
+        assert_eq!(read::<String>(&path).unwrap_err().kind(), io::ErrorKind::InvalidData);
+        assert_eq!(
+            read::<String>(directory.path()).unwrap_err().kind(),
+            io::ErrorKind::IsADirectory
+        );
+    }
+
+    #[test]
+    fn a_leftover_temporary_file_does_not_pass_on_its_permissions() {
+        let directory = tempfile::tempdir().unwrap();
+        let path = directory.path().join("list.json");
+        let temporary = directory.path().join("list.new");
+        fs::write(&temporary, "left by a crash").unwrap();
+        fs::set_permissions(&temporary, fs::Permissions::from_mode(0o644)).unwrap();
+        replace(&path, "new").unwrap();
+        assert_eq!(fs::read_to_string(&path).unwrap(), "new");
+        assert_eq!(path.metadata().unwrap().permissions().mode() & 0o777, 0o600);
+        assert!(!temporary.exists());
+    }
+
+    #[test]
+    fn a_failed_replacement_reports_its_cause_and_keeps_the_old_file() {
+        let directory = tempfile::tempdir().unwrap();
+        let path = directory.path().join("list.json");
+        replace(&path, "old").unwrap();
+        let temporary = directory.path().join("list.new");
+        fs::create_dir(&temporary).unwrap();
+        let cause = fs::remove_file(&temporary).unwrap_err().kind();
+        assert_eq!(replace(&path, "new").unwrap_err().kind(), cause);
+        assert_eq!(fs::read_to_string(&path).unwrap(), "old");
+    }
+}

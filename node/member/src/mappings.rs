@@ -195,3 +195,146 @@ impl Mappings {
         last.next_multiple_of(siblings.len() as u64 + 1) + rank as u64 + 1
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use tempfile::TempDir;
+
+    use super::*;
+    use crate::{audit::Trail, store::MemberStore};
+
+    fn open(node: u64, other_nodes: &[u64]) -> (TempDir, Mappings) {
+        let directory = tempfile::tempdir().unwrap();
+        let store = MemberStore::open(directory.path(), None).unwrap();
+        let (trail, _) = Trail::open(&directory.path().join("audit"), false).unwrap();
+        let siblings = Siblings::new(node, store, None, trail);
+        siblings.set_nodes(&other_nodes.iter().copied().collect(), Default::default(), true);
+        (directory, Mappings::new(siblings))
+    }
+
+    fn raw(text: &str) -> Box<RawValue> {
+        RawValue::from_string(text.into()).unwrap()
+    }
+
+    /// Returns a mapping whose time of saving equals its version.
+    fn saved(name: &str, version: u64, text: &str) -> SavedMapping {
+        let saved_by = "beto".into();
+        SavedMapping { name: name.into(), version, mapping: raw(text), saved_by, saved_ms: version }
+    }
+
+    fn import(mappings: &Mappings, old_file: OldFile) {
+        let change = |values: &mut Values| {
+            *values = old_file.into_values();
+            Ok::<(), StoreError>(())
+        };
+        mappings.siblings.store.change(&section_name("aeo"), change).unwrap();
+    }
+
+    /// Saves or deletes a mapping, and returns the details of the audit entry.
+    fn replace(
+        mappings: &Mappings,
+        name: &str,
+        follows: Option<u64>,
+        text: Option<&str>,
+    ) -> Result<Value, NodeError> {
+        let mut audited = Value::Null;
+        let new = text.map(|text| (raw(text), "ana".to_owned()));
+        let listed = mappings.replace("aeo", name.into(), follows, new, |details| {
+            audited = details;
+            Ok::<(), NodeError>(())
+        })?;
+        assert_eq!(json!(listed), json!(mappings.read("aeo")));
+        Ok(audited)
+    }
+
+    fn listed(mappings: &Mappings) -> Vec<String> {
+        let describe = |it: &SavedMapping| format!("{} v{} {}", it.name, it.version, it.mapping);
+        mappings.read("aeo").iter().map(describe).collect()
+    }
+
+    #[test]
+    fn a_change_must_follow_the_current_version_and_no_version_is_reused() {
+        let (_directory, mappings) = open(1, &[]);
+        assert!(mappings.kinds().is_empty());
+        let created = replace(&mappings, "daily", None, Some(r#"{"z":1,"a":2}"#));
+        assert_eq!(created.unwrap(), json!({ "kind": "aeo", "version": 1 }));
+        assert_eq!(listed(&mappings), [r#"daily v1 {"z":1,"a":2}"#]);
+        for follows in [None, Some(2)] {
+            let error = replace(&mappings, "daily", follows, Some("{}")).unwrap_err();
+            assert_eq!(error.to_string(), "not-newest: ana saved version 1 of this mapping");
+        }
+        assert_eq!(
+            replace(&mappings, "daily", Some(1), Some("{}")).unwrap(),
+            json!({ "kind": "aeo", "version": 2, "replaces": { "version": 1, "saved_by": "ana" } })
+        );
+        assert_eq!(listed(&mappings), ["daily v2 {}"]);
+        replace(&mappings, "daily", Some(2), None).unwrap();
+        let error = replace(&mappings, "daily", Some(2), Some("{}")).unwrap_err();
+        assert_eq!(error.to_string(), "not-newest: no mapping has this name any more");
+        assert_eq!(mappings.kinds(), ["aeo"]);
+        replace(&mappings, "daily", None, Some("{}")).unwrap();
+        assert_eq!(listed(&mappings), ["daily v3 {}"]);
+    }
+
+    #[test]
+    fn siblings_assign_different_versions() {
+        for (node, others, expected) in
+            [(1, [2, 5], [1, 4]), (2, [1, 5], [2, 5]), (5, [1, 2], [3, 6])]
+        {
+            let (_directory, mappings) = open(node, &others);
+            let save =
+                |name| replace(&mappings, name, None, Some("{}")).unwrap()["version"].clone();
+            assert_eq!(["a", "b"].map(save), expected.map(Value::from));
+        }
+    }
+
+    #[test]
+    fn equal_versions_are_listed_once_and_a_conflicting_one_gets_a_free_name() {
+        let (_directory, mappings) = open(1, &[]);
+        let versions = vec![
+            saved("a", 4, "1"),
+            saved("a", 3, "1"),
+            saved("a", 2, "2"),
+            saved("a (2)", 1, "3"),
+        ];
+        import(&mappings, OldFile { version: 9, mappings: versions });
+        assert_eq!(listed(&mappings), ["a v4 1", "a (2) v1 3", "a (3) v2 2"]);
+        replace(&mappings, "a", Some(4), None).unwrap();
+        replace(&mappings, "b", None, Some("4")).unwrap();
+        assert_eq!(listed(&mappings), ["a (2) v1 3", "a (3) v2 2", "b v10 4"]);
+    }
+
+    #[test]
+    fn the_name_of_a_conflicting_version_stays_within_the_limit() {
+        let name = "ñ".repeat(80);
+        let old_file =
+            OldFile { version: 2, mappings: vec![saved(&name, 1, "1"), saved(&name, 2, "2")] };
+        let names = Vec::from_iter(list(&old_file.into_values()).into_keys());
+        assert_eq!(names, [format!("{} (2)", "ñ".repeat(75)), name]);
+    }
+
+    #[test]
+    fn a_full_list_accepts_a_replacement_but_no_new_name() {
+        let (_directory, mappings) = open(1, &[]);
+        let versions = (1..50).map(|version| saved(&version.to_string(), version, "{}")).collect();
+        import(&mappings, OldFile { version: 49, mappings: versions });
+        replace(&mappings, "last", None, Some("{}")).unwrap();
+        let error = replace(&mappings, "extra", None, Some("{}")).unwrap_err();
+        assert_eq!(
+            error.to_string(),
+            "too-many-items: this kind of import already has 50 mappings"
+        );
+        replace(&mappings, "last", Some(50), Some("[]")).unwrap();
+        assert_eq!(mappings.read("aeo").len(), 50);
+    }
+
+    #[test]
+    fn a_change_that_cannot_be_audited_is_not_stored() {
+        let (_directory, mappings) = open(1, &[]);
+        let refuse = |_| Err(NodeError::new("overloaded", "no audit trail"));
+        let result =
+            mappings.replace("aeo", "a".into(), None, Some((raw("{}"), "ana".into())), refuse);
+        assert_eq!(result.err().unwrap().code, "overloaded");
+        assert!(mappings.kinds().is_empty());
+    }
+}

@@ -402,4 +402,50 @@ mod tests {
         assert!(Account::new("ana", BTreeSet::new()).is_err());
         assert!(Account::new("ana", BTreeSet::from([Role::Officer, Role::Node])).is_err());
     }
+
+    #[test]
+    fn pseudonyms_and_keyed_digests_never_change() {
+        let ana = Account { pseudonym_seed: Hash([1; 32]), ..account("ana") };
+        let channel = Hash([2; 32]);
+        assert_eq!(hex::encode(ana.pseudonym(&channel)), "6f6e1b75a2096340ba52d0c7f281967a");
+        assert_eq!(
+            ana.keyed_digest(&channel, &Hash([3; 32])).to_hex(),
+            "8fe6a414cdd1ac0e2204cab7eb79d50e22a14c8b8a5f5f507c38c9b3f181baac"
+        );
+    }
+
+    #[test]
+    fn the_longest_name_has_64_bytes() {
+        assert_eq!(account(&"a".repeat(64)).name().len(), 64);
+        assert!(Account::new(&"a".repeat(65), [Role::Officer].into()).is_err());
+    }
+
+    #[test]
+    fn an_account_has_at_most_16_tokens_with_distinct_names() {
+        let mut ana = account("ana");
+        let mut add = |name: &str| {
+            let (_, token) = ApiToken::new(name, [Role::Officer].into(), 0, None);
+            ana.add_token(token).map_err(|error| error.to_string())
+        };
+        for number in 0..16 {
+            add(&number.to_string()).unwrap();
+        }
+        assert_eq!(
+            add("0").unwrap_err(),
+            r#"the account already has a token "0": revoke that token first"#
+        );
+        assert_eq!(add("16").unwrap_err(), "account ana: an account can have at most 16 tokens");
+    }
+
+    #[test]
+    fn a_token_needs_a_valid_name_and_either_roles_or_a_scope() {
+        let token = |name, roles: &[Role], lifetime_ms| {
+            ApiToken::new(name, roles.iter().copied().collect(), 0, lifetime_ms).1
+        };
+        assert!(token("a", &[], Some(1)).scope() == Some(Scope::Restore));
+        assert!(token("a", &[Role::Officer], Some(1)).scope().is_none());
+        let error = account("ana").add_token(token("a", &[], None)).unwrap_err();
+        assert_eq!(error.to_string(), "token a: at least one role is required");
+        assert!(account("ana").add_token(token("a b", &[Role::Officer], None)).is_err());
+    }
 }

@@ -238,4 +238,14 @@ mod tests {
         account_set.change("ana", revoke).unwrap();
         assert!(account_set.find_token(&token_digest(&token)).is_none());
     }
+
+    #[test]
+    fn a_set_has_at_most_ten_thousand_accounts() {
+        let template = Account::new("a", [Role::Officer].into()).unwrap();
+        let numbered = |number: usize| Account { name: number.to_string(), ..template.clone() };
+        let mut account_set = AccountSet::from_valid((1..10_000).map(numbered));
+        account_set.add(numbered(0)).unwrap();
+        let error = account_set.add(numbered(10_000)).unwrap_err();
+        assert_eq!(error.to_string(), "a node can have at most 10000 accounts");
+    }
 }

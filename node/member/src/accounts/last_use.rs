@@ -63,4 +63,17 @@ mod tests {
         assert_eq!(uses.times_ms["ana"], WRITE_INTERVAL_MS + 5);
         assert_eq!(open().times_ms["ana"], WRITE_INTERVAL_MS);
     }
+
+    #[test]
+    fn uses_within_one_hour_are_written_once() {
+        let directory = tempfile::tempdir().unwrap();
+        let open = || LastUse::open(directory.path().join(FILE));
+        let mut uses = open();
+        for (now_ms, stored_ms) in
+            [(5, 5), (3_599_999, 5), (3_600_000, 3_600_000), (7_200_000, 7_200_000)]
+        {
+            uses.record("ana", now_ms);
+            assert_eq!(open().times_ms["ana"], stored_ms);
+        }
+    }
 }

@@ -503,27 +503,4 @@ impl Shared {
 }
 
 #[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn a_background_request_does_not_extend_a_session() {
-        let directory = tempfile::tempdir().unwrap();
-        let file = directory.path().join("users.json");
-        Accounts::create(&file, vec![Account::new("ana", [Role::Admin].into()).unwrap()]).unwrap();
-        let accounts = Accounts::open(
-            &file,
-            MemberStore::open(directory.path(), None).unwrap(),
-            SessionLimits::default(),
-        )
-        .unwrap();
-        let began = Instant::now().checked_sub(Duration::from_secs(1)).unwrap();
-        let (token, _) = accounts.0.sessions.lock().begin("ana", began);
-        for is_activity in [false, true] {
-            assert!(accounts.authenticate(&token, is_activity).is_some());
-            let idle_end = began + accounts.idle_limit();
-            let session = accounts.0.sessions.lock().get(&token_digest(&token), idle_end);
-            assert_eq!(session.is_some(), is_activity);
-        }
-    }
-}
+mod tests;

@@ -213,4 +213,24 @@ mod tests {
         let reservation = hasher.reserve().unwrap();
         assert!(!reservation.matches(Zeroizing::new("x".into()), None).await);
     }
+
+    #[test]
+    fn the_longest_and_the_least_varied_passwords_are_accepted() {
+        let longest = "abcd".repeat(32);
+        check("olga", &longest).unwrap();
+        assert!(check("olga", &format!("{longest}a")).is_err());
+        assert!(check("olga", "abcabcABCABC").is_err());
+        assert!(check("olga", "ñandúñandúñ").is_err(), "the minimum counts characters");
+    }
+
+    #[test]
+    fn a_password_above_the_limit_matches_no_hash() {
+        let cheap =
+            Argon2::new(Algorithm::Argon2id, Version::V0x13, Params::new(8, 1, 1, None).unwrap());
+        for (bytes, expected) in [(128, true), (129, false)] {
+            let password = "a".repeat(bytes);
+            let stored = cheap.hash_password_with_salt(password.as_bytes(), &[7; 16]).unwrap();
+            assert_eq!(verify(&password, &stored.to_string()), expected);
+        }
+    }
 }

@@ -41,3 +41,56 @@ impl Login {
         ReadContext { purpose: Some(Purpose::RiskModels), is_training: true, ..self.read_context() }
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use std::sync::Arc;
+
+    use precinto_protocol::{hash::Hash, identity::Role::*};
+
+    use super::*;
+    use crate::accounts::{Account, Credential};
+
+    /// Returns a login with these roles, whose account has the role `auditor` instead.
+    fn login(roles: &[Role]) -> Login {
+        Login {
+            account: Arc::new(Account::new("ana", [Auditor].into()).unwrap()),
+            roles: roles.iter().copied().collect(),
+            credential: Credential::Token(Hash::ZERO),
+        }
+    }
+
+    #[test]
+    fn records_are_read_by_their_authors_and_by_the_general_readers() {
+        for (record_type, specific_readers) in [
+            (RecordType::Aeo, &[Officer][..]),
+            (RecordType::ReferenceTable, &[Officer]),
+            (RecordType::Document, &[Officer]),
+            (RecordType::ReferenceData, &[Officer, Annotator]),
+            (RecordType::ControlResult, &[Officer, Inspector]),
+            (RecordType::Model, &[Officer, Inspector]),
+        ] {
+            let mut readers =
+                vec![Admin, Officer, Inspector, Annotator, Analyst, Supervisor, Auditor];
+            readers.retain(|role| login(&[*role]).may_read(record_type));
+            let expected = [specific_readers, &[Analyst, Supervisor, Auditor]].concat();
+            assert_eq!(readers, expected, "{record_type:?}");
+        }
+        assert_eq!(author_roles(RecordType::Model), [Analyst]);
+    }
+
+    #[test]
+    fn only_a_read_for_training_states_a_purpose() {
+        let login = login(&[Analyst, Officer]);
+        let plain = ReadContext {
+            roles: vec![Officer, Analyst],
+            purpose: None,
+            is_training: false,
+            is_alert: false,
+        };
+        assert_eq!(login.read_context(), plain);
+        let training =
+            ReadContext { purpose: Some(Purpose::RiskModels), is_training: true, ..plain };
+        assert_eq!(login.training_context(), training);
+    }
+}

@@ -184,4 +184,20 @@ mod tests {
         assert!(sessions.get_and_refresh(&token_digest(&current_token), now).is_some());
         assert!(sessions.get_and_refresh(&token_digest(&other_token), now).is_none());
     }
+
+    #[test]
+    fn a_full_node_evicts_the_least_recently_used_session_of_any_account() {
+        let (mut sessions, start) = sessions();
+        let oldest = token_digest(&sessions.begin("ana", start).0);
+        let now = start + MINUTE;
+        sessions.sessions.extend((2..10_000_u16).map(|number| {
+            let mut digest = Hash::ZERO;
+            digest.0[..2].copy_from_slice(&number.to_be_bytes());
+            (digest, Session { account: "other".into(), started_at: now, last_used_at: now })
+        }));
+        sessions.begin("beto", now);
+        assert_eq!(sessions.get(&oldest, now), Some(("ana".into(), 719 * MINUTE)));
+        sessions.begin("eva", now);
+        assert_eq!(sessions.get(&oldest, now), None);
+    }
 }

@@ -194,3 +194,129 @@ pub(crate) fn describe_changes(stored: &Values, changes: &[(&str, Option<&Value>
     };
     changes.iter().map(describe).collect()
 }
+
+#[cfg(test)]
+mod tests {
+    use precinto_protocol::hash::Hash;
+
+    use super::*;
+
+    fn local(name: &str, seed: u8) -> Account {
+        Account {
+            pseudonym_seed: Hash([seed; 32]),
+            ..Account::new(name, [Role::Officer].into()).unwrap()
+        }
+    }
+
+    fn shared(name: &str, seed: u8, replaces_local: bool, time_ms: u64) -> Account {
+        Account { claim: Some(Claim { replaces_local, time_ms }), ..local(name, seed) }
+    }
+
+    fn person(name: &str, seed: u8, subject: &str) -> Account {
+        let sso = Some(SsoIdentity { issuer: "issuer".into(), subject: subject.into() });
+        Account { sso, ..shared(name, seed, false, seed.into()) }
+    }
+
+    /// Returns the name, the seed and the former seeds of each account that is in force.
+    fn winners(accounts: &[Account]) -> String {
+        let mut values = Values::new();
+        accounts.iter().filter(|it| it.is_shared()).for_each(|it| write(&mut values, it));
+        let local = Vec::from_iter(accounts.iter().filter(|it| !it.is_shared()).cloned());
+        let describe = |it: &Account| {
+            let former = Vec::from_iter(it.former_seeds.iter().map(|seed| seed.0[0]));
+            format!("{} {} {former:?}", it.name, it.pseudonym_seed.0[0])
+        };
+        Vec::from_iter(combine(&local, &values).iter().map(|it| describe(it))).join(", ")
+    }
+
+    #[test]
+    fn one_account_wins_each_name_and_inherits_the_seeds_of_the_others() {
+        let invalid = Account { roles: BTreeSet::new(), ..shared("ana", 2, true, 9) };
+        for (accounts, expected) in [
+            ([local("ana", 1), shared("ana", 2, false, 9)], "ana 1 [2]"),
+            ([local("ana", 2), shared("ana", 1, true, 9)], "ana 1 [2]"),
+            ([local("ana", 1), shared("ana", 1, true, 9)], "ana 1 []"),
+            ([local("admin", 1), shared("admin", 2, true, 9)], "admin 1 [2]"),
+            ([shared("ana", 1, true, 5), shared("ana", 2, false, 9)], "ana 1 [2]"),
+            ([shared("ana", 1, false, 9), shared("ana", 2, false, 5)], "ana 1 [2]"),
+            ([shared("ana", 1, false, 5), shared("ana", 2, false, 5)], "ana 2 [1]"),
+            ([local("ana", 1), invalid], "ana 1 []"),
+        ] {
+            assert_eq!(winners(&accounts), expected);
+        }
+    }
+
+    #[test]
+    fn a_person_has_one_account_and_never_inherits_the_seed_of_another_person() {
+        for (accounts, expected) in [
+            ([person("ana", 1, "a"), person("ana-2", 2, "a")], "ana-2 2 [1]"),
+            ([person("ana", 1, "a"), person("ana", 2, "b")], "ana 2 []"),
+            ([person("ana", 1, "a"), person("eva", 2, "b")], "ana 1 [], eva 2 []"),
+            ([person("ana", 1, "a"), local("ana", 2)], "ana 2 [1]"),
+            ([person("ana", 2, "a"), shared("ana", 1, false, 1)], "ana 2 [1]"),
+        ] {
+            assert_eq!(winners(&accounts), expected);
+        }
+    }
+
+    #[test]
+    fn a_sibling_can_disable_any_local_account_except_the_emergency_account() {
+        let accounts = [local("admin", 1), local("ana", 2), local("eva", 3)];
+        let mut values = Values::new();
+        for account in &accounts[..2] {
+            write_disabled(&mut values, &Account { disabled: true, ..account.clone() });
+        }
+        let disabled = Vec::from_iter(combine(&accounts, &values).iter().map(|it| it.disabled));
+        assert_eq!(disabled, [false, true, false]);
+    }
+
+    #[test]
+    fn a_write_removes_what_the_account_no_longer_has() {
+        let plain = shared("ana", 1, false, 1);
+        let tokens =
+            [3, 1, 2].map(|time_ms| ApiToken::new("t", plain.roles.clone(), time_ms, None).1);
+        let full = Account {
+            password: Some("hash".into()),
+            disabled: true,
+            tokens: tokens.into(),
+            ..plain.clone()
+        };
+        let mut values = Values::new();
+        write(&mut values, &full);
+        let seed = "01".repeat(32);
+        let stored = read(&values, &seed).unwrap();
+        assert_eq!((stored.password.as_deref(), stored.disabled), (Some("hash"), true));
+        assert_eq!(Vec::from_iter(stored.tokens.iter().map(|it| it.created_ms)), [1, 2, 3]);
+        write(&mut values, &plain);
+        assert_eq!(
+            Vec::from_iter(values.into_keys()),
+            [format!("account/{seed}"), format!("roles/{seed}")]
+        );
+    }
+
+    #[test]
+    fn descriptions_name_the_account_but_no_seed_or_hash() {
+        let stored = Values::from([("account/1".into(), json!({ "name": "ana" }))]);
+        let token = json!({ "name": "t", "roles": ["officer"], "sha256": "secret" });
+        let revocation = json!({ "user": "ana", "revoked": "t" });
+        let cases = [
+            (
+                "account/2",
+                Some(json!({ "name": "eva" })),
+                json!({ "user": "eva", "set": "account" }),
+            ),
+            ("password/2", Some(json!("secret")), json!({ "user": "eva", "set": "password" })),
+            ("roles/1", Some(json!(["admin"])), json!({ "user": "ana", "roles": ["admin"] })),
+            ("disabled/1", Some(json!(true)), json!({ "user": "ana", "disabled": true })),
+            (
+                "token/1/ab",
+                Some(token),
+                json!({ "user": "ana", "token": "t", "roles": ["officer"] }),
+            ),
+            ("token/1/cd", None, json!({ "user": "ana", "removed": "token" })),
+            ("revoked/cd", Some(revocation.clone()), revocation),
+        ];
+        let changes = cases.each_ref().map(|(key, value, _)| (*key, value.as_ref()));
+        assert_eq!(describe_changes(&stored, &changes), cases.each_ref().map(|it| it.2.clone()));
+    }
+}

@@ -339,4 +339,58 @@ mod tests {
         }
         assert!(throttle.0.len() <= MAX_TRACKED_KEYS);
     }
+
+    #[test]
+    fn the_delay_of_an_address_grows_to_fifteen_minutes() {
+        let mut throttle = Throttle::default();
+        let mut now = Instant::now();
+        for _ in 0..20 {
+            throttle.begin_sso(source(1), now).unwrap();
+        }
+        throttle.begin("ana", source(1), now).expect("passwords are counted separately");
+        for expected in [1, 2, 4, 8, 16, 32, 64, 128, 256, 512, 900, 900] {
+            assert_eq!(throttle.begin_sso(source(1), now), Err(expected * SECOND));
+            now += expected * SECOND;
+            throttle.begin_sso(source(1), now).unwrap();
+        }
+    }
+
+    #[test]
+    fn a_failure_counts_for_one_hour() {
+        for (seconds, expected) in [(3_599, Err(2 * SECOND)), (3_600, Ok(()))] {
+            let mut throttle = Throttle::default();
+            let start = Instant::now();
+            for _ in 0..5 {
+                throttle.begin("ana", source(1), start).unwrap();
+            }
+            let now = start + seconds * SECOND;
+            throttle.begin("ana", source(1), now).unwrap();
+            assert_eq!(throttle.begin("ana", source(1), now), expected);
+        }
+    }
+
+    #[test]
+    fn a_source_is_an_ipv4_address_or_an_ipv6_network() {
+        for (address, expected) in
+            [("2001:db8:1:3:8000::5", "2001:db8:1:3::"), ("::ffff:192.0.2.1", "192.0.2.1")]
+        {
+            assert_eq!(source_network(address.parse().unwrap()).to_string(), expected);
+        }
+    }
+
+    #[test]
+    fn only_a_new_key_evicts_the_oldest_entry_of_a_full_table() {
+        let mut throttle = Throttle::default();
+        let start = Instant::now();
+        let now = start + SECOND;
+        throttle.begin_sso(source(1), start).unwrap();
+        for n in 1..MAX_TRACKED_KEYS as u32 {
+            throttle.begin_sso(IpAddr::from(n.to_be_bytes()), now).unwrap();
+        }
+        for (address, keeps_oldest) in [(IpAddr::from([0, 0, 0, 1]), true), (source(2), false)] {
+            throttle.begin_sso(address, now).unwrap();
+            assert_eq!(throttle.0.contains_key(&Key::Sso(source(1))), keeps_oldest);
+            assert_eq!(throttle.0.len(), MAX_TRACKED_KEYS);
+        }
+    }
 }

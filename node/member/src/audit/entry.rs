@@ -271,4 +271,38 @@ pub(super) mod tests {
         forged[1] = trail(1)[0].clone();
         assert_broken_at(&forged, 2);
     }
+
+    #[test]
+    fn a_line_has_the_documented_format() {
+        let mut head = Head::EMPTY;
+        let line = head.append(&Act { asked: json!({}), ..act("ana", 5) });
+        let expected = concat!(
+            r#"{"seq":1,"time_ms":5,"request":"r","kind":"read","account":"ana","#,
+            r#""roles":["officer"],"route":"GET /v1/x","asked":{},"height":7,"previous":"#,
+            r#""0000000000000000000000000000000000000000000000000000000000000000","#,
+            r#""hash":"67d61e339065a1c55302899ab6688f694921728f6d69b9c8f6c8d1ef62b31624"}"#,
+            "\n"
+        );
+        assert_eq!(String::from_utf8(line).unwrap(), expected);
+    }
+
+    #[test]
+    fn a_line_may_have_16_kibibytes() {
+        let line = |padding: usize| {
+            let mut head = Head::EMPTY;
+            head.append(&act(&"a".repeat(padding), 0))
+        };
+        let padding = 16_384 - line(0).len();
+        assert_eq!(check(&[line(padding)]).unwrap(), 1);
+        let error = check(&[line(padding + 1)]).unwrap_err();
+        assert_eq!(error.to_string(), "line 1: the line is incomplete");
+    }
+
+    #[test]
+    fn a_replaced_line_with_a_valid_hash_is_noticed_at_the_next_line() {
+        let mut lines = trail(2);
+        let mut head = Head::EMPTY;
+        lines[0] = head.append(&act("eva", 0));
+        assert_eq!(check(&lines).unwrap_err().to_string(), "line 2: the previous line was changed");
+    }
 }

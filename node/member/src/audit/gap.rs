@@ -113,3 +113,34 @@ impl Gap {
         Ok(gaps)
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    #[test]
+    fn a_second_restore_keeps_the_start_of_the_unrecorded_gap() {
+        let root = tempfile::tempdir().unwrap();
+        let directory = root.path().join("audit");
+        Succession { old_node: 1, node: 2, backup_ms: Some(5) }.write_marker(&directory).unwrap();
+        Succession { old_node: 2, node: 3, backup_ms: Some(7) }.write_marker(&directory).unwrap();
+        assert!(root.path().join("audit.restored").exists());
+        let act = Succession::read_marker(&directory).unwrap().unwrap().gap_action(1, 9).unwrap();
+        assert_eq!(
+            act.asked,
+            json!({ "old_node": 1, "node": 3, "from_ms": 5, "to_ms": 9, "seq": 1 })
+        );
+    }
+
+    #[test]
+    fn a_request_with_the_parameters_of_a_gap_is_no_gap() {
+        let act = Succession { old_node: 1, node: 2, backup_ms: None }.gap_action(1, 9).unwrap();
+        let mut entry = Entry { seq: 1, act, previous: String::new(), hash: String::new() };
+        let gap = Gap { old_node: 1, node: 2, from_ms: 0, to_ms: 9, seq: 1 };
+        assert_eq!(Gap::from_entry(&entry), Some(gap));
+        entry.act.route = "POST /v1/x".into();
+        assert_eq!(Gap::from_entry(&entry), None);
+    }
+}

@@ -216,3 +216,61 @@ fn list_file_seqs(directory: &Path) -> io::Result<Vec<u64>> {
     first_seqs.sort_unstable();
     Ok(first_seqs)
 }
+
+#[cfg(test)]
+mod tests {
+    use std::fs;
+
+    use serde_json::json;
+
+    use super::{entry::tests::act, *};
+    use crate::clock::now_ms;
+
+    #[test]
+    fn long_texts_are_truncated_before_they_are_written() {
+        let root = tempfile::tempdir().unwrap();
+        let (trail, writer) = Trail::open(&root.path().join("audit"), false).unwrap();
+        let params = |chars| json!({ "ascii": "a".repeat(chars), "list": ["ñ".repeat(chars), 7] });
+        trail.record(Act { asked: params(257), ..act("ana", 1) }).unwrap();
+        drop(trail);
+        writer.run();
+        let line = fs::read(root.path().join("audit/trail-00000000000000000001.jsonl")).unwrap();
+        assert_eq!(serde_json::from_slice::<Entry>(&line).unwrap().act.asked, params(256));
+    }
+
+    #[test]
+    fn a_list_keeps_the_ids_of_a_hundred_records() {
+        let ids = |count| json!(vec!["a".repeat(32); count]);
+        assert_eq!(truncated(ids(100)), ids(100));
+        assert_eq!(truncated(ids(150)), ids(100));
+    }
+
+    #[test]
+    fn the_first_sequence_number_ignores_empty_and_foreign_files() {
+        let root = tempfile::tempdir().unwrap();
+        let directory = root.path().join("audit");
+        let (trail, _writer) = Trail::open(&directory, false).unwrap();
+        trail.shared.head.lock().seq = 20;
+        for name in ["trail-2.jsonl", "notes.txt"] {
+            fs::write(directory.join(name), "line\n").unwrap();
+        }
+        assert_eq!(trail.first_seq(), 21);
+        for seq in [10, 9] {
+            fs::write(directory.join(file_name(seq)), "line\n").unwrap();
+        }
+        assert_eq!(list_file_seqs(&directory).unwrap(), [1, 9, 10]);
+        assert_eq!(trail.first_seq(), 9);
+        fs::remove_dir_all(&directory).unwrap();
+        assert!(list_file_seqs(&directory).unwrap().is_empty());
+    }
+
+    #[test]
+    fn a_restarted_chain_is_a_problem_for_one_day() {
+        let root = tempfile::tempdir().unwrap();
+        let (trail, _writer) = Trail::open(&root.path().join("audit"), false).unwrap();
+        for (minutes, expected) in [(23 * 60 + 55, true), (24 * 60, false)] {
+            trail.shared.chain_restarted_ms.store(now_ms() - minutes * 60_000, Ordering::Relaxed);
+            assert_eq!(trail.has_recently_restarted_chain(), expected);
+        }
+    }
+}

@@ -237,4 +237,78 @@ mod tests {
             assert_eq!(search.mentions_subject(&params), is_mentioned, "{params}");
         }
     }
+
+    fn seqs(page: &SearchPage) -> Vec<u64> {
+        page.entries.iter().map(|entry| entry.seq).collect()
+    }
+
+    #[test]
+    fn forward_pages_list_every_whole_line_once() {
+        let directory = tempfile::tempdir().unwrap();
+        let mut head = Head::EMPTY;
+        let mut lines =
+            |count| Vec::from_iter((0..count).flat_map(|_| head.append(&act("ana", 0))));
+        let older = [lines(1), b"damage\n".to_vec(), lines(2)].concat();
+        let mut newer = lines(5);
+        // The last line is still being written.
+        newer.pop();
+        std::fs::write(directory.path().join(file_name(1)), older).unwrap();
+        std::fs::write(directory.path().join(file_name(4)), newer).unwrap();
+        let mut next = Some(Position::default());
+        for expected in [&[1, 2][..], &[3, 4], &[5, 6], &[7]] {
+            let position = next.unwrap().to_string().parse().unwrap();
+            let page = Search { limit: 2, ..search(&[]) }.run(directory.path(), position).unwrap();
+            assert_eq!(seqs(&page), expected);
+            next = page.next;
+        }
+        assert_eq!(next, None);
+    }
+
+    #[test]
+    fn a_page_ends_after_fifty_thousand_lines_without_a_match() {
+        let directory = tempfile::tempdir().unwrap();
+        std::fs::write(directory.path().join(file_name(1)), "\n".repeat(50_003)).unwrap();
+        let forwards = search(&[]).run(directory.path(), Position::default()).unwrap();
+        assert_eq!(forwards.next.unwrap().to_string(), "1-50000");
+        let backwards = search(&[]).run_backwards(directory.path(), None).unwrap();
+        assert_eq!(backwards.next.unwrap().to_string(), "1-3");
+    }
+
+    #[test]
+    fn a_backward_search_finds_lines_of_the_greatest_length() {
+        let directory = tempfile::tempdir().unwrap();
+        let mut head = Head::EMPTY;
+        let lines = Vec::from_iter((0..6).flat_map(|_| head.append(&act(&"a".repeat(16_000), 0))));
+        std::fs::write(directory.path().join(file_name(1)), lines).unwrap();
+        assert_eq!(
+            seqs(&search(&[]).run_backwards(directory.path(), None).unwrap()),
+            [6, 5, 4, 3, 2, 1]
+        );
+    }
+
+    #[test]
+    fn an_entry_must_meet_every_condition() {
+        let entry =
+            Entry { seq: 1, act: act("ana", 5), previous: String::new(), hash: String::new() };
+        let exact =
+            || Search { account: Some("ana".into()), from_ms: 5, to_ms: 6, ..search(&["ab"]) };
+        assert!(exact().matches(&entry));
+        for different in [
+            Search { kind: Kind::Account, ..exact() },
+            Search { account: Some("eva".into()), ..exact() },
+            Search { from_ms: 6, to_ms: 7, ..exact() },
+            Search { from_ms: 4, to_ms: 5, ..exact() },
+            Search { subjects: vec!["cd".into()], ..exact() },
+        ] {
+            assert!(!different.matches(&entry));
+        }
+    }
+
+    #[test]
+    fn a_position_is_two_numbers_without_signs() {
+        assert_eq!("3-40".parse(), Ok(Position { first_seq: 3, offset: 40 }));
+        for invalid in ["", "3", "3-", "+3-40", "3-+40", "3--40", "a-b"] {
+            assert!(invalid.parse::<Position>().is_err(), "{invalid}");
+        }
+    }
 }

@@ -310,3 +310,141 @@ pub(super) fn read_secret(
     let stored = Zeroizing::new(fs::read_to_string(path).map_err(to_error)?);
     FileKey::decrypt_if_encrypted(key, &stored).map_err(|problem| StoreError::new(path, problem))
 }
+
+#[cfg(test)]
+mod tests {
+    use serde_json::{Value, json};
+    use tempfile::TempDir;
+
+    use super::*;
+
+    fn open() -> (TempDir, MemberStore) {
+        let directory = tempfile::tempdir().unwrap();
+        let store = MemberStore::open(directory.path(), None).unwrap();
+        (directory, store)
+    }
+
+    fn set(store: &MemberStore, section: &str, key: &str, value: Value) -> Result<(), StoreError> {
+        store.change(section, |values| {
+            values.insert(key.into(), value);
+            Ok(())
+        })
+    }
+
+    /// Adds a section that counts as `bytes` long, without using that much memory.
+    fn occupy(store: &MemberStore, name: &str, bytes: usize) {
+        let mut section = Section::default();
+        section.bytes = bytes;
+        store.0.sections.write().insert(name.into(), Arc::new(section));
+    }
+
+    #[test]
+    fn each_changed_key_advances_the_sequence_and_survives_a_restart() {
+        let (directory, store) = open();
+        let changes = store.subscribe();
+        for (section, key, expected) in [("b", "x", 1), ("b", "x", 1), ("b", "y", 2), ("a", "x", 3)]
+        {
+            set(&store, section, key, json!(7)).unwrap();
+            assert_eq!(*changes.borrow(), expected);
+        }
+        fs::write(directory.path().join("member/a.new"), "left by a crash").unwrap();
+        let reopened = MemberStore::open(directory.path(), None).unwrap();
+        assert_eq!(
+            (reopened.sequence(), reopened.section_names()),
+            (3, vec!["a".into(), "b".into()])
+        );
+        assert_eq!(json!(*reopened.read("b")), json!({ "x": 7, "y": 7 }));
+        let files = ["member/a.json", "member/b.json"].map(|name| directory.path().join(name));
+        assert_eq!(MemberStore::files(directory.path()).unwrap(), files);
+    }
+
+    #[test]
+    fn a_write_that_fails_changes_nothing() {
+        let (directory, store) = open();
+        fs::write(directory.path().join("member"), "not a directory").unwrap();
+        let error = NodeError::from(set(&store, "a", "x", json!(1)).unwrap_err());
+        assert_eq!(error.code, "internal");
+        assert!(!error.message.contains("member"), "a client does not see the path");
+        assert_eq!((store.sequence(), store.read("a").len()), (0, 0));
+    }
+
+    #[test]
+    fn a_section_name_must_be_a_plain_file_name() {
+        let (_directory, store) = open();
+        for name in ["", "A", "a.b", "a/b", &"a".repeat(161)] {
+            let error = set(&store, name, "x", json!(1)).unwrap_err();
+            assert_eq!(error.problem, "a section's name or an entry is invalid", "{name}");
+        }
+        set(&store, &"a-09".repeat(40), "x", json!(1)).unwrap();
+    }
+
+    #[test]
+    fn a_damaged_or_newer_file_is_refused() {
+        let wrong_id = json!({ "id": "00", "time_ms": 1, "content": ["x", 1] });
+        for (content, expected) in [
+            (json!({ "version": 2, "entries": [] }), "a later release wrote this file"),
+            (
+                json!({ "version": 1, "entries": [wrong_id] }),
+                "one of its entries is invalid. Restore",
+            ),
+            (json!({ "version": 1 }), "missing field `entries`"),
+        ] {
+            let directory = tempfile::tempdir().unwrap();
+            fs::create_dir(directory.path().join("member")).unwrap();
+            json_file::write(&directory.path().join("member/a.json"), &content).unwrap();
+            let error = MemberStore::open(directory.path(), None).err().unwrap();
+            assert!(error.problem.contains(expected), "{error}");
+        }
+    }
+
+    #[test]
+    fn a_permanent_deletion_wins_against_a_clock_that_is_less_than_a_day_fast() {
+        let (_directory, store) = open();
+        store.delete_permanently("a", &["fast", "faster"]).unwrap();
+        let ahead =
+            |key, hours: u64| Entry::new(key, Some(&json!(1)), now_ms() + hours * 3_600_000);
+        store.merge("a", vec![ahead("fast", 23), ahead("faster", 25)]).unwrap();
+        assert_eq!(json!(*store.read("a")), json!({ "faster": 1 }));
+    }
+
+    #[test]
+    fn a_section_and_the_whole_store_have_limited_sizes() {
+        let (_directory, store) = open();
+        for name in ["a", "accounts"] {
+            assert!(store.has_capacity(name, 64 << 20));
+            assert!(!store.has_capacity(name, (64 << 20) + 1));
+        }
+        occupy(&store, "a", 50);
+        occupy(&store, "b", (512 << 20) - 100);
+        assert_eq!([100, 101].map(|bytes| store.has_capacity("a", bytes)), [true, false]);
+    }
+
+    #[test]
+    fn a_full_store_refuses_growth_except_of_the_accounts() {
+        let (_directory, store) = open();
+        set(&store, "a", "x", json!("abc")).unwrap();
+        occupy(&store, "b", 512 << 20);
+        let error = set(&store, "a", "x", json!("abcd")).unwrap_err();
+        assert_eq!(error.problem, "the member store is full; shorten the watch lists");
+        set(&store, "a", "x", json!("xyz")).unwrap();
+        set(&store, "a", "x", json!("x")).unwrap();
+        set(&store, "accounts", "x", json!(1)).unwrap();
+    }
+
+    #[test]
+    fn a_page_is_limited_by_its_entries_and_by_its_bytes() {
+        for (count, value_bytes, first_page) in [(2_002, 1, 2_000), (5, 100_000, 3)] {
+            let (_directory, store) = open();
+            let value = json!("x".repeat(value_bytes));
+            let entries = (0..count).map(|key: u64| Entry::new(&key.to_string(), Some(&value), 1));
+            store.merge("a", entries.collect()).unwrap();
+            let page = |after| {
+                let page = store.page(after);
+                (page.until, page.is_last, page.sections.values().flatten().count() as u64)
+            };
+            assert_eq!(page(0), (first_page, false, first_page));
+            assert_eq!(page(first_page), (count, true, 2));
+            assert_eq!(page(count), (count, true, 0));
+        }
+    }
+}

@@ -158,3 +158,98 @@ pub(crate) fn apply_difference(values: &mut Values, before: &Values, after: Valu
     }
     values.extend(after);
 }
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    fn entry(key: &str, value: Option<u8>, time_ms: u64) -> Entry {
+        Entry::new(key, value.map(Value::from).as_ref(), time_ms)
+    }
+
+    /// Returns a section with these entries, numbered from 1.
+    fn section(entries: impl IntoIterator<Item = Entry>) -> Section {
+        let mut section = Section::default();
+        entries.into_iter().zip(1..).for_each(|(entry, sequence)| section.insert(entry, sequence));
+        section
+    }
+
+    #[test]
+    fn an_entry_needs_the_id_of_its_key_and_a_time_that_can_be_exceeded() {
+        assert_eq!(entry("a", None, 0).id, "c264415b458a2b580562fe6e52e3f210");
+        let limit_ms = i64::MAX as u64;
+        let is_valid = |time_ms| entry("a", Some(1), time_ms).is_valid();
+        assert_eq!([limit_ms - 1, limit_ms, u64::MAX].map(is_valid), [true, false, false]);
+        assert!(!Entry { id: id_of("b"), ..entry("a", Some(1), 0) }.is_valid());
+    }
+
+    #[test]
+    fn the_later_write_wins_and_then_a_deletion_or_the_smaller_value() {
+        let weakest_first = [(None, 4), (Some(2), 5), (Some(1), 5), (None, 5), (Some(9), 6)];
+        for (stored_rank, (value, time_ms)) in weakest_first.into_iter().enumerate() {
+            let section = section([entry("a", value, time_ms)]);
+            for (rank, (value, time_ms)) in weakest_first.into_iter().enumerate() {
+                assert_eq!(
+                    section.is_superseded_by(&entry("a", value, time_ms)),
+                    rank > stored_rank
+                );
+            }
+            assert!(section.is_superseded_by(&entry("b", None, 0)));
+        }
+    }
+
+    #[test]
+    fn a_change_writes_only_differences_and_dates_them_after_the_stored_versions() {
+        let section = section([
+            entry("deleted", Some(1), 5),
+            entry("same", Some(1), 5),
+            entry("ahead", Some(1), 70),
+        ]);
+        let changed = Values::from(
+            [("same", 1), ("ahead", 2), ("new", 3)].map(|(key, value)| (key.into(), json!(value))),
+        );
+        assert_eq!(
+            json!(section.entries_for_change(&changed, 50)),
+            json!([
+                entry("deleted", None, 50),
+                entry("ahead", Some(2), 71),
+                entry("new", Some(3), 50)
+            ])
+        );
+    }
+
+    #[test]
+    fn only_the_newest_version_of_a_key_is_listed_after_a_sequence_number() {
+        let section =
+            section([entry("a", Some(1), 1), entry("b", Some(1), 1), entry("a", None, 2)]);
+        let after = |sequence| {
+            BTreeMap::from_iter(section.ids_after(sequence)).into_keys().collect::<Vec<_>>()
+        };
+        assert_eq!([0, 2, 3].map(after), [vec![2, 3], vec![3], vec![]]);
+        assert_eq!(json!(*section.values), json!({ "b": 1 }));
+    }
+
+    #[test]
+    fn markers_expire_after_ninety_days_but_only_beyond_ten_thousand() {
+        let marker = |id: u64, time_ms| Entry { id: id.to_string(), time_ms, content: None };
+        let values = [entry("a", Some(1), 0), entry("b", Some(1), 0)];
+        let mut section = section((0..10_000).map(|id| marker(id, 5)).chain(values));
+        let now_ms = 90 * 86_400_000 + 5;
+        section.remove_expired_markers(now_ms);
+        assert_eq!(section.versions.len(), 10_002);
+        section.insert(marker(10_000, 6), 10_003);
+        section.remove_expired_markers(now_ms);
+        let mut times_ms = Vec::from_iter(section.versions.values().map(|it| it.time_ms));
+        times_ms.sort_unstable();
+        assert_eq!(times_ms, [0, 0, 6]);
+    }
+
+    #[test]
+    fn a_prefix_selects_the_values_of_the_expected_type() {
+        let values =
+            serde_json::from_value(json!({ "a": 1, "a/1": 2, "a/2": "x", "a/3": 4, "b/1": 5 }));
+        assert_eq!(json!(with_prefix::<u8>(&values.unwrap(), "a/")), json!({ "1": 2, "3": 4 }));
+    }
+}

@@ -1,3 +1,6 @@
+mod profiles;
+mod replication;
+
 use std::{
     collections::{BTreeMap, BTreeSet},
     fs,

@@ -2,6 +2,8 @@
 
 pub mod signature;
 mod store;
+#[cfg(test)]
+mod tests;
 mod webhook;
 
 pub(crate) use store::{SECTION, convert_old_file, describe_changes};

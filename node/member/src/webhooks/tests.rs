@@ -1,0 +1,151 @@
+use std::{fs, os::unix::fs::PermissionsExt};
+
+use precinto_ports::Cursor;
+use serde_json::{Value, json};
+use tempfile::TempDir;
+
+use super::*;
+use crate::{FileKey, clock::now_ms, json_file, store::MemberStore};
+
+const SECRET: &str = "whsec_MfKQ9r8GKYqrTwjUPD8ILPZIo2LaLaSw";
+
+/// Returns the access of the nodes 1, 2 and 3 to one store, as if they replicated immediately.
+fn nodes() -> (TempDir, [Store; 3]) {
+    let directory = tempfile::tempdir().unwrap();
+    let store = MemberStore::open(directory.path(), None).unwrap();
+    (directory, [1, 2, 3].map(|node| Store { member_store: store.clone(), node }))
+}
+
+/// Returns a webhook in the format of release 0.5.
+fn old_entry(id: &str) -> Value {
+    json!({
+        "id": id, "url": "https://example.org/hook", "topics": ["aeo."], "secret": SECRET,
+        "created_ms": 5, "cursor": "1-0",
+    })
+}
+
+fn webhook(id: &str) -> Webhook {
+    Webhook { creator: 1, ..serde_json::from_value(old_entry(id)).unwrap() }
+}
+
+fn at(height: u64) -> Cursor {
+    Cursor { height, index: 0 }
+}
+
+fn save(store: &Store, id: &str, height: u64, until_height: Option<u64>) {
+    let progress =
+        Webhook { cursor: at(height), sending_until: until_height.map(at), ..webhook(id) };
+    store.save_progress(&progress).unwrap();
+}
+
+fn progress(store: &Store, id: &str) -> (u64, Option<u64>) {
+    let webhook = store.get(id).unwrap();
+    (webhook.cursor.height, webhook.sending_until.map(|end| end.height))
+}
+
+#[test]
+fn webhooks_are_added_up_to_the_limit_and_read_back_unchanged() {
+    let (_directory, [store, ..]) = nodes();
+    let added = ["b", "a", "c"].map(|id| store.add(&webhook(id), 2).unwrap());
+    assert_eq!(added, [true, true, false]);
+    assert_eq!(json!(store.all()), json!([webhook("a"), webhook("b")]));
+    assert_eq!(store.get("a").unwrap().owner, 1);
+    assert!(store.get("c").is_none());
+    assert_eq!(store.member_store.read(SECTION)["a"]["secret"], "");
+}
+
+#[test]
+fn a_removed_webhook_leaves_no_key_and_does_not_return() {
+    let (_directory, [store, ..]) = nodes();
+    assert!(store.add(&webhook("ab"), 2).unwrap());
+    let before = store.member_store.read(SECTION);
+    assert!(store.add(&webhook("a"), 2).unwrap());
+    assert!(store.remove("a").unwrap());
+    assert!(!store.remove("a").unwrap());
+    save(&store, "a", 5, None);
+    assert!(!store.rotate_secret("a", SECRET, u64::MAX).unwrap());
+    assert_eq!(store.member_store.read(SECTION), before);
+    assert!(store.secrets("a").is_empty());
+}
+
+#[test]
+fn a_replaced_secret_also_signs_until_it_expires() {
+    let (_directory, [store, ..]) = nodes();
+    store.add(&webhook("a"), 1).unwrap();
+    let second = signature::new_secret();
+    let until_ms = now_ms() + 3_600_000;
+    assert!(store.rotate_secret("a", &second, until_ms).unwrap());
+    assert_eq!(store.secrets("a"), [&second, SECRET]);
+    let rotated = store.get("a").unwrap();
+    assert_eq!(
+        [until_ms - 1, until_ms, until_ms + 1].map(|it| rotated.secrets(it).count()),
+        [2, 1, 1]
+    );
+
+    let third = signature::new_secret();
+    assert!(store.rotate_secret("a", &third, now_ms()).unwrap());
+    assert_eq!(store.secrets("a"), [third]);
+    assert!(store.get("a").unwrap().previous.is_none(), "an expired secret is not stored");
+}
+
+#[test]
+fn ledger_events_continue_from_the_furthest_node() {
+    let (_directory, [one, two, _]) = nodes();
+    one.add(&webhook("a"), 1).unwrap();
+    save(&one, "a", 3, Some(6));
+    save(&two, "a", 6, None);
+    assert_eq!([progress(&one, "a"), progress(&two, "a")], [(6, Some(6)), (6, None)]);
+    save(&two, "a", 7, None);
+    assert_eq!(progress(&one, "a"), (7, None));
+    two.save_progress(&Webhook { gone_ms: Some(9), ..webhook("a") }).unwrap();
+    assert_eq!(one.get("a").unwrap().gone_ms, Some(9));
+}
+
+#[test]
+fn arrivals_and_the_feed_continue_only_from_the_owner() {
+    let feed = Some(FeedOptions { purpose: None });
+    for added in [Webhook { received: true, ..webhook("a") }, Webhook { feed, ..webhook("a") }] {
+        let (_directory, [one, two, _]) = nodes();
+        one.add(&added, 1).unwrap();
+        save(&one, "a", 3, None);
+        save(&two, "a", 8, Some(9));
+        assert_eq!(progress(&two, "a"), (3, None));
+    }
+}
+
+#[test]
+fn a_restored_node_takes_over_the_webhooks_of_the_old_node_only() {
+    let (_directory, [old, other, new]) = nodes();
+    old.add(&Webhook { received: true, ..webhook("a") }, 2).unwrap();
+    other.add(&Webhook { creator: 2, ..webhook("b") }, 2).unwrap();
+    save(&old, "a", 4, Some(5));
+    transfer_webhooks(&new.member_store, 1, 3).unwrap();
+    assert_eq!(Vec::from_iter(new.all().iter().map(|it| (it.creator, it.owner))), [(1, 3), (2, 2)]);
+    assert_eq!(progress(&new, "a"), (4, Some(5)));
+}
+
+#[test]
+fn an_old_file_is_migrated_only_if_it_is_private() {
+    let directory = tempfile::tempdir().unwrap();
+    let key = FileKey::new(&[1; 32]);
+    let file = directory.path().join("webhooks.json");
+    json_file::replace(&file, &key.encrypt(&json!([old_entry("a")]).to_string())).unwrap();
+    let member_store = MemberStore::open(directory.path(), Some(key)).unwrap();
+    fs::set_permissions(&file, fs::Permissions::from_mode(0o640)).unwrap();
+    assert!(member_store.migrate_webhooks(&file, 1).unwrap_err().to_string().contains("chmod 600"));
+    fs::set_permissions(&file, fs::Permissions::from_mode(0o600)).unwrap();
+    member_store.migrate_webhooks(&file, 1).unwrap();
+    assert!(!file.exists());
+    assert_eq!(json!(Store { member_store, node: 1 }.all()), json!([webhook("a")]));
+}
+
+#[test]
+fn an_old_file_with_an_invalid_secret_is_refused() {
+    let expired = json!({ "secret": "whsec_AAAA", "until_ms": 1 });
+    for (field, value) in [("secret", json!("whsec_AAAA")), ("previous", expired)] {
+        let mut invalid = old_entry("b");
+        invalid[field] = value;
+        let text = json!([old_entry("a"), invalid]).to_string();
+        assert_eq!(convert_old_file(&text, 1).unwrap_err(), "webhook b has an invalid secret");
+    }
+}
