@@ -46,7 +46,8 @@ impl<C> Encode<C> for Raw<'_> {
     }
 }
 
-fn with<T>(work: impl FnOnce(&mut MockLedger) -> T) -> Option<T> {
+/// Runs `work` on the ledger, if a test has started one.
+pub(crate) fn with<T>(work: impl FnOnce(&mut MockLedger) -> T) -> Option<T> {
     LEDGER.with_borrow_mut(|it| it.as_mut().map(work))
 }
 

@@ -1,6 +1,8 @@
 //! A fake node that records its requests, and returns the results that a test has set.
+//! The tests of `node/member` use it too, with `executing` and `fake_records`.
 
 mod calls;
+pub(crate) mod proofs;
 
 use std::{
     collections::BTreeMap,
@@ -78,6 +80,10 @@ pub(crate) struct Seen {
     pub(crate) other_contracts: Vec<ContractEntry>,
     /// The channel's nodes besides this one.
     pub(crate) other_nodes: Vec<NodeView>,
+    /// The result of the query `revision`, in place of the contract's.
+    pub(crate) revision: Option<Result<u32, NodeError>>,
+    /// The error with which the node refuses every call.
+    pub(crate) call_error: Option<NodeError>,
     events: Vec<EventView>,
 }
 
@@ -314,10 +320,18 @@ impl NodePort for FakeNode {
 
     fn prove(&self, what: Vec<ProofOf>) -> PortFuture<'_, Vec<u8>> {
         self.seen().proofs.push(what);
-        ready(Ok(crate::proofs::bundle()))
+        ready(Ok(proofs::bundle()))
     }
 
     fn query(&self, call: QueryCall, consistency: Consistency) -> PortFuture<'_, QueryAnswer> {
+        if let Some(revision) = self.seen().revision.clone().filter(|_| call.method == "revision") {
+            let result = revision.map(|it| cbor::encode(&it));
+            return ready(result.map(|result| QueryAnswer {
+                result,
+                height: HEIGHT,
+                time_ms: TIME_MS,
+            }));
+        }
         if let Some(answer) = crate::executing::query(&call).filter(|_| !self.is_outdated(&call)) {
             return ready(answer);
         }

@@ -1,20 +1,18 @@
 //! A fake record service that stores records in memory, and assumes that the ledger accepts them
 //! all. Withdrawals need four-eyes approval.
 
-use std::{
-    sync::{Arc, Mutex},
-    time::Duration,
-};
+pub(crate) mod search;
+
+use std::sync::{Arc, Mutex, MutexGuard};
 
 use precinto_import::tables::{Contents, Correlation};
 use precinto_library::{LabelTables, LibraryReport, PreviewSize, ScanFilter, ScanKey, ScanPage};
 use precinto_ports::{
     AcceptedChange, AccessReport, AnalyticsPort, BoxFuture, ChangesQuery, CheckResult, Comparison,
-    ControlSummary, Coverage, Cursor, EventView, ExchangeStatus, FileState, FilingError, Holder,
-    IndexGuard, LibraryPort, NameMatches, NodeError, Partner, PendingChange, PendingPage,
-    PortFuture, ProposalRef, RecordChanges, RecordPage, RecordSearch, RecordsPort, ResultsPage,
-    ResultsQuery, ScoreRequest, Scores, SearchPort, StoredRecord, Submission, TransactionFilter,
-    TransactionPage,
+    Coverage, Cursor, EventView, ExchangeStatus, FileState, FilingError, Holder, LibraryPort,
+    NodeError, Partner, PendingChange, PendingPage, PortFuture, ProposalRef, ReadContext,
+    RecordChanges, RecordPage, RecordSearch, RecordsPort, ResultsPage, ResultsQuery, ScoreRequest,
+    Scores, StoredRecord, Submission,
 };
 use precinto_protocol::{
     agreements::{CopyState, EraseCopies, Purpose, RecordRef, reading::Content},
@@ -27,9 +25,9 @@ use precinto_protocol::{
     transaction::TransactionId,
 };
 use precinto_records::{Checker, Record, RecordType, Schema, Tables, encode_version};
-use precinto_register::{NameIndex, OperatorDetails, Register};
 use tokio::sync::watch;
 
+use self::search::Indexes;
 use crate::fake::TIME_MS;
 
 /// The id of every transaction of the fake service.
@@ -42,6 +40,11 @@ pub(crate) struct FakeRecords {
     received: watch::Sender<u64>,
     /// The reads that were recorded for the owners' access reports.
     pub(crate) reads: Mutex<Vec<Content>>,
+    /// The reader and the record of each of those reads.
+    pub(crate) readers: Mutex<Vec<(ReadContext, RecordRef)>>,
+    /// The error of every attempt to record reads.
+    pub(crate) report_error: Mutex<Option<NodeError>>,
+    indexes: Mutex<Indexes>,
     /// The numbers and legal names of Uruguay's authorizations, for the index of names.
     pub(crate) names: Mutex<Vec<(&'static str, &'static str)>>,
 }
@@ -54,8 +57,15 @@ impl FakeRecords {
             pending: Mutex::default(),
             received: watch::Sender::new(0),
             reads: Mutex::default(),
+            readers: Mutex::default(),
+            report_error: Mutex::default(),
+            indexes: Mutex::default(),
             names: Mutex::default(),
         }
+    }
+
+    pub(crate) fn indexes(&self) -> MutexGuard<'_, Indexes> {
+        self.indexes.lock().unwrap()
     }
 
     /// Loses the document that was filed last.
@@ -324,7 +334,7 @@ impl RecordsPort for FakeRecords {
 
     fn published_chunk(
         &self,
-        _: precinto_ports::ReadContext,
+        _: ReadContext,
         _: Hash,
         _: u64,
         index: u32,
@@ -334,7 +344,7 @@ impl RecordsPort for FakeRecords {
 
     fn table_contents(
         &self,
-        _: precinto_ports::ReadContext,
+        _: ReadContext,
         version: TableVersion,
     ) -> PortFuture<'_, Arc<Contents>> {
         let contents = Contents::read(CHANGES, &version.name, &version.edition.source).unwrap();
@@ -343,7 +353,7 @@ impl RecordsPort for FakeRecords {
 
     fn correlation(
         &self,
-        _: precinto_ports::ReadContext,
+        _: ReadContext,
         version: TableVersion,
         [from, to]: [u16; 2],
     ) -> PortFuture<'_, Arc<Correlation>> {
@@ -365,11 +375,15 @@ impl RecordsPort for FakeRecords {
 
     fn report_reads(
         &self,
-        _: precinto_ports::ReadContext,
+        reader: ReadContext,
         content: Content,
         records: Vec<RecordRef>,
     ) -> PortFuture<'_, ()> {
+        if let Some(error) = self.report_error.lock().unwrap().clone() {
+            return Box::pin(async { Err(error) });
+        }
         self.reads.lock().unwrap().extend(records.iter().map(|_| content));
+        self.readers.lock().unwrap().extend(records.into_iter().map(|it| (reader.clone(), it)));
         Box::pin(async { Ok(()) })
     }
 
@@ -483,91 +497,6 @@ impl AnalyticsPort for FakeRecords {
 
     fn check_model(&self, _: RecordId) -> PortFuture<'_, ()> {
         Box::pin(async { Ok(()) })
-    }
-}
-
-/// Empty indexes: the cluster test `searching` covers the real ones.
-impl SearchPort for FakeRecords {
-    fn is_ready(&self) -> BoxFuture<'_, bool> {
-        Box::pin(async { true })
-    }
-
-    fn has_loaded_indexes(&self) -> bool {
-        true
-    }
-
-    fn loading(&self) -> Vec<precinto_ports::LoadProgress> {
-        Vec::new()
-    }
-
-    fn register(&self) -> PortFuture<'_, IndexGuard<Register>> {
-        Box::pin(async {
-            Ok(Box::new(Box::new(crate::executing::register())) as IndexGuard<Register>)
-        })
-    }
-
-    fn names(&self, _: Duration) -> PortFuture<'_, IndexGuard<NameIndex>> {
-        let mut index = NameIndex::default();
-        for (at, (number, name)) in (0..).zip(self.names.lock().unwrap().iter()) {
-            let document = serde_json::json!({ "names": [{ "kind": "legal", "name": name }] });
-            index.insert("uy-dna", number, RecordId([at; 16]), &document);
-        }
-        Box::pin(async { Ok(Box::new(Box::new(index)) as IndexGuard<NameIndex>) })
-    }
-
-    fn findings(&self, _: Duration) -> PortFuture<'_, IndexGuard<precinto_register::Findings>> {
-        Box::pin(async {
-            Ok(Box::new(Box::<precinto_register::Findings>::default()) as IndexGuard<_>)
-        })
-    }
-
-    fn alert_documents(
-        &self,
-        _: Vec<Arc<precinto_register::Finding>>,
-    ) -> PortFuture<'_, Vec<serde_json::Value>> {
-        Box::pin(async { Ok(Vec::new()) })
-    }
-
-    fn agreements(&self) -> PortFuture<'_, Vec<precinto_protocol::agreements::Agreement>> {
-        Box::pin(async { Ok(Vec::new()) })
-    }
-
-    fn partners_without_alerts(&self) -> PortFuture<'_, Vec<String>> {
-        Box::pin(async { Ok(Vec::new()) })
-    }
-
-    fn incomplete_owners(&self, _: &[RecordType], _: Option<&str>) -> Vec<String> {
-        Vec::new()
-    }
-
-    fn awaited_owners(
-        &self,
-        _: precinto_ports::AwaitedQuery,
-    ) -> PortFuture<'_, Option<std::collections::BTreeSet<String>>> {
-        Box::pin(async { Ok(Some([].into())) })
-    }
-
-    fn find_names(&self, _: String, _: usize) -> PortFuture<'_, NameMatches> {
-        Box::pin(async { Ok(NameMatches::default()) })
-    }
-
-    fn disclose(
-        &self,
-        _: std::collections::BTreeMap<(String, RecordId), Vec<String>>,
-    ) -> PortFuture<'_, std::collections::BTreeMap<(String, RecordId), Disclosure>> {
-        Box::pin(async { Ok(Default::default()) })
-    }
-
-    fn details(&self, _: Vec<(String, String)>) -> PortFuture<'_, Vec<OperatorDetails>> {
-        Box::pin(async { Ok(Vec::new()) })
-    }
-
-    fn control_summary(&self, _: precinto_ports::SummaryScope) -> PortFuture<'_, ControlSummary> {
-        Box::pin(async { Ok(ControlSummary::default()) })
-    }
-
-    fn transactions(&self, _: TransactionFilter) -> PortFuture<'_, TransactionPage> {
-        Box::pin(async { Ok(TransactionPage::default()) })
     }
 }
 

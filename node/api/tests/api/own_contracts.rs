@@ -129,7 +129,7 @@ async fn a_state_proof_has_the_registry_entry_and_is_audited_without_its_key() {
     let form = json!({ "contract": "seals", "prove": [hex::encode("Quintanilla")] });
     let response = api.post(QUERY, form).await;
     assert_eq!(response.status, StatusCode::OK);
-    assert_eq!(response.json()["result"], hex::encode(crate::proofs::bundle()));
+    assert_eq!(response.json()["result"], hex::encode(crate::fake::proofs::bundle()));
     let claim = |contract: &str, components: &[&str]| ProofOf::Records {
         contract: contract.into(),
         components: components.iter().map(|it| it.as_bytes().to_vec()).collect(),

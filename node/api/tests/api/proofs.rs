@@ -1,14 +1,12 @@
 //! Queries that return proof bundles instead of JSON.
 
 use axum::http::{Method, header};
-use base64ct::{Base64, Encoding};
-use precinto_ports::{NodeError, ProofOf, ProofPort, StateValue};
+use precinto_ports::ProofOf;
 use precinto_protocol::{
     aeo::{
         self, AsOf,
         query::{FindAnswer, FoundOperator},
     },
-    cbor,
     hash::Hash,
     proof::question::{ProofFile, Question, Subject},
 };
@@ -16,41 +14,14 @@ use serde_json::json;
 
 use crate::{
     aeo_queries::{authorization, tag},
-    fake::{FakeNode, HEIGHT, TIME_MS},
+    fake::{
+        TIME_MS,
+        proofs::{INDEXED, bundle},
+    },
     support::{AUDITOR, Api, api, request, transaction},
 };
 
 const OPERATOR: &str = "/v1/aeo/operators/uy-rut/21.403.302-0011?proof=bundle";
-
-/// Operator of the only number in the fake node's index.
-const INDEXED: Hash = Hash([6; 32]);
-
-impl ProofPort for FakeNode {
-    fn state_value(&self, contract: &str, components: &[&[u8]]) -> Option<StateValue> {
-        let key: [&[u8]; 3] = [aeo::NUMBER, b"uy-dna", b"UY-7"];
-        (contract == aeo::CONTRACT && components == key)
-            .then(|| StateValue { value: cbor::encode(&INDEXED), height: HEIGHT })
-    }
-
-    fn state_values(&self, _: &str, _: &[&[u8]]) -> Result<Vec<Vec<u8>>, NodeError> {
-        Ok(Vec::new())
-    }
-
-    fn seals(&self) -> Result<Vec<precinto_protocol::proof::DatedSeal>, NodeError> {
-        Ok(Vec::new())
-    }
-
-    fn consistency_proof(&self, _: u64, _: u64) -> Result<Vec<Hash>, NodeError> {
-        Ok(Vec::new())
-    }
-}
-
-/// The bundle that the fake node returns for every request.
-pub(crate) fn bundle() -> Vec<u8> {
-    let vectors: serde_json::Value =
-        serde_json::from_str(include_str!("../../../../schemas/vectors/proof.json")).unwrap();
-    Base64::decode_vec(vectors["accepted"][0]["bundle"].as_str().unwrap()).unwrap()
-}
 
 fn question(file: &[u8]) -> Question {
     ProofFile::decode(file).unwrap().question.unwrap()

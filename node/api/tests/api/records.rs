@@ -82,7 +82,7 @@ async fn records_are_listed_without_their_documents_and_proven_together() {
     let names: Vec<Value> = outline.iter().chain(outline).map(name).collect();
     let path = format!("{PATH}/proof");
     let proof = api.post(&path, json!({ "records": names })).await;
-    assert_eq!(proof.body, crate::proofs::bundle());
+    assert_eq!(proof.body, crate::fake::proofs::bundle());
     assert_eq!(api.node.seen().proofs.pop().unwrap().len(), 2);
     for records in [json!([]), json!([{ "member": "uy-dna", "id": "x" }])] {
         let refused = api.post(&path, json!({ "records": records })).await;

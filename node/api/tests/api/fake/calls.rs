@@ -69,6 +69,9 @@ impl FakeNode {
         call: OfficerCall,
     ) -> Result<TransactionId, NodeError> {
         self.seen().calls.push((officer, call.clone()));
+        if let Some(error) = self.seen().call_error.clone() {
+            return Err(error);
+        }
         let number = cbor::decode::<Certify>(&call.args).map(|args| args.number);
         let number = number.unwrap_or_default();
         if number == QUEUE_FULL {
