@@ -90,8 +90,9 @@ impl Search {
             loop {
                 line.clear();
                 file.by_ref().take(MAX_LINE_BYTES as u64).read_until(b'\n', &mut line)?;
-                // A line without a line feed is still being written, so stop reading this file.
-                if line.last() != Some(&b'\n') {
+                // The file ends here, perhaps with a line that is still being written. A longer
+                // text without a line feed is damage, and more lines can follow it.
+                if line.last() != Some(&b'\n') && line.len() < MAX_LINE_BYTES {
                     break;
                 }
                 if entries.len() >= self.limit || scanned_lines >= MAX_SCANNED_LINES {
@@ -240,6 +241,17 @@ mod tests {
 
     fn seqs(page: &SearchPage) -> Vec<u64> {
         page.entries.iter().map(|entry| entry.seq).collect()
+    }
+
+    #[test]
+    fn a_forward_search_continues_after_damage_that_is_longer_than_a_line() {
+        let directory = tempfile::tempdir().unwrap();
+        let mut head = Head::EMPTY;
+        let mut line = || head.append(&act("ana", 0));
+        let text = [line(), vec![b'x'; 2 * MAX_LINE_BYTES], vec![b'\n'], line()].concat();
+        std::fs::write(directory.path().join(file_name(1)), text).unwrap();
+        let page = search(&[]).run(directory.path(), Position { first_seq: 1, offset: 0 }).unwrap();
+        assert_eq!(seqs(&page), [1, 2]);
     }
 
     #[test]
