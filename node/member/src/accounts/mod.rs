@@ -262,13 +262,13 @@ impl Accounts {
     ) -> Result<NewSession, AccountError> {
         let password_hash = self.0.verify_password(name, password, source).await?;
         let mut sessions = self.0.sessions.lock();
-        // Check that the password has not changed meanwhile. A password change stores the new hash
-        // before it ends sessions, so a concurrent change is either visible here or ends this
-        // session afterwards.
+        // Check that the account has not been disabled or given another password meanwhile. Either
+        // change is stored before it ends sessions, so a concurrent change is either visible here
+        // or ends this session afterwards.
         let account_set = self.0.account_set();
-        let account = account_set
-            .get(name)
-            .filter(|account| account.password.as_deref() == Some(password_hash.as_str()));
+        let account = account_set.get(name).filter(|account| {
+            !account.disabled && account.password.as_deref() == Some(password_hash.as_str())
+        });
         let account = account.ok_or(AccountError::WrongPassword)?.clone();
         Ok(NewSession::begin(&mut sessions, account))
     }

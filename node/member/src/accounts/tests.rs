@@ -215,6 +215,21 @@ async fn a_disabled_account_gets_the_same_error_as_a_wrong_password() {
 }
 
 #[tokio::test]
+async fn a_login_fails_if_the_account_is_disabled_while_its_password_is_verified() {
+    let (_directory, accounts) = create(&[with_password("ana")]);
+    let mut context = std::task::Context::from_waker(std::task::Waker::noop());
+    // The first poll starts the verification. On a busy machine, that poll can also finish it.
+    let login = loop {
+        let mut login = Box::pin(accounts.log_in("ana", secret(PASSWORD), SOURCE));
+        if login.as_mut().poll(&mut context).is_pending() {
+            break login;
+        }
+    };
+    accounts.set_disabled("ana", true).await.unwrap();
+    assert!(matches!(login.await, Err(AccountError::WrongPassword)));
+}
+
+#[tokio::test]
 async fn a_throttled_login_is_refused_even_with_the_right_password() {
     let (_directory, accounts) = create(&[with_password("ana")]);
     for _ in 0..10 {
