@@ -149,21 +149,25 @@ impl Mappings {
         self.siblings.store.change(&section_name(kind), |values| {
             let listed = list(values);
             let current = listed.get(&name).map(|it| &it.saved);
-        if current.map(|it| it.version) != expected_version {
-            let detail = match current {
-                Some(saved) => {
-                    format!("{} saved version {} of this mapping", saved.saved_by, saved.version)
-                }
-                None => "no mapping has this name any more".to_owned(),
-            };
-            let hint = "List the mappings again, and name the present version in `follows`, or choose another name.";
-            return Err(NodeError::new("not-newest", detail).with_hint(hint).into());
-        }
-        let mut audit_details = json!({ "kind": kind });
-        if let Some(saved) = current {
-            audit_details["replaces"] =
-                json!({ "version": saved.version, "saved_by": saved.saved_by });
-        }
+            if current.map(|it| it.version) != expected_version {
+                let detail = match current {
+                    Some(saved) => {
+                        format!(
+                            "{} saved version {} of this mapping",
+                            saved.saved_by, saved.version
+                        )
+                    }
+                    None => "no mapping has this name any more".to_owned(),
+                };
+                let hint = "List the mappings again, and name the present version in `follows`, \
+                            or choose another name.";
+                return Err(NodeError::new("not-newest", detail).with_hint(hint).into());
+            }
+            let mut audit_details = json!({ "kind": kind });
+            if let Some(saved) = current {
+                audit_details["replaces"] =
+                    json!({ "version": saved.version, "saved_by": saved.saved_by });
+            }
             // Store the other mappings under their listed names. Otherwise a version that is listed
             // as `name (2)` would be listed as `name` once `name` is deleted.
             for (listed_name, Listed { saved, keys }) in &listed {
@@ -174,9 +178,14 @@ impl Mappings {
                 if current.is_none() && listed.len() >= MAX_MAPPINGS {
                     let detail = format!("this kind of import already has {MAX_MAPPINGS} mappings");
                     let hint = "Delete a mapping that is no longer used.";
-                    return Err(NodeError::new(codes::TOO_MANY_ITEMS, detail).with_hint(hint).into());
+                    return Err(NodeError::new(codes::TOO_MANY_ITEMS, detail)
+                        .with_hint(hint)
+                        .into());
                 }
-                let used_versions = listed.values().map(|it| it.saved.version).chain(decode(values, LAST_VERSION_KEY));
+                let used_versions = listed
+                    .values()
+                    .map(|it| it.saved.version)
+                    .chain(decode(values, LAST_VERSION_KEY));
                 let version = self.next_version(used_versions.max().unwrap_or(0));
                 audit_details["version"] = version.into();
                 let saved = SavedMapping { name, version, mapping, saved_by, saved_ms: now_ms() };

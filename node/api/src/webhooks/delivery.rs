@@ -7,6 +7,7 @@ use std::{
 
 use parking_lot::Mutex;
 use precinto_member::{
+    accounts::random_bytes,
     audit::Trail,
     clock::now_ms,
     store::Siblings,
@@ -380,6 +381,6 @@ fn error_with_causes(error: &dyn std::error::Error) -> String {
 /// Returns a random 75 to 100 percent of `pause`, so that the nodes do not all retry at the same
 /// moment when a receiver recovers.
 fn with_jitter(pause: Duration) -> Duration {
-    let [byte] = signature::random();
+    let [byte] = random_bytes();
     pause - pause / 4 * u32::from(byte) / 256
 }

@@ -20,6 +20,7 @@ mod tasks;
 use std::{sync::Arc, time::Duration};
 
 use precinto_member::{
+    accounts::random_bytes,
     audit::Trail,
     clock::now_ms,
     store::Siblings,
@@ -87,7 +88,7 @@ impl Webhooks {
 
     /// Returns a random id for a new webhook.
     pub(crate) fn new_id() -> String {
-        hex::encode(signature::random::<8>())
+        hex::encode(random_bytes::<8>())
     }
 
     /// Adds a webhook. Its deliveries start at `from`, or by default at the next block.

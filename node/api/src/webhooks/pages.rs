@@ -4,9 +4,9 @@
 use std::time::Duration;
 
 use precinto_member::{
+    accounts::random_bytes,
     audit::{Act, Kind, Trail},
     clock::now_ms,
-    webhooks::signature,
 };
 use precinto_protocol::identity::Role;
 use serde_json::json;
@@ -37,7 +37,7 @@ impl Delivery {
         let mut cursor = None;
         // This tests only that `heights` is still open, not that the height has changed.
         while heights.has_changed().is_ok() {
-            let delivery_id = format!("feed-{}", hex::encode(signature::random::<16>()));
+            let delivery_id = format!("feed-{}", hex::encode(random_bytes::<16>()));
             match self.read_page(feed, trail, cursor.as_deref(), &delivery_id).await {
                 Ok(page) => {
                     self.send(

@@ -6,19 +6,14 @@ use base64ct::{Base64, Encoding};
 use hmac::{Hmac, KeyInit, Mac};
 use sha2::Sha256;
 
+use crate::accounts::random_bytes;
+
 /// The prefix of a secret's text encoding.
 const SECRET_PREFIX: &str = "whsec_";
 
-/// Random bytes from the system.
-pub fn random<const N: usize>() -> [u8; N] {
-    let mut bytes = [0; N];
-    getrandom::fill(&mut bytes).expect("the operating system must provide random bytes");
-    bytes
-}
-
 /// A new secret of 256 bits in its text form.
 pub fn new_secret() -> String {
-    format!("{SECRET_PREFIX}{}", Base64::encode_string(&random::<32>()))
+    format!("{SECRET_PREFIX}{}", Base64::encode_string(&random_bytes::<32>()))
 }
 
 /// Whether a text is a well-formed secret of at least 24 bytes.
