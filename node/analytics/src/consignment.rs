@@ -95,7 +95,7 @@ pub(crate) struct Line {
 }
 
 impl Consignment {
-    /// Reads a valid declaration that was submitted to `member`.
+    /// Reads a scorable declaration that was submitted to `member`.
     pub fn of_declaration(declaration: &Value, member: &str) -> Consignment {
         Consignment::read(declaration, member, declaration["accepted"].as_str(), 0)
     }
@@ -133,6 +133,11 @@ impl Consignment {
             transport: document["transport_mode"].as_str().map(key),
             lines,
         }
+    }
+
+    /// Returns the direction as a declaration names it.
+    pub(crate) fn direction_name(&self) -> Option<&'static str> {
+        ["import", "export", "transit"].into_iter().find(|it| self.direction == Some(key(it)))
     }
 
     /// Returns the local day of the declaration or of the control.

@@ -23,6 +23,8 @@ pub struct Reason {
     pub value: Option<f64>,
     /// The currency, if `value` is the logarithm of an amount of money.
     pub currency: Option<Currency>,
+    /// The direction of trade, if the feature is a rate that counts only controls of that direction.
+    pub direction: Option<&'static str>,
     /// If the feature is a rate, the number of controls from which it was computed.
     pub controls: u64,
     /// Controls among these with a finding.
@@ -42,7 +44,7 @@ impl Reason {
         (feature, threat): (&Feature, Option<Threat>),
         contribution: f64,
         (value, is_stated): (Option<f32>, bool),
-        currency: Option<Currency>,
+        (currency, direction): (Option<Currency>, Option<&'static str>),
         RateCounts { controls, findings, members, irregularities }: RateCounts,
     ) -> Reason {
         let mut kinds: Vec<_> = irregularities.into_iter().collect();
@@ -54,6 +56,7 @@ impl Reason {
             contribution,
             value: value.map(f64::from),
             currency: currency.filter(|_| is_money && is_stated),
+            direction: direction.filter(|_| matches!(feature.kind, Kind::Rate(..))),
             controls,
             findings,
             members,
@@ -92,10 +95,13 @@ impl Reason {
         let Reason { controls, findings, members, .. } = *self;
         let by_own_member = if scope == Scope::Own { " by your administration" } else { "" };
         let (period_adjective, prefix) =
-            if scope == Scope::Recent { ("recent", "Recently, about ") } else { ("earlier", "") };
+            if scope == Scope::Recent { ("recent", "recently about ") } else { ("earlier", "") };
+        let direction = self.direction.map(|it| format!("{it} ")).unwrap_or_default();
+        // The sentences speak of the rates, because the node can know further controls: those of
+        // other directions, and those that no agreement shares for training.
         if controls == 0 {
             return format!(
-                "No {period_adjective} control of this {subject}{by_own_member} is known."
+                "The rates count no {period_adjective} {direction}control of this {subject}{by_own_member}."
             );
         }
         let plural = |count| if count == 1 { "" } else { "s" };
@@ -108,7 +114,7 @@ impl Reason {
             Some(Threat::Serious) => "a serious finding",
         };
         let mut text = format!(
-            "{prefix}{findings} of {controls} control{} of this {subject}{by_own_member} had {finding}",
+            "In the rates, {prefix}{findings} of {controls} {direction}control{} of this {subject}{by_own_member} had {finding}",
             plural(controls)
         );
         if findings > 0 && scope == Scope::All {

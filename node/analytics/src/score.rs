@@ -323,7 +323,7 @@ impl Scorer<'_> {
                 (feature, Threat::ALL.into_iter().find(|it| it.head_index() == head_index)),
                 contribution,
                 (value, is_stated),
-                currency,
+                (currency, subject.as_ref().and_then(|_| consignment.direction_name())),
                 evidence.unwrap_or_default(),
             )
         };

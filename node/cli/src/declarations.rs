@@ -54,6 +54,8 @@ pub(crate) struct InvalidDeclaration {
     /// Position of the declaration's first row.
     pub(crate) place: Place,
     pub(crate) faults: Vec<Fault>,
+    /// The readable values, which the node screens but does not score.
+    pub(crate) readable: Option<Document>,
 }
 
 impl TableOptions {
@@ -119,6 +121,9 @@ impl TableOptions {
                         reference: invalid.reference,
                         place: invalid.place,
                         faults: faults.collect(),
+                        readable: invalid
+                            .readable
+                            .map(|it| Document { place: invalid.place, text: it.to_string() }),
                     });
                 }
             }

@@ -43,8 +43,8 @@ use precinto_server::logging::{self, LogFormat};
 
 use commands::{
     aeo, agreement, audit, block, channel, completions, contract, document, events, evidence,
-    exchange, fsck, identity, library, login, model, network, node, proposal, record, root, sample,
-    score, table, tx, user, verify, webhook,
+    exchange, fsck, identity, library, login, lookout, model, network, node, proposal, record,
+    root, sample, score, table, tx, user, verify, webhook,
 };
 use target::{Target, TargetArgs};
 
@@ -124,8 +124,11 @@ enum Command {
     /// Train, inspect, approve and trace risk models, and register image classifiers
     #[command(subcommand)]
     Model(model::ModelCommand),
-    /// Score declarations with a risk model, and show the reasons for each score
+    /// Score declarations with a risk model, and flag those that match a seizure or a lookout
     Score(score::ScoreArgs),
+    /// Keep lookouts on firms and containers that your administration wants stopped
+    #[command(subcommand)]
+    Lookout(lookout::LookoutCommand),
     /// Issue certificates, carnets and bills of lading, and verify their authenticity, status and
     /// holder
     #[command(subcommand)]
@@ -240,6 +243,7 @@ impl Cli {
             Command::Block(command) => block::run(command, &resolve(&target)?, json).await,
             Command::Status { check } => network::status(&resolve(&target)?, check, json).await,
             Command::Events(command) => events::run(command, &resolve(&target)?, json).await,
+            Command::Lookout(command) => lookout::run(command, &resolve(&target)?, json).await,
             Command::Webhook(command) => webhook::run(command, &resolve(&target)?, json).await,
             Command::Completions { shell } => {
                 completions::print(shell);

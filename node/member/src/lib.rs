@@ -10,11 +10,13 @@
 //! * [`check`] decides whether firms are eligible. [`lookup`] does so for one identifier, and
 //!   [`spellings`] for names that an officer has confirmed.
 //! * [`withholdings`] stops a firm's benefits, and extends that decision to linked operators.
+//! * [`screening`] compares a consignment with findings, withholdings and [`lookouts`].
 //! * [`notices`] selects the changes and findings that an account has not dismissed.
 //! * [`mappings`] and [`webhooks`] store the member's settings for imports and deliveries.
 //!
 //! # Invariants
 //! * Every verdict on a firm that a caller names comes from [`Member::check`].
+//! * Every match of a consignment with a finding or a lookout comes from [`Member::screen`].
 //! * A name or a finding is shown only after its read was recorded for the record's owner.
 //!
 //! This crate must never depend on an HTTP library, or on a workspace crate that stores the ledger,
@@ -30,11 +32,13 @@ pub mod check;
 pub mod clock;
 mod file_key;
 mod json_file;
+pub mod lookouts;
 pub mod lookup;
 pub mod mappings;
 mod member;
 pub mod names;
 pub mod notices;
+pub mod screening;
 pub mod spellings;
 pub mod store;
 pub mod webhooks;

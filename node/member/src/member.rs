@@ -2,13 +2,14 @@
 
 use std::sync::Arc;
 
-use precinto_ports::{NodePort, RecordsPort, SearchPort};
+use precinto_ports::{NodeError, NodePort, RecordsPort, SearchPort};
 use precinto_records::RecordType;
 
 use crate::{
     accounts::Login,
+    lookouts::Lookouts,
     mappings::Mappings,
-    notices::{linker::FindingLinker, watching::WatchLists},
+    notices::{handled::HandledResults, linker::FindingLinker, watching::WatchLists},
     spellings::Spellings,
     store::Siblings,
     withholdings::{extender::Extender, grounds::Grounds},
@@ -28,6 +29,10 @@ pub struct Member {
     pub extender: Arc<Extender>,
     /// Links findings to operators.
     pub findings: FindingLinker,
+    /// The firms and containers that officers want stopped.
+    pub lookouts: Arc<Lookouts>,
+    /// The results that officers have handled for the whole unit.
+    pub handled: HandledResults,
     /// The accounts' watched operators and dismissed notices.
     pub watch_lists: WatchLists,
     /// Officers' decisions on which operator a similar or ambiguous company name means.
@@ -48,8 +53,14 @@ impl Member {
         let grounds = Arc::new(Grounds::new(store.clone()));
         let extender =
             Extender::start(node.clone(), search.clone(), grounds.clone(), store.clone());
-        let findings =
-            FindingLinker::new(node.clone(), search.clone(), records.clone(), extender.clone());
+        let lookouts = Arc::new(Lookouts::new(store.clone(), node.clone(), records.clone()));
+        let findings = FindingLinker::new(
+            node.clone(),
+            search.clone(),
+            records.clone(),
+            extender.clone(),
+            lookouts.clone(),
+        );
         Member {
             node,
             search,
@@ -57,10 +68,18 @@ impl Member {
             grounds,
             extender,
             findings,
+            lookouts,
+            handled: HandledResults::new(store.clone()),
             watch_lists: WatchLists::new(store.clone()),
             spellings: Spellings::new(siblings.clone()),
             mappings: Mappings::new(siblings.clone()),
         }
+    }
+
+    /// Returns the ISO 3166-1 code of the member's country.
+    pub async fn country(&self) -> Result<String, NodeError> {
+        let own = self.node.members().await?.into_iter().find(|it| it.id == self.node.member());
+        Ok(own.map(|it| it.country).unwrap_or_default())
     }
 
     /// Whether the caller may read records of a type, and the node can serve them.

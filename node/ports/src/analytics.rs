@@ -1,13 +1,13 @@
 //! `AnalyticsPort`: training data, scoring and the evaluation of risk models.
 
-use std::collections::BTreeMap;
+use std::{collections::BTreeMap, sync::Arc};
 
 use precinto_protocol::{
     aeo::Date,
     hash::Hash,
     records::{RecordId, Version},
 };
-use precinto_records::{Facts, Problem};
+use precinto_records::{Declaration, Facts};
 use serde::Serialize;
 use utoipa::ToSchema;
 
@@ -20,6 +20,10 @@ pub trait AnalyticsPort: Send + Sync + 'static {
 
     /// Scores declarations, using hit rates computed from the current control results.
     fn score(&self, request: ScoreRequest) -> PortFuture<'_, Scores>;
+
+    /// Returns a number from 0 to 1 for each reference of a declaration, which decides the random
+    /// controls. The number is the same at all nodes of the member, and nobody else can predict it.
+    fn random_values(&self, references: Vec<String>) -> PortFuture<'_, Vec<f64>>;
 
     /// Compares a risk model's training data with the results that may be used now.
     fn model_health(&self, id: RecordId) -> PortFuture<'_, ModelHealth>;
@@ -120,12 +124,10 @@ pub struct ModelStanding {
 pub struct ScoreRequest {
     /// Name of the model; the active model if `None`.
     pub model: Option<String>,
-    /// The declarations as JSON texts, not yet validated.
-    pub declarations: Vec<String>,
+    /// The declarations, including those that cannot be scored.
+    pub declarations: Arc<[Declaration]>,
     /// Maximum number of reasons for each score.
     pub max_reasons: usize,
-    /// Share of the declarations that is marked for a random control, from 0 to 1.
-    pub random_share: f64,
 }
 
 /// The response to a [`ScoreRequest`].
@@ -139,21 +141,17 @@ pub struct Scores {
     pub warnings: Vec<ModelWarning>,
     /// Whether the model still works.
     pub since_training: ModelStanding,
-    /// The score or the validation errors of each declaration, in order.
-    pub scores: Vec<Result<DeclarationScore, Vec<Problem>>>,
+    /// The score of each declaration, in order; `None` if its faults prevent a score.
+    pub scores: Vec<Option<DeclarationScore>>,
 }
 
 /// The score of a declaration.
 #[derive(Clone, PartialEq, Debug)]
 pub struct DeclarationScore {
-    /// The declaration's reference.
-    pub reference: String,
     /// Score of the riskiest line, from 0 to 1.
     pub score: f64,
     /// Number of that line.
     pub line: u16,
-    /// Whether the declaration is drawn for a random control.
-    pub random: bool,
     /// The reasons, the strongest first.
     pub reasons: Vec<ScoreReason>,
     /// The score for each threat, and caveats about the scores.
@@ -249,6 +247,9 @@ pub struct ScoreReason {
     /// The currency, if the feature is the logarithm of an amount of money. If `value` is absent,
     /// there was no exchange rate to this currency.
     pub currency: Option<String>,
+    /// Present if the feature is a rate that counts only the controls of one direction: `import`,
+    /// `export` or `transit`.
+    pub direction: Option<&'static str>,
     /// Number of controls on which a rate is based; 0 for features that are not rates.
     pub controls: u64,
     /// Number of these controls that had a finding.

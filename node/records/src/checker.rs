@@ -80,12 +80,10 @@ impl CompiledSchema {
     }
 }
 
-/// Reads a customs declaration (`schemas/declaration/1.json`), the input of a risk model. Codes of
-/// published tables are not checked: a declaration with an unknown code still needs a score.
-///
-/// # Errors
-/// All validation errors, sorted by JSON pointer, up to [`MAX_PROBLEMS`].
-pub fn read_declaration(text: &[u8]) -> Result<Value, Vec<Problem>> {
+/// Parses a customs declaration, and returns it with its validation errors. The value is null if
+/// the text is not JSON. Codes of published tables are not checked: a declaration with an unknown
+/// code still needs a score.
+pub(crate) fn validate_declaration(text: &[u8]) -> (Value, Vec<Problem>) {
     static DECLARATION: LazyLock<(CompiledSchema, Tables)> =
         LazyLock::new(|| (CompiledSchema::new(crate::DECLARATION_SCHEMA), Tables::default()));
     let mut problems = Problems::default();
@@ -96,7 +94,7 @@ pub fn read_declaration(text: &[u8]) -> Result<Value, Vec<Problem>> {
         schema.check(value, &tables, &mut problems);
         rules::check_declaration(&JsonNode::root(value), &tables, &mut problems);
     }
-    problems.into_result(value.unwrap_or_default())
+    (value.unwrap_or_default(), problems.into_result(()).err().unwrap_or_default())
 }
 
 impl Checker {

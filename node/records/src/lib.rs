@@ -33,6 +33,7 @@ mod checker;
 mod codes;
 mod completion;
 mod decimal;
+mod declaration;
 mod facts;
 pub mod firm;
 mod history;
@@ -51,8 +52,9 @@ mod terms;
 mod time;
 mod violation;
 
-pub use checker::{Checker, Record, read_declaration};
+pub use checker::{Checker, Record};
 pub use completion::{complete_control_result, with_normalized_number, with_rounded_score};
+pub use declaration::Declaration;
 pub use facts::{finding, prompted_by};
 pub use history::{Change, Delay, changes};
 pub use lists::{Code, CodeList};
@@ -71,7 +73,7 @@ pub use terms::{
 };
 pub use time::parse as parse_time;
 
-/// The schema of the documents that [`read_declaration`] accepts.
+/// The schema of the documents that [`Declaration::read`] accepts.
 pub const DECLARATION_SCHEMA: &str = include_str!("../../../schemas/declaration/1.json");
 
 /// Maximum size of a record's text, in bytes. It is enough for thousands of annotations. Attached

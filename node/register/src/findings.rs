@@ -1,11 +1,14 @@
 //! Findings: control results with an irregularity, from this member or its partners. Also tracks
 //! the partners' corrections of such results.
 //!
-//! The `links` module indexes findings by the firms and containers that they mention. The `notices`
-//! module selects the notifications for one account.
+//! The `links` module indexes findings by the firms and consignments that they mention. With that
+//! index, `matching` compares a consignment with the findings, and `notices` selects the
+//! notifications for one account.
 
 mod links;
+mod matching;
 mod notices;
+mod shipment;
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -13,62 +16,32 @@ use std::{
 };
 
 use precinto_protocol::{
-    aeo::{DAY_MS, Date, Scheme},
+    aeo::{DAY_MS, Date},
+    agreements::Purpose,
     identity::MemberId,
-    records::{Category, ConsignmentScheme, RecordId, Version, WithdrawalReason},
+    records::{Category, RecordId, Version, WithdrawalReason},
 };
 use precinto_records::{Facts, parse_time, prompted_by};
 use serde_json::Value;
 
+use self::shipment::array_items;
 pub use self::{
-    links::{FindingLinks, FindingMatch, LinkedFinding, NamedAuthorization},
+    links::{FindingLinks, LinkedFinding, LookoutTargets, NamedAuthorization},
+    matching::{FindingMatch, Suspects},
     notices::{Audience, Concern, Holder, Measure, Notice, ResultChange},
+    shipment::{ConsignmentKey, Shipment, is_service_role},
 };
 use crate::{Journal, fingerprint};
 
 /// Officers are notified of a finding, a correction or a withdrawal for this many milliseconds
-/// after it is recorded.
+/// after it is recorded. A finding is *news* for as long after its control.
 pub const NOTIFICATION_PERIOD_MS: u64 = 90 * DAY_MS;
+
+/// The purposes of an agreement that permit alerts and flags, sorted.
+pub const ALERT_PURPOSES: [Purpose; 2] = [Purpose::Recognition, Purpose::JointOperation];
 
 /// The owner and the id of a control result.
 pub type FindingKey = (MemberId, RecordId);
-
-/// The firms, containers and goods of a declaration or a control result.
-#[derive(Clone, PartialEq, Eq, Debug, Default)]
-pub struct Shipment {
-    /// Each operator's role and normalized identifier.
-    operators: Vec<(String, Scheme, String)>,
-    containers: Vec<String>,
-    /// The first six digits of the HS code of each line.
-    subheadings: BTreeSet<String>,
-}
-
-fn array_items<'a>(document: &'a Value, list: &str) -> impl Iterator<Item = &'a Value> + use<'a> {
-    document[list].as_array().into_iter().flatten()
-}
-
-impl Shipment {
-    /// Reads a document, from which any field may be withheld.
-    pub fn read(document: &Value) -> Shipment {
-        let operator = |entry: &Value| {
-            let scheme: Scheme = entry["scheme"].as_str()?.parse().ok()?;
-            let identifier = scheme.normalize_stored(entry["value"].as_str()?).ok()?;
-            Some((entry["role"].as_str().unwrap_or_default().into(), scheme, identifier))
-        };
-        let container = |entry: &Value| {
-            let scheme = ConsignmentScheme::Container;
-            scheme
-                .normalize(entry["value"].as_str().filter(|_| entry["scheme"] == scheme.name())?)
-                .ok()
-        };
-        let subheading = |it: &Value| Some(it["hs"].as_str()?.get(..6)?.into());
-        Shipment {
-            operators: array_items(document, "operators").filter_map(operator).collect(),
-            containers: array_items(document, "identifiers").filter_map(container).collect(),
-            subheadings: array_items(document, "lines").filter_map(subheading).collect(),
-        }
-    }
-}
 
 /// A control result with an irregularity.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -132,6 +105,30 @@ impl Finding {
             route: countries.filter_map(|it| it.as_str()?.as_bytes().try_into().ok()).collect(),
             shipment: Shipment::read(document),
         })
+    }
+
+    /// Returns the latest time at which the control can have taken place. That is the end of its
+    /// month if the time is withheld.
+    pub fn latest_control_ms(&self) -> u64 {
+        if !self.is_month_only {
+            return self.controlled_ms;
+        }
+        let in_next_month_ms = self.controlled_ms + 31 * DAY_MS;
+        let (_, _, day) = Date::of_ms(in_next_month_ms).civil();
+        in_next_month_ms - u64::from(day - 1) * DAY_MS - 1
+    }
+
+    /// Whether the control took place within the last [`NOTIFICATION_PERIOD_MS`].
+    pub fn is_recent(&self, now_ms: u64) -> bool {
+        self.latest_control_ms() + NOTIFICATION_PERIOD_MS >= now_ms
+    }
+
+    /// Whether this version matches every consignment that an `earlier` version matched.
+    fn upholds(&self, earlier: &Finding) -> bool {
+        let still_matches = self.is_serious
+            && self.latest_control_ms() >= earlier.latest_control_ms()
+            && self.shipment.includes(&earlier.shipment);
+        earlier.has_document && (!earlier.is_serious || still_matches)
     }
 }
 
@@ -203,6 +200,13 @@ impl Findings {
     /// Whether the node has a usable finding of this result.
     pub fn contains(&self, key: &FindingKey) -> bool {
         self.all.contains_key(key)
+    }
+
+    /// Returns the ledger time of a result's newest version, if the result has a usable finding or a
+    /// recent revision.
+    pub fn recorded_ms(&self, key: &FindingKey) -> Option<u64> {
+        let newest = self.all.get(key).or_else(|| Some(&self.revisions.get(key)?.newest))?;
+        Some(newest.recorded_ms)
     }
 
     /// Records whether the node lacks the document of a recent finding that the member may use.

@@ -5,7 +5,7 @@
 //! ```text
 //! ledger --> Register ---+--> Checker: an Entry --> CheckedEntry
 //! vault ---> NameIndex --+--> Register::page, Register::changes, View
-//! vault ---> Findings ---+--> FindingLinks: findings by firm and container
+//! vault ---> Findings ---+--> FindingLinks: findings by firm and consignment
 //! ```
 //! [`Register`] holds the histories of authorizations, the aliases and the arrangements.
 //! [`NameIndex`] holds the names and additional identifiers from private records, and [`Findings`]
@@ -52,9 +52,9 @@ pub use eligibility::{ArrangementChange, Benefits, Rows, View};
 pub use entry::Entry;
 pub use extensions::{ExtendedWithholdings, Extensions, LinkedTags, without_repetitions};
 pub use findings::{
-    Absence, Audience, Concern, Finding, FindingKey, FindingLinks, FindingMatch, Findings, Holder,
-    LinkedFinding, Measure, NOTIFICATION_PERIOD_MS, NamedAuthorization, Notice, ResultChange,
-    Revision, Shipment,
+    ALERT_PURPOSES, Absence, Audience, Concern, ConsignmentKey, Finding, FindingKey, FindingLinks,
+    FindingMatch, Findings, Holder, LinkedFinding, LookoutTargets, Measure, NOTIFICATION_PERIOD_MS,
+    NamedAuthorization, Notice, ResultChange, Revision, Shipment, Suspects, is_service_role,
 };
 pub use firm::Firm;
 pub use journal::{Fingerprint, Journal, fingerprint};

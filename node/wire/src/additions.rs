@@ -15,6 +15,8 @@ use crate::{
     authorizations::{OwnStanding, WatchedFirm},
     checks::OperatorEligibility,
     findings::MatchedFinding,
+    lookouts::MatchedLookout,
+    screening::Screening,
     withholdings::WithholdingAnswer,
 };
 
@@ -35,6 +37,8 @@ pub struct Agreement {
     /// `in-force` if the agreement binds all its parties now. Otherwise the reason why it does not,
     /// such as `not-signed`.
     pub among_all: Option<String>,
+    /// Whether a purpose permits flags; absent unless the agreement shares control results.
+    pub permits_flags: Option<bool>,
     /// The differences from the agreement that this one replaces.
     pub changes: Option<Vec<TermChange>>,
 }
@@ -136,7 +140,7 @@ pub struct Eligibility {
 /// The result for one declaration. `Fault` is the client's type for a validation error.
 #[derive(Debug, Default, Serialize, Deserialize)]
 pub struct Declaration<Fault> {
-    /// The declaration's reference; absent if the declaration was refused.
+    /// The declaration's reference; absent if the reference is invalid.
     pub reference: Option<String>,
     /// One result for each operator.
     #[serde(default = "Vec::new")]
@@ -145,7 +149,21 @@ pub struct Declaration<Fault> {
     pub findings: Option<Vec<MatchedFinding>>,
     /// Total number of recent serious findings, including those not listed.
     pub total_findings: Option<usize>,
+    /// Up to five recent serious findings that match only through a firm such as a carrier.
+    pub related: Option<Vec<MatchedFinding>>,
+    /// The lookouts on the firms and containers, if findings were requested.
+    pub lookouts: Option<Vec<MatchedLookout>>,
     /// The invalid values that did not prevent the check.
+    #[serde(default = "Vec::new")]
+    pub warnings: Vec<Fault>,
+}
+
+/// The score of one declaration. `Fault` is the client's type for a validation error.
+#[derive(Debug, Default, Serialize, Deserialize)]
+pub struct Score<Fault> {
+    /// The findings, lookouts and withholdings that apply to the declaration.
+    pub screening: Option<Screening>,
+    /// The invalid values that did not prevent the score.
     #[serde(default = "Vec::new")]
     pub warnings: Vec<Fault>,
 }
@@ -305,4 +323,6 @@ pub struct Webhooks {
 pub struct Webhook {
     /// The node that delivers the webhook now.
     pub node: Option<u64>,
+    /// The concerns by which a webhook of the feed selects findings.
+    pub concerns: Vec<String>,
 }

@@ -7,6 +7,7 @@ use crate::{
     authorizations::{AuthorizationRow, DecisionAnswer, IdentifierAnswer},
     findings::FindingGaps,
     ledger::AsKnown,
+    lookouts::Lookout,
     spellings::ConfirmedSpelling,
     withholdings::WithholdingAnswer,
 };
@@ -45,11 +46,22 @@ pub struct CheckRow {
     /// The result of the check.
     #[serde(flatten)]
     pub result: CheckedAnswer,
-    /// With `findings=true`: the number of serious findings of the last 90 days, by this member or
-    /// its partners, that name the firm as exporter or importer. Present only if the entry
-    /// identifies a single firm: by an identifier, an authorization number, a legal name or a
-    /// confirmed spelling. Each counted finding is reported to its owner as a read.
+    /// With `findings=true`: the number of serious findings, by this member or its partners, that
+    /// name the firm in any role in the last 90 days, or the container in the last 30 days. Present
+    /// only if the entry is a container's number, or identifies a single firm: by an identifier, an
+    /// authorization number, a legal name or a confirmed spelling. Each counted finding is reported
+    /// to its owner as a read.
     pub findings: Option<usize>,
+    /// With `findings=true`: the roles in which these findings name the firm.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[schema(required = false)]
+    pub finding_roles: Vec<String>,
+    /// With `findings=true`: the container that the entry names, with its correct check digit.
+    pub container: Option<String>,
+    /// With `findings=true`: this member's lookouts on the firm or the container.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[schema(required = false)]
+    pub lookouts: Vec<Lookout>,
     /// Id of the name's spelling; present if the name is ambiguous or only similar to an
     /// operator's. A confirmation with `POST /v1/aeo/spellings` applies to all rows with this id.
     pub spelling: Option<String>,

@@ -37,15 +37,30 @@ pub struct FindingAnswer {
     pub categories: Vec<String>,
 }
 
-/// A serious finding that has a firm or a container in common with a declaration.
+/// A serious finding that has a firm or an identifier in common with a declaration.
 #[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
 pub struct MatchedFinding {
     /// The control result.
     #[serde(flatten)]
     pub result: FindingAnswer,
-    /// The parts that the declaration and the result have in common: any of `exporter`, `importer`,
-    /// `container` and `subheading`.
+    /// The parts of the declaration that the result has too: the role of each such firm, such as
+    /// `exporter`, and any of `container`, `ucr`, `mrn`, `parcel` and `subheading`.
     pub matched: Vec<String>,
+    /// The two roles of each firm that the declaration and the result have in common.
+    #[serde(default)]
+    #[schema(required = false)]
+    pub roles: Vec<MatchedRoles>,
+}
+
+/// The roles of a firm that both a declaration and a finding name.
+#[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
+pub struct MatchedRoles {
+    /// The role in the declaration.
+    #[schema(example = "exporter")]
+    pub declared: String,
+    /// The role in the control result; empty if the owner withholds it.
+    #[schema(example = "seller")]
+    pub found: String,
 }
 
 /// A partner's finding that names one of this member's AEOs or a watched operator.
@@ -118,7 +133,10 @@ pub struct ResultNotice {
     /// country. `own-aeo`: the result names one of this member's AEOs. `watched`: it names a
     /// watched firm. `answer`: one of this member's results prompted the control. `measure`: this
     /// member has suspended a firm that the replaced finding named, or withheld its benefits.
+    /// `lookout`: this member keeps a lookout on a firm or a container of the result.
     pub concerns: Vec<String>,
+    /// The account that handled an earlier version of the result for the whole unit.
+    pub handled_by: Option<String>,
     /// The current finding; absent if the result is cleared or withdrawn.
     pub finding: Option<NoticedFinding>,
     /// The earliest replaced version whose correction or withdrawal the account has not dismissed;

@@ -5,7 +5,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::value::RawValue;
 use utoipa::{IntoParams, ToSchema};
 
-use crate::holders::HolderAnswer;
+use crate::{holders::HolderAnswer, lookouts::Lookout};
 
 /// The person or firm to search for. A document matches if it contains all words of `text`, or any
 /// of the identifiers.
@@ -49,6 +49,11 @@ pub struct MentionsAnswer {
     #[serde(default)]
     #[schema(required = false)]
     pub mappings: Vec<MentioningMapping>,
+    /// On the first page: this member's lookouts on the firm, and those whose reason mentions the
+    /// person or firm. They are not part of the answer to the data subject.
+    #[serde(default)]
+    #[schema(required = false)]
+    pub lookouts: Vec<Lookout>,
     /// On the first page: the ledger's entries on each firm that has one of the identifiers or the
     /// name.
     #[serde(default)]

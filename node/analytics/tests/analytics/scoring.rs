@@ -1,7 +1,7 @@
 //! Scores and their reasons.
 
 use precinto_analytics::{Consignment, FEATURES, History, Model, Score};
-use precinto_records::read_declaration;
+use precinto_records::Declaration;
 use serde_json::{Value, json};
 
 use crate::{DOCUMENTS, OWN, POOLED, TRAINED, history_of, input, inputs};
@@ -87,7 +87,7 @@ fn a_declaration_with_missing_unknown_or_repeated_fields_is_refused() {
     bad["lines"][0]["orign"] = "IS".into();
     bad["lines"][1]["line"] = 5.into();
     bad["operators"][0] = json!({"role": "exporter", "scheme": "uy-rut", "value": "214033020012"});
-    let faults = read_declaration(bad.to_string().as_bytes()).unwrap_err();
+    let faults = Declaration::read(bad.to_string().as_bytes()).faults;
     assert_eq!(
         faults.iter().map(|it| (&*it.pointer, it.code.code())).collect::<Vec<_>>(),
         [

@@ -6,4 +6,5 @@ pub(crate) mod events;
 pub(crate) mod records;
 pub(crate) mod results;
 pub(crate) mod rows;
+pub(crate) mod screening;
 pub(crate) mod withholdings;

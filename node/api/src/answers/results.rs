@@ -75,6 +75,7 @@ pub(crate) fn result_notice(
         withdrawn: result.withdrawn.map(|it| it.name().to_owned()),
         awaited: result.is_awaited,
         concerns: result.concerns.iter().map(|it| it.name().to_owned()).collect(),
+        handled_by: result.handled_by.clone(),
         finding,
         before,
         operators,

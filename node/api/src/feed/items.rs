@@ -1,8 +1,9 @@
 //! The pages and items of the feed.
 
+use precinto_member::notices::selection::SelectedFinding;
 use precinto_ports::ShownRecord;
 use precinto_protocol::{aeo::verdict::Verdict, agreements::RecordRef, hash::Hash};
-use precinto_register::{Finding, FindingKey, Holder, NamedAuthorization, Notice, View};
+use precinto_register::{Concern, Finding, FindingKey, Holder, NamedAuthorization, Notice, View};
 use precinto_wire::{
     authorizations::{AuthorizationRow, DecisionAnswer},
     findings::{FindingAnswer, Measures},
@@ -72,8 +73,7 @@ pub(crate) struct FeedItem {
     /// Present if the record may be used for the requested `purpose`.
     #[serde(rename = "use")]
     usable: Option<FeedUse>,
-    /// A partner's control result with an irregularity that involves one of this member's AEOs or a
-    /// watched firm.
+    /// A partner's control result with an irregularity that the parameter `concerns` selects.
     finding: Option<FeedFinding>,
     /// Present if the owner corrected or withdrew the finding in the last 90 days. Only for the
     /// kinds `finding` and `gone`.
@@ -84,7 +84,7 @@ pub(crate) struct FeedItem {
     id: Option<String>,
     /// The reason, if `kind` is `gone`: `erased`, `expired` (the retention period has ended),
     /// `not-held` (the node lacks the newest version) or `unrelated` (the result is no longer a
-    /// finding about this member's AEOs or watched firms).
+    /// finding that `concerns` selects).
     reason: Option<&'static str>,
 }
 
@@ -124,8 +124,16 @@ struct FeedFinding {
     #[serde(flatten)]
     result: FindingAnswer,
     /// The authorizations whose holders appear in the result. Lists only those that this member
-    /// issued or whose operator is watched.
+    /// issued or whose operator is watched, so the list can be empty.
     operators: Vec<FeedOperator>,
+    /// The reasons why the finding concerns this member: any of `route`, `own-aeo`, `watched`,
+    /// `answer` and `lookout`, as in `/v1/aeo/changes`.
+    #[schema(required = false)]
+    concerns: Vec<&'static str>,
+    /// Whether the finding is news: the control took place in the last 90 days, or one of this
+    /// member's results prompted it. If not, wake nobody.
+    #[schema(required = false)]
+    news: bool,
 }
 
 /// An authorization whose holder appears in a finding.
@@ -156,6 +164,10 @@ struct FeedRevision {
     /// (the correction has no irregularity) or `withdrawn`.
     #[schema(example = "cleared")]
     change: &'static str,
+    /// Whether a flag or a decision that was based on the finding may have lost its basis. It is
+    /// false only for a correction that upholds the finding, such as a corrected weight.
+    #[schema(required = false)]
+    retracted: bool,
     /// Number of the newest version.
     version: u32,
     /// Time at which the ledger recorded that version, Unix time in milliseconds.
@@ -172,6 +184,7 @@ impl FeedItem {
     pub(super) fn with_revision(self, notice: Option<&Notice<'_>>, view: &View<'_>) -> FeedItem {
         let revision = notice.map(|notice| FeedRevision {
             change: notice.change().name(),
+            retracted: notice.is_retraction(),
             version: notice.newest.version,
             recorded_ms: notice.newest.recorded_ms,
             withdrawn: notice.revision.and_then(|it| it.withdrawn).map(|it| it.name()),
@@ -221,14 +234,20 @@ impl FeedItem {
         })
     }
 
-    pub(super) fn finding(finding: &Finding, authorizations: Vec<NamedAuthorization>) -> FeedItem {
+    pub(super) fn finding(finding: &Finding, selected: SelectedFinding) -> FeedItem {
+        let SelectedFinding { authorizations, concerns, is_news } = selected;
         let (owner, record_id) = &finding.key;
         let operators = authorizations
             .into_iter()
             .map(|authorization| Holder::from(authorization).into())
             .collect();
         FeedItem {
-            finding: Some(FeedFinding { result: finding_answer(finding), operators }),
+            finding: Some(FeedFinding {
+                result: finding_answer(finding),
+                operators,
+                concerns: concerns.into_iter().map(Concern::name).collect(),
+                news: is_news,
+            }),
             ..FeedItem::with_key(FINDING, FINDING, owner, &record_id.to_string())
         }
     }

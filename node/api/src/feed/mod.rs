@@ -22,6 +22,7 @@ mod waiting;
 
 use std::collections::BTreeSet;
 
+use precinto_member::notices::selection::ConcernFilter;
 use precinto_protocol::{agreements::Purpose, hash::Hash, identity::Role};
 use precinto_records::{NOTARIZED_TYPES, RecordType};
 
@@ -37,7 +38,9 @@ pub(crate) struct Selection {
     pub(crate) includes_findings: bool,
     pub(crate) record_types: Vec<RecordType>,
     purpose: Option<Purpose>,
-    /// The watched operators. The consumer gets findings about them, and about this member's AEOs.
+    /// The concerns by which findings are selected.
+    concerns: ConcernFilter,
+    /// The watched operators.
     pub(crate) watched_operators: BTreeSet<Hash>,
     /// The consumer's roles, which appear in the access reports for the findings that it reads.
     roles: Vec<Role>,
@@ -51,6 +54,7 @@ impl Selection {
     pub(crate) fn new(
         types: &[impl AsRef<str>],
         purpose: Option<Purpose>,
+        concerns: ConcernFilter,
         roles: Vec<Role>,
     ) -> Result<Selection, String> {
         let known_types =
@@ -65,6 +69,7 @@ impl Selection {
             includes_findings: is_selected(FINDING),
             record_types: NOTARIZED_TYPES.into_iter().filter(|it| is_selected(it.name())).collect(),
             purpose,
+            concerns,
             watched_operators: BTreeSet::new(),
             roles,
         })

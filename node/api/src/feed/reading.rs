@@ -17,7 +17,7 @@ use precinto_member::{
 };
 use precinto_ports::{AwaitedQuery, ChangesQuery, codes};
 use precinto_protocol::{cbor, identity::MemberId};
-use precinto_register::{Absence, Audience, RegisterState, ResultChange, View, fingerprint};
+use precinto_register::{Absence, Audience, RegisterState, View, fingerprint};
 use tokio::time::{Instant, sleep};
 
 use super::{
@@ -336,11 +336,14 @@ impl StateFeed {
         if !page.selection.includes_findings || page.has_more {
             return Ok(());
         }
+        let country = self.member.country().await?;
         let fill_page = self.member.findings.with_links(POLL_INTERVAL, |linking| {
             let newest_at_first_read =
                 *page.cursor.findings_at_first_read.get_or_insert(linking.links.last_sequence());
             let view = linking.view();
+            let filter = &page.selection.concerns;
             let mut audience = Audience {
+                country,
                 watched: page.selection.watched_operators.clone(),
                 ..Audience::default()
             };
@@ -356,8 +359,12 @@ impl StateFeed {
                 }
                 // The consumer can hold an earlier version of the finding only if this change came
                 // after the consumer's first read, and is not the finding's first change.
+                let is_first_change = match filter.follows_news() {
+                    true => linking.links.has_first_state(key),
+                    false => linking.links.is_new(key),
+                };
                 let consumer_may_have_key =
-                    change_number > newest_at_first_read && !linking.links.is_new(key);
+                    change_number > newest_at_first_read && !is_first_change;
                 // The node no longer knows which firms an erased finding concerned, so assume that
                 // this consumer received it.
                 let may_have_received = consumer_may_have_key || linking.links.is_erased(key);
@@ -367,30 +374,26 @@ impl StateFeed {
                     .links
                     .notice(key, &view, &audience)
                     .filter(|notice| !notice.replaced_findings.is_empty());
-                // A finding is retracted if its owner has replaced it with anything other than a
-                // corrected finding that this member may use. A retraction is sent even after a
-                // reset, when the consumer has no key to delete.
-                let is_retracted = revision_notice.is_some_and(|notice| {
-                    notice.change() != ResultChange::Corrected || notice.usable_finding.is_none()
-                });
-                let authorizations = linked
-                    .map(|candidate| linking.affected_authorizations(candidate, &audience.watched))
-                    .unwrap_or_default();
-                let relevant_finding = linked.filter(|candidate| {
-                    !authorizations.is_empty() || candidate.mentions_any(&audience.watched)
-                });
-                let must_send = relevant_finding.is_some()
+                // A retraction is sent even after a reset, when the consumer has no key to delete.
+                // It is also sent whatever the filter selects, because a screening may have shown
+                // the finding.
+                let is_retracted = revision_notice.is_some_and(|it| it.is_retraction());
+                let selected =
+                    linked.and_then(|it| Some((it, filter.select(it, linking, &audience)?)));
+                let must_send = selected.is_some()
                     || is_retracted
                     || consumer_may_have_key
                     || (page.lists_removed && absence == Some(Absence::Ended));
                 let fits = !must_send
                     || page.try_add(|| {
-                        sent_findings.extend(relevant_finding.map(|it| it.finding.clone()));
+                        sent_findings.extend(selected.as_ref().map(|(it, _)| it.finding.clone()));
                         sent_findings.extend(revision_notice.and_then(|notice| {
                             notice.replaced_finding().filter(|it| it.has_document).cloned()
                         }));
-                        let item = match relevant_finding {
-                            Some(linked) => FeedItem::finding(&linked.finding, authorizations),
+                        let item = match selected {
+                            Some((linked, selected)) => {
+                                FeedItem::finding(&linked.finding, selected)
+                            }
                             None => FeedItem::gone(FINDING, key.clone(), "unrelated"),
                         };
                         item.with_revision(revision_notice.as_ref(), &view)

@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use axum::{Json, extract::State, http::HeaderMap};
+use precinto_member::notices::selection::ConcernFilter;
 use precinto_records::RecordType;
 use serde::Deserialize;
 use serde_json::json;
@@ -34,6 +35,10 @@ pub(crate) struct FeedParams {
     /// Add the field `use` to each record that may be used for this purpose, such as
     /// `risk-model-training`.
     purpose: Option<String>,
+    /// The findings to send, separated by commas: `own-aeo`, `watched`, `route`, `answer`,
+    /// `lookout`, `serious` (every serious finding), or `all`. The first two are the default. The
+    /// others select only news. Retractions of serious findings are always sent.
+    concerns: Option<String>,
     /// Maximum number of items: up to 1000, which is the default. Only items that have a `key` are
     /// counted.
     limit: Option<u32>,
@@ -70,12 +75,20 @@ pub(crate) async fn page(
     let types: Vec<_> = params.types.iter().flat_map(|it| it.split(',')).map(str::trim).collect();
     let purpose =
         params.purpose.as_deref().map(|text| parse_parameter("purpose", text)).transpose()?;
-    let selection = Selection::new(&types, purpose, caller.roles().iter().copied().collect());
+    let concerns =
+        Vec::from_iter(params.concerns.iter().flat_map(|it| it.split(',')).map(str::trim));
+    let concerns =
+        ConcernFilter::new(&concerns).map_err(|rule| ApiError::parameter("concerns", rule))?;
+    let selection =
+        Selection::new(&types, purpose, concerns, caller.roles().iter().copied().collect());
     let mut selection = selection.map_err(|rule| ApiError::parameter("types", rule))?;
     // By default, select every type that the caller may read.
     if types.is_empty() {
         selection.record_types.retain(|it| check_reader(&caller, *it).is_ok());
         selection.includes_findings = selection.record_types.contains(&RecordType::ControlResult);
+    }
+    if params.concerns.is_some() && !selection.includes_findings {
+        return Err(ApiError::parameter("concerns", "requires the type `finding`"));
     }
     // Findings come from control results, so the caller must be allowed to read that type too.
     let findings_type = selection.includes_findings.then_some(&RecordType::ControlResult);

@@ -35,6 +35,7 @@ mod identities;
 pub(crate) mod imports;
 mod ledger;
 mod library;
+mod lookouts;
 mod mappings;
 mod network;
 mod own_contracts;
@@ -222,6 +223,7 @@ fn member_store_routes() -> OpenApiRouter<AppState> {
         .routes(routes!(register::withholdings::decide::withhold))
         .routes(routes!(register::withholdings::decide::lift))
         .routes(routes!(register::withholdings::decide::erase_grounds))
+        .routes(routes!(lookouts::list, lookouts::set))
         .routes(routes!(mappings::list, mappings::save))
         .routes(routes!(mappings::delete))
         .routes(routes!(webhooks::add, webhooks::list))

@@ -1,6 +1,8 @@
 //! Routes that manage this node's webhooks. Every change leaves a line in the audit trail.
 //! `crate::webhooks` makes the deliveries.
 
+use std::collections::BTreeSet;
+
 use axum::{
     Json,
     extract::State,
@@ -8,6 +10,7 @@ use axum::{
 };
 use precinto_member::{
     clock::now_ms,
+    notices::selection::ConcernFilter,
     webhooks::{FeedOptions, Webhook},
 };
 use precinto_ports::{Cursor, codes};
@@ -65,6 +68,9 @@ pub(crate) struct WebhookForm {
     feed: bool,
     /// With `feed`: the `purpose` parameter of `/v1/feed`.
     purpose: Option<String>,
+    /// With `feed`: the values of the `concerns` parameter of `/v1/feed`, such as `all`.
+    #[serde(default)]
+    concerns: Vec<String>,
     /// First event to deliver: a block height or an event id, `<height>-<index>`. Default: the next
     /// block.
     from: Option<String>,
@@ -105,6 +111,10 @@ pub(crate) struct WebhookAnswer {
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     #[schema(required = false)]
     feed: bool,
+    /// The concerns by which the webhook selects the feed's findings; absent for the default.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    #[schema(required = false)]
+    concerns: Vec<String>,
     /// Creation time, Unix time in milliseconds.
     created_ms: u64,
     /// Delivery position: every earlier event was delivered or filtered out. If the webhook
@@ -143,13 +153,16 @@ pub(crate) async fn add(
         check_feed(&form)?;
     } else if form.purpose.is_some() {
         return Err(ApiError::field("purpose", "requires `feed`"));
+    } else if !form.concerns.is_empty() {
+        return Err(ApiError::field("concerns", "requires `feed`"));
     } else {
         let topics = Topics::for_source(&*state.node, form.received, None).await?;
         for topic in &form.topics {
             topics.check(topic).map_err(|cause| ApiError::field("topics", cause))?;
         }
     }
-    let feed = form.feed.then_some(FeedOptions { purpose: form.purpose });
+    let concerns = BTreeSet::from_iter(form.concerns).into_iter().collect();
+    let feed = form.feed.then_some(FeedOptions { purpose: form.purpose, concerns });
     let from = form.from.as_deref().map(str::parse::<Cursor>).transpose();
     let from = from.map_err(|error| ApiError::field("from", error))?;
     let id = Webhooks::new_id();
@@ -271,8 +284,14 @@ fn check_feed(form: &WebhookForm) -> Result<(), ApiError> {
     }
     let purpose = form.purpose.as_deref().map(str::parse::<Purpose>).transpose();
     let purpose = purpose.map_err(|error| ApiError::field("purpose", error))?;
-    let selection = Selection::new(&form.topics, purpose, Vec::new());
-    selection.map(drop).map_err(|rule| ApiError::field("topics", rule))
+    let concerns =
+        ConcernFilter::new(&form.concerns).map_err(|rule| ApiError::field("concerns", rule))?;
+    let selection = Selection::new(&form.topics, purpose, concerns, Vec::new());
+    let selection = selection.map_err(|rule| ApiError::field("topics", rule))?;
+    if !form.concerns.is_empty() && !selection.includes_findings {
+        return Err(ApiError::field("concerns", "requires the topic `finding`"));
+    }
+    Ok(())
 }
 
 fn cursor_text(webhook: &Webhook) -> String {
@@ -319,6 +338,7 @@ impl From<WebhookView> for WebhookAnswer {
         WebhookAnswer {
             cursor: cursor_text(&webhook),
             feed: webhook.feed.is_some(),
+            concerns: webhook.feed.map(|it| it.concerns).unwrap_or_default(),
             id: webhook.id,
             url: webhook.url,
             topics: webhook.topics,

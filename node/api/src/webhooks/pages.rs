@@ -7,6 +7,7 @@ use precinto_member::{
     accounts::random_bytes,
     audit::{Act, Kind, Trail},
     clock::now_ms,
+    notices::selection::ConcernFilter,
 };
 use precinto_protocol::identity::Role;
 use serde_json::json;
@@ -70,7 +71,9 @@ impl Delivery {
         let purpose = options.and_then(|it| it.purpose.as_deref());
         let parsed_purpose = purpose.map(str::parse).transpose();
         let parsed_purpose = parsed_purpose.map_err(|error| ApiError::field("purpose", error))?;
-        let selection = Selection::new(types, parsed_purpose, vec![Role::Admin]);
+        let concerns = ConcernFilter::new(options.map_or(&[][..], |it| &it.concerns));
+        let concerns = concerns.map_err(|rule| ApiError::field("concerns", rule))?;
+        let selection = Selection::new(types, parsed_purpose, concerns, vec![Role::Admin]);
         let selection = selection.map_err(|rule| ApiError::field("topics", rule))?;
         let page = feed.page(&selection, cursor, MAX_DELIVERY_ITEMS, MAX_WAIT).await?;
         if !page.items.is_empty() {

@@ -468,6 +468,12 @@ impl AnalyticsPort for FakeRecords {
         Box::pin(async { Err(NodeError::new("no-active-model", "uy-dna has no active model")) })
     }
 
+    /// The value is the reference's length in hundredths.
+    fn random_values(&self, references: Vec<String>) -> PortFuture<'_, Vec<f64>> {
+        let values = references.iter().map(|it| it.len() as f64 / 100.0).collect();
+        Box::pin(async { Ok(values) })
+    }
+
     fn model_health(&self, _: RecordId) -> PortFuture<'_, precinto_ports::ModelHealth> {
         Box::pin(async { Err(NodeError::new("unknown-model", "uy-dna has no such model")) })
     }

@@ -16,6 +16,7 @@ pub mod identity;
 pub mod key;
 pub mod library;
 pub mod login;
+pub mod lookout;
 pub mod model;
 pub mod network;
 pub mod node;

@@ -33,6 +33,12 @@ pub(crate) const OPERATOR_INDEX: Index = Index(&[
     ("names", "Loading names"),
     ("findings", "Loading findings"),
 ]);
+pub(crate) const SCORING: Index = Index(&[
+    ("control-results", "Loading control results"),
+    ("register", "Loading operators"),
+    ("names", "Loading names"),
+    ("findings", "Loading findings"),
+]);
 pub(crate) const SCANS: Index = Index(&[("scans", "Loading scans")]);
 
 impl Index {
@@ -75,8 +81,10 @@ impl Index {
                 let outcome = request().await;
                 let code = outcome.as_ref().err().and_then(ClientError::code);
                 let should_retry = matches!(code, Some("rates-loading" | "evaluation-running"))
-                    || ((matches!(code, Some("overloaded" | "request-timeout"))
-                        || outcome.as_ref().is_ok_and(&is_partial))
+                    || ((matches!(
+                        code,
+                        Some("overloaded" | "request-timeout" | "index-incomplete")
+                    ) || outcome.as_ref().is_ok_and(&is_partial))
                         && (self.fetch_progress(client).await.is_some()
                             || std::mem::take(&mut has_extra_retry)));
                 if !should_retry || start.elapsed() > LOAD_TIMEOUT {

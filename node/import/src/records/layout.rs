@@ -5,6 +5,7 @@ use precinto_tabular::{Cell, Error, Head, Misread, Remedy, Row};
 use serde_json::Value;
 
 use super::{
+    declarations::is_unscored_field,
     derived,
     exported::{self, MARKER},
     shape::{Shape, Step, field_name},
@@ -187,9 +188,13 @@ impl Layout {
         exported.map_or_else(|| kind.read(cell, &self.binding.spelling), Ok)
     }
 
-    /// Reads a row's cells into the nested fields of a record.
-    pub(super) fn tree(&self, row: &Row) -> Result<Tree, Vec<RowError>> {
-        let cells = self.binding.cells(row)?;
+    /// Reads a row's cells into the nested fields of a record, and returns them with the row's
+    /// errors. After an error, only a declaration keeps its other fields, which are screened.
+    pub(super) fn tree(&self, row: &Row) -> (Option<Tree>, Vec<RowError>) {
+        let cells = match self.binding.cells(row) {
+            Ok(cells) => cells,
+            Err(errors) => return (None, errors),
+        };
         let mut tree = Tree::new();
         let mut errors = Vec::new();
         let place = self.binding.place(row);
@@ -219,7 +224,12 @@ impl Layout {
                 errors.push(RowError::for_cell(place, &bound.column, written.text(), misread));
                 continue;
             }
-            match self.value(kind, cell) {
+            // If no model reads the field, pass its unreadable text on. The node warns of it.
+            let value = self.value(kind, cell).or_else(|misread| {
+                let is_unscored = self.has_declarations && is_unscored_field(&bound.name);
+                is_unscored.then(|| cell.text().into()).ok_or(misread)
+            });
+            match value {
                 Ok(value) => tree.insert(
                     path,
                     value,
@@ -261,7 +271,7 @@ impl Layout {
                 .coded("no-heading");
             errors.push(error.with(Remedy::new("ignore", &[label(*index, "")])));
         }
-        if errors.is_empty() { Ok(tree) } else { Err(errors) }
+        ((errors.is_empty() || self.has_declarations).then_some(tree), errors)
     }
 }
 

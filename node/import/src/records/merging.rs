@@ -59,7 +59,7 @@ impl Group {
         Group { reference, place, lines: Vec::new(), errors: Vec::new(), trees: Vec::new() }
     }
 
-    pub(super) fn add(&mut self, place: Place, row: Result<Tree, Vec<RowError>>) {
+    pub(super) fn add(&mut self, place: Place, row: (Option<Tree>, Vec<RowError>)) {
         self.lines.push(place.line);
         match row {
             _ if self.lines.len() == MAX_ROWS + 1 => {
@@ -72,8 +72,10 @@ impl Group {
                 ));
             }
             _ if self.lines.len() > MAX_ROWS => {}
-            Ok(tree) => self.trees.push(tree),
-            Err(errors) => self.errors.extend(errors),
+            (tree, errors) => {
+                self.trees.extend(tree);
+                self.errors.extend(errors);
+            }
         }
     }
 
@@ -130,7 +132,8 @@ impl Group {
         if !self.errors.is_empty() {
             self.errors.sort_by_key(RowError::place);
             let Group { reference, place, lines, errors, .. } = self;
-            return Err(RefusedRecord { reference, place, lines, errors });
+            let readable = Some(tree.value());
+            return Err(RefusedRecord { reference, place, lines, errors, readable });
         }
         let mut document = tree.value();
         if document["kind"] == "dismissal" && document.get("controls").is_none() {

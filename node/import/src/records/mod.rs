@@ -135,6 +135,9 @@ pub struct RefusedRecord {
     pub lines: Vec<u64>,
     /// The errors, by line.
     pub errors: Vec<RowError>,
+    /// The values that could be read. For a declaration, this is a document without lines, which a
+    /// node can screen but never scores.
+    pub readable: Option<Value>,
 }
 
 impl RefusedRecord {
@@ -144,6 +147,7 @@ impl RefusedRecord {
             place: error.place(),
             lines: vec![error.line],
             errors: vec![error],
+            readable: None,
         }
     }
 }

@@ -1,28 +1,31 @@
 //! Links findings to the operators of the register, for the explorer's Today page, the feed and
-//! list checks. A finding is a control result with an irregularity that names an AEO or a watched
-//! operator.
+//! screening. A finding is a control result with an irregularity.
 
 use std::{collections::BTreeSet, sync::Arc, time::Duration};
 
 use parking_lot::Mutex;
-use precinto_ports::{
-    NodeError, NodePort, ReadContext, RecordsPort, SearchPort, limits::INDEX_WAIT,
-};
+use precinto_ports::{NodeError, NodePort, ReadContext, RecordsPort, SearchPort};
 use precinto_protocol::{
     aeo::{self, Scheme},
     agreements::{RecordRef, reading::Content},
     hash::Hash,
     identity::{MemberId, Role},
+    proof::Removals,
 };
 use precinto_records::RecordType;
 use precinto_register::{
-    CheckedEntry, Checker, Finding, FindingLinks, Findings, LinkedFinding, NamedAuthorization,
-    RegisterState, View,
+    Checker, Finding, FindingLinks, Findings, LinkedFinding, NamedAuthorization, RegisterState,
+    View,
 };
 use precinto_wire::findings::FindingGaps;
 use precinto_wire::ledger::AsOf;
 
-use crate::{accounts::Login, as_of::AsOfExt, withholdings::extender::Extender};
+use crate::{
+    as_of::AsOfExt,
+    clock::now_ms,
+    lookouts::{ActiveLookouts, Lookouts},
+    withholdings::extender::Extender,
+};
 
 /// Maintains the links between one channel's findings and its operators. All requests share these
 /// links.
@@ -31,6 +34,7 @@ pub struct FindingLinker {
     search: Arc<dyn SearchPort>,
     records: Arc<dyn RecordsPort>,
     extender: Arc<Extender>,
+    lookouts: Arc<Lookouts>,
     links: Mutex<FindingLinks>,
 }
 
@@ -40,6 +44,8 @@ pub struct LinkSnapshot<'a> {
     pub links: &'a FindingLinks,
     /// The findings.
     pub findings: &'a Findings,
+    /// The member's lookouts.
+    pub lookouts: &'a ActiveLookouts,
     /// The checker of the register's state.
     pub checker: &'a Checker<'a>,
     /// This node's member.
@@ -79,8 +85,9 @@ impl FindingLinker {
         search: Arc<dyn SearchPort>,
         records: Arc<dyn RecordsPort>,
         extender: Arc<Extender>,
+        lookouts: Arc<Lookouts>,
     ) -> FindingLinker {
-        FindingLinker { node, search, records, extender, links: Mutex::default() }
+        FindingLinker { node, search, records, extender, lookouts, links: Mutex::default() }
     }
 
     /// Calls `read` with the current links. The caller must not hold a lock on the register or the
@@ -93,11 +100,23 @@ impl FindingLinker {
         max_wait: Duration,
         read: impl FnOnce(&LinkSnapshot<'_>) -> T,
     ) -> Result<T, NodeError> {
+        self.with_links_under(self.extender.removals().await?, max_wait, read).await
+    }
+
+    /// Like [`FindingLinker::with_links`], but with the caller's `removals`. This method never
+    /// records an extension on the ledger.
+    pub(crate) async fn with_links_under<T>(
+        &self,
+        removals: Removals,
+        max_wait: Duration,
+        read: impl FnOnce(&LinkSnapshot<'_>) -> T,
+    ) -> Result<T, NodeError> {
         let party = self.node.member();
-        let removals = self.extender.removals().await?;
         let findings = self.search.findings(max_wait).await?;
         let names = self.search.names(max_wait).await?;
         let register = self.search.register().await?;
+        // Read the lookouts after the waits, so that they are as recent as the indexes.
+        let lookouts = self.lookouts.active(now_ms()).await?;
         let RegisterState { height, time_ms } = register.state();
         let now = AsOf::new(&*self.node, height, time_ms).current_times();
         let checker = Checker {
@@ -110,46 +129,16 @@ impl FindingLinker {
             country: precinto_import::country,
         };
         let mut links = self.links.lock();
-        links.update(&findings, &checker, &party);
+        links.set_lookouts(&lookouts.targets, &party);
+        links.update(&findings, &checker, &party, time_ms);
         Ok(read(&LinkSnapshot {
             links: &links,
             findings: &findings,
+            lookouts: &lookouts,
             checker: &checker,
             party: &party,
             now,
         }))
-    }
-
-    /// Counts the recent serious findings about the firm in each entry of a list check. Each
-    /// counted finding is reported to its owner as read. Also returns the owners of the findings
-    /// that the node lacks. The caller must have a role that may read control results.
-    pub async fn count_serious_findings(
-        &self,
-        caller: &Login,
-        entries: &[CheckedEntry],
-    ) -> Result<(Vec<Option<usize>>, Vec<MemberId>), NodeError> {
-        let mut counted_findings = Vec::new();
-        let counts = self.with_links(INDEX_WAIT, |snapshot| {
-            let count = |entry: &CheckedEntry| {
-                let mut tags = BTreeSet::new();
-                for (tag, identifier) in &entry.subjects {
-                    tags.extend(match identifier {
-                        Some((scheme, identifier)) => {
-                            snapshot.checker.firm(*scheme, identifier, snapshot.party).tags
-                        }
-                        None => snapshot.checker.firm_of(*tag, snapshot.party).tags,
-                    });
-                }
-                let firm_findings =
-                    snapshot.links.recent_serious_findings(&tags, snapshot.now.effective_ms);
-                counted_findings.extend(firm_findings.iter().copied().cloned());
-                (!tags.is_empty()).then_some(firm_findings.len())
-            };
-            (entries.iter().map(count).collect(), snapshot.findings.incomplete_owners())
-        });
-        let counts = counts.await?;
-        self.report_reads(caller.roles.iter().copied().collect(), counted_findings).await?;
-        Ok(counts)
     }
 
     /// Returns the members whose findings a response omits; none unless `includes_findings` is set.

@@ -11,7 +11,9 @@
 //! [`open`] selects the other notices, and [`change_groups`] merges the changes of one import.
 
 pub mod change_groups;
+pub mod handled;
 pub mod linker;
 pub mod open;
 pub mod results;
+pub mod selection;
 pub mod watching;

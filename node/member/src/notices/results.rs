@@ -2,6 +2,7 @@
 
 use std::{
     cmp::Reverse,
+    collections::BTreeMap,
     hash::{DefaultHasher, Hash, Hasher},
     sync::Arc,
     time::Duration,
@@ -19,7 +20,7 @@ use precinto_register::{
 };
 use precinto_wire::findings::{MeasuredAuthorization, UnlinkedMeasures};
 
-use super::open::dismissal_key;
+use super::{handled::Handling, open::dismissal_key};
 use crate::{
     Member,
     accounts::Login,
@@ -57,6 +58,8 @@ pub struct OpenResult {
     pub is_awaited: bool,
     /// The reasons why the result concerns the account.
     pub concerns: Vec<Concern>,
+    /// The account that handled an earlier version for the whole unit.
+    pub handled_by: Option<String>,
     /// The authorizations whose holders the result names.
     pub holders: Vec<Holder>,
     /// The measures, such as suspensions, that this member has taken since the result was first
@@ -66,7 +69,12 @@ pub struct OpenResult {
 }
 
 impl OpenResult {
-    fn new(notice: &Notice<'_>, view: &View<'_>, audience: &Audience) -> OpenResult {
+    fn new(
+        notice: &Notice<'_>,
+        view: &View<'_>,
+        audience: &Audience,
+        handling: Option<&Handling>,
+    ) -> OpenResult {
         OpenResult {
             newest: notice.newest.clone(),
             before: notice.replaced_finding().cloned(),
@@ -74,6 +82,7 @@ impl OpenResult {
             withdrawn: notice.revision.and_then(|it| it.withdrawn),
             is_awaited: notice.awaits_document(),
             concerns: notice.concerns(view, audience).collect(),
+            handled_by: handling.map(|it| it.account.clone()),
             holders: notice.holders(view),
             unlinked: unlinked_measures(notice.unlinked_measures(view, audience)),
         }
@@ -154,16 +163,19 @@ pub async fn open_results(
         return Some(OpenResults::default());
     }
     member.search.is_ready().await.then_some(())?;
-    let own_member =
-        member.node.members().await.ok()?.into_iter().find(|it| it.id == member.node.member());
+    let handled = member.handled.read();
+    let unit_stamps = handled.iter().map(|(key, handling)| (key, &handling.stamp));
+    let mut dismissed = BTreeMap::<FindingKey, u64>::new();
+    for (key, stamp) in watch.findings.iter().chain(unit_stamps) {
+        if let Some(key) = parse_finding_key(key) {
+            let latest = dismissed.entry(key).or_default();
+            *latest = (*stamp).max(*latest);
+        }
+    }
     let audience = Audience {
-        country: own_member.map(|it| it.country).unwrap_or_default(),
+        country: member.country().await.ok()?,
         watched: watch.tags(),
-        dismissed: watch
-            .findings
-            .iter()
-            .filter_map(|(key, dismissed_ms)| Some((parse_finding_key(key)?, *dismissed_ms)))
-            .collect(),
+        dismissed,
         notified: watch
             .told
             .iter()
@@ -210,7 +222,9 @@ pub async fn open_results(
             detailed: notices
                 .iter()
                 .take(limit)
-                .map(|it| OpenResult::new(it, &view, &audience))
+                .map(|it| {
+                    OpenResult::new(it, &view, &audience, handled.get(&finding_key(it.newest)))
+                })
                 .collect(),
             newest_versions: notices
                 .iter()
@@ -230,7 +244,12 @@ pub async fn record_shown_findings(
     findings: Vec<Arc<Finding>>,
 ) -> Result<(), NodeError> {
     let party = member.node.member();
-    let partner_findings = Vec::from_iter(findings.iter().filter(|it| it.key.0 != party));
+    // A risk system is shown the same findings all day, and a change rewrites the whole section.
+    let is_new = |finding: &&Arc<Finding>| {
+        let shown_ms = member.watch_lists.shown_ms(caller.account.name(), &finding_key(finding));
+        finding.key.0 != party && shown_ms.is_none_or(|it| finding.recorded_ms < it)
+    };
+    let partner_findings = Vec::from_iter(findings.iter().filter(is_new));
     if !partner_findings.is_empty() {
         member.watch_lists.change(caller.account.name(), |watch| {
             // `told` holds the findings that the account has been shown.

@@ -113,6 +113,11 @@ impl WatchLists {
         Watch::from_values(&self.store.read(&section_name(account)))
     }
 
+    /// Returns one entry of an account's [`Watch::told`], without decoding the others.
+    pub(crate) fn shown_ms(&self, account: &str, finding_key: &str) -> Option<u64> {
+        decode(&self.store.read(&section_name(account)), &format!("shown/{finding_key}"))
+    }
+
     /// Applies `change` to an account's watch list, and returns the list once it is on disk.
     pub fn change<E: From<StoreError>>(
         &self,

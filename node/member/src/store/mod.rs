@@ -1,5 +1,6 @@
 //! The decisions that all nodes of a member share: accounts, watch lists, confirmed spellings,
-//! import mappings, webhooks, the grounds of withholdings, and the learned links between operators.
+//! lookouts, handled notices, import mappings, webhooks, the grounds of withholdings, and the
+//! learned links between operators.
 //!
 //! # Mental model
 //! A member's other nodes are its *siblings*. Each node has a whole copy of the [`MemberStore`],

@@ -103,7 +103,7 @@ fn ledger_events_continue_from_the_furthest_node() {
 
 #[test]
 fn arrivals_and_the_feed_continue_only_from_the_owner() {
-    let feed = Some(FeedOptions { purpose: None });
+    let feed = Some(FeedOptions { purpose: None, concerns: Vec::new() });
     for added in [Webhook { received: true, ..webhook("a") }, Webhook { feed, ..webhook("a") }] {
         let (_directory, [one, two, _]) = nodes();
         one.add(&added, 1).unwrap();

@@ -57,6 +57,10 @@ pub struct Webhook {
 pub struct FeedOptions {
     /// Name of a purpose. Records that may be used for it get the field `use` in the feed.
     pub purpose: Option<String>,
+    /// The concerns by which findings are selected; empty for the feed's default. Release 0.6
+    /// cannot read a webhook with this field, and therefore never delivers a narrower selection.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub concerns: Vec<String>,
 }
 
 /// A secret that a rotation has replaced.

@@ -8,99 +8,18 @@ use precinto_member::notices::{
 };
 use precinto_ports::{ReadContext, codes};
 use precinto_protocol::{
-    aeo::DAY_MS,
     agreements::RecordRef,
     hash::Hash,
     identity::Role,
-    records::{self, Category, ControlFacts, RecordId, Version, WithdrawalReason},
+    records::{RecordId, WithdrawalReason},
 };
-use precinto_records::{Facts, RecordType};
+use precinto_records::RecordType;
 use precinto_register::{
-    Concern, Entry, Finding, Findings, NOTIFICATION_PERIOD_MS, NamedAuthorization, ResultChange,
-    Revision,
+    Concern, Finding, NOTIFICATION_PERIOD_MS, NamedAuthorization, ResultChange, Revision,
 };
 use serde_json::{Value, json};
 
-use crate::support::*;
-
-const OWN_AEO: Firm = ALFA;
-const PARTNER_AEO: Firm = BETA;
-const UNRELATED: Firm = GAMMA;
-
-/// Starts a node with the authorizations UY-1 and BR-2, one day after they were granted.
-fn start_with_aeos() -> Fixture {
-    let fixture = start();
-    certify(UY, "UY-1", OWN_AEO);
-    certify(BR, "BR-2", PARTNER_AEO);
-    set_time(START_MS + DAY_MS);
-    fixture
-}
-
-/// Returns a control result that names some firms as exporters.
-fn document(severity: &str, firms: &[Firm]) -> Value {
-    let operator = |it: &Firm| json!({ "role": "exporter", "scheme": it.0.name(), "value": it.1 });
-    json!({
-        "controlled": "2026-02-27T10:00:00-03:00",
-        "route": { "departure": "BR", "destination": "CL" },
-        "operators": Vec::from_iter(firms.iter().map(operator)),
-        "irregularities": [{ "category": "valuation", "severity": severity }],
-    })
-}
-
-/// Reads a version, which was recorded `100 * number + id` milliseconds after the test's start.
-fn version(owner: &str, id: u8, number: u32, document: &Value) -> Finding {
-    let facts = ControlFacts {
-        month: "2026-02".parse().unwrap(),
-        finding: records::Finding::Discrepancy,
-        chapter: 0,
-        categories: vec![Category::Valuation],
-    };
-    let version = Version {
-        member: owner.into(),
-        id: RecordId([id; 16]),
-        number,
-        commitment: Hash::ZERO,
-        schema: Hash::ZERO,
-        tags: Vec::new(),
-        facts: Facts::Control(facts),
-        endorsed_by: Vec::new(),
-        withdrawn: None,
-        recorded_ms: START_MS + u64::from(100 * number + u32::from(id)),
-        approved_by: None,
-    };
-    Finding::read(&version, document).unwrap()
-}
-
-fn edit(fixture: &Fixture, change: impl FnOnce(&mut Findings)) {
-    change(Arc::get_mut(&mut fixture.records.indexes().findings).unwrap());
-}
-
-/// Adds the first version of a result to the index.
-fn add(fixture: &Fixture, (owner, id): (&str, u8), severity: &str, firms: &[Firm]) -> Finding {
-    let finding = version(owner, id, 1, &document(severity, firms));
-    edit(fixture, |it| it.insert(finding.clone()));
-    finding
-}
-
-/// Returns the correction of a finding, whose document this node will not receive.
-fn revision(replaced: &Finding) -> Revision {
-    let newest = version(BR, replaced.key.1.0[0], 2, &Value::Null);
-    Revision {
-        withdrawn: None,
-        is_shared: false,
-        was_shared: true,
-        first_recorded_ms: replaced.recorded_ms,
-        replaced_findings: vec![(Arc::new(replaced.clone()), newest.recorded_ms)],
-        newest: Arc::new(newest),
-    }
-}
-
-fn revise(fixture: &Fixture, revision: Revision) {
-    edit(fixture, |findings| {
-        findings.remove(revision.newest.key.clone());
-        findings.set_revision(revision.newest.key.clone(), Some(revision));
-    });
-}
+use crate::{results::*, support::*};
 
 async fn open(fixture: &Fixture, role: Role, watch: &Watch) -> OpenResults {
     open_results(&fixture.member, &login(role), watch, 10).await.unwrap()
@@ -386,23 +305,6 @@ async fn a_snapshot_lists_the_own_and_the_watched_authorizations_of_a_finding() 
         Vec::from_iter(affected.into_iter().map(|it| it.number))
     });
     assert_eq!(numbers.await.unwrap(), ["BR-4", "UY-1"]);
-}
-
-#[tokio::test(start_paused = true)]
-async fn a_list_check_counts_the_serious_findings_of_each_firm_and_reports_them() {
-    let fixture = start_with_aeos();
-    add(&fixture, (BR, 1), "serious", &[PARTNER_AEO]);
-    add(&fixture, (BR, 2), "serious", &[PARTNER_AEO, BRANCH]);
-    add(&fixture, (BR, 3), "minor", &[OWN_AEO]);
-    add(&fixture, (BR, 4), "serious", &[DELTA]);
-    edit(&fixture, |it| it.set_missing((BR.into(), RecordId([9; 16])), true));
-    let by_number = Entry { number: "BR-2", ..Entry::default() };
-    let entries = [by_number, entry(HEAD_OFFICE), entry(OWN_AEO), Entry::default()];
-    let results = fixture.check(&entries).await.results;
-    let counts =
-        fixture.member.findings.count_serious_findings(&login(Role::Officer), &results).await;
-    assert_eq!(counts, Ok((vec![Some(2), Some(1), Some(0), None], vec![BR.into()])));
-    assert_eq!(fixture.take_reads(), ["br-rfb/1", "br-rfb/2"]);
 }
 
 #[tokio::test(start_paused = true)]

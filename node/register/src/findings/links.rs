@@ -1,4 +1,4 @@
-//! Links findings to the firms and containers that they mention.
+//! Links findings to the firms and consignments that they mention.
 //!
 //! In this module, `party` is the id of this node's member. A [`FindingKey`] is the owner and the
 //! id of a control result, so `key.0 == party` means that the result is the member's own.
@@ -8,27 +8,12 @@ use std::{
     sync::Arc,
 };
 
-use precinto_protocol::{
-    aeo::{AsOf, DAY_MS, verdict::Inquiry},
-    hash::Hash,
-    identity::MemberId,
-    records::RecordId,
+use precinto_protocol::{aeo::verdict::Inquiry, hash::Hash, identity::MemberId, records::RecordId};
+
+use super::{
+    ConsignmentKey, Finding, FindingKey, Findings, NOTIFICATION_PERIOD_MS, Revision, Shipment,
 };
-
-use super::{Finding, FindingKey, Findings, NOTIFICATION_PERIOD_MS, Revision, Shipment};
 use crate::{Checker, Firm, Journal, View, fingerprint};
-
-/// A serious finding matches a declaration of the same firm only while the finding is at most this
-/// old.
-const FIRM_WINDOW_MS: u64 = 90 * DAY_MS;
-
-/// A serious finding matches a declaration with the same container only while the finding is at
-/// most this old. This window is shorter than [`FIRM_WINDOW_MS`], because other firms soon reuse a
-/// container.
-const CONTAINER_WINDOW_MS: u64 = 30 * DAY_MS;
-
-/// The roles in which a firm is responsible for the goods.
-const TRADER_ROLES: [&str; 2] = ["exporter", "importer"];
 
 /// An authorization whose holder is mentioned in a finding.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]
@@ -65,11 +50,22 @@ impl LinkedFinding {
         self.tags().any(|it| tags.contains(it))
     }
 
-    /// Whether the finding is serious, and its exporter or importer has one of the tags.
-    fn implicates(&self, tags: &BTreeSet<Hash>) -> bool {
+    /// Returns the roles in which the finding names the firm that has `tags`.
+    pub(super) fn roles_of(&self, tags: &BTreeSet<Hash>) -> impl Iterator<Item = &str> {
         let operators = self.finding.shipment.operators.iter().zip(&self.firms);
-        let mut traders = operators.filter(|((role, ..), _)| TRADER_ROLES.contains(&role.as_str()));
-        self.finding.is_serious && traders.any(|(_, firm)| firm.iter().any(|it| tags.contains(it)))
+        let of_firm = operators.filter(|(_, firm)| firm.iter().any(|it| tags.contains(it)));
+        of_firm.map(|((role, ..), _)| role.as_str())
+    }
+
+    /// Returns the last time at which the finding is news to `party`. An answer to one of the
+    /// member's results is news even if its control is long past.
+    pub(super) fn news_until_ms(&self, party: &str) -> u64 {
+        let recorded_ms = self.finding.recorded_ms;
+        let since_ms = match self.was_prompted_by(party) {
+            true => recorded_ms,
+            false => self.finding.latest_control_ms().min(recorded_ms),
+        };
+        since_ms + NOTIFICATION_PERIOD_MS
     }
 
     /// Whether a control result of `party` prompted this finding's control.
@@ -105,16 +101,24 @@ pub(super) struct LinkedRevision {
     pub(super) replaced_findings: Vec<LinkedFinding>,
 }
 
-/// A finding that matches a declaration.
-pub struct FindingMatch {
-    /// The finding.
-    pub finding: Arc<Finding>,
-    /// The parts that the declaration shares with the finding: `exporter`, `importer`, `container`
-    /// and `subheading`.
-    pub matched: BTreeSet<&'static str>,
+/// The firms and consignments on which the member keeps a lookout.
+#[derive(PartialEq, Eq, Debug, Default)]
+pub struct LookoutTargets {
+    /// The lookup tags of the firms.
+    pub firms: BTreeSet<Hash>,
+    /// The containers.
+    pub consignments: BTreeSet<ConsignmentKey>,
 }
 
-/// An index of findings by firm and container. [`FindingLinks::update`] keeps it up to date.
+impl LookoutTargets {
+    /// Whether a finding names one of the targets.
+    pub(super) fn covers(&self, linked: &LinkedFinding) -> bool {
+        let mut consignments = linked.finding.shipment.consignments.iter();
+        linked.mentions_any(&self.firms) || consignments.any(|it| self.consignments.contains(it))
+    }
+}
+
+/// An index of findings by firm and consignment. [`FindingLinks::update`] keeps it up to date.
 #[derive(Default)]
 pub struct FindingLinks {
     pub(super) all: BTreeMap<FindingKey, LinkedFinding>,
@@ -126,8 +130,16 @@ pub struct FindingLinks {
     /// recorded time.
     own_serious: BTreeSet<(u64, FindingKey)>,
     pub(super) by_firm: BTreeSet<(Hash, FindingKey)>,
-    by_container: BTreeSet<(String, FindingKey)>,
+    /// The serious findings, by firm and [`Finding::latest_control_ms`].
+    pub(super) serious_by_firm: BTreeSet<(Hash, u64, FindingKey)>,
+    pub(super) by_consignment: BTreeSet<(ConsignmentKey, FindingKey)>,
+    /// The partners' findings that are news, ordered by [`LinkedFinding::news_until_ms`].
+    news: BTreeSet<(u64, FindingKey)>,
+    pub(super) lookouts: Arc<LookoutTargets>,
     /// The changes of the partners' findings and revisions.
+    content_journal: Journal<FindingKey>,
+    /// Like `content_journal`, but a finding also changes when it stops being news, and when a
+    /// lookout on it begins or ends.
     journal: Journal<FindingKey>,
     /// The sequence number of the last change in [`Findings`] that this index includes.
     applied_sequence: u64,
@@ -138,8 +150,8 @@ pub struct FindingLinks {
 
 impl FindingLinks {
     /// Updates the links of the findings that changed. Relinks all findings if identifiers may now
-    /// resolve to different operators.
-    pub fn update(&mut self, findings: &Findings, checker: &Checker<'_>, party: &str) {
+    /// resolve to different operators. `now_ms` is the ledger's time.
+    pub fn update(&mut self, findings: &Findings, checker: &Checker<'_>, party: &str, now_ms: u64) {
         let identity_counters =
             (checker.register.identity_revision(), checker.names.map_or(0, |it| it.revision()));
         let identity_counters_unchanged =
@@ -149,7 +161,7 @@ impl FindingLinks {
         } else {
             0
         }) {
-            self.remove(key);
+            self.remove(key, party);
             let linked = findings.all.get(key).map(|it| link_finding(it, checker, party));
             let revised = findings.revisions.get(key).map(|revision| {
                 let replaced_findings = revision
@@ -162,21 +174,70 @@ impl FindingLinks {
             let absence = findings.absence(key);
             let is_partner_result =
                 key.0 != party && (linked.is_some() || revised.is_some() || absence.is_some());
-            self.journal.set(
+            self.content_journal.set(
                 key.clone(),
                 is_partner_result.then(|| fingerprint(&(&linked, &revised, absence))),
             );
             self.revised.extend(revised.map(|it| (key.clone(), it)));
-            linked.into_iter().for_each(|it| self.insert(it, party));
+            linked.into_iter().for_each(|it| self.insert(it, party, now_ms));
+            self.record_state(key, party);
         }
         self.applied_sequence = findings.journal.last_sequence();
+        while self.news.first().is_some_and(|(until_ms, _)| *until_ms < now_ms)
+            && let Some((_, key)) = self.news.pop_first()
+        {
+            self.record_state(&key, party);
+        }
     }
 
-    fn insert(&mut self, linked: LinkedFinding, party: &str) {
+    /// Replaces the member's lookouts.
+    pub fn set_lookouts(&mut self, lookouts: &Arc<LookoutTargets>, party: &str) {
+        if Arc::ptr_eq(&self.lookouts, lookouts) {
+            return;
+        }
+        let previous = std::mem::replace(&mut self.lookouts, lookouts.clone());
+        let firms = previous.firms.symmetric_difference(&lookouts.firms);
+        let consignments = previous.consignments.symmetric_difference(&lookouts.consignments);
+        for key in Vec::from_iter(self.keys_naming(firms, consignments).into_iter().cloned()) {
+            self.record_state(&key, party);
+        }
+    }
+
+    /// Returns the keys of the findings that name one of the firms or consignments.
+    pub(super) fn keys_naming<'t>(
+        &self,
+        firms: impl Iterator<Item = &'t Hash>,
+        consignments: impl Iterator<Item = &'t ConsignmentKey>,
+    ) -> BTreeSet<&FindingKey> {
+        let of_firms = firms.flat_map(|it| indexed_keys(&self.by_firm, it));
+        of_firms.chain(consignments.flat_map(|it| indexed_keys(&self.by_consignment, it))).collect()
+    }
+
+    /// Whether a partner's finding is news.
+    pub fn is_news(&self, linked: &LinkedFinding, party: &str) -> bool {
+        self.news.contains(&(linked.news_until_ms(party), linked.finding.key.clone()))
+    }
+
+    /// Updates a result's entry in `journal`.
+    fn record_state(&mut self, key: &FindingKey, party: &str) {
+        let standing =
+            self.all.get(key).map(|it| (self.is_news(it, party), self.lookouts.covers(it)));
+        let content = self.content_journal.content(key);
+        self.journal.set(key.clone(), content.map(|it| fingerprint(&(it, standing))));
+    }
+
+    fn insert(&mut self, linked: LinkedFinding, party: &str, now_ms: u64) {
         let Finding { key, recorded_ms, is_serious, shipment, .. } = &*linked.finding;
+        let control_ms = linked.finding.latest_control_ms();
         self.by_firm.extend(linked.tags().map(|it| (*it, key.clone())));
-        let containers = shipment.containers.iter().filter(|_| *is_serious);
-        self.by_container.extend(containers.map(|it| (it.clone(), key.clone())));
+        let serious_tags = linked.tags().filter(|_| *is_serious);
+        self.serious_by_firm.extend(serious_tags.map(|it| (*it, control_ms, key.clone())));
+        self.by_consignment
+            .extend(shipment.consignments.iter().map(|it| (it.clone(), key.clone())));
+        let news_until_ms = linked.news_until_ms(party);
+        if key.0 != party && news_until_ms >= now_ms {
+            self.news.insert((news_until_ms, key.clone()));
+        }
         if key.0 != party && linked.is_of_general_interest(party) {
             self.of_general_interest.insert((*recorded_ms, key.clone()));
         }
@@ -189,16 +250,18 @@ impl FindingLinks {
         self.all.insert(key.clone(), linked);
     }
 
-    fn remove(&mut self, key: &FindingKey) {
+    fn remove(&mut self, key: &FindingKey, party: &str) {
         self.revised.remove(key);
         let Some(linked) = self.all.remove(key) else { return };
         self.of_general_interest.remove(&(linked.finding.recorded_ms, key.clone()));
         self.own_serious.remove(&(linked.finding.recorded_ms, key.clone()));
+        self.news.remove(&(linked.news_until_ms(party), key.clone()));
         for tag in linked.tags() {
             self.by_firm.remove(&(*tag, key.clone()));
+            self.serious_by_firm.remove(&(*tag, linked.finding.latest_control_ms(), key.clone()));
         }
-        for container in &linked.finding.shipment.containers {
-            self.by_container.remove(&(container.clone(), key.clone()));
+        for consignment in &linked.finding.shipment.consignments {
+            self.by_consignment.remove(&(consignment.clone(), key.clone()));
         }
     }
 
@@ -210,6 +273,12 @@ impl FindingLinks {
     /// Whether a partner's result has not changed since it first entered this index. The index
     /// starts empty when the node starts.
     pub fn is_new(&self, key: &FindingKey) -> bool {
+        self.content_journal.is_new(key)
+    }
+
+    /// Like [`FindingLinks::is_new`], but also false once the finding has stopped being news, or a
+    /// lookout on it has begun or ended.
+    pub fn has_first_state(&self, key: &FindingKey) -> bool {
         self.journal.is_new(key)
     }
 
@@ -235,8 +304,8 @@ impl FindingLinks {
     }
 
     /// Returns the member's recent serious findings that await a decision on withholding, the
-    /// newest first. Such a finding names a partner's operator as exporter or importer, the
-    /// operator is still eligible, and the member has made no decision about it since the finding.
+    /// newest first. Such a finding names a partner's operator in any role, the operator is
+    /// still eligible, and the member has made no decision about it since the finding.
     pub fn awaiting_decision(
         &self,
         view: &View<'_>,
@@ -255,7 +324,7 @@ impl FindingLinks {
                 view.now,
             ));
             let verdict = inquiry.verdict(&authorizations, view.register.mras(), view.removals);
-            TRADER_ROLES.contains(&authorization.role.as_str())
+            finding.is_recent(view.now.recorded_ms)
                 && last_decision.is_none_or(|it| it.recorded_ms < finding.recorded_ms)
                 && verdict.is_some_and(|it| it.is_due())
         };
@@ -269,17 +338,6 @@ impl FindingLinks {
             (!undecided.is_empty()).then(|| (finding.clone(), undecided))
         });
         pending.collect()
-    }
-
-    /// Returns the recent serious findings whose exporter or importer has one of the tags.
-    pub fn recent_serious_findings(
-        &self,
-        tags: &BTreeSet<Hash>,
-        now_ms: u64,
-    ) -> Vec<&Arc<Finding>> {
-        let keys = tags.iter().flat_map(|it| indexed_keys(&self.by_firm, it));
-        let keys: BTreeSet<_> = keys.filter(|it| self.all[*it].implicates(tags)).collect();
-        self.controlled_since(keys, now_ms.saturating_sub(FIRM_WINDOW_MS))
     }
 
     /// Extends `firm` with the identifiers that findings use for it. Findings may be the only
@@ -296,57 +354,11 @@ impl FindingLinks {
             firm_operators.map(|(_, scheme, value)| (*scheme, value.clone())).collect();
         identifiers.iter().for_each(|it| firm.add_identifier(it, checker.tag));
     }
+}
 
-    fn controlled_since<'a>(
-        &self,
-        keys: impl IntoIterator<Item = &'a FindingKey>,
-        from_ms: u64,
-    ) -> Vec<&Arc<Finding>> {
-        let findings = keys.into_iter().map(|it| &self.all[it].finding);
-        findings.filter(|it| it.controlled_ms >= from_ms).collect()
-    }
-
-    /// Returns the recent serious findings about a declaration's firms or containers. Findings with
-    /// the same HS subheading come first. Within each group, the newest comes first.
-    pub fn matching(
-        &self,
-        declared: &Shipment,
-        checker: &Checker<'_>,
-        party: &str,
-        now: AsOf,
-    ) -> Vec<FindingMatch> {
-        let mut matches = BTreeMap::<&FindingKey, FindingMatch>::new();
-        let traders = declared.operators.iter().filter_map(|(role, scheme, identifier)| {
-            let role = TRADER_ROLES.into_iter().find(|it| it == role)?;
-            Some((
-                role,
-                self.recent_serious_findings(
-                    &checker.firm(*scheme, identifier, party).tags,
-                    now.effective_ms,
-                ),
-            ))
-        });
-        let from_ms = now.effective_ms.saturating_sub(CONTAINER_WINDOW_MS);
-        let containers = declared.containers.iter();
-        let containers = containers.map(|it| {
-            ("container", self.controlled_since(indexed_keys(&self.by_container, it), from_ms))
-        });
-        for (part, findings) in traders.chain(containers) {
-            for finding in findings {
-                let new_match =
-                    || FindingMatch { finding: finding.clone(), matched: BTreeSet::new() };
-                let matched = &mut matches.entry(&finding.key).or_insert_with(new_match).matched;
-                let has_same_goods =
-                    !finding.shipment.subheadings.is_disjoint(&declared.subheadings);
-                matched.extend([part].into_iter().chain(has_same_goods.then_some("subheading")));
-            }
-        }
-        let mut matches = Vec::from_iter(matches.into_values());
-        matches.sort_by_key(|it| {
-            std::cmp::Reverse((it.matched.contains("subheading"), it.finding.controlled_ms))
-        });
-        matches
-    }
+/// Returns a key that sorts before the key of every finding.
+pub(super) fn first_key() -> FindingKey {
+    (String::new(), RecordId([0; 16]))
 }
 
 /// Returns the keys of the findings that `index` lists for `value`.
@@ -354,7 +366,7 @@ pub(super) fn indexed_keys<'a, T: Ord + Clone>(
     index: &'a BTreeSet<(T, FindingKey)>,
     value: &T,
 ) -> impl Iterator<Item = &'a FindingKey> + use<'a, T> {
-    let first = (value.clone(), (String::new(), RecordId([0; 16])));
+    let first = (value.clone(), first_key());
     let value = value.clone();
     index.range(first..).take_while(move |it| it.0 == value).map(|it| &it.1)
 }

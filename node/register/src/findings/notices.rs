@@ -1,9 +1,13 @@
 //! An account's notifications about partners' results: new findings, corrections and withdrawals.
 //!
 //! A finding is announced if it is serious, if one of the member's results prompted it, or if it
-//! mentions one of the member's AEOs or a watched firm. A correction or withdrawal is announced
-//! under the same conditions, even to accounts that never saw the finding. It is also announced to
-//! every account that did see the finding.
+//! mentions one of the member's AEOs, a watched firm or the target of a lookout. A correction or
+//! withdrawal is announced under the same conditions, even to accounts that never saw the finding.
+//! It is also announced to every account that did see the finding.
+//!
+//! Only *news* is announced, so that a partner's import of its archive buries nothing. A finding is
+//! news for [`NOTIFICATION_PERIOD_MS`] after its control. A retraction, and an answer to one of the
+//! member's results, are news however old the control is.
 //!
 //! Here, a *result* is a control result, and *the member* is the account's member (`View::party`).
 //! A *measure* is an action that the member took against an operator, such as a suspension. When a
@@ -19,12 +23,11 @@ use precinto_protocol::{
     aeo::{AeoStatus, Standing},
     hash::Hash,
     identity::MemberId,
-    records::RecordId,
 };
 
 use super::{
-    Finding, FindingKey, FindingLinks, LinkedFinding, NOTIFICATION_PERIOD_MS, NamedAuthorization,
-    Revision, links::indexed_keys,
+    Finding, FindingKey, FindingLinks, LinkedFinding, LookoutTargets, NOTIFICATION_PERIOD_MS,
+    NamedAuthorization, Revision, links::first_key,
 };
 use crate::{View, register::Entry};
 
@@ -91,15 +94,23 @@ pub enum Concern {
     /// A replaced finding mentions a firm that the member has since suspended, or whose benefits it
     /// withholds.
     Measure,
+    /// The result mentions a firm or a container on which the member keeps a lookout.
+    Lookout,
 }
 
 impl Concern {
-    const ALL: [Concern; 5] =
-        [Concern::Route, Concern::OwnAeo, Concern::Watched, Concern::Answer, Concern::Measure];
+    const ALL: [Concern; 6] = [
+        Concern::Route,
+        Concern::OwnAeo,
+        Concern::Watched,
+        Concern::Answer,
+        Concern::Measure,
+        Concern::Lookout,
+    ];
 
     /// Returns the name in the API.
     pub fn name(self) -> &'static str {
-        ["route", "own-aeo", "watched", "answer", "measure"][self as usize]
+        ["route", "own-aeo", "watched", "answer", "measure", "lookout"][self as usize]
     }
 }
 
@@ -148,6 +159,7 @@ pub struct Notice<'a> {
     pub replaced_findings: &'a [LinkedFinding],
     /// The result's recent correction or withdrawal, if there is one.
     pub revision: Option<&'a Revision>,
+    lookouts: &'a LookoutTargets,
 }
 
 impl Notice<'_> {
@@ -181,6 +193,19 @@ impl Notice<'_> {
             ResultChange::Moved
         } else {
             ResultChange::Corrected
+        }
+    }
+
+    /// Whether a decision that was based on a replaced finding may have lost its basis. That is so
+    /// after every change except a correction that upholds the finding, such as a corrected weight.
+    pub fn is_retraction(&self) -> bool {
+        let upholds_all = |current: &LinkedFinding| {
+            self.replaced_findings.iter().all(|it| current.finding.upholds(&it.finding))
+        };
+        match self.change() {
+            ResultChange::New => false,
+            ResultChange::Corrected => !self.usable_finding.is_some_and(upholds_all),
+            ResultChange::Moved | ResultChange::Cleared | ResultChange::Withdrawn => true,
         }
     }
 
@@ -266,8 +291,16 @@ impl Notice<'_> {
             Concern::Measure => {
                 !self.replaced_findings.is_empty() && self.holders(view).iter().any(has_measure)
             }
+            Concern::Lookout => self.findings().any(|it| self.lookouts.covers(it)),
         };
         Concern::ALL.into_iter().filter(applies)
+    }
+
+    /// Whether the result is announced while it is news. A minor finding needs a closer concern
+    /// than its route, because most findings of a neighbour are on such a route.
+    pub fn is_noteworthy(&self, view: &View<'_>, audience: &Audience) -> bool {
+        self.findings().any(|it| it.finding.is_serious)
+            || self.concerns(view, audience).any(|it| it != Concern::Route)
     }
 }
 
@@ -318,32 +351,50 @@ impl View<'_> {
 }
 
 impl FindingLinks {
-    /// Returns an account's notices in order of priority. Notices that have a [`Concern`] or
-    /// [`Notice::unlinked_measures`] come first. Within each of the two groups, corrections and
-    /// withdrawals come first, then serious findings, then newer results.
+    /// Returns an account's notices in order of priority, by these criteria in turn:
+    ///
+    /// 1. The control is recent, or the member might have based a measure on the finding.
+    /// 2. The notice has a [`Concern`] or [`Notice::unlinked_measures`].
+    /// 3. The result was corrected or withdrawn.
+    /// 4. The finding is serious.
+    /// 5. The control is newer.
     pub fn notices<'a>(&'a self, view: &View<'_>, audience: &Audience) -> Vec<Notice<'a>> {
-        let from_ms = view.now.recorded_ms.saturating_sub(NOTIFICATION_PERIOD_MS);
-        let first = (from_ms, (String::new(), RecordId([0; 16])));
+        let now_ms = view.now.recorded_ms;
+        let first = (now_ms.saturating_sub(NOTIFICATION_PERIOD_MS), first_key());
         let general = self.of_general_interest.range(first..).map(|(_, key)| key);
-        let watched = audience.watched.iter().flat_map(|it| indexed_keys(&self.by_firm, it));
-        let watched = watched
-            .filter(|it| it.0 != view.party && !self.all[*it].is_of_general_interest(view.party));
-        let unrevised =
-            general.chain(BTreeSet::from_iter(watched)).filter(|it| !self.revised.contains_key(it));
+        let firms = audience.watched.iter().chain(&self.lookouts.firms);
+        let mut sought = self.keys_naming(firms, self.lookouts.consignments.iter());
+        sought.retain(|it| it.0 != view.party && !self.all[*it].is_of_general_interest(view.party));
+        let unrevised = general.chain(sought).filter(|it| !self.revised.contains_key(it));
         let keys = unrevised.chain(self.revised.keys());
         let mut pending: Vec<_> = keys.filter_map(|it| self.notice(it, view, audience)).collect();
         pending.sort_by_cached_key(|notice| {
-            let is_serious = notice.findings().any(|it| it.finding.is_serious);
-            let is_relevant = notice.concerns(view, audience).next().is_some()
+            let findings = || notice.findings().map(|it| &it.finding);
+            let concerns = Vec::from_iter(notice.concerns(view, audience));
+            let has_measure = concerns.contains(&Concern::Measure)
                 || !notice.unlinked_measures(view, audience).is_empty();
             Reverse((
-                is_relevant,
+                has_measure || findings().any(|it| it.is_recent(now_ms)),
+                has_measure || !concerns.is_empty(),
                 !notice.replaced_findings.is_empty(),
-                is_serious,
+                findings().any(|it| it.is_serious),
+                findings().map(|it| it.controlled_ms).max(),
                 notice.newest.recorded_ms,
             ))
         });
         pending
+    }
+
+    /// Returns the notice of a current finding alone, without the result's earlier versions. The
+    /// finding need not be announced.
+    pub fn current_notice<'a>(&'a self, linked: &'a LinkedFinding) -> Notice<'a> {
+        Notice {
+            newest: &linked.finding,
+            usable_finding: Some(linked),
+            replaced_findings: &[],
+            revision: None,
+            lookouts: &self.lookouts,
+        }
     }
 
     /// Returns an account's notice of one result, if it has one.
@@ -387,15 +438,18 @@ impl FindingLinks {
         let may_know_replaced =
             may_have_seen_finding || replaced_findings.iter().any(|it| it.finding.has_document);
         let replaced_findings = if may_know_replaced { replaced_findings } else { &[] };
-        let notice = Notice { newest, usable_finding, replaced_findings, revision };
+        let lookouts = &self.lookouts;
+        let notice = Notice { newest, usable_finding, replaced_findings, revision, lookouts };
         let is_pending = newest.recorded_ms + NOTIFICATION_PERIOD_MS >= view.now.recorded_ms
             && dismissal_stamp
                 < Some(Notice::dismissal_stamp(newest.recorded_ms, notice.awaits_document()));
         let is_announced = || {
             (may_have_seen_finding && !replaced_findings.is_empty())
-                || notice.findings().any(|it| it.finding.is_serious)
-                || notice.concerns(view, audience).any(|it| it != Concern::Route)
+                || notice.is_noteworthy(view, audience)
         };
-        (is_pending && is_announced()).then_some(notice)
+        let is_news = || {
+            notice.is_retraction() || usable_finding.is_some_and(|it| self.is_news(it, view.party))
+        };
+        (is_pending && is_news() && is_announced()).then_some(notice)
     }
 }

@@ -129,7 +129,7 @@ fn the_search_the_findings_and_a_request_agree_on_the_records_of_a_firm() {
     let mut findings = Findings::default();
     documents.iter().enumerate().for_each(|(at, it)| findings.insert(finding(at, it)));
     let mut links = FindingLinks::default();
-    links.update(&findings, &checker, BR);
+    links.update(&findings, &checker, BR, 0);
 
     for it in &firms {
         let all = 0..results.len();

@@ -12,7 +12,7 @@ use crate::{
 };
 
 /// Validates and normalizes an identifier, and computes its lookup tag.
-pub(super) fn parse_operator(
+pub(in crate::routes) fn parse_operator(
     node: &dyn NodePort,
     scheme: &str,
     identifier: &str,

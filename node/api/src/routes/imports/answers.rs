@@ -175,6 +175,10 @@ pub(crate) struct ImportRowAnswer {
     pub(super) position: Option<u32>,
     /// For a declaration with errors: its reference, if the rows have one.
     pub(super) reference: Option<String>,
+    /// For a declaration with errors: its readable values, without lines. Send it to
+    /// `/v1/analytics/score`, which screens it and draws the random control, but gives no score.
+    #[schema(value_type = Option<Object>)]
+    pub(super) readable: Option<Box<RawValue>>,
     /// The errors. A row with errors has neither `request` nor `document`. If the row conflicts
     /// with the ledger and lists the authorization as suspended or ended, it still has a
     /// `status_change`: send the `request` of that change despite the errors.

@@ -6,8 +6,9 @@ use precinto_decoder::Output;
 use precinto_import::{
     Mapping,
     declarations::{self, Declaration, Defaults, Plan, field},
+    records::RefusedRecord,
 };
-use serde_json::value::RawValue;
+use serde_json::value::{RawValue, to_raw_value};
 
 use super::{answers::ImportPreviewAnswer, decoding::Message, survey::Survey};
 use crate::error::ApiError;
@@ -38,7 +39,9 @@ pub(super) fn read(
                 Message::Declaration(place, lines, document)
             }
             Err(invalid) => {
-                Message::Unfit(invalid.reference, invalid.place, invalid.lines, invalid.errors)
+                let RefusedRecord { reference, place, lines, errors, readable } = invalid;
+                let readable = readable.map(|it| to_raw_value(&it).expect("a value is JSON"));
+                Message::Unfit(reference, place, lines, errors, readable)
             }
         });
     }

@@ -51,8 +51,9 @@ pub(super) enum Message {
     Entry(Entry),
     /// A valid declaration: the position of its first row, its line numbers and its JSON.
     Declaration(Place, Vec<u64>, Box<RawValue>),
-    /// An invalid declaration: its reference, followed by the same fields as in `Refused`.
-    Unfit(Option<String>, Place, Vec<u64>, Vec<RowError>),
+    /// An invalid declaration: its reference, the same fields as in `Refused`, and the JSON of its
+    /// readable part.
+    Unfit(Option<String>, Place, Vec<u64>, Vec<RowError>, Option<Box<RawValue>>),
     /// The positions of the records that must be refused, because their reference appears again
     /// later in the file. Only adjacent rows are merged, so these records are incomplete. This
     /// message follows the last record.
@@ -129,10 +130,13 @@ pub(super) fn receive(
             Message::Refused(place, lines, errors) => {
                 rows.push(ImportRowAnswer::refused(place, lines, errors))?
             }
-            Message::Unfit(reference, place, lines, errors) => rows.push(ImportRowAnswer {
-                reference,
-                ..ImportRowAnswer::refused(place, lines, errors)
-            })?,
+            Message::Unfit(reference, place, lines, errors, readable) => {
+                rows.push(ImportRowAnswer {
+                    reference,
+                    readable,
+                    ..ImportRowAnswer::refused(place, lines, errors)
+                })?
+            }
             Message::Codes(Place { line, position }, codes) => {
                 let lines = vec![line];
                 let understood = Some(codes);

@@ -4,6 +4,7 @@
 use std::{collections::BTreeSet, sync::Arc};
 
 use axum::{Json, extract::State};
+use precinto_member::clock::now_ms;
 use precinto_ports::{MentioningDocument, codes};
 use precinto_protocol::{aeo::Scheme, agreements::reading::Content, hash::Hash, identity::Role};
 use precinto_records::{NOTARIZED_TYPES, Terms, firm::canonical};
@@ -115,7 +116,11 @@ pub(crate) async fn find(
     let (excluded_firms, firms): (Vec<_>, Vec<_>) =
         matching_firms.into_iter().partition(is_excluded);
     let query = query.with_firms(&firms, &excluded_firms, Arc::new(lookup_tag));
-    // Only the first page, whose cursor is zero, lists import mappings and ledger entries.
+    // Only the first page, whose cursor is zero, lists lookouts, mappings and ledger entries.
+    let lookouts = match cursor {
+        Hash::ZERO => state.member.lookouts.active(now_ms()).await?.mentioning(&query),
+        _ => Vec::new(),
+    };
     let mappings = match cursor {
         Hash::ZERO => mappings::find_mentions(state.clone(), query.clone()).await?,
         _ => Vec::new(),
@@ -160,6 +165,7 @@ pub(crate) async fn find(
     Ok(Json(MentionsAnswer {
         mentions,
         mappings,
+        lookouts,
         ledger,
         columns: COLUMNS.map(str::to_owned).into(),
         added: firms

@@ -11,6 +11,7 @@ use precinto_member::{
     as_of::AsKnownExt,
     check::{Checked, RegisterReader},
     names::{Names, issuer_and_number},
+    screening::{Screened, ScreenedEntry},
     withholdings::{
         extender::NameRequirement,
         grounds::discloses_grounds,
@@ -107,7 +108,8 @@ pub(crate) struct CheckParams {
     /// such a file.
     #[serde(default)]
     names: bool,
-    /// `true`: add `findings` to the rows. A proof never contains findings.
+    /// `true`: add `findings` and `lookouts` to the rows. An entry can then also be a container's
+    /// number. A proof never contains findings.
     #[serde(default)]
     findings: bool,
 }
@@ -206,13 +208,11 @@ pub(crate) async fn check(
     let unnamed = reader.register.count_unnamed(reader.name_index());
     let (names, removals) = reader.finish(results.iter().flat_map(authorizations_in_result));
     audit.record(names.extend_audit_params(audit_details), height, results.len())?;
-    let (finding_counts, incomplete_owners) = match params.findings {
-        true => {
-            check_reader(&caller, RecordType::ControlResult)?;
-            state.member.findings.count_serious_findings(&caller, &results).await?
-        }
-        false => (vec![None; results.len()], Vec::new()),
-    };
+    let mut screened = Screened::default();
+    if params.findings {
+        check_reader(&caller, RecordType::ControlResult)?;
+        screened = state.member.screen_entries(&caller, &texts, &results).await?;
+    }
     let rows = RowBuilder {
         names: names.report_reads(&state.member, &caller).await?,
         removals,
@@ -222,20 +222,24 @@ pub(crate) async fn check(
         .iter()
         .filter(|result| result.verdict.as_ref().is_some_and(|verdict| verdict.is_due()))
         .count();
-    let row = |(((entry, checked), findings), confirmed): (((_, CheckedEntry), _), _)| {
-        let spelling = checked.confirmable_name.map(|it| it.spelling.to_hex());
-        CheckRow { entry, result: rows.checked_answer(checked), findings, spelling, confirmed }
+    let mut screened_entries = screened.results.into_iter();
+    let row = |((entry, checked), confirmed): ((_, CheckedEntry), _)| {
+        let ScreenedEntry { finding_count, roles, container, lookouts } =
+            screened_entries.next().unwrap_or_default();
+        CheckRow {
+            entry,
+            spelling: checked.confirmable_name.map(|it| it.spelling.to_hex()),
+            result: rows.checked_answer(checked),
+            findings: finding_count,
+            finding_roles: roles.into_iter().collect(),
+            container,
+            lookouts,
+            confirmed,
+        }
     };
-    let rows = texts
-        .into_iter()
-        .zip(results)
-        .zip(finding_counts)
-        .zip(confirmed_spellings)
-        .map(row)
-        .collect();
+    let rows = texts.into_iter().zip(results).zip(confirmed_spellings).map(row).collect();
     let role = inquiry.role.map(|it| it.name().to_owned());
-    let finding_gaps =
-        state.member.findings.omitted_owners(params.findings, incomplete_owners).await?;
+    let finding_gaps = screened.gaps;
     let answer =
         CheckAnswer { rows, eligible, role, names: has_name_index, unnamed, finding_gaps, as_of };
     // Serializing a long list makes many small writes, which are faster into a `Vec` than into the

@@ -1,8 +1,12 @@
 //! Lets an account dismiss the changes and findings that it has seen.
 
-use axum::{extract::State, http::StatusCode};
+use axum::{
+    extract::State,
+    http::{StatusCode, request::Parts},
+};
 use precinto_member::{
     as_of::AsOfExt,
+    audit::{Act, Kind},
     notices::{
         open::{agreement_key, cause_key, dismissal_key, mra_key},
         results::{finding_key, findings_list_key, open_results},
@@ -10,16 +14,24 @@ use precinto_member::{
     },
     withholdings::logs::log_key,
 };
-use precinto_ports::codes;
+use precinto_ports::{codes, limits::INDEX_WAIT};
 use precinto_protocol::{aeo, proof::Removals};
 use precinto_register::{Cause, NOTIFICATION_PERIOD_MS, Notice};
 use serde::Deserialize;
+use serde_json::json;
 use utoipa::ToSchema;
 
 use crate::{
-    access::auth::Caller, error::ApiError, http::extract::ApiJson, model::AsOf,
-    routes::common::fields, state::AppState,
+    access::{auth::Caller, read_audit::new_action},
+    error::ApiError,
+    http::{extract::ApiJson, limits::MAX_BATCH},
+    model::AsOf,
+    routes::{common::fields, lookouts::require_deciding_role},
+    state::AppState,
 };
+
+/// A line of the audit trail has room for this many ids of results.
+const HANDLED_PER_AUDIT_LINE: usize = 100;
 
 /// The changes that the caller has seen. A later change of the same authorization is announced
 /// again.
@@ -35,6 +47,10 @@ pub(crate) struct DismissForm {
     /// Individual findings to dismiss. `/v1/aeo/changes` returns them in its lists `results`,
     /// `findings` and `own_findings`.
     findings: Option<Vec<DismissedFinding>>,
+    /// Whether the caller has handled `findings` for the whole unit. They then leave the lists of
+    /// every account, until their owners correct them. Requires the role `officer` or `supervisor`.
+    #[serde(default)]
+    unit: bool,
     /// With `until_ms`: dismiss every entry of `results` that was recorded by then.
     #[serde(default)]
     all_results: bool,
@@ -121,7 +137,7 @@ struct DismissedWithholding {
     recorded_ms: u64,
 }
 
-/// Dismisses changes for the caller's account.
+/// Dismisses changes for the caller's account, or findings for the whole unit.
 #[utoipa::path(
     post, path = "/v1/aeo/changes/dismiss", operation_id = "dismiss_status_changes", tag = "aeo", request_body = DismissForm,
     responses((status = 204, description = "The changes are dismissed")),
@@ -129,6 +145,7 @@ struct DismissedWithholding {
 pub(crate) async fn dismiss(
     State(state): State<AppState>,
     caller: Caller,
+    parts: Parts,
     ApiJson(form): ApiJson<DismissForm>,
 ) -> Result<StatusCode, ApiError> {
     let ledger_state = AsOf::newest(&*state.node).await?;
@@ -152,6 +169,10 @@ pub(crate) async fn dismiss(
                 *awaited,
             ),
         ));
+    }
+    let handled = if form.unit { dismissals.clone() } else { Vec::new() };
+    if form.unit {
+        check_handling(&state, &caller, form.findings.as_deref().unwrap_or_default()).await?;
     }
     for DismissedAgreement { agreement, partner, changed_ms } in &form.agreements {
         let key = agreement_key(
@@ -266,5 +287,40 @@ pub(crate) async fn dismiss(
         }
         Ok(())
     })?;
+    if !handled.is_empty() {
+        let ids = Vec::from_iter(form.findings.iter().flatten().map(|it| &it.id));
+        for ids in ids.chunks(HANDLED_PER_AUDIT_LINE) {
+            let asked = json!({ "handled": ids });
+            state.trail.record(Act { asked, ..new_action(&parts, &caller, Kind::Account) })?;
+        }
+        state.member.handled.add(caller.name(), &handled, ledger_state.time_ms)?;
+    }
     Ok(StatusCode::NO_CONTENT)
+}
+
+/// Refuses to handle findings for the whole unit, unless the caller may do so and each finding is a
+/// version that this node has. An invented version could hide a correction that nobody has seen.
+async fn check_handling(
+    state: &AppState,
+    caller: &Caller,
+    findings: &[DismissedFinding],
+) -> Result<(), ApiError> {
+    require_deciding_role(caller)?;
+    if !(1..=MAX_BATCH).contains(&findings.len()) {
+        return Err(ApiError::field("unit", format!("requires 1 to {MAX_BATCH} `findings`")));
+    }
+    let unknown = state.member.findings.with_links(INDEX_WAIT, |index| {
+        findings.iter().find(|DismissedFinding { member, id, recorded_ms, .. }| {
+            let newest_ms =
+                id.parse().ok().and_then(|id| index.findings.recorded_ms(&(member.clone(), id)));
+            newest_ms < Some(*recorded_ms)
+        })
+    });
+    match unknown.await? {
+        None => Ok(()),
+        Some(DismissedFinding { member, id, .. }) => {
+            let rule = format!("this node has no such version of the finding {id} of {member}");
+            Err(ApiError::field("findings", rule))
+        }
+    }
 }

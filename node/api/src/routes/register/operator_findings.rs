@@ -1,12 +1,17 @@
 //! The recent serious findings on one operator.
 
-use std::cmp::Reverse;
-
 use axum::{Json, extract::State};
-use precinto_member::notices::results::record_shown_findings;
+use precinto_member::{
+    notices::{linker::LinkSnapshot, results::record_shown_findings},
+    screening::{Matches, Screened},
+};
 use precinto_ports::limits::INDEX_WAIT;
 use precinto_records::RecordType;
-use precinto_wire::findings::{FindingAnswer, FindingGaps};
+use precinto_register::{FindingMatch, Suspects};
+use precinto_wire::{
+    findings::{FindingAnswer, FindingGaps},
+    lookouts::Lookout,
+};
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 use utoipa::{IntoParams, ToSchema};
@@ -35,13 +40,26 @@ pub(crate) struct FindingsParams {
     operator: String,
 }
 
-/// The serious findings of the last 90 days in which a firm is the exporter or importer.
+/// A serious finding that names a firm.
+#[derive(Serialize, ToSchema)]
+struct FirmFinding {
+    #[serde(flatten)]
+    result: FindingAnswer,
+    /// The roles in which the finding names the firm.
+    #[schema(required = false)]
+    roles: Vec<String>,
+}
+
+/// The serious findings of the last 90 days that name a firm in any role.
 #[derive(Serialize, ToSchema)]
 pub(crate) struct FindingsAnswer {
     /// Up to 20 findings, newest control first.
-    findings: Vec<FindingAnswer>,
+    findings: Vec<FirmFinding>,
     /// Number of findings, including those beyond the first 20.
     total: usize,
+    /// This member's lookouts on the firm.
+    #[schema(required = false)]
+    lookouts: Vec<Lookout>,
     // The members whose findings may be absent from the list, because no agreement permits this use
     // of the findings, or because this node lacks them.
     #[serde(flatten)]
@@ -65,28 +83,25 @@ pub(crate) async fn list(
     check_reader(&caller, RecordType::ControlResult)?;
     let operator =
         fields::hash("operator", &params.operator).map_err(FieldError::into_parameter_error)?;
-    let findings_index = &state.member.findings;
-    let lookup = findings_index.with_links(INDEX_WAIT, |index| {
-        let firm_findings = index.links.recent_serious_findings(
-            &index.checker.firm_of(operator, index.party).tags,
-            index.now.effective_ms,
-        );
-        (
-            Vec::from_iter(firm_findings.into_iter().cloned()),
-            index.checker.register.state().height,
-            index.findings.incomplete_owners(),
-        )
-    });
-    let (mut firm_findings, height, incomplete_owners) = lookup.await?;
-    let total = firm_findings.len();
-    firm_findings.sort_by_key(|it| Reverse(it.controlled_ms));
-    firm_findings.truncate(MAX_LISTED);
-    audit.record(json!({ "operator": params.operator }), height, firm_findings.len())?;
-    let findings = firm_findings.iter().map(|finding| finding_answer(finding)).collect();
-    record_shown_findings(&state.member, &caller, firm_findings).await?;
+    let suspects_of = |operator, index: &LinkSnapshot<'_>| {
+        Suspects::of_operator(operator, index.checker, index.party)
+    };
+    let Screened { mut results, gaps, height } =
+        state.member.screen(INDEX_WAIT, [operator], suspects_of, |matches| matches).await?;
+    let Matches { mut findings, lookouts, .. } = results.remove(0);
+    let total = findings.len();
+    findings.truncate(MAX_LISTED);
+    audit.record(json!({ "operator": params.operator }), height, findings.len())?;
+    let shown = findings.iter().map(|it| it.finding.clone()).collect();
+    record_shown_findings(&state.member, &caller, shown).await?;
+    let answer = |found: FindingMatch| FirmFinding {
+        result: finding_answer(&found.finding),
+        roles: found.found_roles().collect(),
+    };
     Ok(Json(FindingsAnswer {
-        findings,
+        findings: findings.into_iter().map(answer).collect(),
         total,
-        finding_gaps: findings_index.omitted_owners(true, incomplete_owners).await?,
+        lookouts: lookouts.into_iter().map(|it| it.lookout).collect(),
+        finding_gaps: gaps,
     }))
 }

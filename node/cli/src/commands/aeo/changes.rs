@@ -8,13 +8,14 @@ use precinto_client::{Client, Request};
 use precinto_wire::withholdings::WithholdingRow;
 use precinto_wire::{
     changes::{AgreementNotice, ChangesAnswer, StatusChange},
-    findings::{FindingAnswer, FindingGaps},
+    findings::{FindingAnswer, FindingGaps, FindingNotice},
 };
-use serde_json::json;
+use serde_json::{Value, json};
 
 use super::{check::yes_or_no, own_findings, results, withholding};
 use crate::{
     commands::network::print_as_of,
+    exit::Failure,
     output::{self, Table, loading::OPERATOR_INDEX, received::Receive},
 };
 
@@ -28,6 +29,10 @@ pub struct Changes {
     /// Dismiss what is listed, so that it is not listed for your account again
     #[arg(long)]
     dismiss: bool,
+    /// Mark this listed result as handled for your whole unit, so that no account lists it until
+    /// its owner corrects it: its id from the column RESULT; may be repeated
+    #[arg(long, value_name = "ID", conflicts_with = "dismiss")]
+    handled: Vec<String>,
 }
 
 impl Changes {
@@ -36,6 +41,9 @@ impl Changes {
         let request = || client.aeo_changes(self.limit).keep_json();
         let mut response = OPERATOR_INDEX.when_complete(client, request, |it| it.indexing).await?;
         let notices: ChangesAnswer = response.decode()?;
+        if !self.handled.is_empty() {
+            return handle_for_unit(client, &notices, &self.handled, json).await;
+        }
         if json {
             output::json(&response);
         } else {
@@ -69,6 +77,33 @@ impl Changes {
     }
 }
 
+/// Dismisses the listed results with these ids for every account.
+async fn handle_for_unit(
+    client: &Client,
+    notices: &ChangesAnswer,
+    ids: &[String],
+    json: bool,
+) -> anyhow::Result<()> {
+    let dismissal = |id: &String| {
+        let of_partner = notices.results.iter().find(|it| it.id == *id).map(results::dismissal);
+        let own = || notices.own_findings.iter().find(|it| it.result.id == *id).map(own_dismissal);
+        of_partner.or_else(own).ok_or_else(|| {
+            let hint = "take the id from `precinto aeo changes`, and pass the same --limit";
+            Failure::failed("unknown-record", format!("no listed result has the id {id:?}"), hint)
+        })
+    };
+    let findings = ids.iter().map(dismissal).collect::<Result<Vec<_>, _>>()?;
+    let body = json!({ "findings": findings, "unit": true });
+    let () = client.call(Request::Post(&body), &["v1", "aeo", "changes", "dismiss"], &()).await?;
+    let count = output::count_with_noun(ids.len(), "result");
+    output::result(json, &json!({ "handled": ids }), format_args!("Handled {count} for the unit"));
+    Ok(())
+}
+
+fn own_dismissal(FindingNotice { result, .. }: &FindingNotice) -> Value {
+    json!({ "member": result.member, "id": result.id, "recorded_ms": result.recorded_ms })
+}
+
 /// Dismisses the kinds of notices that `Client::aeo_dismiss_listed` does not cover.
 async fn dismiss_remaining_notices(client: &Client, notices: &ChangesAnswer) -> anyhow::Result<()> {
     let withholdings = notices.withholdings.iter().chain(&notices.extensions).map(|it| &it.last);
@@ -77,9 +112,7 @@ async fn dismiss_remaining_notices(client: &Client, notices: &ChangesAnswer) -> 
     );
     let agreements = notices.agreements.iter();
     let agreements = agreements.map(|notice| json!({ "agreement": notice.agreement, "partner": notice.partner, "changed_ms": notice.changed_ms }));
-    let own_findings = notices.own_findings.iter().map(|it| &it.result);
-    let own_findings = own_findings
-        .map(|result| json!({ "member": result.member, "id": result.id, "recorded_ms": result.recorded_ms }));
+    let own_findings = notices.own_findings.iter().map(own_dismissal);
     let lists = [
         ("withholdings", Vec::from_iter(withholdings)),
         ("agreements", agreements.collect()),
@@ -101,7 +134,7 @@ pub(super) fn partners_without_alerts(finding_gaps: &FindingGaps) -> Option<Stri
     (!partners.is_empty()).then(|| partners.join(", "))
 }
 
-pub(super) fn warn_of_missing_findings(finding_gaps: &FindingGaps) {
+pub(in crate::commands) fn warn_of_missing_findings(finding_gaps: &FindingGaps) {
     if !finding_gaps.findings_incomplete.is_empty() {
         output::notice(format_args!(
             "warning: findings may be missing: this node lacks control results of {}. See `precinto exchange status`",
@@ -155,7 +188,7 @@ fn describe(change: &StatusChange) -> String {
 
 /// Returns the table cells of a finding: the control date, the categories and severity, the owner,
 /// and the id.
-pub(super) fn finding_cells(finding: &FindingAnswer) -> [String; 4] {
+pub(in crate::commands) fn finding_cells(finding: &FindingAnswer) -> [String; 4] {
     let summary = format!(
         "{}{}",
         finding.categories.join("+"),

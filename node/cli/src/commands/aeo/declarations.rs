@@ -6,16 +6,20 @@ use precinto_client::{
     Client,
     types::{CheckedDeclaration, Fault},
 };
-use precinto_records::{Problem, read_declaration};
+use precinto_records::{Declaration, Problem};
 use precinto_wire::{additions, findings::FindingGaps};
 use serde_json::{json, value::RawValue};
 
 use super::{changes::finding_cells, check::result_cells};
 use crate::{
-    commands::record::{
-        batches,
-        documents::{self, Document},
-        is_sendable,
+    commands::{
+        lookout,
+        record::{
+            batches,
+            documents::{self, Document},
+            is_sendable,
+        },
+        score::screening,
     },
     exit::ProblemsFound,
     output::{
@@ -67,7 +71,8 @@ pub(super) async fn run(
     {
         // The node may have received null instead of this declaration, so prefer the errors from
         // validating the original text here.
-        if let Err(problems) = read_declaration(document.text.as_bytes()) {
+        let problems = Declaration::read(document.text.as_bytes()).problems();
+        if !problems.is_empty() {
             let to_fault = |problem: Problem| Fault {
                 pointer: problem.pointer,
                 code: problem.code.code().into(),
@@ -157,18 +162,27 @@ fn print(checked: &[additions::Declaration<Fault>]) {
 fn print_findings(checked: &[additions::Declaration<Fault>]) {
     let mut table =
         Table::new(["DECLARATION", "SAME", "CONTROLLED", "FINDING", "FOUND BY", "RESULT"]);
+    let reference = |it: &additions::Declaration<Fault>| {
+        output::plain(it.reference.as_deref().unwrap_or_default())
+    };
     for declaration in checked {
-        let reference = output::plain(declaration.reference.as_deref().unwrap_or_default());
-        for finding in declaration.findings.iter().flatten() {
+        let flagging = declaration.findings.iter().flatten().map(|it| (it, ""));
+        let related = declaration.related.iter().flatten().map(|it| (it, " (no flag)"));
+        for (finding, suffix) in flagging.chain(related) {
+            let same = screening::shared_parts(finding) + suffix;
             table.row(
-                [reference.clone(), finding.matched.join("+")]
-                    .into_iter()
-                    .chain(finding_cells(&finding.result)),
+                [reference(declaration), same].into_iter().chain(finding_cells(&finding.result)),
             );
         }
     }
     if !table.is_empty() {
         output::table(&table);
+    }
+    for declaration in checked {
+        for found in declaration.lookouts.iter().flatten() {
+            let description = lookout::describe(&found.lookout);
+            output::line(format_args!("{}: LOOKOUT on {description}", reference(declaration)));
+        }
     }
     let totals = checked.iter().filter_map(|it| it.total_findings.filter(|total| *total > 0));
     output::line(format_args!(

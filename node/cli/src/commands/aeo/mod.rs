@@ -3,7 +3,7 @@
 pub mod alias;
 pub mod args;
 pub mod change;
-mod changes;
+pub(super) mod changes;
 pub mod check;
 mod declarations;
 pub mod export;

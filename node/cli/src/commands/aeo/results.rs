@@ -92,6 +92,9 @@ fn notes(notice: &ResultNotice) -> Vec<String> {
     if let Some(id) = notice.finding.as_ref().and_then(|it| it.prompted_by.as_ref()) {
         notes.push(format!("{result_label} is a finding that your result {id} prompted"));
     }
+    if let Some(account) = &notice.handled_by {
+        notes.push(format!("{result_label} has changed since {account} handled it for the unit"));
+    }
     if notice.awaited {
         notes.push(format!("{result_label} is corrected, and the correction has not arrived yet"));
     }

@@ -13,7 +13,7 @@ use precinto_analytics::{
 };
 use precinto_client::{Client, types::ResultsQuery};
 use precinto_protocol::{aeo::Date, proof::trace::Manifest};
-use precinto_records::read_declaration;
+use precinto_records::Declaration;
 use precinto_server::keyfile;
 use serde::Deserialize;
 
@@ -193,9 +193,11 @@ fn read_truth(sample: &Path, member: &str) -> anyhow::Result<Vec<(Consignment, O
         irregularity_by_reference.insert(entry.reference, entry.irregularity);
     }
     let parse_case = |document: documents::Document| {
-        let declaration = read_declaration(document.text.as_bytes()).map_err(|faults| {
-            anyhow::anyhow!("{}: {}", location(&declarations, document.place), faults[0])
-        })?;
+        let Declaration { document: declaration, faults, .. } =
+            Declaration::read(document.text.as_bytes());
+        if let Some(fault) = faults.first() {
+            anyhow::bail!("{}: {fault}", location(&declarations, document.place));
+        }
         let label = declaration["reference"]
             .as_str()
             .and_then(|it| irregularity_by_reference.get(it))

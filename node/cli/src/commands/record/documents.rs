@@ -11,6 +11,7 @@ use precinto_wire::additions;
 use crate::{exit::Failure, input, reading};
 
 /// A document, and its position in the file.
+#[derive(Clone)]
 pub(crate) struct Document {
     pub(crate) place: Place,
     pub(crate) text: String,

@@ -14,9 +14,12 @@ use precinto_client::{
     types::{DetailedScore, ModelHealth, ModelWarning},
 };
 use precinto_protocol::aeo::Date;
-use precinto_records::read_declaration;
+use precinto_records::{Declaration, Problem};
 
-use super::{ScoreArgs, ScoreResults, outcome::Outcome};
+use super::{
+    ScoreArgs, ScoreResults,
+    outcome::{Outcome, to_fault},
+};
 use crate::{
     commands::{
         model::{data, evaluate, health, read_model, registry, table},
@@ -35,6 +38,7 @@ struct ValidDeclaration<'a> {
     document: &'a Document,
     reference: String,
     consignment: Consignment,
+    warnings: Vec<Problem>,
 }
 
 /// A model's card and health from the registry. Both are absent for a model file.
@@ -52,14 +56,17 @@ fn validate<'a>(
     let mut valid = Vec::new();
     let mut invalid = Vec::new();
     for document in documents {
-        match read_declaration(document.text.as_bytes()) {
-            Ok(declaration) => valid.push(ValidDeclaration {
-                document,
-                reference: declaration["reference"].as_str().unwrap_or_default().into(),
-                consignment: Consignment::of_declaration(&declaration, member),
-            }),
-            Err(problems) => invalid.push(Outcome::invalid(document, problems)),
+        let declaration = Declaration::read(document.text.as_bytes());
+        if !declaration.is_scorable() {
+            invalid.push(Outcome::invalid(document, declaration));
+            continue;
         }
+        valid.push(ValidDeclaration {
+            document,
+            reference: declaration.reference().unwrap_or_default().into(),
+            consignment: Consignment::of_declaration(&declaration.document, member),
+            warnings: declaration.warnings,
+        });
     }
     (valid, invalid)
 }
@@ -117,7 +124,7 @@ impl ScoreArgs {
             notices = evaluate::summary(&review);
             warnings.extend(review.warnings);
         }
-        for (ValidDeclaration { document, reference, consignment }, score) in
+        for (ValidDeclaration { document, reference, consignment, warnings }, score) in
             declarations.iter().zip(scores)
         {
             let mut score: DetailedScore = serde_json::from_value(serde_json::to_value(score)?)?;
@@ -127,7 +134,9 @@ impl ScoreArgs {
             // on controls of that day or later.
             score.later_results |=
                 self.backtest && training_end.is_some_and(|it| it >= consignment.day());
-            outcomes.push(Outcome::new(document, model_name.clone(), score));
+            let mut outcome = Outcome::new(document, model_name.clone(), score);
+            outcome.warnings = warnings.iter().cloned().map(to_fault).collect();
+            outcomes.push(outcome);
         }
         let to_client_warning = |it: Warning| serde_json::from_value(serde_json::to_value(it)?);
         let mut warnings = warnings
@@ -140,7 +149,7 @@ impl ScoreArgs {
             warnings,
             performance_since_training: health.and_then(|it| it.since_training),
             notices,
-            omitted_hindsight_count: 0,
+            ..ScoreResults::default()
         })
     }
 

@@ -3,6 +3,8 @@
 
 mod local;
 mod outcome;
+mod remote;
+pub(super) mod screening;
 
 use std::path::PathBuf;
 
@@ -10,28 +12,27 @@ use clap::{
     Args,
     builder::{PossibleValuesParser, RangedU64ValueParser},
 };
-use futures::{StreamExt, stream};
 use precinto_analytics::{FEATURE_VERSION, Threat};
 use precinto_client::{
-    Client,
-    types::{ModelStanding, ModelWarning, ScoreOptions},
+    Client, ClientError,
+    types::{ModelStanding, ModelWarning},
 };
-use precinto_records::read_declaration;
-use serde_json::value::RawValue;
+use precinto_wire::findings::FindingGaps;
 
-use self::outcome::{AT_STAKE, Outcome};
+use self::{
+    outcome::{AT_STAKE, Outcome},
+    remote::{OFF, REQUIRED},
+};
 use super::{
+    aeo::changes::warn_of_missing_findings,
     model::{health, registry},
-    record::{batches, documents::Document, is_sendable},
+    record::documents::Document,
 };
 use crate::{
-    declarations::{Declarations, TableOptions},
+    declarations::{Declarations, InvalidDeclaration, TableOptions},
     exit::ProblemsFound,
-    output::{self, loading::CONTROL_RESULTS, progress::Progress},
+    output,
 };
-
-/// Requests in flight: while the node scores one batch, the next is sent.
-const MAX_CONCURRENT_REQUESTS: usize = 3;
 
 /// Options of `precinto score`.
 #[derive(Debug, Args)]
@@ -43,7 +44,7 @@ pub struct ScoreArgs {
     #[arg(long, value_name = "NAME")]
     model: Option<String>,
     /// Score locally with this model file, for a network without a model registry. No declaration
-    /// is selected for a random control
+    /// is screened, or selected for a random control
     #[arg(long, value_name = "FILE", conflicts_with_all = ["model", "random_share"])]
     model_file: Option<PathBuf>,
     /// Score each declaration using only the control results that were known before its day of
@@ -57,6 +58,10 @@ pub struct ScoreArgs {
     /// Fraction of the declarations to select for a random control, from 0 to 1; default: 0.05
     #[arg(long, value_name = "SHARE")]
     random_share: Option<f64>,
+    /// required: wait until the node can screen, work without a model, show eligible operators, and
+    /// add every flagged declaration to --top. off: flag nothing, as for past declarations
+    #[arg(long, value_parser = [REQUIRED, OFF], conflicts_with_all = ["model_file", "backtest", "features"])]
+    screening: Option<String>,
     /// Print only the NUMBER highest-scoring declarations, highest first
     #[arg(long, value_name = "NUMBER")]
     top: Option<usize>,
@@ -90,6 +95,8 @@ struct ScoreResults {
     /// because of `--top`. Hindsight means that the score used controls that took place after the
     /// declaration's day.
     omitted_hindsight_count: usize,
+    /// The members whose findings the screening may lack.
+    finding_gaps: FindingGaps,
 }
 
 impl ScoreResults {
@@ -97,8 +104,17 @@ impl ScoreResults {
     /// the same code.
     fn extend(
         &mut self,
-        ScoreResults { outcomes, warnings, performance_since_training, .. }: ScoreResults,
+        ScoreResults { outcomes, warnings, performance_since_training, finding_gaps, .. }: ScoreResults,
     ) {
+        let FindingGaps { findings_not_permitted, findings_incomplete } = &mut self.finding_gaps;
+        for (owners, added) in [
+            (findings_not_permitted, finding_gaps.findings_not_permitted),
+            (findings_incomplete, finding_gaps.findings_incomplete),
+        ] {
+            owners.extend(added);
+            owners.sort_unstable();
+            owners.dedup();
+        }
         self.outcomes.extend(outcomes);
         self.warnings.retain(|existing| warnings.iter().all(|it| it.code != existing.code));
         self.warnings.extend(warnings);
@@ -110,13 +126,15 @@ impl ScoreResults {
 impl ScoreArgs {
     /// Scores the file. Invalid declarations are reported, and make the command end with status 1.
     pub async fn run(mut self, client: &Client, json: bool) -> anyhow::Result<()> {
-        let Declarations { documents, refused } = self.table.read(&self.file)?;
-        let bad_rows = refused
-            .into_iter()
-            .map(|invalid| Outcome::refused(invalid.reference, invalid.place, invalid.faults));
+        let Declarations { mut documents, mut refused } = self.table.read(&self.file)?;
+        let is_local = self.backtest || self.model_file.is_some();
+        if !is_local && !self.features {
+            documents.extend(refused.iter_mut().filter_map(|it| it.readable.take()));
+            documents.sort_by_key(|it| it.place);
+        }
         if self.features {
-            let bad_row_count = bad_rows.len();
-            bad_rows.for_each(|it| it.print());
+            let bad_row_count = refused.len();
+            with_bad_rows(Vec::new(), refused).iter().for_each(Outcome::print);
             let version = match self.feature_version {
                 Some(version) => version,
                 None => local::active_feature_version(client).await?,
@@ -125,13 +143,21 @@ impl ScoreArgs {
                 local::print_features(client, &documents, version, self.output.as_deref()).await?;
             return fail_if_any_refused(bad_row_count + invalid_count);
         }
-        let mut results = match self.top {
-            _ if self.backtest || self.model_file.is_some() => {
-                self.score_locally(client, &documents, json).await?
+        let results = match self.top {
+            _ if is_local => self.score_locally(client, &documents, json).await,
+            None => {
+                self.score_at_node(client, &documents, self.reasons, self.screening.clone(), json)
+                    .await
             }
-            None => self.score_at_node(client, &documents, self.reasons, json).await?,
-            Some(top) => self.score_top_at_node(client, documents, top, json).await?,
+            Some(top) => self.score_top_at_node(client, &documents, top, json).await,
         };
+        let lacks_model = |error: &anyhow::Error| {
+            error.downcast_ref().and_then(ClientError::code) == Some("no-active-model")
+        };
+        if !is_local && self.screening.is_none() && results.as_ref().is_err_and(lacks_model) {
+            self.print_flags(client, &documents, json).await;
+        }
+        let mut results = results?;
         // The node may still be evaluating how the model has performed since its training. Only a
         // health request waits for that evaluation, so request the model's health to get the
         // verdict.
@@ -146,17 +172,21 @@ impl ScoreArgs {
             }
         }
         let ScoreResults {
-            mut outcomes,
+            outcomes,
             warnings,
             performance_since_training,
             notices,
             omitted_hindsight_count,
+            finding_gaps,
         } = results;
         let hindsight_count = omitted_hindsight_count + count_with_hindsight(&outcomes);
-        outcomes.extend(bad_rows);
-        outcomes.sort_by_key(Outcome::place);
+        let mut outcomes = with_bad_rows(outcomes, refused);
+        let mut omitted_flags = Vec::new();
         if let Some(top) = self.top {
-            outcome::keep_top(&mut outcomes, top, self.by.as_deref())?;
+            omitted_flags = outcome::keep_top(&mut outcomes, top, self.by.as_deref())?;
+        }
+        if self.screening.as_deref() == Some(REQUIRED) {
+            outcomes.append(&mut omitted_flags);
         }
         if let Some(file) = &self.output {
             outcome::write_table(&outcomes, &warnings, file)?;
@@ -165,10 +195,37 @@ impl ScoreArgs {
             if json { output::json_line(outcome) } else { outcome.print() }
         }
         notices.iter().for_each(|it| output::notice(format_args!("{it}")));
+        if !omitted_flags.is_empty() {
+            output::notice(format_args!(
+                "warning: flagged declarations that --top left out: {}. To list them, add --screening required",
+                omitted_flags.len()
+            ));
+        }
+        warn_of_missing_findings(&finding_gaps);
         health::warn(&warnings);
         health::warn_if_inconclusive(performance_since_training.as_ref());
         self.report_hindsight(hindsight_count);
         fail_if_any_refused(outcomes.iter().filter(|it| it.is_refused()).count())
+    }
+
+    /// Prints the flagged declarations before the command fails for lack of a model.
+    async fn print_flags(&mut self, client: &Client, documents: &[Document], json: bool) {
+        match self.score_at_node(client, documents, 0, Some(REQUIRED.into()), json).await {
+            Ok(ScoreResults { outcomes, finding_gaps, .. }) => {
+                for outcome in outcomes.iter().filter(|it| it.is_flagged()) {
+                    if json { output::json_line(outcome) } else { outcome.print() }
+                }
+                if !json {
+                    warn_of_missing_findings(&finding_gaps);
+                    output::notice(format_args!(
+                        "To screen without a model, add --screening required"
+                    ));
+                }
+            }
+            // With --json, standard error holds only the document of the command's error.
+            Err(_) if json => {}
+            Err(error) => output::notice(format_args!("warning: nothing was screened: {error}")),
+        }
     }
 
     fn report_hindsight(&self, count: usize) {
@@ -186,122 +243,22 @@ impl ScoreArgs {
             ));
         }
     }
-
-    /// Scores all declarations without computing reasons, then scores the `top` highest again with
-    /// reasons.
-    async fn score_top_at_node(
-        &mut self,
-        client: &Client,
-        mut documents: Vec<Document>,
-        top: usize,
-        json: bool,
-    ) -> anyhow::Result<ScoreResults> {
-        let ScoreResults { mut outcomes, warnings, .. } =
-            self.score_at_node(client, &documents, 0, json).await?;
-        let hindsight_count = count_with_hindsight(&outcomes);
-        outcome::keep_top(&mut outcomes, top, self.by.as_deref())?;
-        let omitted_hindsight_count = hindsight_count - count_with_hindsight(&outcomes);
-        outcomes.sort_by_key(Outcome::place);
-        documents.retain(|it| outcomes.binary_search_by_key(&it.place, Outcome::place).is_ok());
-        // Keep the warnings of the first pass, which describe the whole file. The second pass sees
-        // only the top declarations, which are outliers by definition, so its warnings would
-        // mislead.
-        Ok(ScoreResults {
-            warnings,
-            omitted_hindsight_count,
-            ..self.score_at_node(client, &documents, self.reasons, json).await?
-        })
-    }
-
-    async fn score_at_node(
-        &mut self,
-        client: &Client,
-        documents: &[Document],
-        reasons: usize,
-        json: bool,
-    ) -> anyhow::Result<ScoreResults> {
-        // The progress bar starts with the first response. Until then, the node may be loading an
-        // index, which has its own bar.
-        let mut progress = None;
-        let start_progress = || Progress::new("Scoring", Some(documents.len()), !json);
-        let mut batches = batches(documents).into_iter();
-        let mut all_results = ScoreResults::default();
-        let mut options = ScoreOptions {
-            model: self.model.clone(),
-            reasons: Some(reasons),
-            random_share: self.random_share,
-        };
-        let mut add = |results: ScoreResults| {
-            progress.get_or_insert_with(start_progress).add(results.outcomes.len());
-            all_results.extend(results);
-        };
-        // Send one batch at a time until a response names the model. All later requests specify
-        // that model, so the whole file uses one model even if a supervisor activates another
-        // meanwhile.
-        for batch in batches.by_ref() {
-            let results = score_batch(client, batch, &options).await?;
-            let model_in_response = || results.outcomes.iter().find_map(|it| it.model.clone());
-            options.model = options.model.or_else(model_in_response);
-            add(results);
-            if options.model.is_some() {
-                break;
-            }
-        }
-        self.model.clone_from(&options.model);
-        let mut responses = stream::iter(batches.map(|it| score_batch(client, it, &options)))
-            .buffered(MAX_CONCURRENT_REQUESTS);
-        while let Some(results) = responses.next().await.transpose()? {
-            add(results);
-        }
-        drop(responses);
-        Ok(all_results)
-    }
 }
 
-async fn score_batch(
-    client: &Client,
-    batch: &[Document],
-    options: &ScoreOptions,
-) -> anyhow::Result<ScoreResults> {
-    // Validate malformed and oversized documents locally, because they cannot be sent in a request.
-    let (sendable, unsendable): (Vec<_>, Vec<_>) =
-        batch.iter().partition(|it| is_sendable(&it.text));
-    let refuse = |document: &Document| {
-        Some(Outcome::invalid(document, read_declaration(document.text.as_bytes()).err()?))
-    };
-    let mut results = ScoreResults {
-        outcomes: unsendable.into_iter().filter_map(refuse).collect(),
-        ..ScoreResults::default()
-    };
-    if !sendable.is_empty() {
-        let texts = sendable.iter().map(|it| RawValue::from_string(it.text.clone()));
-        let texts = texts.collect::<Result<Vec<_>, _>>()?;
-        let response = match CONTROL_RESULTS
-            .when_loaded(client, || client.score_in_detail(&texts, options))
-            .await
-        {
-            // With a large model, the node accepts fewer declarations per request, so split the
-            // batch.
-            Err(error) if error.code() == Some("too-many-items") && batch.len() > 1 => {
-                let (first, second) = batch.split_at(batch.len() / 2);
-                let mut results = Box::pin(score_batch(client, first, options)).await?;
-                let model = results.outcomes.iter().find_map(|it| it.model.clone());
-                let options = ScoreOptions { model: model.or(options.model.clone()), ..*options };
-                results.extend(Box::pin(score_batch(client, second, &options)).await?);
-                return Ok(results);
-            }
-            response => response?,
-        };
-        let scores = sendable.iter().zip(response.scores);
-        results.outcomes.extend(
-            scores.map(|(document, score)| {
-                Outcome::new(document, Some(response.model.clone()), score)
-            }),
-        );
-        results.warnings = response.warnings;
-        results.performance_since_training = response.since_training;
+/// Adds a table's invalid declarations, and sorts all by their place. If the node has screened the
+/// readable part of such a declaration, its outcome gets the table's errors, which name the cells.
+fn with_bad_rows(mut outcomes: Vec<Outcome>, bad_rows: Vec<InvalidDeclaration>) -> Vec<Outcome> {
+    outcomes.sort_by_key(Outcome::place);
+    let mut unsent = Vec::new();
+    for InvalidDeclaration { reference, place, faults, .. } in bad_rows {
+        match outcomes.binary_search_by_key(&place, Outcome::place) {
+            Ok(position) => outcomes[position].score.faults = faults,
+            Err(_) => unsent.push(Outcome::refused(reference, place, faults)),
+        }
     }
-    Ok(results)
+    outcomes.append(&mut unsent);
+    outcomes.sort_by_key(Outcome::place);
+    outcomes
 }
 
 fn count_with_hindsight(outcomes: &[Outcome]) -> usize {

@@ -5,15 +5,18 @@ use std::{collections::BTreeMap, path::Path};
 use anyhow::ensure;
 use precinto_client::types::{DetailedReason, DetailedScore, Fault, ModelWarning, ThreatScore};
 use precinto_import::Place;
-use precinto_records::Problem;
+use precinto_records::{Declaration, Problem};
+use precinto_wire::screening::Screening;
 use serde::Serialize;
 use serde_json::Value;
 
+use super::screening;
 use crate::{
     commands::record::documents::Document,
     exit::Failure,
     output::{
         self,
+        received::Received,
         table_writer::{Destination, TableWriter, is_xlsx},
     },
 };
@@ -33,10 +36,19 @@ pub(super) struct Outcome {
     pub(super) model: Option<String>,
     #[serde(flatten)]
     pub(super) score: DetailedScore,
-    /// The declaration's reference, even if the declaration was refused. The JSON output has a
-    /// reference only for scored declarations.
+    /// Absent if the declaration was not screened.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(super) screening: Option<Received<Screening>>,
+    /// The invalid values that did not prevent the score.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub(super) warnings: Vec<Fault>,
+    /// The declaration's reference, even if it is invalid. The JSON output has only a valid one.
     #[serde(skip)]
     reference: Option<String>,
+}
+
+pub(super) fn to_fault(problem: Problem) -> Fault {
+    Fault { pointer: problem.pointer, code: problem.code.code().into(), hint: problem.hint }
 }
 
 impl Outcome {
@@ -56,19 +68,18 @@ impl Outcome {
             input_position: place.position,
             model: None,
             score,
+            screening: None,
+            warnings: Vec::new(),
             reference,
         }
     }
 
-    pub(super) fn invalid(document: &Document, problems: Vec<Problem>) -> Outcome {
-        let fault = |problem: Problem| Fault {
-            pointer: problem.pointer,
-            code: problem.code.code().into(),
-            hint: problem.hint,
-        };
+    pub(super) fn invalid(document: &Document, declaration: Declaration) -> Outcome {
         let mut score = DetailedScore::default();
-        score.faults = problems.into_iter().map(fault).collect();
-        Outcome::new(document, None, score)
+        score.reference = declaration.reference().map(str::to_owned);
+        score.faults = declaration.faults.into_iter().map(to_fault).collect();
+        let warnings = declaration.warnings.into_iter().map(to_fault).collect();
+        Outcome { warnings, ..Outcome::new(document, None, score) }
     }
 
     pub(super) fn place(&self) -> Place {
@@ -76,7 +87,16 @@ impl Outcome {
     }
 
     pub(super) fn is_refused(&self) -> bool {
-        self.score.score.is_none()
+        !self.score.faults.is_empty()
+    }
+
+    pub(super) fn is_flagged(&self) -> bool {
+        self.screening.as_ref().is_some_and(|it| it.flagged)
+    }
+
+    /// Applies one of the functions that describe a screening.
+    fn describe(&self, part: fn(&Screening) -> Vec<String>) -> Vec<String> {
+        self.screening.as_deref().map(part).unwrap_or_default()
     }
 
     fn threat(&self, name: &str) -> Option<&ThreatScore> {
@@ -98,15 +118,27 @@ impl Outcome {
         for Fault { pointer, code, hint } in &score.faults {
             output::notice(format_args!("line {place}: {pointer:?} {hint} [{code}]"));
         }
-        // `score.line` is the declaration's riskiest line of goods, not a line of the file.
-        let (Some(reference), Some(value), Some(line)) =
-            (&score.reference, score.score, score.line)
-        else {
+        for Fault { pointer, code, hint } in &self.warnings {
+            output::notice(format_args!("warning: line {place}: {pointer:?} {hint} [{code}]"));
+        }
+        let related = self.describe(screening::related);
+        if self.is_refused() && !(score.random || self.is_flagged()) && related.is_empty() {
             return;
-        };
+        }
+        let reference = score.reference.clone().unwrap_or_else(|| format!("line {place}"));
         let model = model.as_ref().map_or_else(String::new, |name| format!(" by {name}"));
+        // `score.line` is the declaration's riskiest line of goods, not a line of the file.
+        let summary = match score.score.zip(score.line) {
+            Some((value, line)) => format!("score {value:.3}{model}, line {line}"),
+            None => "no score".into(),
+        };
         let random = if score.random { ", selected for a random control" } else { "" };
-        output::line(format_args!("{reference}: score {value:.3}{model}, line {line}{random}"));
+        let flagged = if self.is_flagged() { ", FLAGGED" } else { "" };
+        output::line(format_args!("{reference}: {summary}{random}{flagged}"));
+        for flag in self.describe(screening::flags) {
+            output::line(format_args!("  Flag: {flag}"));
+        }
+        related.iter().for_each(|it| output::line(format_args!("  Related, no flag: {it}")));
         let print_reasons = |indent: &str, reasons: &[DetailedReason]| {
             for DetailedReason { reason, .. } in reasons {
                 output::line(format_args!("{indent}{:+.2}  {}", reason.contribution, reason.text));
@@ -117,6 +149,7 @@ impl Outcome {
                 output::line(format_args!("  {label}: {}", items.join(", ")));
             }
         };
+        print_list("Eligible for AEO benefits", &self.describe(screening::eligible_roles));
         print_reasons("  ", &score.reasons);
         print_list("Absent or incomplete, although the model relies on it", &score.absent);
         print_list(
@@ -135,13 +168,14 @@ impl Outcome {
 }
 
 /// Keeps only the refused declarations and the `top` highest-ranked ones. The refused ones come
-/// first, then the others in descending order.
+/// first, then the others in descending order. Returns the flagged declarations that it removed.
 pub(super) fn keep_top(
     outcomes: &mut Vec<Outcome>,
     top: usize,
     rank_by: Option<&str>,
-) -> anyhow::Result<()> {
-    let scored_count = outcomes.iter().filter(|it| !it.is_refused()).count();
+) -> anyhow::Result<Vec<Outcome>> {
+    let scored_count = outcomes.iter().filter(|it| it.score.score.is_some()).count();
+    let refused_count = outcomes.iter().filter(|it| it.is_refused()).count();
     if let Some(rank_by) = rank_by.filter(|_| scored_count > 0) {
         let message = format!("cannot rank by {rank_by}: no declaration has this score");
         let hint = "`precinto model show` lists the model's threats; at-stake needs revenue and declared values";
@@ -182,8 +216,8 @@ pub(super) fn keep_top(
         }
     };
     outcomes.sort_by(|a, b| sort_value(b).total_cmp(&sort_value(a)));
-    outcomes.truncate(top.saturating_add(outcomes.len() - scored_count));
-    Ok(())
+    let removed = outcomes.drain(refused_count + top.min(scored_count)..);
+    Ok(removed.filter(Outcome::is_flagged).collect())
 }
 
 /// Writes a row for each declaration, including the refused ones. Each row repeats the model's
@@ -193,7 +227,7 @@ pub(super) fn write_table(
     warnings: &[ModelWarning],
     file: &Path,
 ) -> anyhow::Result<()> {
-    let first_scored = outcomes.iter().find(|it| !it.is_refused());
+    let first_scored = outcomes.iter().find(|it| it.score.score.is_some());
     let threats: Vec<&str> =
         first_scored.iter().flat_map(|it| &it.score.threats).map(|it| &*it.threat).collect();
     let reason_columns: Vec<String> = threats.iter().map(|it| format!("{it}_reasons")).collect();
@@ -213,7 +247,7 @@ pub(super) fn write_table(
     let text_columns = text_columns
         .into_iter()
         .chain(reason_columns.iter().map(String::as_str))
-        .chain(["warnings"]);
+        .chain(["warnings", "flagged", "flags", "related", "eligible", "invalid_values"]);
     let warnings = Vec::from_iter(warnings.iter().map(|it| &*it.code)).join(" ");
     let columns = [("reference", false)].into_iter().chain(numeric_columns.map(|it| (it, true)));
     let (destination, out) = Destination::open(Some(file), is_xlsx(file))?;
@@ -226,7 +260,9 @@ pub(super) fn write_table(
     };
     for outcome @ Outcome { input_line, model, score, reference, .. } in outcomes {
         let format_score = |score: Option<f64>| score.map(|it| format!("{it:.6}"));
-        let faults = score.faults.iter().map(|it| format!("{} {}", it.pointer, it.hint));
+        let format_faults = |faults: &[Fault]| {
+            Vec::from_iter(faults.iter().map(|it| format!("{} {}", it.pointer, it.hint))).join("; ")
+        };
         let money = score.at_stake.as_ref();
         let threat_scores = threats.iter().map(|it| outcome.threat(it));
         let cells = [
@@ -243,17 +279,24 @@ pub(super) fn write_table(
                 money.map(|it| it.currency.clone()),
                 money.map(|it| it.basis.clone()),
                 model.clone(),
-                score.score.map(|_| score.random.to_string()),
+                (score.random || !outcome.is_refused()).then(|| score.random.to_string()),
                 Some(score.absent.join(" ")),
                 Some(score.unchecked.join(" ")),
                 score.score.map(|_| score.later_results.to_string()),
-                Some(faults.collect::<Vec<_>>().join("; ")),
+                Some(format_faults(&score.faults)),
                 Some(format_reasons(&score.reasons)),
             ]);
         rows.row(
             cells
                 .chain(threat_scores.map(|it| Some(format_reasons(&it?.reasons))))
-                .chain([Some(warnings.clone())])
+                .chain([
+                    Some(warnings.clone()),
+                    outcome.screening.as_ref().map(|it| it.flagged.to_string()),
+                    Some(outcome.describe(screening::flags).join("; ")),
+                    Some(outcome.describe(screening::related).join("; ")),
+                    Some(outcome.describe(screening::eligible_roles).join(" ")),
+                    Some(format_faults(&outcome.warnings)),
+                ])
                 .map(Option::unwrap_or_default),
         )?;
     }

@@ -13,8 +13,8 @@ use std::{
     io::{Read, Seek},
 };
 
-use precinto_records::read_declaration;
 use precinto_tabular::Error;
+use serde_json::{Value, json};
 
 use self::headings::{ROLES, SHAPE};
 pub(super) use self::headings::{currency_of, is_part_of_heading};
@@ -27,7 +27,7 @@ use crate::{Mapping, Place, RowError, survey::Table};
 /// `operator_scheme` for the scheme of every operator.
 pub type Defaults = BTreeMap<String, String>;
 
-/// A valid declaration.
+/// A declaration that can be scored. It may have invalid values that no model reads.
 #[derive(Debug)]
 pub struct Declaration {
     reference: Option<String>,
@@ -64,7 +64,11 @@ pub fn read(
         Table { input, mapping, field_for_heading: &field, parsed: None },
         |head| plan.insert(Plan::new(head, mapping, defaults)?).layout(head),
         |record| {
-            declarations.push(record.and_then(validate));
+            let to_screenable = |refused: RefusedRecord| RefusedRecord {
+                readable: refused.readable.map(screenable_part),
+                ..refused
+            };
+            declarations.push(record.and_then(validate).map_err(to_screenable));
             Ok(())
         },
     )?;
@@ -79,8 +83,9 @@ pub fn read(
                 ];
                 let reference = declaration.reference.take();
                 let lines = declaration.lines.clone();
-                *outcome =
-                    Err(RefusedRecord { reference, place: declaration.place, lines, errors });
+                let readable = serde_json::from_str(&declaration.text).ok().map(screenable_part);
+                let place = declaration.place;
+                *outcome = Err(RefusedRecord { reference, place, lines, errors, readable });
             }
             Ok(_) => {}
             Err(refused) => {
@@ -102,16 +107,44 @@ fn validate(mut record: Record) -> Result<Declaration, RefusedRecord> {
     let place = record.place;
     let text = document.to_string();
     let reference = record.document["reference"].as_str().map(String::from);
-    let Err(problems) = read_declaration(text.as_bytes()) else {
+    let declaration = precinto_records::Declaration::read(text.as_bytes());
+    if declaration.is_scorable() {
         return Ok(Declaration { reference, place, lines: record.lines, text });
-    };
+    }
     let origins = record.origins();
     let error = |problem: precinto_records::Problem| {
         RowError::from_validation_error(origins.locate(&problem.pointer), problem, &document)
     };
-    let mut errors: Vec<_> = problems.into_iter().map(error).collect();
+    let mut errors: Vec<_> = declaration.faults.into_iter().map(error).collect();
     errors.sort_by_key(RowError::place);
-    Err(RefusedRecord { reference, place, lines: record.lines, errors })
+    Err(RefusedRecord { reference, place, lines: record.lines, errors, readable: Some(document) })
+}
+
+/// Converts the readable values of a refused declaration to a document that a node screens. The
+/// document has no lines, because the node must not score what the table failed to state.
+fn screenable_part(mut readable: Value) -> Value {
+    let Some(fields) = readable.as_object_mut() else { return json!({}) };
+    let mut operators =
+        fields.get("operators").and_then(Value::as_array).cloned().unwrap_or_default();
+    for (role, _) in ROLES {
+        if let Some(Value::Object(mut operator)) = fields.remove(role) {
+            operator.insert("role".into(), role.into());
+            operators.push(operator.into());
+        }
+    }
+    fields.insert("operators".into(), operators.into());
+    fields.insert("lines".into(), json!([]));
+    readable
+}
+
+/// Whether no risk model reads a field, such as `lines/gross_mass`.
+pub(super) fn is_unscored_field(name: &str) -> bool {
+    let pointer = match name.split_once('/') {
+        Some(("lines", rest)) if !rest.starts_with(char::is_numeric) => format!("/lines/0/{rest}"),
+        Some(("operators", _)) => return false,
+        _ => format!("/{name}"),
+    };
+    precinto_records::Declaration::is_unscored(&Value::Null, &pointer)
 }
 
 /// Moves the per-role objects, such as `importer`, into the declaration's `operators` list.

@@ -140,8 +140,9 @@ pub struct Check {
     /// Write the proof without the operators' names, for verifiers before release 0.4
     #[arg(long, requires = "proof")]
     bare: bool,
-    /// Also show the serious findings on each firm from the last 90 days, both yours and your
-    /// partners'; each read is reported to the finding's owner
+    /// Also show your lookouts, and the recent serious findings on each firm, both yours and your
+    /// partners'; each read is reported to the finding's owner. An entry can then also be a
+    /// container's number
     #[arg(long)]
     findings: bool,
     /// Add every identified operator to your watch list

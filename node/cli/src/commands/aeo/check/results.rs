@@ -17,7 +17,10 @@ use precinto_wire::{
 
 use super::{Manifest, spellings};
 use crate::{
-    commands::aeo::{changes::partners_without_alerts, show::print_as_known, withholding},
+    commands::{
+        aeo::{changes::partners_without_alerts, show::print_as_known, withholding},
+        lookout,
+    },
     output::{
         self, Table,
         table_writer::{Destination, TableWriter, is_xlsx},
@@ -116,7 +119,9 @@ pub(super) fn print_rows(manifest: &Manifest, checked: &CheckAnswer, with_findin
         let input_cells =
             input_cells.chain(shown_columns.is_empty().then_some(&*row.entry)).map(truncate_cell);
         let mut results = result_cells(&row.result).map(|it| truncate_cell(&it));
-        if row.confirmed.is_some() {
+        if row.container.is_some() && row.result.authorization.is_none() {
+            results[..3].clone_from_slice(&["container", "-", "-"].map(String::from));
+        } else if row.confirmed.is_some() {
             results[0] = "confirmed".into();
         } else if row.result.evidence == ["name"] {
             results[0] = "name only".into();
@@ -144,10 +149,22 @@ pub(super) fn print_rows(manifest: &Manifest, checked: &CheckAnswer, with_findin
     }
 }
 
-/// Returns the remarks on a row. If no operator was identified, they come from
+/// Returns the remarks on a row: the roles in its findings, its lookouts, and the [`check_note`].
+fn row_note(entry: &Entry, row: &CheckRow) -> String {
+    let roles = (!row.finding_roles.is_empty())
+        .then(|| format!("named in findings as {}", row.finding_roles.join(", ")));
+    let lookouts = row.lookouts.iter().map(|it| format!("LOOKOUT on {}", lookout::describe(it)));
+    let note = match (&row.container, &row.result.authorization) {
+        (Some(number), None) => format!("read as the container {number}"),
+        _ => check_note(entry, row),
+    };
+    Vec::from_iter(lookouts.chain(roles).chain((!note.is_empty()).then_some(note))).join("; ")
+}
+
+/// Returns the remarks on a row's check. If no operator was identified, they come from
 /// [`unidentified_note`]. Otherwise they list the withholdings, explain an indirect match, and say
 /// whether the name or the country could not be compared.
-fn row_note(entry: &Entry, row: &CheckRow) -> String {
+fn check_note(entry: &Entry, row: &CheckRow) -> String {
     let result = &row.result;
     let unreadable = result.unreadable_country.then(|| "the country is unreadable".to_owned());
     let Some(authorization) = &result.authorization else {

@@ -276,5 +276,11 @@ fn encode(record: Record) -> Result<(Record, Box<RawValue>), RefusedRecord> {
     }
     let reason = format!("the record exceeds {MAX_RECORD_BYTES} bytes");
     let errors = vec![RowError::for_row(record.place, reason, "split it into several records")];
-    Err(RefusedRecord { reference: None, place: record.place, lines: record.lines, errors })
+    Err(RefusedRecord {
+        reference: None,
+        place: record.place,
+        lines: record.lines,
+        errors,
+        readable: None,
+    })
 }

@@ -8,9 +8,7 @@ use precinto_ports::{
 
 use super::testing::VerdictReport;
 
-/// Converts a declaration's score. `random` is true if the declaration was selected for a random
-/// control.
-pub(super) fn declaration_score(reference: &str, random: bool, score: Score) -> DeclarationScore {
+pub(super) fn declaration_score(score: Score) -> DeclarationScore {
     let Score { score, line, reasons, threats, at_stake, absent, unchecked, later_results, .. } =
         score;
     let convert_threat = |ThreatScore { threat, score, line, reasons, found_codes }| ThreatAnswer {
@@ -34,14 +32,7 @@ pub(super) fn declaration_score(reference: &str, random: bool, score: Score) -> 
         unchecked_fields: unchecked,
         uses_later_results: later_results,
     };
-    DeclarationScore {
-        reference: reference.into(),
-        score,
-        line,
-        random,
-        reasons: api_reasons(reasons),
-        details,
-    }
+    DeclarationScore { score, line, reasons: api_reasons(reasons), details }
 }
 
 fn api_reasons(reasons: Vec<Reason>) -> Vec<ScoreReason> {
@@ -50,6 +41,7 @@ fn api_reasons(reasons: Vec<Reason>) -> Vec<ScoreReason> {
         contribution: reason.contribution,
         value: reason.value,
         currency: reason.currency.map(String::from),
+        direction: reason.direction,
         controls: reason.controls,
         findings: reason.findings,
         members: reason.members,

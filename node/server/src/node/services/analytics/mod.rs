@@ -36,7 +36,7 @@ use precinto_ports::{
     ResultsQuery, ScoreRequest, Scores, codes,
 };
 use precinto_protocol::{hash::Hash, outcome::code::UNKNOWN_CONTRACT, records::RecordId};
-use precinto_records::{RecordType, read_declaration};
+use precinto_records::{Declaration, RecordType};
 use serde_json::Value;
 use tokio::{
     sync::{OwnedMutexGuard, OwnedRwLockReadGuard, Semaphore},
@@ -287,23 +287,15 @@ impl Analytics {
         let (scores, result_count, health) = owner::blocking(move || {
             let _guard = permit;
             let scorer = rates.history.scorer(&model.model, &member);
-            let score = |text: &String| {
-                let declaration = read_declaration(text.as_bytes())?;
-                let consignment = Consignment::of_declaration(&declaration, &member);
-                let reference = declaration["reference"].as_str().unwrap_or_default();
-                // Whether the declaration is selected for a random control, whatever its score.
-                let random = keys
-                    .random_control_value(reference)
-                    .is_some_and(|draw| draw < request.random_share);
-                Ok((
-                    reference.to_owned(),
-                    random,
-                    scorer.score(&model.model, &consignment, request.max_reasons),
-                ))
+            let score = |declaration: &Declaration| {
+                declaration.is_scorable().then(|| {
+                    let consignment = Consignment::of_declaration(&declaration.document, &member);
+                    scorer.score(&model.model, &consignment, request.max_reasons)
+                })
             };
             let declarations =
                 request.declarations.iter().take_while(|_| live_request.strong_count() > 0);
-            let scores: Vec<Result<_, _>> = declarations.map(score).collect();
+            let scores: Vec<Option<_>> = declarations.map(score).collect();
             (scores, scorer.result_count(), lineage.map(|it| it.health(&rates)))
         })
         .await;
@@ -325,22 +317,19 @@ impl Analytics {
                            the affected results as before.";
             warnings.push(Warning::new("recounting", message));
         }
-        let valid_scores = Vec::from_iter(scores.iter().flatten().map(|(_, _, score)| score));
+        let valid_scores = Vec::from_iter(scores.iter().flatten());
         let mut request_drift = DriftMonitor::default();
         valid_scores.iter().for_each(|score| request_drift.add(&loaded.model, score));
         warnings.extend(request_drift.warnings(&loaded.model));
         if is_active {
             self.record_scores(&loaded, &valid_scores);
         }
-        let scored = |(reference, random, score): (String, _, _)| {
-            answers::declaration_score(&reference, random, score)
-        };
         Ok(Scores {
             model: loaded.card.reference.clone(),
             result_count,
             warnings: warnings.into_iter().map(answers::warning).collect(),
             since_training,
-            scores: scores.into_iter().map(|it| it.map(scored)).collect(),
+            scores: scores.into_iter().map(|it| it.map(answers::declaration_score)).collect(),
         })
     }
 }
@@ -366,6 +355,14 @@ impl AnalyticsPort for Analytics {
 
     fn score(&self, request: ScoreRequest) -> PortFuture<'_, Scores> {
         Box::pin(self.score_all(request))
+    }
+
+    fn random_values(&self, references: Vec<String>) -> PortFuture<'_, Vec<f64>> {
+        Box::pin(async move {
+            let keys = self.exchange.id_keys().await?;
+            let values = references.iter().map(|it| keys.random_control_value(it));
+            Ok(values.collect::<Option<_>>().expect("`id_keys` returns at least one key"))
+        })
     }
 
     fn model_health(&self, id: RecordId) -> PortFuture<'_, ModelHealth> {

@@ -16,10 +16,9 @@ use precinto_protocol::{
     records::Version,
 };
 use precinto_records::{Facts, RecordType};
+use precinto_register::ALERT_PURPOSES;
 
-use super::{
-    AgreementView, Basis, Exchange, Subject, alerts::ALERT_PURPOSES, state::CopyTerms, vault_error,
-};
+use super::{AgreementView, Basis, Exchange, Subject, state::CopyTerms, vault_error};
 use crate::node::{
     health::clock::wall_clock_ms,
     services::ledger_state::{can_have_photos, shares_photos},

@@ -6,20 +6,18 @@ use std::collections::BTreeSet;
 use precinto_ports::NodeError;
 use precinto_protocol::{
     agreements::{
-        Agreement, Grant, Obstacle, Purpose,
+        Agreement, Grant, Obstacle,
         grant::{Asked, covering, granted},
     },
     identity::MemberId,
     records::Version,
 };
 use precinto_records::{Facts, RecordType};
+use precinto_register::ALERT_PURPOSES;
 use serde_json::Value;
 
 use super::{AgreementView, Basis, Exchange, Subject};
 use crate::node::{health::clock::wall_clock_ms, port::internal};
-
-/// The purposes that permit alerts, sorted.
-pub(super) const ALERT_PURPOSES: [Purpose; 2] = [Purpose::Recognition, Purpose::JointOperation];
 
 /// The part of a partner's control result that may appear in an alert.
 pub(in crate::node) struct AlertDocument {

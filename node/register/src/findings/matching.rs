@@ -1,0 +1,163 @@
+//! Compares a consignment with the recent serious findings.
+
+use std::{
+    cmp::Reverse,
+    collections::{BTreeMap, BTreeSet},
+    sync::Arc,
+};
+
+use precinto_protocol::{
+    aeo::{AsOf, DAY_MS},
+    hash::Hash,
+    records::ConsignmentScheme,
+};
+
+use super::{
+    ConsignmentKey, Finding, FindingKey, FindingLinks, LinkedFinding, Shipment, is_service_role,
+    links::{first_key, indexed_keys},
+};
+use crate::{CheckedEntry, Checker};
+
+/// A serious finding matches by a firm, a UCR, an MRN or a parcel for this long after its control.
+const WINDOW_MS: u64 = 90 * DAY_MS;
+
+/// The window for a container is shorter, because other firms soon reuse a container.
+const CONTAINER_WINDOW_MS: u64 = 30 * DAY_MS;
+
+/// The firms and identifiers of a consignment that is screened.
+#[derive(Default)]
+pub struct Suspects {
+    /// The role and the lookup tags of each firm. The role is empty if it is unknown.
+    pub firms: Vec<(String, BTreeSet<Hash>)>,
+    /// The identifiers of the consignment and its containers.
+    pub consignments: Vec<ConsignmentKey>,
+    /// The roles of the traders whose benefits the member withholds.
+    pub withheld_roles: BTreeSet<String>,
+    subheadings: BTreeSet<String>,
+}
+
+impl Suspects {
+    /// Resolves the firms of a declaration for the member `party`.
+    pub fn of_shipment(shipment: Shipment, checker: &Checker<'_>, party: &str, now: AsOf) -> Self {
+        let Shipment { operators, consignments, subheadings } = shipment;
+        let mut suspects = Suspects { consignments, subheadings, ..Suspects::default() };
+        let decision = |tag: &Hash| checker.removals.withholdings().deciding(tag, party, now);
+        let is_withheld = |tag: &Hash| decision(tag).is_some_and(|it| it.decision.is_withheld);
+        for (role, scheme, identifier) in operators {
+            let tags = checker.firm(scheme, &identifier, party).tags;
+            // A decision on the declared identifier itself takes precedence, because a supervisor
+            // can release one of several linked operators.
+            let is_released = || {
+                let own_decision =
+                    checker.spelling_tags(&(scheme, identifier)).iter().find_map(decision);
+                own_decision.is_some_and(|it| !it.decision.is_withheld)
+            };
+            if !is_service_role(&role) && tags.iter().any(is_withheld) && !is_released() {
+                suspects.withheld_roles.insert(role.clone());
+            }
+            suspects.firms.push((role, tags));
+        }
+        suspects
+    }
+
+    /// Returns the firm that has the lookup tag `operator`.
+    pub fn of_operator(operator: Hash, checker: &Checker<'_>, party: &str) -> Self {
+        let firms = vec![(String::new(), checker.firm_of(operator, party).tags)];
+        Suspects { firms, ..Suspects::default() }
+    }
+
+    /// Returns the firm or the container that an entry of a list identifies, if any. `text` is the
+    /// entry, and `checked` is the result of its check.
+    pub fn of_entry(
+        text: &str,
+        checked: &CheckedEntry,
+        checker: &Checker<'_>,
+        party: &str,
+    ) -> Self {
+        let mut tags = BTreeSet::new();
+        for (tag, identifier) in &checked.subjects {
+            tags.extend(match identifier {
+                Some((scheme, identifier)) => checker.firm(*scheme, identifier, party).tags,
+                None => checker.firm_of(*tag, party).tags,
+            });
+        }
+        Suspects {
+            firms: Vec::from_iter((!tags.is_empty()).then(|| (String::new(), tags))),
+            consignments: Vec::from_iter(ConsignmentKey::read(ConsignmentScheme::Container, text)),
+            ..Suspects::default()
+        }
+    }
+}
+
+/// A finding that matches a consignment.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct FindingMatch {
+    /// The finding.
+    pub finding: Arc<Finding>,
+    /// For each firm that both name: its role in the consignment, and its role in the finding.
+    pub roles: BTreeSet<(String, String)>,
+    /// The kinds of the identifiers that both have.
+    pub schemes: BTreeSet<ConsignmentScheme>,
+    /// Whether both have goods of the same HS subheading.
+    pub has_same_goods: bool,
+}
+
+impl FindingMatch {
+    /// Returns the roles in which the finding names the consignment's firms, unless the owner
+    /// withholds the roles.
+    pub fn found_roles(&self) -> impl Iterator<Item = String> {
+        self.roles.iter().map(|(_, found)| found.clone()).filter(|it| !it.is_empty())
+    }
+
+    /// Whether the match flags the consignment. Otherwise the finding is only *related*: the two
+    /// share nothing but a firm that has a [service role](is_service_role) in one of them.
+    pub fn flags(&self) -> bool {
+        let is_trader = |(declared, found): &(String, String)| {
+            !is_service_role(declared) && !is_service_role(found)
+        };
+        !self.schemes.is_empty() || self.roles.iter().any(is_trader)
+    }
+}
+
+impl FindingLinks {
+    /// Returns the recent serious findings about the firms or the identifiers of a consignment.
+    /// Findings with the same HS subheading come first. Within each group, the newest comes first.
+    pub fn matching(&self, suspects: &Suspects, now_ms: u64) -> Vec<FindingMatch> {
+        let mut matches = BTreeMap::<&FindingKey, FindingMatch>::new();
+        let new_match = |LinkedFinding { finding, .. }: &LinkedFinding| FindingMatch {
+            finding: finding.clone(),
+            roles: BTreeSet::new(),
+            schemes: BTreeSet::new(),
+            has_same_goods: !finding.shipment.subheadings.is_disjoint(&suspects.subheadings),
+        };
+        let from_ms = now_ms.saturating_sub(WINDOW_MS);
+        for (declared_role, tags) in &suspects.firms {
+            let keys = tags.iter().flat_map(|tag| {
+                let recent = self.serious_by_firm.range((*tag, from_ms, first_key())..);
+                recent.take_while(move |(other, ..)| other == tag).map(|(.., key)| key)
+            });
+            for key in BTreeSet::from_iter(keys) {
+                let linked = &self.all[key];
+                let roles = linked.roles_of(tags).map(|it| (declared_role.clone(), it.to_owned()));
+                matches.entry(key).or_insert_with(|| new_match(linked)).roles.extend(roles);
+            }
+        }
+        for consignment in &suspects.consignments {
+            let window_ms = match consignment.scheme {
+                ConsignmentScheme::Container => CONTAINER_WINDOW_MS,
+                _ => WINDOW_MS,
+            };
+            for key in indexed_keys(&self.by_consignment, consignment) {
+                let linked = &self.all[key];
+                let finding = &linked.finding;
+                if finding.is_serious && finding.latest_control_ms() + window_ms >= now_ms {
+                    let found = matches.entry(key).or_insert_with(|| new_match(linked));
+                    found.schemes.insert(consignment.scheme);
+                }
+            }
+        }
+        let mut matches = Vec::from_iter(matches.into_values());
+        matches.sort_by_key(|it| Reverse((it.has_same_goods, it.finding.controlled_ms)));
+        matches
+    }
+}

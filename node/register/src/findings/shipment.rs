@@ -1,0 +1,122 @@
+//! The parts of a declaration or a control result by which the two are compared.
+
+use std::collections::BTreeSet;
+
+use precinto_protocol::{
+    aeo::{Scheme, identifier::IdentifierError},
+    records::ConsignmentScheme,
+};
+use serde_json::Value;
+
+/// Number of characters in a container's number, without its check digit.
+const CONTAINER_BODY_CHARS: usize = 10;
+
+/// Whether a firm in this role handles the goods of many unrelated traders. A finding about one of
+/// those consignments says little about the next, so a match in such a role raises no flag.
+pub fn is_service_role(role: &str) -> bool {
+    ["carrier", "courier", "declarant", "forwarder"].contains(&role)
+}
+
+/// The normalized identifier of a consignment or a container.
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]
+pub struct ConsignmentKey {
+    /// The kind of identifier.
+    pub scheme: ConsignmentScheme,
+    /// The identifier. A container's number has its correct check digit.
+    pub identifier: String,
+}
+
+impl ConsignmentKey {
+    /// Reads an identifier; `None` if it cannot identify a consignment.
+    ///
+    /// A container's check digit may be wrong or absent, because the other characters determine the
+    /// container. A UCR needs a digit, because traders fill that field with words such as `NONE`.
+    pub fn read(scheme: ConsignmentScheme, text: &str) -> Option<ConsignmentKey> {
+        let identifier = match (scheme, scheme.normalize(text)) {
+            (_, Ok(identifier)) => identifier,
+            (ConsignmentScheme::Container, Err(error)) => correct_container(text, &error)?,
+            _ => return None,
+        };
+        let has_digit = identifier.bytes().any(|it| it.is_ascii_digit());
+        has_digit.then_some(ConsignmentKey { scheme, identifier })
+    }
+}
+
+/// Replaces a container number's wrong check digit, or adds the missing one.
+fn correct_container(text: &str, error: &IdentifierError) -> Option<String> {
+    let body = match error {
+        IdentifierError::CheckDigit { .. } => &text[..text.rfind(char::is_numeric)?],
+        IdentifierError::Shape { .. } => text,
+    };
+    if body.len() < CONTAINER_BODY_CHARS {
+        return None;
+    }
+    (0..=9).find_map(|digit| ConsignmentScheme::Container.normalize(&format!("{body}{digit}")).ok())
+}
+
+/// The firms, identifiers and goods of a declaration or a control result.
+#[derive(Clone, PartialEq, Eq, Debug, Default)]
+pub struct Shipment {
+    /// Each operator's role and normalized identifier.
+    pub(super) operators: Vec<(String, Scheme, String)>,
+    pub(super) consignments: Vec<ConsignmentKey>,
+    /// The first six digits of the HS code of each line.
+    pub(super) subheadings: BTreeSet<String>,
+}
+
+pub(super) fn array_items<'a>(
+    document: &'a Value,
+    list: &str,
+) -> impl Iterator<Item = &'a Value> + use<'a> {
+    document[list].as_array().into_iter().flatten()
+}
+
+impl Shipment {
+    /// Reads a document, in which any field may be withheld or invalid.
+    pub fn read(document: &Value) -> Shipment {
+        let operator = |entry: &Value| {
+            let scheme: Scheme = entry["scheme"].as_str()?.parse().ok()?;
+            let identifier = scheme.normalize_stored(entry["value"].as_str()?).ok()?;
+            Some((entry["role"].as_str().unwrap_or_default().into(), scheme, identifier))
+        };
+        let consignment = |entry: &Value| {
+            ConsignmentKey::read(entry["scheme"].as_str()?.parse().ok()?, entry["value"].as_str()?)
+        };
+        let subheading = |it: &Value| Some(it["hs"].as_str()?.get(..6)?.into());
+        Shipment {
+            operators: array_items(document, "operators").filter_map(operator).collect(),
+            consignments: array_items(document, "identifiers").filter_map(consignment).collect(),
+            subheadings: array_items(document, "lines").filter_map(subheading).collect(),
+        }
+    }
+
+    /// Whether this shipment has all identifiers of `other`, and all its firms in the same roles.
+    pub(super) fn includes(&self, other: &Shipment) -> bool {
+        other.operators.iter().all(|it| self.operators.contains(it))
+            && other.consignments.iter().all(|it| self.consignments.contains(it))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_a_container_is_read_despite_its_check_digit() {
+        use ConsignmentScheme::{Container, Parcel, Ucr};
+        for (scheme, text, identifier) in [
+            (Container, "CSQU3054383", Some("CSQU3054383")),
+            (Container, "csqu 305438-4 ", Some("CSQU3054383")),
+            (Container, "CSQU 305438", Some("CSQU3054383")),
+            (Container, "CSQU30543", None),
+            (Container, "AKE12345XX", None),
+            (Parcel, "RR473124829GB", Some("RR473124829GB")),
+            (Parcel, "RR473124820GB", None),
+            (Ucr, "6uy-1", Some("6UY1")),
+            (Ucr, "N/A", None),
+        ] {
+            let key = ConsignmentKey::read(scheme, text);
+            assert_eq!(key.as_ref().map(|it| it.identifier.as_str()), identifier, "{text}");
+        }
+    }
+}
