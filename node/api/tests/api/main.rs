@@ -39,6 +39,7 @@ mod own_contracts;
 mod problems;
 mod proofs;
 mod records;
+mod screening;
 mod session;
 mod shedding;
 mod spellings;

@@ -191,6 +191,7 @@ mod tests {
             ("BenefitAnswer", json!(additions::Benefit::default())),
             ("EligibilityAnswer", json!(additions::Eligibility::default())),
             ("DeclarationEligibility", json!(additions::Declaration::<()>::default())),
+            ("ScoreAnswer", json!(additions::Score::<()>::default())),
             ("SearchAnswer", json!(additions::Search::default())),
             ("OperatorHit", json!(additions::OperatorHit::default())),
             ("WatchAnswer", json!(additions::WatchList::default())),
