@@ -16,6 +16,7 @@ use precinto_protocol::{
     names::UnknownName,
 };
 use precinto_records::{FILEABLE_TYPES, Schema};
+use precinto_register::ALERT_PURPOSES;
 use precinto_wire::agreements::TermChange;
 use serde::{Deserialize, Serialize};
 use utoipa::{IntoParams, ToSchema};
@@ -295,6 +296,10 @@ pub(crate) struct AgreementAnswer {
     /// release 0.4 omit this field.
     #[schema(required = false)]
     among_all: &'static str,
+    /// Whether a purpose of the agreement permits the parties to flag consignments with each
+    /// other's findings. Absent unless the agreement shares control results.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    permits_flags: Option<bool>,
     /// The differences from the agreement that this one replaces; absent if it replaces none.
     #[serde(skip_serializing_if = "Option::is_none")]
     changes: Option<Vec<TermChange>>,
@@ -326,7 +331,11 @@ impl AgreementAnswer {
         let replaced =
             all_agreements.iter().find(|it| Some(&it.id) == agreement.terms.replaces.as_ref());
         let parties = Vec::from_iter(agreement.parties.iter().map(|it| it.member.clone()));
+        let Terms { shares, purposes, .. } = &agreement.terms;
+        let shares_results = shares.iter().any(|it| it.record_type == RecordType::ControlResult);
+        let permits_flags = ALERT_PURPOSES.iter().any(|it| purposes.contains(it));
         AgreementAnswer {
+            permits_flags: shares_results.then_some(permits_flags),
             changes: replaced.map(|old| changes(old, &parties, &agreement.terms)),
             among_all: binds_all(all_agreements, &agreement, now_ms())
                 .map_or_else(|obstacle| obstacle.name(), |()| "in-force"),

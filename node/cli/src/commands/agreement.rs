@@ -296,6 +296,13 @@ async fn show(client: &Client, id: &str, json: bool) -> anyhow::Result<()> {
         row("shared", NO_RECORDS.into());
     }
     row("purposes", terms.purposes.join(", "));
+    match extra_fields.permits_flags {
+        Some(true) => row("flags", "serious findings flag the partner's declarations".into()),
+        Some(false) => {
+            row("flags", "none: they need the purpose mutual-recognition or joint-operation".into())
+        }
+        None => {}
+    }
     row("onward transfer", terms.onward.unwrap_or_else(|| "not allowed".into()));
     row("from", terms.valid_from);
     row("until", terms.valid_until.unwrap_or_else(|| "-".into()));
