@@ -1,7 +1,7 @@
 //! `precinto webhook`.
 
 use clap::Subcommand;
-use precinto_client::{Client, types::WebhookFilter};
+use precinto_client::{Client, Request, types::WebhookFilter};
 use precinto_wire::additions;
 
 use crate::{
@@ -32,6 +32,10 @@ pub enum WebhookCommand {
         /// risk-model-training
         #[arg(long, requires = "feed")]
         purpose: Option<String>,
+        /// With --feed, the findings to post: all, or any of own-aeo, route, answer, lookout and
+        /// serious; may be repeated; default: own-aeo
+        #[arg(long = "concern", value_name = "CONCERN", requires = "feed", value_delimiter = ',')]
+        concerns: Vec<String>,
         /// First event to deliver: a height or HEIGHT-INDEX; default: start at the next block
         #[arg(long)]
         from: Option<String>,
@@ -58,8 +62,13 @@ pub enum WebhookCommand {
 pub async fn run(command: WebhookCommand, target: &Target, json: bool) -> anyhow::Result<()> {
     let client = target.client()?;
     match command {
-        WebhookCommand::Add { address, topics, received, feed, purpose, from } => {
-            let new_webhook = if feed {
+        WebhookCommand::Add { address, topics, received, feed, purpose, concerns, from } => {
+            let new_webhook = if !concerns.is_empty() {
+                let body = serde_json::json!({
+                    "url": address, "feed": true, "topics": topics, "purpose": purpose, "concerns": concerns,
+                });
+                client.call(Request::Post(&body), &["v1", "webhooks"], &()).keep_json().await?
+            } else if feed {
                 client.add_feed_webhook(&address, &topics, purpose.as_deref()).keep_json().await?
             } else {
                 let filter = WebhookFilter { topics, received };
@@ -97,10 +106,11 @@ pub async fn run(command: WebhookCommand, target: &Target, json: bool) -> anyhow
                     0 => problem,
                     failures => format!("{problem} ({failures}x)"),
                 });
+                let concerns = extra_fields.concerns.iter().map(|it| format!("concern:{it}"));
                 let cells = [
                     webhook.id,
                     webhook.url,
-                    webhook.topics.join(" "),
+                    Vec::from_iter(webhook.topics.into_iter().chain(concerns)).join(" "),
                     webhook.cursor,
                     webhook.delivered_ms.map(output::time).unwrap_or_default(),
                     problem.unwrap_or_default(),

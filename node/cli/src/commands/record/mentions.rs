@@ -85,6 +85,7 @@ impl Mentions {
         let mut json_mentions = Vec::<Received<Mention>>::new();
         let mut added_identifiers = BTreeSet::<Vec<String>>::new();
         let mut mappings = Vec::<Received<MentioningMapping>>::new();
+        let mut lookouts = Vec::new();
         let mut columns = Vec::<String>::new();
         let mut ledger_mentions = Vec::<Received<LedgerMention>>::new();
         let mut damaged_count = 0;
@@ -108,6 +109,7 @@ impl Mentions {
             progress.add(page.mentions.len());
             added_identifiers.extend(page.added);
             mappings.extend(response.parts("mappings", |_| page.mappings));
+            lookouts.extend(response.parts("lookouts", |_| page.lookouts));
             ledger_mentions.extend(response.parts("ledger", |_| page.ledger));
             if columns.is_empty() {
                 columns = page.columns;
@@ -170,7 +172,7 @@ impl Mentions {
             });
             let mut result = json!({
                 "mentions": json_mentions, "ledger": ledger_mentions, "added": added_identifiers,
-                "mappings": mappings, "damaged": damaged_count,
+                "mappings": mappings, "lookouts": lookouts, "damaged": damaged_count,
             });
             if !incomplete_owners.is_empty() {
                 result["incomplete"] = json!(incomplete_owners);
@@ -189,6 +191,10 @@ impl Mentions {
                 output::line(format_args!(
                     "The saved mapping {name} of the import {kind} matches too. Have an officer change or delete it on that import's page."
                 ));
+            }
+            for lookout in &lookouts {
+                let description = crate::commands::lookout::describe(lookout);
+                output::line(format_args!("The lookout {} matches too: {description}", lookout.id));
             }
             print_added_identifiers(&added_identifiers);
         }
