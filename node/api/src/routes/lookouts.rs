@@ -20,7 +20,10 @@ use super::{
     records::check_reader,
 };
 use crate::{
-    access::{auth::Caller, read_audit::new_action},
+    access::{
+        auth::Caller,
+        read_audit::{ReadAudit, new_action},
+    },
     error::ApiError,
     http::extract::ApiJson,
     state::AppState,
@@ -40,9 +43,11 @@ const MAX_DAYS: u64 = 366;
 pub(crate) async fn list(
     State(state): State<AppState>,
     caller: Caller,
+    audit: ReadAudit,
 ) -> Result<Json<LookoutsAnswer>, ApiError> {
     check_reader(&caller, RecordType::ControlResult)?;
     let active = state.member.lookouts.active(now_ms()).await?;
+    audit.record(json!({}), None, active.all.len())?;
     Ok(Json(LookoutsAnswer { lookouts: active.all.clone(), unreadable: active.unreadable.clone() }))
 }
 

@@ -83,7 +83,7 @@ async fn only_officers_and_supervisors_change_lookouts() {
     api.post_as(AUDITOR, LOOKOUTS, end.clone()).await.problem(403, "role-required");
     let ended = api.post_as(SUPERVISOR, LOOKOUTS, end.clone()).await.json();
     assert_eq!((ended, list().await), (json!({ "ended": [lookout["id"]] }), json!([])));
-    assert!(api.post(LOOKOUTS, end).await.problem(422, "invalid-field").contains("no lookout"));
+    assert!(api.post(LOOKOUTS, end).await.problem(400, "invalid-field").contains("no lookout"));
 }
 
 #[tokio::test]
@@ -101,7 +101,7 @@ async fn an_invalid_lookout_is_refused_with_its_cause() {
     ] {
         let mut form = lookout_form();
         form[field] = value.into();
-        let detail = api.post(LOOKOUTS, form).await.problem(422, "invalid-field");
+        let detail = api.post(LOOKOUTS, form).await.problem(400, "invalid-field");
         assert!(detail.contains(cause), "{detail}");
     }
 }
@@ -113,5 +113,5 @@ async fn only_a_known_finding_is_handled_for_the_unit() {
     let body = json!({ "findings": [finding], "unit": true });
     let path = "/v1/aeo/changes/dismiss";
     api.post_as(AUDITOR, path, body.clone()).await.problem(403, "role-required");
-    assert!(api.post(path, body).await.problem(422, "invalid-field").contains("no such version"));
+    assert!(api.post(path, body).await.problem(400, "invalid-field").contains("no such version"));
 }
