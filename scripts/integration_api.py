@@ -19,7 +19,7 @@ OPERATIONS = (
     *("certify", "amend", "suspend", "reinstate", "revoke", "authorization_batch", "show_transaction"),
     *("file_records", "withdraw_record", "show_record", "list_record_versions", "read_feed", "status"),
     *("find_operator_proof", "check_list_proof", "show_record_proof"),
-    *("show_watch_list", "change_watch_list", "score_declarations"),
+    *("show_watch_list", "change_watch_list", "score_declarations", "list_lookouts", "set_lookout"),
 )
 # The queries that use POST. Like every GET except the status, they honour MAX_AGE.
 POSTED_QUERIES = ("check_list", "check_list_proof", "check_declarations", "score_declarations")
@@ -242,6 +242,9 @@ def parameter(source: Json, operation: Json, types: Types) -> Json:
         schema.setdefault(
             "default", json.loads(value) if schema["type"] in ("integer", "number") else value
         )
+    if "enum" in schema and "default" not in schema:
+        # Use a string, because omitting this parameter means something else than each of its values.
+        schema = {"type": "string", "pattern": f"^({'|'.join(schema['enum'])})$"}
     return source | {"schema": types.add(pascal(source["name"]), schema) if "enum" in schema else schema}
 
 

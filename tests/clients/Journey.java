@@ -109,7 +109,7 @@ public class Journey {
     var seen = new HashMap<String, FeedItem>();
     String cursor = null;
     while (!seen.keySet().containsAll(List.of("authorization", "record", "finding", "synced"))) {
-      var page = api.readFeed(cursor, null, null, null, 5000L, null);
+      var page = api.readFeed(cursor, null, null, null, null, 5000L, null);
       page.getItems().forEach(it -> seen.put(it.getKind(), it));
       cursor = page.getNext();
     }

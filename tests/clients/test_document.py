@@ -91,6 +91,14 @@ class Document(unittest.TestCase):
         schemas = {it["name"]: it["schema"] for it in OPERATIONS["scoreDeclarations"]["parameters"]}
         self.assertEqual(schemas["random_share"]["default"], 0.05)
 
+    def test_a_risk_system_can_screen_and_keep_lookouts(self) -> None:
+        schemas = {it["name"]: it["schema"] for it in OPERATIONS["scoreDeclarations"]["parameters"]}
+        # No client may send a value that the caller has not chosen.
+        self.assertEqual(schemas["screening"], {"type": "string", "pattern": "^(required|off)$"})
+        self.assertIn("concerns", [it["name"] for it in OPERATIONS["readFeed"]["parameters"]])
+        for name in ("scoreDeclarations", "checkDeclarations", "checkList", "listLookouts", "setLookout"):
+            self.assertTrue({"Lookout", "MatchedLookout"} & reachable(OPERATIONS[name], {}).keys(), name)
+
     def test_parameters_state_their_defaults(self) -> None:
         for name, operation in OPERATIONS.items():
             for it in operation["parameters"]:

@@ -99,6 +99,16 @@ def test_one_declaration_is_scored_with_reasons(network: Network, declarations: 
         assert strongest.text.endswith(".")
         with pytest.raises(PrecintoError, match=r"/direction.*invalid-field"):
             client.analytics.score({**declaration, "direction": "up"}, model="risk/1")
+        with pytest.raises(PrecintoError, match=r"/direction.*invalid-field"):
+            client.analytics.score({**declaration, "direction": "up"}, model="risk/1", screening="required")
+        mistyped = {**declaration, "identifiers": [{"scheme": "container", "value": "CSQU3054384"}]}
+        (screened,) = client.analytics.screen([mistyped], model="risk/1")
+        assert screened.score is not None
+        assert (screened.score.score, screened.score.screening) == (score.score, screened.screening)
+        assert [it.pointer for it in screened.score.invalid_values] == ["/identifiers/0/value"]
+        # Brazil shares its results only for training.
+        assert screened.screening.findings_not_permitted == ("br-rfb",)
+        assert client.analytics.score(declaration, model="risk/1", screening="off").screening is None
         with pytest.raises(PrecintoError, match="reasons: must be between 0 and 20"):
             client.analytics.score(declaration, model="risk/1", reasons=21)
         with pytest.raises(PrecintoError, match="unknown-model"):
@@ -131,7 +141,9 @@ def test_scores_as_a_data_frame(network: Network, declarations: Declarations) ->
         assert client.analytics.frame([]).dtypes.equals(frame.dtypes)
     assert list(frame.iloc[0, :5]) == [score.reference, score.score, score.line, score.random, "risk/1"]
     assert frame["reasons"][0].startswith(score.reasons[0].text)
-    assert list(frame.iloc[1].dropna().index) == ["faults"]
+    kept = ["reference", "random", "faults", "flagged", "findings", "lookouts", "withheld"]
+    assert list(frame.iloc[1].dropna().index) == kept
+    assert frame["reference"][1] == invalid["reference"]
     assert frame["faults"][1].startswith("/direction: ")
 
 

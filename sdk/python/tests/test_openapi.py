@@ -28,6 +28,7 @@ from precinto import (
     tables,
     types,
 )
+from precinto.analytics import Lookout
 from precinto.analytics import types as analytics
 from precinto.decode import _fields, read
 from precinto.library import types as library
@@ -61,7 +62,7 @@ RESPONSES = {
     aeo_types.PendingAction: "get /v1/aeo/pending pending",
     aeo_types.Mra: "get /v1/aeo/mras mras",
     register_types.CheckedList: "post /v1/aeo/check",
-    register_types.CheckedDeclaration: "post /v1/aeo/eligibility declarations",
+    Lookout: "get /v1/lookouts lookouts",
     register_types.RegisterPage: "get /v1/aeo/register",
     register_types.StatusChanges: "get /v1/aeo/changes",
     register_types.SearchResult: "get /v1/search",
@@ -119,6 +120,8 @@ QUERIES = {
     library.ScanQuestion: "get /v1/library/scans",
     analytics.ScoreOptions: "post /v1/analytics/score",
 }
+ABSENT_HERE = {"Lookout.matched", "Screening.findings_not_permitted", "Screening.findings_incomplete"}
+"""Fields that only some of a type's schemas have, or that the client copies from the whole response."""
 
 
 def named(name):
@@ -174,7 +177,8 @@ def mismatches(shape, schema, *, request=False):
         fields[name] = field
         place = f"{shape.__name__}.{name}"
         if name not in schema["properties"]:
-            yield f"{place} is not in the API"
+            if place not in ABSENT_HERE:
+                yield f"{place} is not in the API"
             continue
         inner = flat(schema["properties"][name])
         optional = NONE in typing.get_args(hint)
@@ -245,12 +249,27 @@ def test_records(shape):
 def test_scores():
     """An entry has either `faults`, or `reference`, `score` and `line`; the schema cannot express that."""
     entry = merged(response("post /v1/analytics/score"), response("post /v1/analytics/score scores"))
+    entry["properties"] |= {
+        "invalid_values": entry["properties"]["warnings"],
+        "warnings": response("post /v1/analytics/score")["properties"]["warnings"],
+    }
     assert list(mismatches(analytics.InvalidDeclaration, entry)) == [
         "InvalidDeclaration.faults can be absent"
     ]
     assert list(mismatches(analytics.Score, entry)) == [
         f"Score.{name} can be {it}" for name in ("reference", "score", "line") for it in ("null", "absent")
     ]
+
+
+def test_checked_declarations():
+    """The client renames `warnings`, and gathers the fields of the screening."""
+    entry = response("post /v1/aeo/eligibility declarations")
+    assert named("Screening")["properties"].keys() <= entry["properties"].keys()
+    entry["properties"] = entry["properties"] | {
+        "invalid_values": entry["properties"]["warnings"],
+        "screening": {"$ref": "#/components/schemas/Screening"},
+    }
+    assert list(mismatches(register_types.CheckedDeclaration, entry)) == []
 
 
 @pytest.mark.parametrize("shape", REQUESTS)
@@ -268,7 +287,8 @@ def test_query_parameters(shape):
 def test_every_type_that_the_client_decodes_is_listed():
     sources = (it.read_text() for it in (ROOT / "sdk/python/src").rglob("*.py"))
     decoded = {name for text in sources for name in re.findall(r"\bread\(([A-Z]\w+),", text)}
-    tested = {"Event", "Remedy", "Score", "InvalidDeclaration", *(it.__name__ for it in RESPONSES)}
+    tested = {"Event", "Remedy", *(it.__name__ for it in RESPONSES)}
+    tested |= {"Score", "InvalidDeclaration", "ScreenedDeclaration", "CheckedDeclaration"}
     assert decoded - tested == {"PullState", "Exported"}, "only files have no schema in the API"
 
 

@@ -85,6 +85,39 @@ def test_each_score_has_the_warnings_and_the_verdict_of_its_batch() -> None:
     assert list(frame["warnings"]) == ["unknown-values", "", "unusual-scores"]
 
 
+def test_a_required_screening_waits_for_the_findings_and_names_the_gaps(pauses: list[float]) -> None:
+    screening = {"flagged": False, "total_findings": 0, "total_related": 0}
+    screening |= {it: [] for it in ("findings", "related", "lookouts", "withheld")}
+    answer = {**EARLIER, "findings_incomplete": ["br-rfb"], "scores": [{**ENTRY, "screening": screening}]}
+    loading = [{**LOADING, "code": it} for it in ("index-incomplete", "rates-loading") for _ in range(20)]
+    responses = iter([*(httpx.Response(503, json=it) for it in loading), httpx.Response(200, json=answer)])
+    with Client("http://node", "t", http=httpx.MockTransport(lambda _: next(responses))) as client:
+        (result,) = client.analytics.screen([{}])
+        with pytest.raises(ValueError, match="always required"):
+            next(client.analytics.screen([{}], screening="off"))
+    assert (result.screening.findings_incomplete, len(pauses)) == (("br-rfb",), len(loading))
+
+
+def test_an_earlier_node_cannot_screen() -> None:
+    def respond(request: httpx.Request) -> httpx.Response:
+        if request.url.path.endswith("eligibility"):
+            return httpx.Response(200, json={"declarations": [{"operators": [], "findings": []}]})
+        unknown = [it for it in ("screening", "concerns") if it in request.url.params]
+        code = "invalid-parameter" if unknown else "unknown-path"
+        detail = f"unknown field `{''.join(unknown)}`, expected one of `model`"
+        return httpx.Response(400, json={"code": code, "detail": detail, "hint": "Correct it."})
+
+    with Client("http://node", "t", http=httpx.MockTransport(respond)) as client:
+        for call in (
+            lambda: client.analytics.screen([{}]),
+            lambda: client.register.check_declarations([{}], findings=True),
+            lambda: client.feed(concerns=["all"]),
+            client.analytics.lookouts,
+        ):
+            with pytest.raises(PrecintoError, match=r"node-outdated.*0\.7\.0"):
+                list(call())
+
+
 def test_scoring_waits_for_the_rates(pauses: list[float]) -> None:
     with node(EARLIER, loading=50) as client:
         assert client.analytics.score({}).reference == "D1"

@@ -10,15 +10,24 @@ from precinto.transport import Query, Transport
 
 
 @contextmanager
-def needs_release(release: str, detail: str) -> Iterator[None]:
-    """Replaces the error `unknown-path` with `node-outdated`, which advises an upgrade to `release`."""
+def needs_release(release: str, detail: str, *, field: str | None = None) -> Iterator[None]:
+    """Raises `node-outdated`, which advises an upgrade to `release`, if the node lacks the route.
+
+    With `field`, it does so if the node refuses that query parameter or field of the body as unknown.
+    """
     try:
         yield
     except PrecintoError as error:
-        if error.code != "unknown-path":
+        is_unknown = f"unknown field `{field}`" in error.detail if field else error.code == "unknown-path"
+        if not is_unknown:
             raise
-        hint = f"Upgrade the node to release {release} or later."
-        raise PrecintoError("node-outdated", detail, hint, status=error.status) from error
+        raise node_outdated(release, detail, error.status) from error
+
+
+def node_outdated(release: str, detail: str, status: int | None = None) -> PrecintoError:
+    """Returns the error `node-outdated`, which advises an upgrade to `release`."""
+    hint = f"Upgrade the node to release {release} or later."
+    return PrecintoError("node-outdated", detail, hint, status=status)
 
 
 def fetch_proof(

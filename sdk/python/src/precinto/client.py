@@ -86,7 +86,7 @@ class Client:
         self.tables = Tables(self._transport)
         """Reference tables."""
         self.analytics = Analytics(self._transport)
-        """Scores of declarations, and the member's risk models."""
+        """Scores and screening of declarations, and the member's lookouts and risk models."""
         self.governance = Governance(self._transport)
         """Proposals, ballots and the channel's rules."""
 
@@ -298,6 +298,7 @@ class Client:
         purpose: str | None = None,
         limit: int | None = None,
         wait: float = 0.0,
+        concerns: Sequence[str] | None = None,
     ) -> Iterator[feed.FeedPage]:
         """Yields the state changes after the cursor `after`, until the caller has caught up with the node.
 
@@ -307,11 +308,20 @@ class Client:
         later changes, call this method again with the last page's `next`. Raises `node-outdated` if the
         node is too old to have a feed.
 
+        `concerns` selects the findings: `all`, or any of `own-aeo`, `watched`, `route`, `answer`, `lookout`
+        and `serious`. The default is `own-aeo` and `watched`.
+
         If the node lacks records, a page names their owners in `incomplete`, and this method warns. It
         raises `not-caught-up` if the node cannot finish listing the whole state without those records.
         """
         return feed.pages(
-            self._transport, after=after, types=types, purpose=purpose, limit=limit, wait=wait
+            self._transport,
+            after=after,
+            types=types,
+            purpose=purpose,
+            limit=limit,
+            wait=wait,
+            concerns=concerns,
         )
 
     # --- Events --------------------------------------------------------------------------------------

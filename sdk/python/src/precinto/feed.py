@@ -118,13 +118,17 @@ class RecordItem:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class FindingItem:
-    """An irregularity that a partner found, involving one of this member's AEOs or a watched firm."""
+    """An irregularity that a partner found, and that the feed's `concerns` select."""
 
     key: str
     finding: dict[str, Any]
+    """The finding, as the API returns it. Its field `concerns` lists the reasons why it concerns this
+    member, such as `route`. Its field `news` is false for an old control, which should wake nobody.
+    """
     revision: dict[str, Any] | None = None
     """The owner's correction, if one was made in the last 90 days. Its field `change` says what happened.
-    For example, `moved` means that the finding was moved from one firm to another.
+    For example, `moved` means that the finding was moved from one firm to another. Its field
+    `retracted` says whether a flag or a decision may have lost its basis.
     """
 
 
@@ -140,7 +144,7 @@ class Gone:
     reason: str
     """The cause, such as `erased`, `expired`, `replaced` or `not-held`."""
     revision: dict[str, Any] | None = None
-    """For a finding: the owner's correction or withdrawal, with its `change`, such as `cleared`."""
+    """For a finding: the owner's correction or withdrawal, as in `FindingItem.revision`."""
 
 
 FeedItem = Reset | Synced | AuthorizationItem | RecordItem | FindingItem | Gone
@@ -176,16 +180,21 @@ def pages(
     purpose: str | None,
     limit: int | None,
     wait: float,
+    concerns: Sequence[str] | None = None,
 ) -> Iterator[FeedPage]:
     """Yields the pages of `Client.feed`."""
     query = {
-        "types": types if types is None or isinstance(types, str) else ",".join(types),
+        "types": _joined(types),
+        "concerns": _joined(concerns or None),
         "purpose": purpose,
         "limit": limit,
         "wait_ms": int(min(wait, LONGEST_WAIT) * 1000),
     }
     while True:
-        with needs_release("0.4.0", "the node has no feed"):
+        with (
+            needs_release("0.4.0", "the node has no feed"),
+            needs_release("0.7.0", "the node cannot select findings by concerns", field="concerns"),
+        ):
             response = transport.get("v1", "feed", query={**query, "after": after})
         page = read(FeedPage, response)
         if page.incomplete:
@@ -196,6 +205,10 @@ def pages(
             return
         after = page.next
         query["wait_ms"] = 0
+
+
+def _joined(names: Sequence[str] | None) -> str | None:
+    return names if names is None or isinstance(names, str) else ",".join(names)
 
 
 _ITEM_CLASSES: dict[str, type[FeedItem]] = {

@@ -88,6 +88,10 @@ _CHECKED_LIST_COLUMNS = {
     "known": _TIME,
     "evidence": _TEXT,
     "own_standing": _STANDING_COLUMNS["standing"],
+    "findings": "Int64",
+    "finding_roles": _TEXT,
+    "container": _TEXT,
+    "lookouts": _TEXT,
 }
 
 
@@ -96,7 +100,8 @@ def checked_frame(checked: CheckedList) -> pd.DataFrame:
 
     The columns from `member` to `valid_until` describe the deciding authorization, and are empty unless the
     entry matches exactly one operator. `arrangements` has the ids of the arrangements under which the
-    operator is eligible, joined by `+`.
+    operator is eligible, joined by `+`. The last four columns are empty unless findings were requested;
+    `lookouts` has the reasons.
     """
 
     def values(row: CheckedRow) -> tuple[object, ...]:
@@ -119,6 +124,8 @@ def checked_frame(checked: CheckedList) -> pd.DataFrame:
             ),
             *(checked.effective, checked.known, "+".join(row.evidence)),
             authorization.own_standing.value if authorization and authorization.own_standing else None,
+            *(row.findings, "+".join(row.finding_roles) or None, row.container),
+            "; ".join(it.reason for it in row.lookouts) or None,
         )
 
     frame = _frame(list(map(values, checked.rows)), _CHECKED_LIST_COLUMNS)

@@ -7,11 +7,13 @@ from datetime import datetime
 from functools import partial
 from typing import Any, Unpack
 
-from precinto._routes import fetch_proof
+from precinto._findings import MatchedFinding, gaps_of
+from precinto._routes import fetch_proof, needs_release, node_outdated
 from precinto.aeo_forms import to_form
 from precinto.analytics.loading import when_loaded
 from precinto.analytics.scoring import Declaration, request_bodies
 from precinto.decode import read, write
+from precinto.records.types import ControlResult
 from precinto.register_types import (
     CheckedDeclaration,
     CheckedList,
@@ -43,9 +45,16 @@ class Register:
     def __init__(self, transport: Transport) -> None:
         self._transport = transport
 
-    def check(self, entries: Iterable[Entry], **question: Unpack[CheckQuestion]) -> CheckedList:
-        """Checks up to 10,000 identifiers, authorization numbers, names or rows. Every entry gets a row."""
-        return read(CheckedList, self._post("check", _check_body(entries, question)))
+    def check(
+        self, entries: Iterable[Entry], *, findings: bool = False, **question: Unpack[CheckQuestion]
+    ) -> CheckedList:
+        """Checks up to 10,000 identifiers, authorization numbers, names or rows. Every entry gets a row.
+
+        With `findings`, each row also has its recent serious findings and its lookouts, and an entry can be
+        a container's number. The node reports each counted finding to its owner as a read.
+        """
+        query = {"findings": "true" if findings else None}
+        return read(CheckedList, self._post("check", _check_body(entries, question), query))
 
     def prove(
         self,
@@ -68,12 +77,25 @@ class Register:
         )
         return proof
 
-    def check_declarations(self, declarations: Iterable[Declaration]) -> Iterator[CheckedDeclaration]:
-        """Checks the operators of any number of declarations, each at its time of acceptance, in order."""
-        send = partial(self._transport.request, "POST", (*_AEO, "eligibility"), repeatable=True)
+    def check_declarations(
+        self, declarations: Iterable[Declaration], *, findings: bool = False
+    ) -> Iterator[CheckedDeclaration]:
+        """Checks the operators of any number of declarations, each at its time of acceptance, in order.
+
+        With `findings`, each result also has its `screening`.
+        """
+        query = {"findings": "true" if findings else None}
+        send = partial(
+            self._transport.request, "POST", (*_AEO, "eligibility"), query=query, repeatable=True
+        )
         for body in request_bodies(declarations):
             response = self._when_indexed(partial(send, body=("application/json", body)))
-            yield from (read(CheckedDeclaration, it) for it in response["declarations"])
+            for entry in response["declarations"]:
+                if findings and "flagged" not in entry:
+                    raise node_outdated("0.7.0", "the node cannot screen declarations")
+                screening = entry | gaps_of(response) if findings else None
+                added = {"screening": screening, "invalid_values": entry.get("warnings", ())}
+                yield read(CheckedDeclaration, entry | added)
 
     def pages(self, **question: Unpack[RegisterQuestion]) -> Iterator[RegisterPage]:
         """Yields the matching authorizations in sorted pages.
@@ -92,8 +114,18 @@ class Register:
         """Returns the authorizations that lost or regained their validity, except for dismissed changes."""
         return read(StatusChanges, self._get("changes", {"limit": limit}))
 
-    def dismiss(self, changes: Iterable[StatusChange] = (), *, until: datetime | None = None) -> None:
-        """Dismisses these changes for the account, and all changes up to `until` (`StatusChanges.time`)."""
+    def dismiss(
+        self,
+        changes: Iterable[StatusChange] = (),
+        *,
+        until: datetime | None = None,
+        handled: Iterable[MatchedFinding | ControlResult] = (),
+    ) -> None:
+        """Dismisses these changes for the account, and all changes up to `until` (`StatusChanges.time`).
+
+        The notices of the findings in `handled` are dismissed for every account of the member, until their
+        owners correct them. That needs the role `officer` or `supervisor`, and ends no flag.
+        """
         change_keys = [
             {
                 "member": it.authorization.member,
@@ -103,9 +135,13 @@ class Register:
             | ({"cause": it.cause} if it.cause else {})
             for it in changes
         ]
-        self._transport.ask_bytes(
-            *_AEO, "changes", "dismiss", form={"changes": change_keys, "until_ms": write(until)}
-        )
+        form = {"changes": change_keys, "until_ms": write(until)}
+        if findings := [
+            {"member": it.member, "id": it.id, "recorded_ms": write(it.recorded)} for it in handled
+        ]:
+            form |= {"findings": findings, "unit": True}
+        with needs_release("0.7.0", "the node cannot handle a notice for the unit", field="unit"):
+            self._transport.ask_bytes(*_AEO, "changes", "dismiss", form=form)
 
     def watched(self) -> Sequence[str]:
         """Returns the lookup tags of the operators on the account's watch list."""
@@ -122,8 +158,9 @@ class Register:
     def _get(self, name: str, query: dict[str, Any]) -> Any:
         return self._when_indexed(lambda: self._transport.get(*_AEO, name, query=query))
 
-    def _post(self, name: str, form: object) -> Any:
-        return self._when_indexed(lambda: self._transport.post(*_AEO, name, form=form, repeatable=True))
+    def _post(self, name: str, form: object, query: dict[str, Any] | None = None) -> Any:
+        send = partial(self._transport.post, *_AEO, name, form=form, query=query, repeatable=True)
+        return self._when_indexed(send)
 
     def _when_indexed(self, request: Callable[[], Any]) -> Any:
         return when_loaded(self._transport, request, "index-incomplete")

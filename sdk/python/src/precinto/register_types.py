@@ -7,6 +7,7 @@ from datetime import date, datetime
 from enum import StrEnum
 from typing import TYPE_CHECKING, TypedDict
 
+from precinto._findings import Lookout, MatchedFinding
 from precinto.aeo_forms import When
 from precinto.aeo_types import AeoType, AsOf, Identifier, Role, Standing
 from precinto.records.types import CopyState, Fault, WithdrawalReason
@@ -152,6 +153,16 @@ class CheckedRow(CheckedEntry):
     """An entry with its result."""
 
     entry: str
+    findings: int | None = None
+    """With `findings=True`: the number of recent serious findings that name the firm in any role, or the
+    container. `None` if the entry identifies neither.
+    """
+    finding_roles: tuple[str, ...] = ()
+    """The roles in which these findings name the firm."""
+    container: str | None = None
+    """With `findings=True`: the container that the entry names, with its correct check digit."""
+    lookouts: tuple[Lookout, ...] = ()
+    """With `findings=True`: the member's lookouts on the firm or the container."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -167,6 +178,10 @@ class CheckedList(AsOf):
     unnamed: int
     """Number of authorizations that cannot match by name, because the account has no access to their names.
     """
+    findings_not_permitted: tuple[str, ...] = ()
+    """The partners whose findings are not counted, because no agreement permits this use."""
+    findings_incomplete: tuple[str, ...] = ()
+    """The members of which the node lacks some recent findings. A count might be too low."""
 
     def frame(self) -> pd.DataFrame:
         """Returns one row for each entry (needs `precinto[pandas]`)."""
@@ -190,14 +205,49 @@ class DeclaredOperator:
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
+class Screening:
+    """The known facts about a declaration's firms and containers. They never change its score."""
+
+    flagged: bool
+    """Whether `findings`, `lookouts` or `withheld` has an entry."""
+    findings: tuple[MatchedFinding, ...]
+    """Up to five recent serious findings: those with the same HS subheading first, then the newest."""
+    total_findings: int
+    """Number of such findings, including those beyond five."""
+    related: tuple[MatchedFinding, ...]
+    """Up to five findings that match only through a carrier, a courier, a declarant or a forwarder. They do
+    not flag the declaration.
+    """
+    total_related: int
+    """Number of such findings, including those beyond five."""
+    lookouts: tuple[Lookout, ...]
+    """The member's lookouts on the firms and containers."""
+    withheld: tuple[str, ...]
+    """The roles of the traders whose benefits the member withholds."""
+    operators: tuple[DeclaredOperator, ...] | None = None
+    """The operators' eligibility. `None` with an optional screening, or if the declaration's errors prevent
+    the check.
+    """
+    findings_not_permitted: tuple[str, ...] = ()
+    """The partners whose findings flag nothing, because no agreement permits this use."""
+    findings_incomplete: tuple[str, ...] = ()
+    """The members of which the node lacks some recent findings. A flag might be missing."""
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
 class CheckedDeclaration:
-    """The result for one declaration. An invalid declaration has only `faults`."""
+    """The result for one declaration. A refused declaration has `faults` instead of `operators`."""
 
     reference: str | None
+    """The declaration's reference; `None` if the reference is invalid."""
     effective: datetime | None
     """The time at which the declaration was accepted. The results apply to that time."""
     operators: tuple[DeclaredOperator, ...]
     faults: tuple[Fault, ...] = ()
+    invalid_values: tuple[Fault, ...] = ()
+    """The invalid values that did not prevent the check."""
+    screening: Screening | None = None
+    """Present with `findings=True`, even if the declaration is refused."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

@@ -1,9 +1,10 @@
 """Risk models: scores of declarations, the model registry, and the feature table.
 
-`Client.analytics` scores declarations at a node, and `Client.analytics.models` manages the member's
-registered models. `FeatureTable` reads the output of `precinto model table` and needs no node.
+`Client.analytics` scores and screens declarations at a node, and `Client.analytics.models` manages the
+member's registered models. `FeatureTable` reads the output of `precinto model table` and needs no node.
 """
 
+from precinto._findings import Lookout, MatchedFinding
 from precinto.analytics.models import Models
 from precinto.analytics.scoring import Analytics
 from precinto.analytics.table import FeatureTable, FeatureTableError
@@ -19,11 +20,13 @@ from precinto.analytics.types import (
     Reason,
     Score,
     ScoreOptions,
+    ScreenedDeclaration,
     ThreatScore,
     TrainingFailure,
     TrainingJob,
     TrainingOptions,
 )
+from precinto.register_types import Screening
 
 __all__ = [
     "Analytics",
@@ -31,6 +34,8 @@ __all__ = [
     "FeatureTable",
     "FeatureTableError",
     "InvalidDeclaration",
+    "Lookout",
+    "MatchedFinding",
     "Model",
     "ModelHealth",
     "ModelStanding",
@@ -40,6 +45,8 @@ __all__ = [
     "Reason",
     "Score",
     "ScoreOptions",
+    "ScreenedDeclaration",
+    "Screening",
     "ThreatScore",
     "Training",
     "TrainingFailure",

@@ -1,18 +1,25 @@
-"""Scoring declarations at a node."""
+"""Scoring and screening declarations at a node, and the member's lookouts."""
 
 from __future__ import annotations
 
 import json
-from collections.abc import Iterable, Iterator, Mapping
+import warnings
+from collections.abc import Iterable, Iterator, Mapping, Sequence
+from datetime import datetime
 from functools import partial
 from typing import TYPE_CHECKING, Any, Unpack
 
+from precinto._findings import Lookout, gaps_of
 from precinto._outage import marks_outage
+from precinto._routes import needs_release
+from precinto.aeo_forms import When, to_form
 from precinto.analytics.loading import when_loaded
 from precinto.analytics.models import Models
 from precinto.analytics.training import Training
-from precinto.analytics.types import InvalidDeclaration, Score, ScoreOptions
-from precinto.decode import read, unexpected
+from precinto.analytics.types import InvalidDeclaration, Score, ScoreOptions, ScreenedDeclaration
+from precinto.decode import from_ms, read, to_ms, unexpected
+from precinto.errors import PrecintoError
+from precinto.records.types import Fault
 from precinto.transport import Transport
 
 if TYPE_CHECKING:
@@ -24,6 +31,9 @@ MAX_BODY_BYTES = 4 << 20
 """Largest request body that a node reads."""
 
 _ENVELOPE = b'{"declarations":[%s]}'
+
+_LOOKOUTS = ("v1", "lookouts")
+_needs_lookouts = partial(needs_release, "0.7.0", "the node has no lookouts")
 
 _THREATS = ("revenue", "restricted", "narcotics", "weapons", "serious")
 
@@ -40,6 +50,8 @@ _COLUMNS = {
     ),
     "later_results": "boolean",
     "warnings": "string",
+    "flagged": "boolean",
+    **dict.fromkeys(("findings", "lookouts", "withheld", "invalid_values"), "string"),
 }
 """Types of the columns of `Analytics.frame`."""
 
@@ -47,7 +59,7 @@ Declaration = Mapping[str, Any]
 
 
 class Analytics:
-    """Scores declarations (schemas/declaration/1.json). The node stores no declaration.
+    """Scores and screens declarations (schemas/declaration/1.json). The node stores no declaration.
 
     The caller needs a role that may read control results, because the reasons for a score reveal findings.
     A node that has just started must first load its risk rates. Scoring waits up to five minutes for that,
@@ -62,8 +74,12 @@ class Analytics:
         """The training of risk models at the node."""
 
     def score(self, declaration: Declaration, **options: Unpack[ScoreOptions]) -> Score:
-        """Scores one declaration; raises `invalid-field` if the declaration is invalid."""
-        return read(Score, self._request_scores(_encode(declaration, 1), options)[0])
+        """Scores one declaration; raises `invalid-field` if an error in it prevents a score."""
+        score = _read_score(self._request_scores(_encode(declaration, 1), options)[0])
+        if isinstance(score, InvalidDeclaration):
+            hint = "Correct the declaration, or call `screen`, which also screens an invalid declaration."
+            raise PrecintoError("invalid-field", _describe(score.faults), hint)
+        return score
 
     def score_many(
         self,
@@ -78,13 +94,26 @@ class Analytics:
         meanwhile. The larger the model, the fewer scores the node can give reasons for in one request.
         If the node refuses a batch with `too-many-items`, use a smaller `batch_size`.
         """
-        if not 1 <= batch_size <= MAX_BATCH:
-            message = f"batch_size is {batch_size}; it must be 1 to {MAX_BATCH}"
+        yield from map(_read_score, self._entries(declarations, batch_size, options))
+
+    def screen(
+        self,
+        declarations: Iterable[Declaration],
+        *,
+        batch_size: int = MAX_BATCH,
+        **options: Unpack[ScoreOptions],
+    ) -> Iterator[ScreenedDeclaration]:
+        """Works like `score_many` with `screening="required"`, but also while no model is active.
+
+        This is the call for a risk system. Every declaration gets its screening and its random draw, even
+        an invalid one. The node reports each listed finding to its owner as a read.
+        """
+        if options.setdefault("screening", "required") != "required":
+            message = "the screening of `screen` is always required; call `score_many` instead"
             raise ValueError(message)
-        for body in request_bodies(declarations, batch_size):
-            for entry in self._request_scores(body, options):
-                options["model"] = entry["model"]
-                yield read(InvalidDeclaration, entry) if "faults" in entry else read(Score, entry)
+        for entry in self._entries(declarations, batch_size, options):
+            has_score = entry.get("score") is not None
+            yield read(ScreenedDeclaration, entry | {"score": entry if has_score else None})
 
     @marks_outage
     def frame(
@@ -100,12 +129,54 @@ class Analytics:
         `faults`; then `score_revenue`, `score_restricted`, `score_narcotics`, `score_weapons` and
         `score_serious` (NaN for an unscored threat), `at_stake`, `at_stake_currency`, `at_stake_basis`,
         `found_codes`, `absent`, `unchecked`, `later_results` and `warnings` (the codes). Spaces separate
-        the items of a list. The row of an invalid declaration has only `faults`, its validation errors.
+        the items of a list. The screening follows: `flagged`, `findings` (each as `member/id`), `lookouts`
+        (the reasons) and `withheld`. The last column is `invalid_values`. The row of an invalid declaration
+        has `faults`, its validation errors, instead of a score.
         """
         import pandas as pd  # noqa: PLC0415 - pandas is optional
 
         scores = self.score_many(declarations, batch_size=batch_size, **options)
         return pd.DataFrame(map(_frame_row, scores), columns=list(_COLUMNS)).astype(_COLUMNS)
+
+    def lookouts(self) -> Sequence[Lookout]:
+        """Returns the member's lookouts in force, the newest first. Warns if the node cannot read some."""
+        with _needs_lookouts():
+            response = self._transport.get(*_LOOKOUTS)
+        if unreadable := response.get("unreadable"):
+            warnings.warn(f"the node cannot decrypt the lookouts {', '.join(unreadable)}", stacklevel=2)
+        return tuple(read(Lookout, it) for it in response["lookouts"])
+
+    def set_lookout(
+        self, scheme: str, identifier: str, reason: str, *, until: When | None = None
+    ) -> Lookout:
+        """Sets a lookout, so that screening flags a firm or a container (role `officer` or `supervisor`).
+
+        `scheme` is `container`, or the scheme of a firm's identifier. `until` is the last day (UTC) or
+        moment, at most 366 days ahead; the default is in 90 days. The lookout replaces the account's
+        earlier lookout on the same target.
+        """
+        # `to_ms` refuses a time without a zone.
+        end = from_ms(to_ms(until)).isoformat(timespec="seconds") if isinstance(until, datetime) else until
+        form = to_form({"scheme": scheme, "identifier": identifier, "reason": reason, "until": end})
+        with _needs_lookouts():
+            return read(Lookout, self._transport.post(*_LOOKOUTS, form=form, repeatable=True)["lookout"])
+
+    def end_lookout(self, id: str) -> None:
+        """Ends a lookout (role `officer` or `supervisor`); raises `invalid-field` if it has ended."""
+        with _needs_lookouts():
+            self._transport.post(*_LOOKOUTS, form={"end": id})
+
+    def _entries(
+        self, declarations: Iterable[Declaration], batch_size: int, options: ScoreOptions
+    ) -> Iterator[dict[str, Any]]:
+        if not 1 <= batch_size <= MAX_BATCH:
+            message = f"batch_size is {batch_size}; it must be 1 to {MAX_BATCH}"
+            raise ValueError(message)
+        for body in request_bodies(declarations, batch_size):
+            for entry in self._request_scores(body, options):
+                if entry["model"]:
+                    options["model"] = entry["model"]
+                yield entry
 
     def _request_scores(self, body: bytes, options: ScoreOptions) -> list[dict[str, Any]]:
         request = partial(
@@ -116,23 +187,60 @@ class Analytics:
             body=("application/json", body),
             repeatable=True,
         )
-        response = when_loaded(self._transport, request)
+        when_rates_loaded = partial(when_loaded, self._transport, request)
+        with needs_release("0.7.0", "the node cannot screen declarations", field="screening"):
+            response = when_loaded(self._transport, when_rates_loaded, "index-incomplete")
         try:
-            common_fields = {"model": response["model"], "results": response["results"]}
-            common_fields |= {it: response[it] for it in ("warnings", "since_training") if it in response}
-            return [{**it, **common_fields} for it in response["scores"]]
-        except (KeyError, TypeError) as error:
+            return [_with_common_fields(it, response) for it in response["scores"]]
+        except (KeyError, TypeError, AttributeError) as error:
             raise unexpected(f"the response has no scores: {error!r}") from error
 
 
+def _with_common_fields(entry: dict[str, Any], response: dict[str, Any]) -> dict[str, Any]:
+    """Adds the fields of the whole response to one of its entries."""
+    screening = entry.get("screening")
+    return entry | {
+        "model": response["model"],
+        "results": response["results"],
+        "since_training": response.get("since_training"),
+        # The response and the entry both have `warnings`, of different types.
+        "warnings": response.get("warnings", ()),
+        "invalid_values": entry.get("warnings", ()),
+        "screening": screening and screening | gaps_of(response),
+    }
+
+
+def _read_score(entry: dict[str, Any]) -> Score | InvalidDeclaration:
+    if "faults" in entry:
+        return read(InvalidDeclaration, entry)
+    if not entry["model"]:
+        hint = "Activate a model, or call `screen`, which needs none."
+        raise PrecintoError("no-active-model", "the member has no active model", hint)
+    return read(Score, entry)
+
+
+def _describe(faults: Iterable[Fault]) -> str:
+    return "; ".join(f"{fault.pointer}: {fault.hint}" for fault in faults)
+
+
 def _frame_row(score: Score | InvalidDeclaration) -> dict[str, object]:
-    if isinstance(score, InvalidDeclaration):
-        return {"faults": "; ".join(f"{fault.pointer}: {fault.hint}" for fault in score.faults)}
     row: dict[str, object] = {
         "reference": score.reference,
+        "random": score.random,
+        "invalid_values": _describe(score.invalid_values) or None,
+    }
+    if screening := score.screening:
+        row |= {
+            "flagged": screening.flagged,
+            "findings": " ".join(f"{it.member}/{it.id}" for it in screening.findings),
+            "lookouts": "; ".join(it.reason for it in screening.lookouts),
+            "withheld": " ".join(screening.withheld),
+        }
+    if isinstance(score, InvalidDeclaration):
+        return row | {"faults": _describe(score.faults)}
+    row |= {
         "score": score.score,
         "line": score.line,
-        "random": score.random,
         "model": score.model,
         "reasons": " ".join(reason.text for reason in score.reasons),
         **{f"score_{threat_score.threat}": threat_score.score for threat_score in score.threats},

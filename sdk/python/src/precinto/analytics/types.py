@@ -9,6 +9,7 @@ from typing import Any, TypedDict
 
 from precinto.errors import PrecintoError, Retry
 from precinto.records.types import Fault, Record
+from precinto.register_types import Screening
 
 
 class ScoreOptions(TypedDict, total=False):
@@ -20,6 +21,10 @@ class ScoreOptions(TypedDict, total=False):
     """Maximum reasons per score: 0 to 20, default 3. Scoring without reasons is much faster."""
     random_share: float
     """Share of the declarations to select at random for an inspection: 0 to 1, default 0.05."""
+    screening: str
+    """`required`: wait until the node can screen, and add the operators' eligibility. `off`: no screening,
+    as for past declarations. By default, a node that cannot screen yet only warns `not-screened`.
+    """
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -149,14 +154,43 @@ class Score:
     """The warnings of `Models.health`, and those about the request's batch, such as `unknown-values`."""
     since_training: ModelStanding | None = None
     """Whether the model still works; `None` from a node of an earlier release."""
+    screening: Screening | None = None
+    """The findings, lookouts and withholdings that apply; `None` if the declaration was not screened."""
+    invalid_values: tuple[Fault, ...] = ()
+    """The invalid values that no model reads, such as a container's wrong check digit."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class InvalidDeclaration:
-    """A declaration that the node refused to score."""
+    """A declaration that the node refused to score. It is still screened, and in the random draw."""
 
     faults: tuple[Fault, ...]
-    """The validation errors."""
+    """The validation errors that prevent a score."""
+    reference: str | None = None
+    """The declaration's reference; `None` if the reference is invalid."""
+    random: bool = False
+    """Whether the declaration was selected at random for an inspection."""
+    screening: Screening | None = None
+    """The findings, lookouts and withholdings that apply; `None` if the declaration was not screened."""
+    invalid_values: tuple[Fault, ...] = ()
+    """The further invalid values, which no model reads."""
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class ScreenedDeclaration:
+    """The screening of a declaration, with its random draw and its score."""
+
+    reference: str | None
+    """The declaration's reference; `None` if the reference is invalid."""
+    screening: Screening
+    random: bool
+    """Whether the declaration was selected at random for an inspection."""
+    score: Score | None
+    """The score; `None` if the declaration has `faults`, or if no model is active."""
+    faults: tuple[Fault, ...] = ()
+    """The validation errors that prevent a score."""
+    invalid_values: tuple[Fault, ...] = ()
+    """The invalid values that no model reads, such as a container's wrong check digit."""
 
 
 class TrainingOptions(TypedDict, total=False):
