@@ -4,13 +4,19 @@ from __future__ import annotations
 
 import json
 import os
+import runpy
 import subprocess
 import sys
-from datetime import UTC, date, datetime
+from datetime import UTC, date, datetime, timedelta
 from pathlib import Path
 
-from network import NODES, Network, eventually
-from precinto import AeoType, Certification, Change, Client, MraTerms, Role
+import pytest
+
+from mail import free_port, running_receiver, running_relay
+from network import NODES, ROOT, Network, eventually
+from precinto import AeoType, Certification, Change, Client, MraTerms, PrecintoError, Role
+from precinto.feed import FindingItem
+from training_data import command
 
 EXAMPLES = Path(__file__).resolve().parents[1] / "examples"
 SOURCES = EXAMPLES.parent / "src"
@@ -18,11 +24,11 @@ BRAZIL = NODES["br-rfb"]
 
 
 def start(network: Network, name: str, *arguments: str) -> subprocess.Popen[str]:
-    command = [sys.executable, str(EXAMPLES / name), "--node", network.url(BRAZIL)]
-    command += ["--token-file", str(network.token_file(BRAZIL, "auditor")), *arguments]
+    line = [sys.executable, str(EXAMPLES / name), "--node", network.url(BRAZIL)]
+    line += ["--token-file", str(network.token_file(BRAZIL, "auditor")), *arguments]
     environment = {**os.environ, "PYTHONPATH": str(SOURCES)}
     return subprocess.Popen(
-        command, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, env=environment
+        line, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, env=environment
     )
 
 
@@ -121,3 +127,204 @@ def test_findings_frame(network: Network) -> None:
     status, output = run(network, "findings_frame.py")
     assert status == 0, output
     assert output.splitlines()[-1] == "1 other results have no finding about the goods"
+
+
+def operator(role: str, name: str) -> dict[str, str]:
+    return {"role": role, "scheme": "aeo", "value": name}
+
+
+def declaration(reference: str, *operators: dict[str, str], **fields: object) -> dict[str, object]:
+    return {
+        "reference": reference,
+        "accepted": datetime.now(UTC).isoformat(timespec="seconds"),
+        **{"direction": "import", "transport_mode": "1", "hs_edition": "2022"},
+        "operators": list(operators),
+        "lines": [{"line": 1, "hs": "080390"}],
+        **fields,
+    }
+
+
+def seizure(reference: str, container: str, *operators: dict[str, str]) -> dict[str, object]:
+    """Returns yesterday's seizure of cocaine that was bound for Brazil."""
+    example = ROOT / "schemas/records/control-result/examples/good/cocaine-in-reefer.json"
+    yesterday = (datetime.now(UTC) - timedelta(days=1)).isoformat(timespec="seconds")
+    return json.loads(example.read_text()) | {
+        **{"reference": reference, "controlled": yesterday, "entered": yesterday},
+        "identifiers": [{"scheme": "container", "value": container}],
+        "operators": list(operators),
+        "route": {"departure": "EC", "destination": "BR"},
+        "selection": {"reason": "officer"},
+    }
+
+
+@pytest.fixture(scope="module")
+def seizure_id(network: Network) -> str:
+    """The id of a Uruguayan seizure that Brazil's node has received."""
+    terms = ["--party", "uy-dna", "--party", "br-rfb", "--share", "control-result", "--from", "2025-01-01"]
+    command(
+        network,
+        "agreement",
+        "propose",
+        "drugs",
+        *terms,
+        "--purpose",
+        "joint-operation",
+        account="supervisor",
+    )
+    with network.client(1) as uruguay, network.client(BRAZIL) as brazil:
+        height = uruguay.status().height
+        eventually("it is known", lambda: brazil.status().height >= height)
+        command(network, "agreement", "sign", "drugs", account="supervisor", at="br-rfb")
+        document = seizure("S-1", "CSQU3054383", operator("seller", "FRUIT1"), operator("carrier", "LINE1"))
+        (filing,) = uruguay.control_results.file([document])
+        assert filing.id, filing
+        asked = [declaration("D", operator("exporter", "FRUIT1"))]
+        eventually("the flag", lambda: next(brazil.analytics.screen(asked)).screening.flagged)
+    return filing.id
+
+
+def test_every_call_shows_a_seizure_and_a_lookout(network: Network, seizure_id: str) -> None:
+    mistyped = [{"scheme": "container", "value": "CSQU3054384"}]
+    asked = [
+        declaration("FIRM", operator("exporter", "FRUIT1")),
+        declaration("BOX", operator("exporter", "OTHER1"), identifiers=mistyped),
+        declaration("SHIP", operator("carrier", "LINE1")),
+        declaration("BAD", operator("importer", "WANTED1"), direction="up"),
+    ]
+    with network.client(BRAZIL) as brazil:
+        analytics = brazil.analytics
+        tomorrow = datetime.now(UTC).replace(microsecond=0) + timedelta(days=1)
+        assert analytics.set_lookout("aeo", "WANTED1", "First", until=tomorrow).until == tomorrow
+        lookout = analytics.set_lookout("aeo", "WANTED1", "Tip 7", until=tomorrow.date())
+        assert (analytics.lookouts(), lookout.until.date()) == ((lookout,), tomorrow.date())
+
+        firm, box, ship, bad = results = list(analytics.screen(asked, random_share=1, batch_size=3))
+        assert [it.screening.flagged for it in results] == [True, True, False, True]
+        assert {(it.score, it.random) for it in results} == {(None, True)}
+        (found,) = firm.screening.findings
+        assert (found.member, found.id, found.categories) == ("uy-dna", seizure_id, ("narcotics",))
+        assert found.roles == ({"declared": "exporter", "found": "seller"},)
+        assert [it.role for it in firm.screening.operators] == ["exporter"]
+        assert box.screening.findings[0].matched == ("container", "subheading")
+        assert ([it.pointer for it in box.invalid_values], box.faults) == (["/identifiers/0/value"], ())
+        assert [it.id for it in ship.screening.related] == [seizure_id]
+        assert (bad.reference, [it.pointer for it in bad.faults]) == ("BAD", ["/direction"])
+        assert [(it.reason, it.matched) for it in bad.screening.lookouts] == [("Tip 7", ("importer",))]
+        with pytest.raises(PrecintoError, match="no-active-model"):
+            analytics.score(asked[0], screening="required")
+
+        checked = list(brazil.register.check_declarations(asked, findings=True))
+        for one, other in zip(checked, results, strict=True):
+            assert (one.reference, one.invalid_values) == (other.reference, other.invalid_values)
+            for part in ("flagged", "findings", "related", "lookouts"):
+                assert getattr(one.screening, part) == getattr(other.screening, part)
+        assert next(brazil.register.check_declarations(asked)).screening is None
+
+        firms = brazil.register.check(["FRUIT1", "WANTED1"], scheme="aeo", findings=True)
+        assert [(it.findings, it.finding_roles, it.lookouts) for it in firms.rows] == [
+            (1, ("seller",), ()),
+            (0, (), (lookout,)),
+        ]
+        assert firms.frame()["lookouts"][1] == "Tip 7"
+        (row,) = brazil.register.check(["CSQU3054384"], findings=True).rows
+        assert (row.findings, row.container) == (1, "CSQU3054383")
+
+        def feed(**options) -> list[dict[str, object]]:
+            items = (it for page in brazil.feed(types=["finding"], **options) for it in page.items)
+            return [it.finding for it in items if isinstance(it, FindingItem)]
+
+        assert feed() == []
+        assert [(it["concerns"], it["news"]) for it in feed(concerns=["all"])] == [(["route"], True)]
+
+        notices = ("aeo", "changes", "--json")
+        assert seizure_id in command(network, *notices, account="supervisor", at="br-rfb")
+        brazil.register.dismiss(handled=[found])
+        assert seizure_id not in command(network, *notices, account="supervisor", at="br-rfb")
+
+        analytics.end_lookout(lookout.id)
+        assert [it.screening.flagged for it in analytics.screen(asked)] == [True, True, False, False]
+        with pytest.raises(PrecintoError, match="invalid-field"):
+            analytics.end_lookout(lookout.id)
+
+
+def test_a_risk_system_and_a_duty_officer(
+    network: Network, seizure_id: str, tmp_path: Path, capsys: pytest.CaptureFixture[str]
+) -> None:
+    """Follows docs/guides/connect-risk-system.md. The example runs in this process, which costs less."""
+    main = runpy.run_path(str(EXAMPLES / "risk_system.py"))["main"]
+    options = ["--node", network.url(BRAZIL), "--token-file", str(network.token_file(BRAZIL))]
+    options += ["--database", str(tmp_path / "risk.sqlite"), "--random-share", "0"]
+
+    def system(*arguments: str) -> dict[str, dict[str, object]]:
+        assert main([*options, *arguments]) == 0, capsys.readouterr().err
+        return {it["reference"]: it for it in map(json.loads, capsys.readouterr().out.splitlines())}
+
+    def reasons(*arguments: str) -> dict[str, str | None]:
+        return {
+            key: it["selection"] and it["selection"]["reason"] for key, it in system(*arguments).items()
+        }
+
+    def saved(*documents: object) -> str:
+        (tmp_path / "input").write_text("\n".join(map(json.dumps, documents)))
+        return str(tmp_path / "input")
+
+    def add_webhook() -> dict[str, str]:
+        arguments = [
+            f"http://127.0.0.1:{port}/",
+            "--feed",
+            "--topic",
+            "finding",
+            "--concern",
+            "all",
+            "--json",
+        ]
+        return json.loads(command(network, "webhook", "add", *arguments, account="admin", at="br-rfb"))
+
+    def remove(webhook: dict[str, str]) -> None:
+        command(network, "webhook", "remove", webhook["id"], account="admin", at="br-rfb")
+
+    port = free_port()
+    exporter = operator("exporter", "FRUIT1")
+    stranger = operator("exporter", "OTHER2")
+    with running_relay() as relay:
+        webhook = add_webhook()
+        with running_receiver(port, webhook["secret"], relay, tmp_path) as output:
+            eventually("the whole list", lambda: "synced" in output.read_text())
+        remove(webhook)
+        (message,) = relay.messages
+        assert message["Subject"] == "Serious finding by uy-dna: narcotics"
+        assert f"/controls/uy-dna/{seizure_id}" in message.get_content()
+
+        assert system("follow", "--once") == {}
+        asked = [declaration("D1", exporter), declaration("D2", exporter), declaration("D3", stranger)]
+        asked.append(declaration("D4", stranger, direction="up"))
+        selected = {"D1": "intelligence", "D2": "intelligence", "D3": None, "D4": "risk-rule"}
+        assert reasons("select", saved(*asked)) == selected
+        assert reasons("--random-share", "1", "select", saved(declaration("D5", exporter))) == {
+            "D5": "random"
+        }
+
+        # Brazil's own seizure names the partner's as its source, and flags a further firm.
+        own = system("file", "D1", saved(seizure("S-2", "MSKU9070323", stranger)))["D1"]["id"]
+        assert main([*options, "file", "D1", saved({})]) == 1
+        with network.client(BRAZIL, "supervisor") as brazil, network.client(1, "supervisor") as uruguay:
+            document = brazil.control_results.show(own).document
+            assert document["selection"] == {"reason": "intelligence"}
+            assert document["prompted_by"] == {"member": "uy-dna", "id": seizure_id}
+            assert system("select", saved(declaration("D6", stranger)))["D6"]["findings"] == [
+                f"br-rfb/{own}"
+            ]
+            assert reasons("follow", "--once") == {"D6": "intelligence"}
+
+            # A new webhook begins with a reset, and repeats the finding to a restarted receiver.
+            webhook = add_webhook()
+            with running_receiver(port, webhook["secret"], relay, tmp_path) as output:
+                eventually("the whole list", lambda: "synced" in output.read_text())
+                assert (seizure_id in output.read_text(), len(relay.messages)) == (True, 1)
+                uruguay.control_results.withdraw(seizure_id, "mistake")
+                eventually("the retraction's message", lambda: relay.messages[1:])
+            remove(webhook)
+            assert [it["Subject"] for it in relay.messages[1:]] == ["Retracted finding by uy-dna"]
+            assert reasons("follow", "--once") == {"D2": None, "D5": None}
+            brazil.control_results.withdraw(own, "mistake")
+            assert reasons("follow", "--once") == {"D6": None}
