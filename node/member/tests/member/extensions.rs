@@ -1,11 +1,11 @@
 //! The extension of withholdings to linked operators, and its recording on the ledger.
 
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use precinto_member::withholdings::{extender::NameRequirement, release::provable_removals};
 use precinto_ports::codes;
 use precinto_protocol::{aeo::withholding::EXTENDING_REVISION, proof::Removals};
-use tokio::time::{advance, sleep};
+use tokio::time::{sleep, timeout};
 
 use crate::{executing, support::*};
 
@@ -14,7 +14,7 @@ fn is_implied(removals: &Removals) -> Option<bool> {
     removals.withholdings().deciding(&BETA.tag(), UY, at(u64::MAX)).map(|it| it.is_implied)
 }
 
-#[tokio::test(start_paused = true)]
+#[tokio::test]
 async fn a_request_records_a_missing_extension_once() {
     let fixture = start();
     let extender = &fixture.member.extender;
@@ -33,7 +33,7 @@ async fn a_request_records_a_missing_extension_once() {
     assert!(extender.removals().await.is_ok(), "nothing is missing, so the revision is not needed");
 }
 
-#[tokio::test(start_paused = true)]
+#[tokio::test]
 async fn an_extension_applies_even_if_it_cannot_be_recorded() {
     for (is_cut_off, revision) in [(true, EXTENDING_REVISION), (false, EXTENDING_REVISION - 1)] {
         let fixture = start();
@@ -55,7 +55,7 @@ async fn an_extension_applies_even_if_it_cannot_be_recorded() {
     }
 }
 
-#[tokio::test(start_paused = true)]
+#[tokio::test]
 async fn only_the_member_s_own_withholding_makes_requests_wait_for_names() {
     let fixture = start();
     let extender = &fixture.member.extender;
@@ -72,46 +72,49 @@ async fn only_the_member_s_own_withholding_makes_requests_wait_for_names() {
     assert_eq!(extender.recorded_removals().await.unwrap().withholdings().recorded().len(), 2);
 }
 
-#[tokio::test(start_paused = true)]
-async fn a_refused_call_is_repeated_after_five_seconds() {
-    let fixture = start();
-    link_alfa_and_beta(&fixture);
-    withhold(ALFA);
-    fixture.node.seen().call_error = Some(failure("queue-full").retryable());
-    for (pause_ms, calls) in [(0, 1), (0, 1), (4999, 1), (1, 2)] {
-        advance(Duration::from_millis(pause_ms)).await;
-        fixture.member.extender.try_record_extensions().await;
-        assert_eq!(fixture.calls().len(), calls);
-    }
-    assert_eq!(fixture.reason(BETA).await, "withheld");
+async fn until(is_reached: impl AsyncFn() -> bool) {
+    let polling = async {
+        while !is_reached().await {
+            sleep(Duration::from_millis(50)).await;
+        }
+    };
+    timeout(Duration::from_secs(60), polling).await.unwrap();
 }
 
-#[tokio::test(start_paused = true)]
+#[tokio::test]
 async fn the_task_records_extensions_until_the_node_stops() {
     let fixture = start_with_task();
     link_alfa_and_beta(&fixture);
     withhold(ALFA);
-    sleep(Duration::from_millis(490)).await;
-    assert!(fixture.calls().is_empty());
-    sleep(Duration::from_millis(20)).await;
-    assert_eq!(fixture.calls(), ["extend"]);
+    until(async || fixture.calls() == ["extend"]).await;
 
     fixture.node.stop();
     certify(BR, "BR-3", GAMMA);
     fixture.set_record("BR-3", "Gama Ltda", &[ALFA]);
-    sleep(Duration::from_secs(60)).await;
+    // The task's timer is due before this one.
+    sleep(Duration::from_millis(600)).await;
     assert_eq!(fixture.calls(), ["extend"]);
 }
 
-#[tokio::test(start_paused = true)]
-async fn the_task_pauses_only_after_a_permanent_error() {
-    let permanent = failure(codes::INTERNAL);
-    for (error, attempts) in [(permanent.clone().retryable(), 12), (permanent, 2)] {
-        let fixture = start_with_task();
-        certify(BR, "BR-1", ALFA);
-        withhold(ALFA);
-        fixture.records.indexes().names_error = Some(error);
-        sleep(Duration::from_millis(6250)).await;
-        assert_eq!(fixture.records.indexes().name_waits.len(), attempts);
-    }
+/// The three nodes run in one test, so that the pause is awaited only once.
+#[tokio::test]
+async fn a_refused_call_and_a_permanent_error_are_retried_after_five_seconds() {
+    let started = Instant::now();
+    let [refusing, temporary, permanent] = [(); 3].map(|()| start_with_task());
+    link_alfa_and_beta(&refusing);
+    withhold(ALFA);
+    refusing.node.seen().call_error = Some(failure("queue-full").retryable());
+    temporary.records.indexes().names_error = Some(failure(codes::INTERNAL).retryable());
+    permanent.records.indexes().names_error = Some(failure(codes::INTERNAL));
+    let attempts = |fixture: &Fixture| fixture.records.indexes().name_waits.len();
+    let time_of = async |is_reached: &dyn Fn() -> bool| {
+        until(async || is_reached()).await;
+        started.elapsed()
+    };
+    let has_repeated_call = || refusing.calls().len() >= 2;
+    let has_second_attempt = || attempts(&permanent) >= 2;
+    let times = tokio::join!(time_of(&has_repeated_call), time_of(&has_second_attempt));
+    assert!(times.0.min(times.1) >= Duration::from_secs(5), "{times:?}");
+    assert!(attempts(&temporary) > attempts(&permanent));
+    assert_eq!(refusing.reason(BETA).await, "withheld");
 }

@@ -46,7 +46,7 @@ fn dismissing(key: String, time_ms: u64) -> Watch {
     Watch { findings: [(key, time_ms)].into(), ..Watch::default() }
 }
 
-#[tokio::test(start_paused = true)]
+#[tokio::test]
 async fn a_partner_s_seizure_that_names_an_own_aeo_is_announced() {
     let fixture = start_with_aeos();
     let seizure = add(&fixture, (BR, 1), "serious", &[OWN_AEO]);
@@ -67,7 +67,7 @@ async fn a_partner_s_seizure_that_names_an_own_aeo_is_announced() {
     assert!(fixture.take_reads().is_empty());
 }
 
-#[tokio::test(start_paused = true)]
+#[tokio::test]
 async fn a_minor_finding_needs_an_own_aeo_or_a_watched_firm() {
     let fixture = start_with_aeos();
     add(&fixture, (BR, 1), "minor", &[OWN_AEO]);
@@ -85,7 +85,7 @@ async fn a_minor_finding_needs_an_own_aeo_or_a_watched_firm() {
     }
 }
 
-#[tokio::test(start_paused = true)]
+#[tokio::test]
 async fn relevant_results_come_first_and_only_the_first_have_details() {
     let fixture = start_with_aeos();
     add(&fixture, (BR, 1), "serious", &[OWN_AEO, PARTNER_AEO]);
@@ -106,7 +106,7 @@ async fn relevant_results_come_first_and_only_the_first_have_details() {
     assert_eq!(describe(&watched.authorization_findings), ["5: BR-2", "1: UY-1 BR-2", "3: UY-1"]);
 }
 
-#[tokio::test(start_paused = true)]
+#[tokio::test]
 async fn an_ended_authorization_is_listed_only_if_it_is_watched() {
     let fixture = start_with_aeos();
     add(&fixture, (BR, 1), "serious", &[OWN_AEO]);
@@ -118,7 +118,7 @@ async fn an_ended_authorization_is_listed_only_if_it_is_watched() {
     assert_eq!(describe(&watched.authorization_findings), ["1: UY-1"]);
 }
 
-#[tokio::test(start_paused = true)]
+#[tokio::test]
 async fn a_finding_is_open_until_it_is_dismissed_or_old() {
     let fixture = start_with_aeos();
     let finding = add(&fixture, (BR, 1), "serious", &[OWN_AEO]);
@@ -138,7 +138,7 @@ async fn a_finding_is_open_until_it_is_dismissed_or_old() {
     assert_eq!(counts(Watch::default()).await, (0, 0));
 }
 
-#[tokio::test(start_paused = true)]
+#[tokio::test]
 async fn results_need_a_reader_s_role_and_loaded_indexes() {
     let fixture = start_with_aeos();
     add(&fixture, (BR, 1), "serious", &[OWN_AEO]);
@@ -156,7 +156,7 @@ async fn results_need_a_reader_s_role_and_loaded_indexes() {
     assert_eq!(count(Role::Auditor).await, None);
 }
 
-#[tokio::test(start_paused = true)]
+#[tokio::test]
 async fn a_supervisor_sees_own_findings_that_await_a_decision() {
     let fixture = start_with_aeos();
     let finding = add(&fixture, (UY, 1), "serious", &[PARTNER_AEO]);
@@ -170,7 +170,7 @@ async fn a_supervisor_sees_own_findings_that_await_a_decision() {
     assert!(own(Role::Supervisor, Watch::default()).await.is_empty());
 }
 
-#[tokio::test(start_paused = true)]
+#[tokio::test]
 async fn a_correction_is_announced_again_when_its_document_arrives() {
     let fixture = start_with_aeos();
     let first = add(&fixture, (BR, 1), "serious", &[OWN_AEO]);
@@ -192,7 +192,7 @@ async fn a_correction_is_announced_again_when_its_document_arrives() {
     assert_ne!(arrived.digest(), awaited.digest());
 }
 
-#[tokio::test(start_paused = true)]
+#[tokio::test]
 async fn a_withdrawn_or_cleared_result_shows_only_the_earlier_finding() {
     let fixture = start_with_aeos();
     let first = add(&fixture, (BR, 1), "serious", &[OWN_AEO]);
@@ -215,7 +215,7 @@ async fn a_withdrawn_or_cleared_result_shows_only_the_earlier_finding() {
     }
 }
 
-#[tokio::test(start_paused = true)]
+#[tokio::test]
 async fn the_withdrawal_of_an_erased_finding_reaches_its_readers_with_the_measures_since() {
     let fixture = start_with_aeos();
     let erased = version(BR, 1, 1, &Value::Null);
@@ -238,7 +238,7 @@ async fn the_withdrawal_of_an_erased_finding_reaches_its_readers_with_the_measur
     assert_eq!(json!(open.detailed[0].unlinked), expected);
 }
 
-#[tokio::test(start_paused = true)]
+#[tokio::test]
 async fn the_digest_changes_with_each_new_version_of_either_list() {
     let fixture = start_with_aeos();
     let digest = async || open(&fixture, Role::Supervisor, &Watch::default()).await.digest();
@@ -255,7 +255,7 @@ async fn the_digest_changes_with_each_new_version_of_either_list() {
     }
 }
 
-#[tokio::test(start_paused = true)]
+#[tokio::test]
 async fn a_shown_finding_is_reported_once_and_its_earliest_version_is_remembered() {
     let fixture = start();
     let inspector = login(Role::Inspector);
@@ -278,7 +278,7 @@ async fn a_shown_finding_is_reported_once_and_its_earliest_version_is_remembered
     assert_eq!(unreported, Err(failure(codes::INTERNAL)));
 }
 
-#[tokio::test(start_paused = true)]
+#[tokio::test]
 async fn an_account_remembers_only_the_newest_findings() {
     let fixture = start();
     let template = version(BR, 1, 1, &Value::Null);
@@ -294,7 +294,7 @@ async fn an_account_remembers_only_the_newest_findings() {
     assert_eq!((told.len(), told.values().min()), (20_000, Some(&1)));
 }
 
-#[tokio::test(start_paused = true)]
+#[tokio::test]
 async fn a_snapshot_lists_the_own_and_the_watched_authorizations_of_a_finding() {
     let fixture = start_with_aeos();
     certify(BR, "BR-4", DELTA);
@@ -307,7 +307,7 @@ async fn a_snapshot_lists_the_own_and_the_watched_authorizations_of_a_finding() 
     assert_eq!(numbers.await.unwrap(), ["BR-4", "UY-1"]);
 }
 
-#[tokio::test(start_paused = true)]
+#[tokio::test]
 async fn only_a_response_with_findings_names_the_omitted_owners() {
     let fixture = start();
     fixture.records.indexes().partners_without_alerts = vec!["cl-sna".into()];

@@ -52,7 +52,7 @@ fn start_with_aeos() -> Fixture {
     fixture
 }
 
-#[tokio::test(start_paused = true)]
+#[tokio::test]
 async fn the_member_sees_its_grounds_in_place_of_the_placeholder() {
     let fixture = start_with_aeos();
     let placeholder = store(&fixture, ALFA);
@@ -68,7 +68,7 @@ async fn the_member_sees_its_grounds_in_place_of_the_placeholder() {
     assert_eq!(locate(&executing::withholdings()[0].decision), (Unavailable, &*placeholder));
 }
 
-#[tokio::test(start_paused = true)]
+#[tokio::test]
 async fn a_placeholder_fits_only_the_member_s_decision_on_the_same_operator() {
     let fixture = start_with_aeos();
     let placeholder = store(&fixture, GAMMA);
@@ -78,7 +78,7 @@ async fn a_placeholder_fits_only_the_member_s_decision_on_the_same_operator() {
     assert_eq!(location(&fixture, UY, ALFA).await, Unavailable);
 }
 
-#[tokio::test(start_paused = true)]
+#[tokio::test]
 async fn an_erasure_removes_the_grounds_of_one_operator() {
     let fixture = start_with_aeos();
     let placeholder = store(&fixture, BETA);
@@ -92,7 +92,7 @@ async fn an_erasure_removes_the_grounds_of_one_operator() {
     assert_eq!(location(&fixture, UY, BETA).await, Unavailable);
 }
 
-#[tokio::test(start_paused = true)]
+#[tokio::test]
 async fn an_erasure_also_removes_grounds_that_only_a_sibling_has() {
     let first = start_with_aeos();
     let second = first.sibling();
@@ -104,7 +104,7 @@ async fn an_erasure_also_removes_grounds_that_only_a_sibling_has() {
 }
 
 /// The extender recomputes all extensions whenever it gets another copy of the decisions.
-#[tokio::test(start_paused = true)]
+#[tokio::test]
 async fn the_decisions_are_not_rebuilt_while_the_ledger_and_the_grounds_are_equal() {
     let fixture = start_with_aeos();
     withhold_with(UY, ALFA, &store(&fixture, ALFA));

@@ -35,7 +35,7 @@ async fn authors(fixture: &Fixture) -> Vec<String> {
     authors
 }
 
-#[tokio::test(start_paused = true)]
+#[tokio::test]
 async fn a_lookout_flags_a_whole_firm_in_any_role_and_a_mistyped_container() {
     let fixture = start();
     set(&fixture, "olga", firm(BRANCH)).await;
@@ -53,7 +53,7 @@ async fn a_lookout_flags_a_whole_firm_in_any_role_and_a_mistyped_container() {
     assert!(!screen(&fixture, with_firm("importer", ALFA)).await.is_flagged());
 }
 
-#[tokio::test(start_paused = true)]
+#[tokio::test]
 async fn an_author_renews_only_the_own_lookout_and_an_end_reaches_the_sibling() {
     let first = start();
     let second = first.sibling();
@@ -71,7 +71,7 @@ async fn an_author_renews_only_the_own_lookout_and_an_end_reaches_the_sibling() 
     assert!(!screen(&second, with_firm("importer", ALFA)).await.is_flagged());
 }
 
-#[tokio::test(start_paused = true)]
+#[tokio::test]
 async fn a_lookout_is_deleted_after_its_last_moment() {
     let fixture = start();
     let until_ms = set(&fixture, "olga", firm(ALFA)).await.lookout.unwrap().until_ms;
@@ -81,7 +81,7 @@ async fn a_lookout_is_deleted_after_its_last_moment() {
     }
 }
 
-#[tokio::test(start_paused = true)]
+#[tokio::test]
 async fn a_lookout_that_cannot_be_decrypted_stops_the_screening_until_it_is_ended() {
     let fixture = start();
     let change = set(&fixture, "olga", firm(ALFA)).await;
@@ -96,7 +96,7 @@ async fn a_lookout_that_cannot_be_decrypted_stops_the_screening_until_it_is_ende
     assert!(!screen(&fixture, with_firm("importer", ALFA)).await.is_flagged());
 }
 
-#[tokio::test(start_paused = true)]
+#[tokio::test]
 async fn a_data_subject_s_request_finds_the_target_and_the_reason() {
     let fixture = start();
     set(&fixture, "olga", firm(ALFA)).await;

@@ -40,7 +40,7 @@ fn an_identifier_is_published_only_on_request() {
     assert_eq!(operator(ALFA).into_public_identifier(false), None);
 }
 
-#[tokio::test(start_paused = true)]
+#[tokio::test]
 async fn an_identifier_on_the_ledger_needs_no_names() {
     let fixture = start();
     certify(UY, "UY-1", ALFA);
@@ -56,7 +56,7 @@ async fn an_identifier_on_the_ledger_needs_no_names() {
     assert_eq!(fixture.records.indexes().name_waits, []);
 }
 
-#[tokio::test(start_paused = true)]
+#[tokio::test]
 async fn a_branch_uses_its_head_office_unless_it_has_an_authorization() {
     let fixture = start();
     certify(BR, "BR-1", HEAD_OFFICE);
@@ -73,7 +73,7 @@ async fn a_branch_uses_its_head_office_unless_it_has_an_authorization() {
     assert_eq!(deciding.unwrap().decision.source(), Some(HEAD_OFFICE.tag()));
 }
 
-#[tokio::test(start_paused = true)]
+#[tokio::test]
 async fn a_number_finds_one_authorization_and_no_identifier() {
     let fixture = start();
     certify_published(BR, "BROEA1", ALFA);
@@ -84,7 +84,7 @@ async fn a_number_finds_one_authorization_and_no_identifier() {
     assert_eq!(identifiers(&lookup), [None]);
 }
 
-#[tokio::test(start_paused = true)]
+#[tokio::test]
 async fn only_a_reader_of_records_finds_a_private_identifier() {
     let fixture = start();
     certify_published(BR, "BR-1", ALFA);
@@ -101,7 +101,7 @@ async fn only_a_reader_of_records_finds_a_private_identifier() {
     assert_eq!((refused.matched, refused.found.len()), (Match::None, 0));
 }
 
-#[tokio::test(start_paused = true)]
+#[tokio::test]
 async fn a_private_match_fails_unless_its_read_is_reported() {
     let fixture = start();
     certify(BR, "BR-1", ALFA);

@@ -40,7 +40,7 @@ fn an_authorization_is_keyed_by_issuer_and_number() {
     assert_eq!(issuer_and_number(&standing.authorization), key("BR-1"));
 }
 
-#[tokio::test(start_paused = true)]
+#[tokio::test]
 async fn names_are_read_only_if_they_are_wanted_permitted_and_available() {
     let fixture = start_with_names();
     let names = read(&fixture, Role::Officer, true).await;
@@ -55,7 +55,7 @@ async fn names_are_read_only_if_they_are_wanted_permitted_and_available() {
     assert!(listed(&read(&fixture, Role::Officer, true).await).is_empty());
 }
 
-#[tokio::test(start_paused = true)]
+#[tokio::test]
 async fn a_name_is_returned_only_after_its_read_was_reported() {
     let fixture = start_with_names();
     let member = &fixture.member;
@@ -74,7 +74,7 @@ async fn a_name_is_returned_only_after_its_read_was_reported() {
     assert!(Names::default().report_reads(member, &auditor).await.is_ok());
 }
 
-#[tokio::test(start_paused = true)]
+#[tokio::test]
 async fn a_disclosure_covers_the_queried_texts_of_the_names_that_were_read() {
     let fixture = start_with_names();
     let names = read(&fixture, Role::Officer, true).await;

@@ -45,7 +45,7 @@ async fn feed(fixture: &Fixture, concerns: &[&str], sequence: u64) -> (Vec<(u8, 
     reading.await.unwrap()
 }
 
-#[tokio::test(start_paused = true)]
+#[tokio::test]
 async fn an_archive_is_not_news_but_its_retraction_is_and_comes_last() {
     let fixture = start_with_aeos();
     let mut earlier = seizure("exporter", GAMMA);
@@ -61,7 +61,7 @@ async fn an_archive_is_not_news_but_its_retraction_is_and_comes_last() {
     assert_eq!(listed(&fixture).await, [1, 2, 4]);
 }
 
-#[tokio::test(start_paused = true)]
+#[tokio::test]
 async fn an_answer_is_news_however_old_its_control_is() {
     let fixture = start_with_aeos();
     let mut answer = version(BR, 1, 1, &of_2016(document("minor", &[GAMMA])));
@@ -71,7 +71,7 @@ async fn an_answer_is_news_however_old_its_control_is() {
     assert_eq!(feed(&fixture, &["answer"], 0).await.0, [(1, true)]);
 }
 
-#[tokio::test(start_paused = true)]
+#[tokio::test]
 async fn every_correction_that_can_end_a_flag_is_a_retraction() {
     let mut original = seizure("exporter", GAMMA);
     original["identifiers"] = with_identifier("container", CONTAINER)["identifiers"].take();
@@ -96,7 +96,7 @@ async fn every_correction_that_can_end_a_flag_is_a_retraction() {
     }
 }
 
-#[tokio::test(start_paused = true)]
+#[tokio::test]
 async fn the_feed_selects_what_an_account_lists_and_keeps_old_findings_on_own_aeos() {
     let fixture = start_with_aeos();
     file(&fixture, 1, &bound_for_uruguay(seizure("exporter", GAMMA)));
@@ -117,7 +117,7 @@ async fn the_feed_selects_what_an_account_lists_and_keeps_old_findings_on_own_ae
     assert!(ConcernFilter::new(&["measure"]).unwrap_err().contains("is not one of all, own-aeo"));
 }
 
-#[tokio::test(start_paused = true)]
+#[tokio::test]
 async fn a_finding_changes_in_the_feed_when_it_stops_being_news() {
     let fixture = start_with_aeos();
     let finding = file(&fixture, 1, &seizure("exporter", OWN_AEO));
@@ -129,7 +129,7 @@ async fn a_finding_changes_in_the_feed_when_it_stops_being_news() {
     assert!(listed(&fixture).await.is_empty());
 }
 
-#[tokio::test(start_paused = true)]
+#[tokio::test]
 async fn a_lookout_makes_a_minor_finding_a_concern_while_it_lasts() {
     let fixture = start_with_aeos();
     file(&fixture, 1, &document("minor", &[GAMMA]));
@@ -144,7 +144,7 @@ async fn a_lookout_makes_a_minor_finding_a_concern_while_it_lasts() {
     assert!(listed(&fixture).await.is_empty());
 }
 
-#[tokio::test(start_paused = true)]
+#[tokio::test]
 async fn a_handled_result_is_hidden_at_every_node_until_it_is_corrected() {
     let first = start_with_aeos();
     let second = first.sibling();
@@ -163,7 +163,7 @@ async fn a_handled_result_is_hidden_at_every_node_until_it_is_corrected() {
     assert_eq!(reopened.detailed[0].handled_by.as_deref(), Some("ivan"));
 }
 
-#[tokio::test(start_paused = true)]
+#[tokio::test]
 async fn a_supervisor_learns_of_an_own_seizure_in_a_partner_carrier_s_truck() {
     let fixture = start_with_aeos();
     let in_truck = seizure("carrier", PARTNER_AEO);

@@ -45,7 +45,7 @@ async fn effective_ms(fixture: &Fixture, requested_ms: Option<u64>) -> Option<u6
     preceding_call(fixture, requested_ms).await.unwrap()?.effective_ms
 }
 
-#[tokio::test(start_paused = true)]
+#[tokio::test]
 async fn only_an_implied_extension_must_be_recorded_before_its_release() {
     let fixture = start_cut_off();
     assert_eq!(preceding_call(&fixture, None).await, Ok(None));
@@ -63,7 +63,7 @@ async fn only_an_implied_extension_must_be_recorded_before_its_release() {
     assert_eq!(preceding_call(&fixture, None).await, Ok(None));
 }
 
-#[tokio::test(start_paused = true)]
+#[tokio::test]
 async fn the_recording_is_backdated_by_at_most_a_year_and_not_before_the_extension() {
     let fixture = start_cut_off();
     let since_ms = withhold(ALFA);
@@ -73,7 +73,7 @@ async fn the_recording_is_backdated_by_at_most_a_year_and_not_before_the_extensi
     assert_eq!(effective_ms(&fixture, Some(since_ms - 5)).await, Some(since_ms));
 }
 
-#[tokio::test(start_paused = true)]
+#[tokio::test]
 async fn an_ended_extension_is_recorded_only_for_a_time_in_its_period() {
     let fixture = start_cut_off();
     let since_ms = withhold(ALFA);
@@ -83,7 +83,7 @@ async fn an_ended_extension_is_recorded_only_for_a_time_in_its_period() {
     assert_eq!(effective_ms(&fixture, Some(since_ms + 5)).await, Some(since_ms + 5));
 }
 
-#[tokio::test(start_paused = true)]
+#[tokio::test]
 async fn the_recording_does_not_shorten_an_earlier_withholding() {
     let fixture = start_cut_off();
     withhold(ALFA);
@@ -93,7 +93,7 @@ async fn the_recording_does_not_shorten_an_earlier_withholding() {
     assert_eq!(effective_ms(&fixture, None).await, Some(lifted_ms));
 }
 
-#[tokio::test(start_paused = true)]
+#[tokio::test]
 async fn an_old_contract_refuses_the_release_once_the_log_is_full() {
     let fixture = start_cut_off();
     let decide_twice = || {
@@ -112,7 +112,7 @@ async fn an_old_contract_refuses_the_release_once_the_log_is_full() {
     assert_eq!(follows(EXTENDING_REVISION).await, Ok(64));
 }
 
-#[tokio::test(start_paused = true)]
+#[tokio::test]
 async fn an_old_contract_needs_a_free_entry_for_the_recording() {
     let fixture = start_cut_off();
     certify(BR, "BR-3", GAMMA);
@@ -139,7 +139,7 @@ async fn an_old_contract_needs_a_free_entry_for_the_recording() {
     assert_eq!(preceding_call(&fixture, None).await, Err(codes::CONTRACT_OUTDATED.into()));
 }
 
-#[tokio::test(start_paused = true)]
+#[tokio::test]
 async fn a_release_also_frees_the_operators_that_are_linked_only_through_it() {
     let fixture = start();
     link_alfa_and_beta(&fixture);

@@ -35,7 +35,7 @@ fn ids(matches: &[FindingMatch]) -> Vec<u8> {
     matches.iter().map(|it| it.finding.key.1.0[0]).collect()
 }
 
-#[tokio::test(start_paused = true)]
+#[tokio::test]
 async fn a_trader_flags_in_any_role_and_a_service_provider_is_only_related() {
     let fixture = start_with_aeos();
     file(&fixture, 1, &seizure("seller", GAMMA));
@@ -56,7 +56,7 @@ async fn a_trader_flags_in_any_role_and_a_service_provider_is_only_related() {
     assert!(!screen(&fixture, with_firm("exporter", DELTA)).await.is_flagged());
 }
 
-#[tokio::test(start_paused = true)]
+#[tokio::test]
 async fn a_container_matches_for_30_days_and_all_else_for_90() {
     let fixture = start_with_aeos();
     let mut result = seizure("exporter", BRANCH);
@@ -75,7 +75,7 @@ async fn a_container_matches_for_30_days_and_all_else_for_90() {
     }
 }
 
-#[tokio::test(start_paused = true)]
+#[tokio::test]
 async fn a_withheld_time_counts_from_the_end_of_its_month() {
     let fixture = start_with_aeos();
     let mut result = seizure("exporter", GAMMA);
@@ -86,7 +86,7 @@ async fn a_withheld_time_counts_from_the_end_of_its_month() {
     assert!(screen(&fixture, with_firm("exporter", GAMMA)).await.is_flagged());
 }
 
-#[tokio::test(start_paused = true)]
+#[tokio::test]
 async fn five_findings_are_listed_and_those_with_the_same_goods_come_first() {
     let fixture = start_with_aeos();
     for id in 1..=7 {
@@ -101,7 +101,7 @@ async fn five_findings_are_listed_and_those_with_the_same_goods_come_first() {
     assert_eq!((ids(&screened.findings), screened.total_findings), (vec![1, 7, 6, 5, 4], 7));
 }
 
-#[tokio::test(start_paused = true)]
+#[tokio::test]
 async fn a_correction_or_a_removal_ends_the_flag() {
     let fixture = start_with_aeos();
     let finding = file(&fixture, 1, &seizure("exporter", GAMMA));
@@ -113,7 +113,7 @@ async fn a_correction_or_a_removal_ends_the_flag() {
     assert!(!is_flagged(DELTA).await);
 }
 
-#[tokio::test(start_paused = true)]
+#[tokio::test]
 async fn a_withheld_trader_and_its_branch_are_flagged_without_a_write() {
     let fixture = start();
     certify(BR, "BR-1", HEAD_OFFICE);
@@ -128,7 +128,7 @@ async fn a_withheld_trader_and_its_branch_are_flagged_without_a_write() {
     assert!(!store_version.has_changed().unwrap());
 }
 
-#[tokio::test(start_paused = true)]
+#[tokio::test]
 async fn a_list_counts_every_role_and_containers_and_reports_the_findings() {
     let fixture = start_with_aeos();
     file(&fixture, 1, &seizure("carrier", PARTNER_AEO));

@@ -74,7 +74,7 @@ fn stored_keys(fixture: &Fixture) -> usize {
     fixture.siblings.store.read("spellings").len()
 }
 
-#[tokio::test(start_paused = true)]
+#[tokio::test]
 async fn a_confirmed_name_gets_the_verdict_of_its_operator() {
     let fixture = start_with_namesakes();
     confirm(&fixture, NAME, "BR-2", BETA).await;
@@ -99,7 +99,7 @@ async fn a_confirmed_name_gets_the_verdict_of_its_operator() {
     assert_eq!(checked.results[0].verdict.as_ref().unwrap().reason(), "withheld");
 }
 
-#[tokio::test(start_paused = true)]
+#[tokio::test]
 async fn a_decision_can_be_replaced_and_removed_without_changing_another() {
     let fixture = start_with_namesakes();
     confirm(&fixture, NAME, "BR-1", ALFA).await;
@@ -118,7 +118,7 @@ async fn a_decision_can_be_replaced_and_removed_without_changing_another() {
     assert_eq!(confirmed(&fixture).await, ["BR-3"]);
 }
 
-#[tokio::test(start_paused = true)]
+#[tokio::test]
 async fn a_new_legal_name_deletes_the_decision() {
     let fixture = start_with_namesakes();
     confirm(&fixture, NAME, "BR-1", ALFA).await;
@@ -133,7 +133,7 @@ async fn a_new_legal_name_deletes_the_decision() {
     assert_eq!(confirmed(&fixture).await, ["BR-3"]);
 }
 
-#[tokio::test(start_paused = true)]
+#[tokio::test]
 async fn a_sibling_deletes_a_decision_only_after_it_has_seen_the_name() {
     let first = start_with_namesakes();
     let second = first.sibling();
@@ -150,7 +150,7 @@ async fn a_sibling_deletes_a_decision_only_after_it_has_seen_the_name() {
     assert_eq!(stored_keys(&first), 0);
 }
 
-#[tokio::test(start_paused = true)]
+#[tokio::test]
 async fn conflicting_decisions_at_two_nodes_leave_the_name_unconfirmed() {
     let first = start_with_namesakes();
     let second = first.sibling();

@@ -22,7 +22,7 @@ fn keys(fixture: &Fixture) -> Vec<String> {
     fixture.siblings.store.read("watch-6f6c6761").keys().cloned().collect()
 }
 
-#[tokio::test(start_paused = true)]
+#[tokio::test]
 async fn a_watch_list_belongs_to_one_account_and_survives_a_restart() {
     let fixture = start();
     let watch = Watch {
@@ -49,7 +49,7 @@ async fn a_watch_list_belongs_to_one_account_and_survives_a_restart() {
     assert!(read(&fixture).firms.is_empty());
 }
 
-#[tokio::test(start_paused = true)]
+#[tokio::test]
 async fn the_first_time_seen_is_a_default_and_later_ones_are_dismissals() {
     let fixture = start();
     change(&fixture, |it| it.seen_ms = Some(10));
@@ -63,7 +63,7 @@ async fn the_first_time_seen_is_a_default_and_later_ones_are_dismissals() {
     assert_eq!(read(&fixture).seen_ms, Some(20));
 }
 
-#[tokio::test(start_paused = true)]
+#[tokio::test]
 async fn siblings_merge_their_operators_and_keep_the_earlier_default() {
     let first = start();
     let second = first.sibling();
