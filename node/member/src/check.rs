@@ -75,8 +75,8 @@ pub struct Checked<T> {
     pub results: Vec<T>,
     /// The state of the ledger and the times to which the results apply.
     pub as_of: AsKnown,
-    /// Whether the check added a link to the member store.
-    pub has_new_link: bool,
+    /// Whether an item revealed a link. The member store has that link, but a sibling may lack it.
+    pub reveals_link: bool,
 }
 
 impl Member {
@@ -93,7 +93,6 @@ impl Member {
         items: &[I],
         check: impl Fn(&mut FirmChecker<'_>, &I) -> T,
     ) -> Result<Checked<T>, NodeError> {
-        let mut has_new_link = false;
         loop {
             let reader = RegisterReader::new(self, caller, name_requirement).await?;
             let as_of = reader.as_of(requested_times);
@@ -105,10 +104,10 @@ impl Member {
                 )
             };
             let (reader, results) = reader.for_each(0..items.len(), check_item).await?;
+            let reveals_link = !links.is_empty();
             links.retain(|it| !reader.links.contains(it));
-            has_new_link |= !links.is_empty();
             if !self.extender.learn_links(links).await? {
-                return Ok(Checked { reader, results, as_of, has_new_link });
+                return Ok(Checked { reader, results, as_of, reveals_link });
             }
         }
     }

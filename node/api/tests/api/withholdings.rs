@@ -391,8 +391,11 @@ async fn a_learned_link_survives_a_restart_and_reaches_the_sibling() {
         grant_to_tag("br-rfb", lookup_tag(&LOOKUP_KEY, Scheme::BrCnpj, cnpj), number);
     }
     let identifiers = json!([{ "scheme": "br-cnpj", "identifier": branches[0] }]);
-    let tags = first.post("/v1/aeo/tags", json!({ "identifiers": identifiers })).await;
-    assert_eq!(tags.headers["precinto-unconfirmed-nodes"], "2");
+    // A client that repeats the request must get the warning again.
+    for _ in 0..2 {
+        let tags = first.post("/v1/aeo/tags", json!({ "identifiers": identifiers })).await;
+        assert_eq!(tags.headers["precinto-unconfirmed-nodes"], "2");
+    }
     first.post("/v1/aeo/check", json!({ "entries": [branches[1]] })).await.json();
     decide(&first, "", json!({ "number": "BRANCH-2" })).await.json();
     let reason = async |api: &Api| {

@@ -25,7 +25,7 @@ fn certify_both_establishments() {
     certify(BR, "BR-2", BRANCH);
 }
 
-#[tokio::test(start_paused = true)]
+#[tokio::test]
 async fn a_check_returns_one_verdict_for_each_entry() {
     let fixture = start();
     certify(BR, "BR-1", ALFA);
@@ -38,12 +38,12 @@ async fn a_check_returns_one_verdict_for_each_entry() {
         Vec::from_iter(reasons),
         [Some("due"), Some("withheld"), Some("own-authorization"), None]
     );
-    assert!(!checked.has_new_link);
+    assert!(!checked.reveals_link);
     assert_eq!(checked.as_of.times(), at(time_ms()));
     assert_eq!(checked.as_of.as_of.height, 6);
 }
 
-#[tokio::test(start_paused = true)]
+#[tokio::test]
 async fn the_first_check_of_a_branch_reveals_that_its_head_office_is_withheld() {
     let fixture = start();
     certify_both_establishments();
@@ -52,23 +52,23 @@ async fn the_first_check_of_a_branch_reveals_that_its_head_office_is_withheld() 
     let unlinked = fixture.check(&by_number).await;
     assert_eq!(unlinked.results[0].verdict.as_ref().unwrap().reason(), "due");
 
-    for is_first in [true, false] {
+    for _ in 0..2 {
         let checked = fixture.check(&[entry(BRANCH)]).await;
         assert_eq!(checked.results[0].verdict.as_ref().unwrap().reason(), "withheld");
-        assert_eq!(checked.has_new_link, is_first);
+        assert!(checked.reveals_link);
         assert_eq!(fixture.calls(), ["extend"]);
     }
     let linked = fixture.check(&by_number).await;
     assert_eq!(linked.results[0].verdict.as_ref().unwrap().reason(), "withheld");
 }
 
-#[tokio::test(start_paused = true)]
+#[tokio::test]
 async fn a_link_that_was_learned_before_a_withholding_survives_a_restart() {
     let fixture = start();
     certify_both_establishments();
     let checked = fixture.check(&[entry(BRANCH)]).await;
     assert_eq!(checked.results[0].verdict.as_ref().unwrap().reason(), "due");
-    assert!(checked.has_new_link);
+    assert!(checked.reveals_link);
     assert_eq!(fixture.records.indexes().name_waits.len(), 1, "one pass is enough");
 
     let fixture = fixture.restart();
@@ -76,7 +76,7 @@ async fn a_link_that_was_learned_before_a_withholding_survives_a_restart() {
     assert_eq!(fixture.reason(HEAD_OFFICE).await, "withheld");
 }
 
-#[tokio::test(start_paused = true)]
+#[tokio::test]
 async fn a_second_branch_is_linked_too() {
     let fixture = start();
     let second_branch = Firm(aeo::Scheme::BrCnpj, "11222333000343");
@@ -91,7 +91,7 @@ async fn reader(fixture: &Fixture, role: Role, names: NameRequirement) -> Regist
     RegisterReader::new(&fixture.member, &login(role), names).await.unwrap()
 }
 
-#[tokio::test(start_paused = true)]
+#[tokio::test]
 async fn a_reader_has_names_only_if_the_caller_needs_them_and_may_read_them() {
     let fixture = start();
     certify(BR, "BR-1", ALFA);
@@ -115,7 +115,7 @@ async fn a_reader_has_names_only_if_the_caller_needs_them_and_may_read_them() {
     }
 }
 
-#[tokio::test(start_paused = true)]
+#[tokio::test]
 async fn required_names_may_be_missing_only_at_a_node_that_is_cut_off() {
     let fixture = start();
     for (names, code, is_cut_off, fails) in [
@@ -133,7 +133,7 @@ async fn required_names_may_be_missing_only_at_a_node_that_is_cut_off() {
     assert_eq!(fixture.records.indexes().name_waits, [20, 20, 20, 5].map(Duration::from_secs));
 }
 
-#[tokio::test(start_paused = true)]
+#[tokio::test]
 async fn a_reader_returns_the_names_of_the_shown_authorizations() {
     let fixture = start();
     certify(BR, "BR-1", ALFA);
@@ -151,7 +151,7 @@ async fn a_reader_returns_the_names_of_the_shown_authorizations() {
     assert_eq!(removals.former()[0].member.id, "ve-seniat");
 }
 
-#[tokio::test(start_paused = true)]
+#[tokio::test]
 async fn a_reader_releases_the_indexes_after_each_time_slice() {
     let fixture = start();
     let quick = reader(&fixture, Role::Officer, Required).await;
@@ -174,7 +174,7 @@ async fn a_reader_releases_the_indexes_after_each_time_slice() {
     assert_eq!(heights.await.unwrap().1, [(2, true), (3, true)]);
 }
 
-#[tokio::test(start_paused = true)]
+#[tokio::test]
 async fn a_check_applies_to_the_requested_times() {
     let fixture = start();
     let officer = login(Role::Officer);
@@ -220,7 +220,7 @@ async fn a_contract_without_the_query_has_the_first_revision() {
     }
 }
 
-#[tokio::test(start_paused = true)]
+#[tokio::test]
 async fn records_are_served_to_their_readers_by_a_ready_node() {
     let fixture = start();
     let inspector = login(Role::Inspector);

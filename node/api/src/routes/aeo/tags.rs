@@ -90,8 +90,8 @@ pub(crate) async fn tags(
             firms.identify(&it.1, it.clone(), &Inquiry::new(party.clone(), firms.as_of.times()));
         });
     // Release the register before the wait for the siblings.
-    let has_new_link = checking.await?.has_new_link;
-    if has_new_link {
+    let reveals_link = checking.await?.reveals_link;
+    if reveals_link {
         confirmation::await_and_mark(&state.siblings, &mut headers).await;
     }
     Ok((headers, Json(answer)))
