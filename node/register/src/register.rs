@@ -331,7 +331,7 @@ impl Register {
 
     /// Returns the operator of an authorization. Returns `None` if the authorization is annulled:
     /// it may have been granted under a mistyped identifier, which may belong to an unrelated firm.
-    pub(crate) fn holder(&self, member: &str, number: &str) -> Option<Hash> {
+    pub fn holder(&self, member: &str, number: &str) -> Option<Hash> {
         let entry = &self.entries[self.position(member, number)?];
         (!entry.is_annulled()).then_some(entry.newest().operator)
     }

@@ -118,7 +118,7 @@ async fn search(
         "after": params.after,
         // Record only the number of subjects. The trail must not hold searched text, and this entry
         // would otherwise match every later search for the same subjects.
-        "subjects": Some(subjects.len()).filter(|it| *it > 0),
+        "subjects": params.subject.as_ref().map(|it| it.split(',').count()),
     });
     let search = Search {
         kind,
@@ -192,6 +192,9 @@ async fn read_subjects(state: &AppState, list: Option<&str>) -> Result<Vec<Strin
                 check_member(&*state.node, "subject", Some(member)).await?;
                 let number = normalize_number(number).ok_or_else(invalid)?;
                 subjects.push(format!("{member}/{number}"));
+                // The entry of a lookup by identifier names only the operator.
+                let holder = state.search.register().await?.holder(member, &number);
+                subjects.extend(holder.map(|it| it.to_hex()));
             }
             None if is_record_id_or_tag => subjects.push(text.to_ascii_lowercase()),
             None => return Err(invalid()),

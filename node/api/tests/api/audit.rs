@@ -157,6 +157,17 @@ async fn pages_follow_each_other_to_the_end() {
 }
 
 #[tokio::test]
+async fn a_search_for_an_authorization_finds_the_lookups_of_its_holder() {
+    let api = crate::withholdings::granted();
+    let tag = crate::withholdings::tag(1).to_hex();
+    let identifier = crate::national::duns(1);
+    let path = format!("/v1/aeo/operators/duns/{identifier}");
+    api.call(Method::GET, OFFICER, &path, None).await.json();
+    let lines = trail(&api, "reads", "account=olga&subject=br-rfb/BR-1", 1).await;
+    assert_eq!(lines[0]["asked"]["operator"], tag);
+}
+
+#[tokio::test]
 async fn the_trail_is_listed_newest_first_and_by_subject() {
     let api = api();
     let ids = ["aa", "bb", "cc"].map(|it| it.repeat(16));
