@@ -1,6 +1,6 @@
 //! Records are delivered to partners, and later erased there.
 
-use std::{fs, time::Duration};
+use std::{fs, sync::LazyLock, time::Duration};
 
 use futures::StreamExt;
 use precinto_client::{
@@ -8,9 +8,12 @@ use precinto_client::{
     types::{BatchMode, CertifyRequest, KeptRecord, NewAgreement, RecordFilter, Share},
 };
 use precinto_cluster_tests::{
-    NODES, Network, PATIENCE, WAIT, can_make_small_disks, eventually, terms,
+    NODES, Network, PATIENCE, WAIT, can_make_small_disks, eventually, now_ms, terms,
 };
-use precinto_protocol::hash::sha256;
+use precinto_protocol::{
+    aeo::{DAY_MS, Date},
+    hash::sha256,
+};
 use serde_json::{Value, value::RawValue};
 use tokio::time::timeout;
 
@@ -27,6 +30,15 @@ const IMAGES: &str =
     include_str!("../../../../schemas/records/reference-data/examples/good/drugs-in-bananas.json");
 
 const EXPORTER: &str = include_str!("../../../../schemas/records/aeo/examples/good/exporter.json");
+
+/// The month of [`recent_cocaine`], which lies entirely in the past.
+pub(crate) static RECENT_MONTH: LazyLock<String> =
+    LazyLock::new(|| Date::of_ms(now_ms() - 40 * DAY_MS).to_string()[..7].into());
+
+/// Returns [`COCAINE`] with a control that is still news.
+pub(crate) fn recent_cocaine() -> Value {
+    serde_json::from_str(&COCAINE.replace("2026-03", &RECENT_MONTH)).unwrap()
+}
 
 /// The finding under another reference, so that it is another record.
 pub(crate) fn finding(reference: &str, remarks: &str) -> Box<RawValue> {

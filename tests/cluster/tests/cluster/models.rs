@@ -187,7 +187,7 @@ async fn invalid_declarations_do_not_stop_the_others(network: &Network) {
         &[vec!["score", &sheet, "--output", &table], options.split(' ').collect()].concat(),
     );
     let table = fs::read_to_string(table).unwrap();
-    assert!(table.lines().next().unwrap().ends_with(",warnings"), "{table}");
+    assert!(table.lines().next().unwrap().contains(",reasons,warnings,flagged,"), "{table}");
     let rows: Vec<_> = table.lines().skip(1).map(|it| &it[..5]).collect();
     assert_eq!(rows, ["A,4,,", "B,6,0"], "a refused declaration keeps its reference");
 

@@ -15,11 +15,11 @@ use precinto_protocol::{
     hash::sha256,
     records::{ControlFacts, Finding, Month, Notarize, RecordId},
 };
-use serde_json::Value;
+use serde_json::{Value, value::to_raw_value};
 
 use crate::{
     commands::{json as cli, run},
-    exchange::{TYPE, arrived, file, file_images, finding},
+    exchange::{TYPE, arrived, file, file_images, finding, recent_cocaine},
     reading::in_time,
 };
 
@@ -215,7 +215,10 @@ async fn every_route_follows_the_agreement_in_force(network: &Network) {
         .await;
     let images = [vec![1; 9], vec![2; 9]];
     let scan = file_images(&owner, &images).await;
-    let id = file(&owner, finding("P-1", "Quintanilla.")).await;
+    let mut seizure = recent_cocaine();
+    seizure["reference"] = "P-1".into();
+    seizure["author"]["remarks"] = "Quintanilla.".into();
+    let id = file(&owner, to_raw_value(&seizure).unwrap()).await;
     let digests = images.map(|it| sha256(&[&it]));
     let chunk = async |account, image: usize| {
         at(account).chunk(SCAN, &scan, "pe-sunat", (&digests[image], 0)).await

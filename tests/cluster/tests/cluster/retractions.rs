@@ -11,7 +11,7 @@ use serde_json::{Value, json, value::to_raw_value};
 
 use crate::{
     commands::json as cli,
-    exchange::{COCAINE, TYPE, file},
+    exchange::{TYPE, file, recent_cocaine},
     purposes::agree,
     searching::{call, get},
 };
@@ -61,7 +61,7 @@ impl FiledResult {
     }
 
     fn document(&self, reference: &str, step: usize) -> Value {
-        let mut result: Value = serde_json::from_str(COCAINE).unwrap();
+        let mut result = recent_cocaine();
         result["reference"] = reference.into();
         result["author"]["remarks"] = format!("Step {step}.").into();
         result["operators"] =

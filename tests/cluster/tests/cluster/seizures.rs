@@ -2,14 +2,14 @@
 
 use std::fs;
 
-use precinto_cluster_tests::{Network, PATIENCE, WAIT, eventually};
-use precinto_protocol::hash::sha256;
+use precinto_cluster_tests::{Network, PATIENCE, WAIT, eventually, now_ms};
+use precinto_protocol::{aeo::Date, hash::sha256};
 use precinto_records::{RecordType, Schema};
 use serde_json::{Value, json, value::to_raw_value};
 
 use crate::{
     commands::{assert_fails, json as cli, run},
-    exchange::{COCAINE, TYPE, arrived, file},
+    exchange::{RECENT_MONTH, TYPE, arrived, file, recent_cocaine},
     searching::{call, get},
 };
 
@@ -31,7 +31,7 @@ pub(crate) fn printed(network: &Network, line: &str) -> String {
 
 /// Returns a serious seizure of cocaine from Paraguay.
 pub(crate) fn seizure(reference: &str, exporter: &str, destination: &str) -> Value {
-    let mut result: Value = serde_json::from_str(COCAINE).unwrap();
+    let mut result = recent_cocaine();
     result["reference"] = reference.into();
     result["place"] = "UYMVD".into();
     result["route"] = json!({ "departure": "PY", "destination": destination });
@@ -138,8 +138,9 @@ async fn search_by_route_and_names(network: &Network) {
     let trail = printed(network, "--at br-rfb --account auditor --json audit reads");
     assert!(trail.contains("cocaine") && !trail.contains("España"), "{trail}");
 
-    let summary =
-        get(network, BRAZIL, "records/control-result/summary?from=2026-03&until=2026-03").await;
+    let month = &*RECENT_MONTH;
+    let path = format!("records/control-result/summary?from={month}&until={month}");
+    let summary = get(network, BRAZIL, &path).await;
     let quantity = |it: &Value| {
         format!("{} {} {}", it["destination"], it["amount"], it["unit"]).replace('"', "")
     };
@@ -148,7 +149,9 @@ async fn search_by_route_and_names(network: &Network) {
     by_route.sort();
     assert_eq!(by_route, ["BR 62.4 KGM", "ES 124.8 KGM"]);
     assert_eq!(summary["seized_by_concealment"][0]["amount"], "187.2");
-    let later = get(network, BRAZIL, "records/control-result/summary?from=2026-04").await;
+    let this_month = &Date::of_ms(now_ms()).to_string()[..7];
+    let path = format!("records/control-result/summary?from={this_month}");
+    let later = get(network, BRAZIL, &path).await;
     assert_eq!(later["seized_by_route"], json!([]));
 }
 
@@ -263,7 +266,8 @@ async fn the_own_measure_is_named_without_the_agreement_and_without_the_content(
     let unseen = unseen["results"].as_array().unwrap().iter().find(|it| it["id"] == cleared);
     assert_eq!(unseen.expect("the supervisor is told")["unlinked_measures"], expected);
     let text = printed(network, "--at br-rfb aeo changes");
-    assert!(text.contains("withheld R-1 of br-rfb") && !text.contains("2026-03-01"), "{text}");
+    let first_day = format!("{}-01", *RECENT_MONTH);
+    assert!(text.contains("withheld R-1 of br-rfb") && !text.contains(&first_day), "{text}");
     let feed = get(network, BRAZIL, "feed?types=finding").await;
     let item = feed["items"].as_array().unwrap().iter().find(|it| it["id"] == cleared);
     assert_eq!(item.expect("a new consumer learns of the end")["revision"]["change"], "cleared");
