@@ -23,7 +23,8 @@ pub struct Reason {
     pub value: Option<f64>,
     /// The currency, if `value` is the logarithm of an amount of money.
     pub currency: Option<Currency>,
-    /// The direction of trade, if the feature is a rate that counts only controls of that direction.
+    /// The direction of trade, if the feature is a rate that counts only controls of that
+    /// direction.
     pub direction: Option<&'static str>,
     /// If the feature is a rate, the number of controls from which it was computed.
     pub controls: u64,

@@ -202,8 +202,8 @@ impl Findings {
         self.all.contains_key(key)
     }
 
-    /// Returns the ledger time of a result's newest version, if the result has a usable finding or a
-    /// recent revision.
+    /// Returns the ledger time of a result's newest version, if the result has a usable finding or
+    /// a recent revision.
     pub fn recorded_ms(&self, key: &FindingKey) -> Option<u64> {
         let newest = self.all.get(key).or_else(|| Some(&self.revisions.get(key)?.newest))?;
         Some(newest.recorded_ms)

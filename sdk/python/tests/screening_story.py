@@ -24,7 +24,8 @@ TRADER_ROLES = ["exporter", "importer", "seller"]
 ROLES = TRADER_ROLES * 2 + SERVICE_ROLES[:3]
 """The roles in results, which cannot name a forwarder."""
 CERTIFIED_ROLES = ["exporter", "importer", "carrier", "parcel-operator", "broker", "forwarder"]
-BANANAS, COFFEE, SHIRTS = GOODS = ["080390", "090111", "610910"]
+GOODS = ["080390", "090111", "610910"]
+BANANAS, COFFEE, SHIRTS = GOODS
 """Results on shirts are only ever shared for training."""
 TRAINING = "risk-model-training"
 
@@ -335,7 +336,8 @@ class Story:
 
     def corrected(self, control):
         """Returns the control with one fact drawn again. If it is the same, only the remarks change."""
-        consignment, other = control.consignment, self.draw_consignment()
+        consignment = control.consignment
+        other = self.draw_consignment()
         (role, firm), *rest = consignment.operators
         free_role = self.random.choice([it for it in ROLES if it not in dict(rest)])
         consignments = [
@@ -421,7 +423,7 @@ class Story:
         return f"a lookout on {target} begins"
 
     def acts(self):
-        """Yields rounds of all acts in a random order. Each pause of the partner's flags is short."""
+        """Yields rounds of all acts in a random order. A pause of the partner's flags is short."""
         while True:
             acts = [self.file, self.withdraw, self.erase, self.erase_replaced, self.erase_copy]
             acts += [self.withhold_or_lift, self.set_or_end_lookout] * 2 + [self.correct] * 4

@@ -219,12 +219,14 @@ class Sibling:
             ranks = sorted((it.rank for it in expected.values()), reverse=True)
             assert [expected[it].rank for it in listed] == ranks[:MAX_LISTED], place
             for key, found in listed.items():
-                match, finding = expected[key], expected[key].finding
+                match = expected[key]
+                finding = match.finding
                 assert (found["member"], found["version"]) == (finding.owner, finding.version), place
                 assert found["controlled_ms"] == finding.earliest.timestamp() * 1000, place
                 assert sorted(found["matched"]) == sorted(match.parts), place
                 assert {(it["declared"], it["found"]) for it in found["roles"]} == match.roles, place
-        lookouts, withheld = story.lookouts_on(declared), story.withheld_roles(declared)
+        lookouts = story.lookouts_on(declared)
+        withheld = story.withheld_roles(declared)
         assert {it["id"]: set(it["matched"]) for it in screening["lookouts"]} == lookouts, declared
         assert set(screening["withheld"]) == withheld, declared
         is_flagged = bool(lookouts or withheld or any(it.flags for it in matches.values()))

@@ -44,7 +44,8 @@ fn findings_raise_the_score_of_their_line_and_are_named_in_its_reasons() {
     let reason = after.reasons.iter().find(|it| it.feature == "rate_exporter_hs6").unwrap();
     assert_eq!(
         reason.text,
-        "3 of 4 controls of this exporter and HS subheading had a finding, at 2 administrations (drugs)."
+        "In the rates, 3 of 4 import controls of this exporter and HS subheading had a finding, at 2 \
+         administrations (drugs)."
     );
     assert!(reason.contribution > 0.0);
     assert!(after.reasons.is_sorted_by(|a, b| a.contribution.abs() >= b.contribution.abs()));

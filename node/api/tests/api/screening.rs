@@ -39,7 +39,8 @@ async fn a_mistyped_declaration_keeps_its_reference_its_draw_and_its_flag() {
     let answer = api.post(SCREEN, body.clone()).await.json();
     assert_eq!((&answer["model"], &answer["refused"]), (&json!(""), &json!(1)));
     assert_eq!(answer["warnings"][0]["code"], "no-active-model");
-    let [warned, refused] = [&answer["scores"][0], &answer["scores"][1]];
+    let warned = &answer["scores"][0];
+    let refused = &answer["scores"][1];
     assert_eq!(warned["warnings"][0]["code"], "check-digit");
     assert_eq!(warned["screening"]["operators"][0]["result"]["eligible"], true);
     assert_eq!(refused["faults"][0]["pointer"], "/operators/0/value");

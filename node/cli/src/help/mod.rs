@@ -17,7 +17,10 @@ const EXAMPLES: &str = include_str!("examples.txt");
 
 /// The top-level commands by audience, with the everyday commands first.
 const GROUPS: [(&str, &[&str]); 6] = [
-    ("officers and inspectors", &["aeo", "record", "document", "table", "login", "logout"]),
+    (
+        "officers and inspectors",
+        &["aeo", "record", "lookout", "document", "table", "login", "logout"],
+    ),
     ("supervisors", &["agreement", "exchange"]),
     ("analysts", &["score", "model", "library"]),
     ("auditors", &["verify", "trust", "audit", "evidence"]),

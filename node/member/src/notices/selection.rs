@@ -6,8 +6,8 @@ use precinto_register::{Audience, Concern, LinkedFinding, NamedAuthorization};
 
 use super::linker::LinkSnapshot;
 
-/// The concerns that a consumer can select. [`Concern::Measure`] is missing, because it applies only
-/// to retractions, which every consumer receives.
+/// The concerns that a consumer can select. [`Concern::Measure`] is missing, because it applies
+/// only to retractions, which every consumer receives.
 const SELECTABLE: [Concern; 5] =
     [Concern::OwnAeo, Concern::Watched, Concern::Route, Concern::Answer, Concern::Lookout];
 

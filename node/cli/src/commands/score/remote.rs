@@ -46,8 +46,8 @@ struct Body {
 }
 
 impl ScoreArgs {
-    /// Scores all declarations without computing reasons. Then scores again, with reasons, the `top`
-    /// highest and the flagged ones, and returns those with the refused ones.
+    /// Scores all declarations without computing reasons. Then scores again, with reasons, the
+    /// `top` highest and the flagged ones, and returns those with the refused ones.
     pub(super) async fn score_top_at_node(
         &mut self,
         client: &Client,
